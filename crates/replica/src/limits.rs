@@ -246,8 +246,8 @@ pub const FORWARDED_WRITES_BYTES: usize = 256 << 10;
 /// Bytes of questions or replies in one message between shards. The last one may exceed it.
 pub const FORWARDED_MESSAGE_BYTES: usize = 64 << 10;
 
-/// How long to avoid a node that replied that it is not ready. Without this pause, each request would try it again and
-/// lose a round trip.
+/// How long to prefer the other nodes of its shard to one that replied that it is not ready. Without this, each request
+/// would try it again and lose a round trip.
 pub const NOT_READY_TIME: Duration = Duration::from_secs(1);
 
 /// How long to send no writes to a node whose disk is full, has failed or hangs. Reads still go there.

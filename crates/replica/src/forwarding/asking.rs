@@ -39,12 +39,23 @@ pub(crate) struct Asking {
 struct Route {
     node: NodeId,
     shard: Shard,
-    /// Until when the node counts as not ready.
-    not_ready_until: Duration,
+    /// When the node last replied that it is not ready.
+    refused_at: Option<Duration>,
     /// Until when it gets no writes.
     not_writable_until: Duration,
     /// Questions that leave with the next message.
     unsent: Vec<u64>,
+}
+
+impl Route {
+    /// When the node replied that it is not ready, if that was within [`NOT_READY_TIME`].
+    fn recent_refusal(&self, now: Duration) -> Option<Duration> {
+        self.refused_at.filter(|&at| now < at + NOT_READY_TIME)
+    }
+
+    fn can_write(&self, now: Duration) -> bool {
+        self.not_writable_until <= now
+    }
 }
 
 /// A question without an answer.
@@ -79,7 +90,7 @@ impl Asking {
         let route = Route {
             node,
             shard,
-            not_ready_until: Duration::ZERO,
+            refused_at: None,
             not_writable_until: Duration::ZERO,
             unsent: Vec::new(),
         };
@@ -160,10 +171,9 @@ impl Asking {
 
     /// Gives a question to the chosen node of its shard.
     fn route(&mut self, number: u64, now: Duration) {
-        let open = &self.open[&number];
-        let (shard, is_write, may_be_done) =
-            (open.shard, open.question.is_write(), open.may_be_done);
-        let link = match self.choose(shard, is_write, now) {
+        let Open { shard, ref question, may_be_done, since, .. } = self.open[&number];
+        let is_write = question.is_write();
+        let link = match self.choose(shard, is_write, since, now) {
             Ok(link) => link,
             Err(Answer::Unreachable) if may_be_done => {
                 return self.finish(number, Answer::OutcomeUnknown, now);
@@ -178,25 +188,36 @@ impl Asking {
         }
     }
 
-    /// The link to the chosen node of a shard, for reads and writes. Each node has another order in which it chooses.
-    fn choose(&mut self, shard: Shard, is_write: bool, now: Duration) -> Result<LinkId, Answer> {
-        let can_write = |route: &Route| route.not_writable_until <= now;
-        let link = match self.chosen.get(&shard) {
-            Some(&link) => link,
-            None => {
-                let ready = |route: &Route| route.shard == shard && route.not_ready_until <= now;
-                let ready = self.routes.iter().filter(|(_, route)| ready(route));
-                let best =
-                    ready.min_by_key(|(_, it)| (!can_write(it), salted(it.node.0, self.me.0)));
-                let (&link, _) = best.ok_or(Answer::Unreachable)?;
-                self.chosen.insert(shard, link);
-                link
-            }
-        };
-        match is_write && !can_write(&self.routes[&link]) {
+    /// The link to the chosen node of a shard, for a read or write that has waited `since` then.
+    fn choose(
+        &mut self,
+        shard: Shard,
+        is_write: bool,
+        since: Duration,
+        now: Duration,
+    ) -> Result<LinkId, Answer> {
+        let chosen = self.chosen.get(&shard).copied();
+        let link = chosen.or_else(|| self.best(shard, now)).ok_or(Answer::Unreachable)?;
+        let route = &self.routes[&link];
+        // A refusal from before the question may be outdated: a rolling update stops a node as soon as the previous one is
+        // ready. If the best node has refused since then, all of them have.
+        if route.recent_refusal(now).is_some_and(|at| at >= since) {
+            return Err(Answer::Unreachable);
+        }
+        self.chosen.insert(shard, link);
+        match is_write && !route.can_write(now) {
             true => Err(Answer::Unavailable),
             false => Ok(link),
         }
+    }
+
+    /// The link to the node of a shard that is most likely to answer: one without a refusal, or else with the oldest. Each
+    /// node breaks ties in another order.
+    fn best(&self, shard: Shard, now: Duration) -> Option<LinkId> {
+        let rank =
+            |it: &Route| (it.recent_refusal(now), !it.can_write(now), salted(it.node.0, self.me.0));
+        let routes = self.routes.iter().filter(|(_, route)| route.shard == shard);
+        routes.min_by_key(|(_, route)| rank(route)).map(|(&link, _)| link)
     }
 
     /// Replies have come in. False if one is to a question that this node has not sent.
@@ -212,7 +233,7 @@ impl Asking {
                 Some(Reply::Written(outcomes)) => self.finish(*number, Answer::Done(outcomes), now),
                 Some(Reply::Overloaded) => self.finish(*number, Answer::Overloaded, now),
                 Some(Reply::NotReady) => {
-                    self.send_nothing(link, now);
+                    self.avoid(link, now);
                     self.route(*number, now);
                 }
                 Some(Reply::Unavailable) => {
@@ -231,11 +252,11 @@ impl Asking {
         })
     }
 
-    /// The node at the other end of a link is not ready.
-    fn send_nothing(&mut self, link: LinkId, now: Duration) {
+    /// The node at the other end of a link is not ready. It gets new questions only if no other node is.
+    fn avoid(&mut self, link: LinkId, now: Duration) {
         self.chosen.retain(|_, chosen| *chosen != link);
         if let Some(route) = self.routes.get_mut(&link) {
-            route.not_ready_until = now + NOT_READY_TIME;
+            route.refused_at = Some(now);
         }
     }
 
@@ -302,7 +323,7 @@ impl Asking {
     /// The other shards that this node has a link to, or has asked.
     pub(crate) fn shards(&self, now: Duration) -> BTreeMap<Shard, ShardStatus> {
         let mut shards = self.by_shard.clone();
-        for route in self.routes.values().filter(|route| route.not_ready_until <= now) {
+        for route in self.routes.values().filter(|route| route.recent_refusal(now).is_none()) {
             shards.entry(route.shard).or_default().is_reachable = true;
         }
         shards

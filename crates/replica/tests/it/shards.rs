@@ -1,5 +1,6 @@
 //! Shards: each holds its own posts, any node takes any request, and the floors of users are everywhere.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use likewise_replica::forwarding::Question;
@@ -17,7 +18,7 @@ use likewise_replica::write::{Outcome, Refusal, Writes};
 use likewise_state::floor::{self, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
-use likewise_state::state::State;
+use likewise_state::state::{Keys, State};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::Cluster;
@@ -46,6 +47,24 @@ impl Sharded {
             (0..one).for_each(|other| cluster.connect(one, other));
         }
         Self { cluster, shards: Shards::new(names).unwrap() }
+    }
+
+    /// Two shards. The nodes of the second one are not ready, and have links only to node 0.
+    fn starting() -> Self {
+        let mut it = Self::new(2, Bounds::default());
+        for node in [2, 3] {
+            it.wipe(node);
+            it.cluster.connect(node, 0);
+        }
+        it
+    }
+
+    /// Restarts a node without data and without links.
+    fn wipe(&mut self, number: usize) {
+        (0..self.cluster.nodes.len()).for_each(|other| self.cluster.disconnect(number, other));
+        let (node, me) = (&mut self.cluster.nodes[number], NodeId(number as u64));
+        node.state = Arc::new(State::new(Keys::for_tests()));
+        node.replica = Replica::new(me, node.state.clone()).with_shard(me, node.shard);
     }
 
     /// A post of a shard.
@@ -322,10 +341,7 @@ fn a_node_catches_up_only_with_its_own_shard() {
     let post = it.post_of(1);
     it.like(0, &post, "ann").unwrap();
     it.cluster.run_for(Duration::from_secs(1));
-    (0..3).for_each(|other| it.cluster.disconnect(3, other));
-    let node = &mut it.cluster.nodes[3];
-    node.state = std::sync::Arc::new(State::new(likewise_state::state::Keys::for_tests()));
-    node.replica = Replica::new(NodeId(3), node.state.clone()).with_shard(NodeId(3), Shard(1));
+    it.wipe(3);
     it.cluster.connect(3, 0);
     it.cluster.connect(3, 1);
     it.cluster.run_for(Duration::from_secs(20));
@@ -335,8 +351,50 @@ fn a_node_catches_up_only_with_its_own_shard() {
     assert_eq!(it.count(0, &post), Err(Answer::Unreachable), "an empty node answers nothing");
     it.cluster.connect(3, 2);
     it.cluster.run_until("caught up", |cluster| cluster.nodes[3].replica.has_caught_up());
-    it.cluster.run_for(NOT_READY_TIME);
     assert_eq!(it.count(0, &post), Ok(1));
+}
+
+#[test]
+fn a_shard_answers_as_soon_as_one_of_its_nodes_is_ready() {
+    for ready in [2, 3] {
+        let mut it = Sharded::starting();
+        let post = it.post_of(1);
+        assert_eq!(it.like(0, &post, "ann"), Err(Refusal::ShardUnreachable));
+        it.cluster.run_for(NOT_READY_TIME / 10);
+        it.cluster.handle(ready, Input::Alone);
+        assert_eq!(it.like(0, &post, "ann").map(|written| written.is_new), Ok(true));
+        assert_eq!(it.asked(0, 1)[0], ready);
+    }
+}
+
+/// As in a rolling update, which stops a node as soon as the previous one is ready.
+#[test]
+fn a_node_takes_over_right_after_it_was_not_ready() {
+    for (first, second) in [(2, 3), (3, 2)] {
+        let mut it = Sharded::starting();
+        let post = it.post_of(1);
+        it.cluster.handle(first, Input::Alone);
+        it.like(0, &post, "ann").unwrap();
+        it.cluster.handle(second, Input::Alone);
+        it.cluster.handle(first, Input::Leaving);
+        it.like(0, &post, "bob").unwrap();
+        assert_eq!(it.asked(0, 1)[0], second);
+    }
+}
+
+/// New questions make the node try the shard again and again. That must not keep the old ones waiting.
+#[test]
+fn questions_to_a_shard_that_is_not_ready_fail_quickly_under_load() {
+    let mut it = Sharded::starting();
+    let post = it.post_of(1);
+    let query = Count { post: PostId::new(&post).unwrap(), kind: Kind::LIKE };
+    let requests = [0; 500].map(|_| {
+        it.cluster.run_for(Duration::from_micros(300));
+        it.ask(0, Shard(1), Question::read(&query))
+    });
+    for request in &requests[..450] {
+        assert_eq!(it.cluster.nodes[0].answers.get(request), Some(&Answer::Unreachable));
+    }
 }
 
 #[test]

@@ -27,20 +27,18 @@ pub(super) const MISTAKES: &[Mistake] = &[
         seed: 10,
         found_by: &["a node holds only posts of its shard"],
         file: "crates/replica/src/forwarding/asking.rs",
-        right: "route.shard == shard && route.not_ready_until <= now;",
-        wrong: r#"{
-                    let is_any = crate::mistake("the holder of a post depends on who is alive");
-                    (route.shard == shard || is_any) && route.not_ready_until <= now
-                };"#,
+        right: "route.shard == shard",
+        wrong: r#"route.shard == shard
+            || crate::mistake("the holder of a post depends on who is alive")"#,
     },
     Mistake {
         name: "a node asks another one each time",
         seed: 10,
         found_by: &["no count goes back while links live"],
         file: "crates/replica/src/forwarding/asking.rs",
-        right: "let link = match self.chosen.get(&shard) {",
+        right: "let chosen = self.chosen.get(&shard).copied();",
         wrong: r#"let keeps = !crate::mistake("a node asks another one each time");
-        let link = match self.chosen.get(&shard).filter(|_| keeps) {"#,
+        let chosen = self.chosen.get(&shard).copied().filter(|_| keeps);"#,
     },
     Mistake {
         name: "a node asks another one each time",
