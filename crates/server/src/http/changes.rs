@@ -130,7 +130,7 @@ pub(crate) async fn of_post(
     let post = segment(&uri, 2, "post")?;
     let filter = Filter::of(&parameters, &[post], &api)?;
     let after = after(&api, &parameters, &headers)?;
-    open(api, filter, after)
+    open(api, filter, after).await
 }
 
 /// Streams the changes and counts of several posts, or of all posts.
@@ -164,7 +164,7 @@ pub(crate) async fn of_posts(
     }
     let filter = Filter::of(&parameters, &posts, &api)?;
     let after = after(&api, &parameters, &headers)?;
-    open(api, filter, after)
+    open(api, filter, after).await
 }
 
 /// The data of an event; the event's name says which.
@@ -203,7 +203,7 @@ fn after<const N: usize>(
 }
 
 /// Starts a stream.
-fn open(api: Api, filter: Filter, after: Option<EventId>) -> Result<Response, ApiError> {
+async fn open(api: Api, filter: Filter, after: Option<EventId>) -> Result<Response, ApiError> {
     let streams = &api.metrics.streams;
     let (permit, gauge) = if filter.counts_only {
         let permit =
@@ -217,7 +217,7 @@ fn open(api: Api, filter: Filter, after: Option<EventId>) -> Result<Response, Ap
     let open = (permit, OpenGuard::new(gauge));
     let (to, response) = sse::stream();
     if let Some(own) = api.node.own_shard().cloned() {
-        tokio::spawn(MergedStream::new(api, own, filter, after).run(to, open));
+        tokio::spawn(MergedStream::open(api, own, filter, after).await.run(to, open));
         return Ok(response);
     }
     let changes = api.node.changes();

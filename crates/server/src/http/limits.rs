@@ -34,6 +34,10 @@ pub(crate) const CHANGE_STREAMS_MAX: usize = 256;
 /// makes revoked tokens useless and lets clients find new nodes.
 pub(crate) const STREAM_TIME_MAX: Duration = Duration::from_secs(3_600);
 
+/// How long the response to a new stream of changes waits for other shards. Only a node that hangs takes so long.
+/// Then the stream starts, with a gap for each shard that has not answered.
+pub(crate) const SUBSCRIBE_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// Open streams of counts, which are cheap but hold a connection. Any more get a 503.
 pub(crate) const COUNT_STREAMS_MAX: usize = 4_096;
 

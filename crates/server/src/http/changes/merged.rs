@@ -18,14 +18,14 @@ use likewise_replica::shards::{OwnShard, Shard, Shards};
 use likewise_state::id::{PostId, UserId};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::filter::{Filter, kind};
 use super::id::EventId;
 use super::round::CHANGES_UNAVAILABLE;
 use super::{GapData, RETRY, UNKNOWN_CURSOR};
 use crate::http::Api;
-use crate::http::limits::{EVENT_HEARTBEAT, ROUND, STREAM_TIME_MAX};
+use crate::http::limits::{EVENT_HEARTBEAT, ROUND, STREAM_TIME_MAX, SUBSCRIBE_TIMEOUT};
 use crate::http::sse::{self, EventSender};
 use crate::metrics::open::OpenGuard;
 
@@ -60,8 +60,13 @@ struct Part {
 }
 
 impl MergedStream {
-    /// A stream of the events after this id, or from now on.
-    pub(super) fn new(api: Api, own: OwnShard, filter: Filter, after: Option<EventId>) -> Self {
+    /// Opens a stream of the events after this id, or from now on.
+    pub(super) async fn open(
+        api: Api,
+        own: OwnShard,
+        filter: Filter,
+        after: Option<EventId>,
+    ) -> Self {
         let shards = own.list.names().len();
         let is_unknown = after.as_ref().is_some_and(|id| id.0.len() != shards);
         let after = after.filter(|_| !is_unknown);
@@ -86,7 +91,32 @@ impl MergedStream {
         if is_unknown && !stream.filter.counts_only {
             stream.write_gap(CHANGES_UNAVAILABLE);
         }
+        stream.subscribe().await;
         stream
+    }
+
+    /// Asks each shard for its first round.
+    ///
+    /// A stream of new changes begins in a shard only when the question arrives there. So this waits for those rounds:
+    /// otherwise a client could write after it has received the headers, and miss that change without a gap.
+    async fn subscribe(&mut self) {
+        let shards: Vec<Shard> = self.parts.keys().copied().collect();
+        shards.iter().for_each(|&shard| self.ask(shard, Duration::ZERO));
+        if !self.parts.values().any(|part| matches!(part.position, Position::Now)) {
+            return;
+        }
+        let end = Instant::now() + SUBSCRIBE_TIMEOUT;
+        let mut first = BTreeMap::new();
+        while let Ok(Some(asked)) = timeout_at(end, self.rounds.join_next()).await {
+            let (shard, round) = asked.expect("a panic ends the process");
+            first.insert(shard, round);
+        }
+        for shard in shards {
+            match first.remove(&shard) {
+                Some(round) => self.receive(shard, round),
+                None => self.report_lost(shard),
+            }
+        }
     }
 
     /// Sends events until the client disconnects or this node shuts down.
@@ -94,8 +124,6 @@ impl MergedStream {
         let end = Instant::now() + STREAM_TIME_MAX;
         let mut sent = Instant::now();
         let mut stopping = std::pin::pin!(stopping(self.api.clone()));
-        let shards: Vec<Shard> = self.parts.keys().copied().collect();
-        shards.into_iter().for_each(|shard| self.ask(shard, Duration::ZERO));
         loop {
             if !self.text.is_empty() {
                 if to.send(std::mem::take(&mut self.text)).await.is_err() {
@@ -159,17 +187,23 @@ impl MergedStream {
                 if let Position::Counts(sent) = &mut part.position {
                     sent.clear();
                 }
-                if !std::mem::replace(&mut part.is_lost, true) {
-                    let name = self.own.list.name(shard);
-                    self.write_gap(&format!(
-                        "shard {name:?} can't be reached, so its events are paused; when it is back, the current counts \
-                         of the selected posts follow"
-                    ));
-                }
+                self.report_lost(shard);
                 RETRY_INTERVAL
             }
         };
         self.ask(shard, delay);
+    }
+
+    /// Tells the client that a shard does not answer, unless it knows.
+    fn report_lost(&mut self, shard: Shard) {
+        let part = self.parts.get_mut(&shard).expect("only these shards are asked");
+        if !std::mem::replace(&mut part.is_lost, true) {
+            let name = self.own.list.name(shard);
+            self.write_gap(&format!(
+                "shard {name:?} can't be reached, so its events are paused; when it is back, the current counts of the \
+                 selected posts follow"
+            ));
+        }
     }
 
     fn write_gap(&mut self, reason: &str) {

@@ -1,13 +1,14 @@
 //! Streams at the nodes of a cluster with shards, which are real processes: they have the events of all posts.
 
 use std::collections::BTreeMap;
+use std::iter::repeat_with;
 
 use likewise_harness::client::fetch;
 use likewise_harness::node::Node;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use tempfile::TempDir;
 
-use super::{Client, Event, Stream, count, like};
+use super::{Client, Event, Stream, change, count, like};
 use crate::sharded::{self, address};
 
 /// Each shard holds some of these posts.
@@ -79,6 +80,12 @@ fn until_likes(
     users
 }
 
+#[track_caller]
+fn assert_shard_b_is_lost(gap: &Event) {
+    let reason = gap.data["reason"].as_str().unwrap_or_default();
+    assert!(gap.name == "gap" && reason.starts_with("shard \"b\" can't be reached"), "{gap:?}");
+}
+
 #[test]
 fn every_node_streams_the_posts_of_all_shards() {
     let cluster = Sharded::start(&["a1", "a2", "b1", "b2"]);
@@ -110,6 +117,22 @@ fn every_node_streams_the_posts_of_all_shards() {
             assert_eq!(until_likes(stream, &[post], 4, 4)[post], names);
         }
     }
+}
+
+#[test]
+fn a_stream_has_each_change_after_its_headers_or_reports_a_gap() {
+    let (nodes, _folder) = sharded::start(&["a1", "b1"], &["--in-memory"]);
+    nodes.iter().for_each(until_complete);
+    let mut client = Client::connect(address(&nodes[1]));
+    for round in 0..20 {
+        let post = format!("post-{round}");
+        let stream = open(&nodes[0], "/v1/events");
+        like(&mut client, &post, "ann");
+        stream.expect("change", change(&post, "ann", 1));
+    }
+
+    nodes[1].pause();
+    assert_shard_b_is_lost(&open(&nodes[0], "/v1/events").next());
 }
 
 #[test]
@@ -162,7 +185,13 @@ fn a_stream_tells_of_a_shard_that_does_not_answer_and_recovers_with_it() {
         until_likes(stream, &POSTS, 0, 0);
     }
     let mut client = Client::connect(address(&cluster.nodes[0]));
-    let mut like_all = |user| POSTS.iter().for_each(|post| like(&mut client, post, user));
+    // A like may go to a node whose end is not noticed yet. Only with `seen` does it then go to the next one.
+    let mut like_all = |user| {
+        for post in POSTS {
+            let response = client.put(&format!("/v1/posts/{post}/likes/{user}?seen=0"));
+            assert_eq!(response.status, 200, "{}", response.text());
+        }
+    };
     // The other node of the shard takes over.
     cluster.node("b1").kill();
     like_all("ann");
@@ -189,9 +218,10 @@ fn a_stream_tells_of_a_shard_that_does_not_answer_and_recovers_with_it() {
 
     cluster.node("b2").kill();
     for stream in [&changes, &counts] {
-        let gap = stream.next();
-        let reason = gap.data["reason"].as_str().unwrap_or_default();
-        assert!(gap.name == "gap" && reason.starts_with("shard \"b\" can't be reached"), "{gap:?}");
+        // The change of a like, and its count once more, may follow the count that first included it.
+        let is_of_ann = |event: &Event| event.data["user"] == "ann" || event.data["likes"] == 1;
+        let gap = repeat_with(|| stream.next()).find(|event| !is_of_ann(event)).unwrap();
+        assert_shard_b_is_lost(&gap);
     }
     cluster.node("b2").restart();
     until_complete(&cluster.nodes[0]);
