@@ -20,11 +20,18 @@ use crate::write::RequestId;
 pub(super) struct Forwarding {
     pub(super) asking: Asking,
     pub(super) serving: Serving,
+    /// Always [`Replica::serve`]. Only [`Self::new`] names it, so a program without shards does not link the code of all
+    /// queries. That code would add about 90 kB to the page of the lab.
+    serve: fn(&mut Replica, LinkId, &Numbered) -> bool,
 }
 
 impl Forwarding {
     pub(super) fn new(me: NodeId, open_max: usize) -> Self {
-        Self { asking: Asking::new(me, open_max), serving: Serving::default() }
+        Self {
+            asking: Asking::new(me, open_max),
+            serving: Serving::default(),
+            serve: Replica::serve,
+        }
     }
 }
 
@@ -79,7 +86,9 @@ impl Replica {
             (Message::Forwarded { replies }, Some(forwarding)) if is_expected => {
                 forwarding.asking.replied(link, replies, now)
             }
-            (Message::Forward { questions }, Some(_)) if is_expected => self.serve(link, questions),
+            (Message::Forward { questions }, Some(forwarding)) if is_expected => {
+                (forwarding.serve)(self, link, questions)
+            }
             _ => false,
         };
         if !is_valid {
@@ -132,7 +141,7 @@ impl Replica {
                 }
                 Some(output) => return Some(output),
                 None => {
-                    let Forwarding { asking, serving } = &mut **self.forwarding.as_mut()?;
+                    let Forwarding { asking, serving, .. } = &mut **self.forwarding.as_mut()?;
                     if let Some((request, answer)) = asking.poll_answer() {
                         return Some(Output::Answer { request, answer });
                     }
