@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::browser::{Browser, WIDE};
 
@@ -31,10 +31,10 @@ pub(crate) fn take(browser: &Browser, name: &str) {
     take_top(browser, name, HEIGHT_MAX);
 }
 
-/// Saves the open page as a picture of an animation.
+/// Saves the viewport as a picture of an animation. To capture more, Chromium would resize the page for a moment, and
+/// sometimes count that as a layout shift.
 pub(crate) fn frame(browser: &Browser, name: &str, number: usize) {
-    fs::write(folder().join(format!("{name}-{number:03}.png")), capture(browser, HEIGHT_MAX))
-        .unwrap();
+    fs::write(folder().join(format!("{name}-{number:03}.png")), png(browser, &json!({}))).unwrap();
 }
 
 /// Takes screenshots of the open page. The wide ones show only the top, up to this height.
@@ -65,8 +65,11 @@ fn capture(browser: &Browser, height: u32) -> Vec<u8> {
         "width": side("width").max(1),
         "height": side("height").clamp(1, height),
     });
-    let how = json!({ "format": "png", "captureBeyondViewport": true, "clip": clip });
-    let shot = browser.command("Page.captureScreenshot", &how);
+    png(browser, &json!({ "captureBeyondViewport": true, "clip": clip }))
+}
+
+fn png(browser: &Browser, options: &Value) -> Vec<u8> {
+    let shot = browser.command("Page.captureScreenshot", options);
     BASE64_STANDARD.decode(shot["data"].as_str().unwrap()).unwrap()
 }
 
