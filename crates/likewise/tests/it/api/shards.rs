@@ -1,12 +1,117 @@
 //! Requests that concern the posts of several shards.
 
+use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use likewise_harness::cluster::wait_until_formed;
-use serde_json::json;
+use rand::rngs::SmallRng;
+use rand::{RngExt, SeedableRng};
+use serde_json::{Value, json};
 
-use super::client::Client;
+use super::client::{Client, Served};
 use crate::sharded;
+
+/// Likes a post, or corrects the time of the like.
+const TIMED_LIKE: &str =
+    r#"POST /v1/likes {"post":"<post>","user":"<user>","kind":"<kind>","at":"<time>"}"#;
+
+/// Method, path and body of each request about likes, and how often it is chosen.
+const REQUESTS: [(&str, usize); 24] = [
+    (TIMED_LIKE, 20),
+    ("PUT /v1/posts/<post>/likes/<user>?kind=<kind>", 8),
+    (r#"POST /like?kind=<kind> {"post":"<post>","user":"<user>"}"#, 2),
+    ("DELETE /v1/posts/<post>/likes/<user>?kind=<kind>", 3),
+    ("DELETE /v1/posts/<post>/likes?kind=<kind>", 1),
+    ("DELETE /v1/posts/<post>", 1),
+    ("PUT /v1/posts/<post>", 6),
+    ("DELETE /v1/users/<user>/likes", 1),
+    ("DELETE /v1/users/<user>", 1),
+    ("PUT /v1/users/<user>", 6),
+    ("GET /v1/posts/<post>?kind=<kind>", 2),
+    ("GET /v1/posts/<post>/likes/<user>?kind=<kind>", 2),
+    ("GET /v1/posts/<post>/likes/<user>?kind=<kind>&seen=3", 2),
+    ("GET /v1/posts/<post>/likes?kind=<kind>&limit=2", 2),
+    ("GET /v1/posts/<post>/likes?kind=<kind>&limit=2&order=newest", 2),
+    ("GET /v1/posts/<post>/reactions", 2),
+    ("GET /v1/posts/<post>/history?kind=<kind>&since=<time>&step=3000d", 2),
+    ("GET /v1/users/<user>?kind=<kind>", 2),
+    ("GET /v1/users/<user>/likes?kind=<kind>&limit=2", 4),
+    ("GET /v1/top?kind=<kind>&limit=3", 2),
+    ("GET /v1/top?kind=<kind>&limit=3&since=<time>", 2),
+    ("GET /v1/top?prefix=<post>", 2),
+    ("GET /likes?post=<post>&detail=true", 2),
+    (
+        r#"POST /v1/query {"posts":["p3","<post>","p0","p2","p1"],"user":"<user>","among":["u0","u1","u2"]}"#,
+        4,
+    ),
+];
+
+/// The status and body of each page of a response. The clients take turns.
+fn pages(clients: &mut [Client], request: &str) -> Vec<(u16, Value)> {
+    let mut words = request.split(' ');
+    let [method, path, body] = [(); 3].map(|()| words.next().unwrap_or_default());
+    let headers = [("content-type", "application/json"), ("accept", "application/json")];
+    let (mut pages, mut cursor) = (Vec::new(), String::new());
+    for _ in 0..100 {
+        clients.rotate_left(1);
+        let answer =
+            clients[0].request(method, &format!("{path}{cursor}"), &headers, body.as_bytes());
+        let mut page: Value = serde_json::from_slice(&answer.body).unwrap();
+        remove_clock(&mut page);
+        let next = page["next"].as_str().map(|next| format!("&cursor={next}"));
+        pages.push((answer.status, page));
+        let Some(next) = next else { return pages };
+        cursor = next;
+    }
+    panic!("the pages of {request} have no end")
+}
+
+/// Removes what depends on the clock of a node: the times of new likes, and all but the parity of versions after a
+/// deletion.
+fn remove_clock(value: &mut Value) {
+    if let Some(version) = value["version"].as_u64().filter(|&version| version > 1_000) {
+        value["version"] = json!(1_000 + version % 2);
+    }
+    if value["changed"] == true && value["at"].is_string() {
+        value["at"] = json!("now");
+    }
+    if let Some(Value::Array(posts)) = value.get_mut("posts") {
+        posts.iter_mut().for_each(remove_clock);
+    }
+}
+
+/// Each post is at one node, so both nodes know each write at once.
+#[test]
+fn random_requests_have_the_responses_of_a_single_node() {
+    let (nodes, _folder) = sharded::start(&["a1", "b1"], &["--in-memory"]);
+    wait_until_formed(&nodes.iter().collect::<Vec<_>>());
+    let mut clients = [0, 1].map(|node| Client::connect(sharded::address(&nodes[node])));
+    let single = Served::start();
+    let mut whole = [single.client()];
+    let weighted = REQUESTS.map(|(request, weight)| vec![request; weight]).concat();
+    let mut rng = SmallRng::seed_from_u64(1);
+    let mut succeeded = BTreeSet::new();
+    for round in 0..2_000 {
+        let chosen = weighted[rng.random_range(0..weighted.len())];
+        let [post, user, day] = [8, 6, 4].map(|count| rng.random_range(0..count));
+        let kind = if rng.random_ratio(1, 4) { "heart" } else { "like" };
+        // The order of lists must not depend on the second in which each node received a like.
+        let is_untimed = REQUESTS[1..3].iter().any(|(request, _)| *request == chosen);
+        for template in [chosen].into_iter().chain(is_untimed.then_some(TIMED_LIKE)) {
+            let request = template
+                .replace("<post>", &format!("p{post}"))
+                .replace("<user>", &format!("u{user}"))
+                .replace("<kind>", kind)
+                .replace("<time>", &format!("2024-03-1{day}T08:00:00Z"));
+            let expected = pages(&mut whole, &request);
+            assert_eq!(pages(&mut clients, &request), expected, "{round}: {request}");
+            if expected[0].0 < 300 {
+                succeeded.insert(template);
+            }
+        }
+    }
+    assert_eq!(succeeded, REQUESTS.map(|(request, _)| request).into());
+}
 
 /// The lines of a body take effect in their order, although the node sends them on in chunks.
 #[test]
