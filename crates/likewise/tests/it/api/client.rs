@@ -151,10 +151,14 @@ pub(crate) struct Answer {
 impl Client {
     pub(crate) fn connect(address: SocketAddr) -> Self {
         let stream = TcpStream::connect(address).unwrap();
-        // A body must not wait until the server acknowledges the head, which takes 40 ms.
-        stream.set_nodelay(true).unwrap();
         stream.set_read_timeout(Some(TIMEOUT)).unwrap();
         Self { stream: BufReader::new(stream) }
+    }
+
+    /// Sends a body at once, instead of waiting up to 40 ms until the server acknowledges the head.
+    pub(crate) fn without_delay(self) -> Self {
+        self.stream.get_ref().set_nodelay(true).unwrap();
+        self
     }
 
     /// A client with a tiny receive buffer. So unread data stays in the send buffer of the server, which has about 4

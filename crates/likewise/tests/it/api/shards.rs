@@ -85,9 +85,10 @@ fn remove_clock(value: &mut Value) {
 fn random_requests_have_the_responses_of_a_single_node() {
     let (nodes, _folder) = sharded::start(&["a1", "b1"], &["--in-memory"]);
     wait_until_formed(&nodes.iter().collect::<Vec<_>>());
-    let mut clients = [0, 1].map(|node| Client::connect(sharded::address(&nodes[node])));
+    let mut clients =
+        [0, 1].map(|node| Client::connect(sharded::address(&nodes[node])).without_delay());
     let single = Served::start();
-    let mut whole = [single.client()];
+    let mut whole = [single.client().without_delay()];
     let weighted = REQUESTS.map(|(request, weight)| vec![request; weight]).concat();
     let mut rng = SmallRng::seed_from_u64(1);
     let mut succeeded = BTreeSet::new();

@@ -271,16 +271,20 @@ fn a_slow_reader_gets_a_gap_and_delays_no_other_client() {
     let mut client = served.client();
     let mut slow = served.client();
     slow.send(b"GET /v1/events HTTP/1.1\r\nhost: a\r\n\r\n");
-    // Long names fill the buffers and the change log quickly: each round of counts takes about 2 MB.
+    // Long names fill the buffers and the change log quickly: each round of counts takes about 0.5 MB.
     let name = "x".repeat(480);
+    let fast = Stream::open(&served, &format!("/v1/posts/{name}7/events"));
     for round in 0..24 {
         let line = |n: u32| format!("{{\"post\":\"{name}{n}\",\"user\":\"{name}{round}\"}}\n");
         let body: String = (0..2_000).map(line).collect();
         let headers = [("content-type", "application/x-ndjson")];
         assert_eq!(client.request("POST", "/v1/likes", &headers, body.as_bytes()).status, 200);
+        // This also gives each write a round of its own. Fewer rounds could all fit the buffers.
+        fast.until_count(&format!("{name}7"), round + 1);
     }
     assert_eq!(client.get(&format!("/v1/posts/{name}7")).json()["likes"], 24);
-    let mut lines = slow.into_stream().lines();
+    let deadline = Instant::now() + TIMEOUT;
+    let mut lines = slow.into_stream().lines().take_while(|_| Instant::now() < deadline);
     let reason = lines.find_map(|line| {
         let line = line.unwrap();
         line.contains("the client reads more slowly").then_some(line)
