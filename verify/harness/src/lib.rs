@@ -9,6 +9,7 @@ pub mod wait;
 pub mod binary;
 pub mod log;
 pub mod process;
+mod port;
 pub mod node;
 pub mod cluster;
 pub mod demo;

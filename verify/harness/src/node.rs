@@ -6,12 +6,13 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
 
 use rustix::process::Signal;
+use socket2::Socket;
 
 use crate::log::Log;
 use crate::process::Process;
 use crate::view::View;
 use crate::wait::{DETECTION_TIMEOUT, TIMEOUT, check, wait_until};
-use crate::{binary, client};
+use crate::{binary, client, port};
 
 /// The number of lines of the log that a failed test prints.
 const LINES_SHOWN: usize = 60;
@@ -123,6 +124,7 @@ impl Setup {
             redis: None,
             address: String::new(),
             process: None,
+            reserved: Vec::new(),
             log: Log::default(),
             read: 0,
         }
@@ -149,6 +151,8 @@ pub struct Node {
     /// The cluster address, or an empty string without a cluster port.
     pub address: String,
     process: Option<Process>,
+    /// The ports of the last process that ended.
+    reserved: Vec<Socket>,
     log: Log,
     /// The number of lines that [`Self::wait_for_logs`] has returned.
     read: usize,
@@ -231,6 +235,12 @@ impl Node {
     /// Sends SIGKILL, and waits for the end of the process.
     pub fn kill(&mut self) {
         self.process = None;
+        self.reserve_ports();
+    }
+
+    fn reserve_ports(&mut self) {
+        let http = self.url.split_once("://").map_or("", |(_, address)| address);
+        self.reserved = [http, &self.address].into_iter().filter_map(port::reserve).collect();
     }
 
     /// Kills the node, and deletes its data.
@@ -263,6 +273,7 @@ impl Node {
     pub fn wait(&mut self) -> ExitStatus {
         let status = self.process_mut().wait();
         self.process = None;
+        self.reserve_ports();
         status
     }
 
