@@ -30,6 +30,11 @@ pub enum Denial {
         "this node has no key for the key id and algorithm of the JWT; get a new JWT, or ask the operator to update the keys"
     )]
     Key,
+    /// The node lacks the key of the JWT, and the identity provider has not answered since. The JWT may be valid.
+    #[error(
+        "this node is still fetching the keys of the JWT issuer; retry with the same JWT in a few seconds"
+    )]
+    KeysUnavailable,
     /// The signature of the JWT is invalid.
     #[error("invalid JWT signature; send the JWT complete and unchanged")]
     Signature,
@@ -63,12 +68,13 @@ pub enum Denial {
 
 impl Denial {
     /// All values of [`Self::reason`], so that each metric starts at zero.
-    pub const REASONS: [&'static str; 13] = [
+    pub const REASONS: [&'static str; 14] = [
         "missing",
         "malformed",
         "unknown",
         "jwt",
         "key",
+        "keys-unavailable",
         "signature",
         "expired",
         "not-yet-valid",
@@ -87,6 +93,7 @@ impl Denial {
             Self::Unknown => "unknown",
             Self::JwtMalformed => "jwt",
             Self::Key => "key",
+            Self::KeysUnavailable => "keys-unavailable",
             Self::Signature => "signature",
             Self::Expired => "expired",
             Self::NotYetValid => "not-yet-valid",

@@ -1,7 +1,7 @@
 //! Access control: tokens from a file, and JWTs that identify a user.
 //!
 //! ```text
-//! Authorization: Bearer TOKEN ──> in the tokens file?       ──> its permission: read, write or admin
+//! Authorization: Bearer TOKEN ──> in the tokens file?       ──> its permission: read, like, write or admin
 //!                                 JWT signed by a JWKS key? ──> its user: reads posts, writes their own likes
 //!                                 neither                   ──> 401
 //! ```

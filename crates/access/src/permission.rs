@@ -1,11 +1,13 @@
 //! Permissions: what a token grants, and what a route requires.
 
-/// A permission of a token. Each includes those before it.
+/// A permission of a token. Each includes those before it, except that [`Self::Like`] can't export.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Permission {
     /// Read all likes, and the state of the cluster.
     Read,
-    /// Like and unlike as any user.
+    /// Like and unlike as any user: [`Self::Write`] without deleting and exporting.
+    Like,
+    /// Also clear, delete and open posts and users.
     Write,
     /// Administer the cluster: stop nodes, remove members, back up and restore.
     Admin,
@@ -23,9 +25,14 @@ pub enum RequiredPermission {
     ReadAsUser,
     /// [`Permission::Read`]. No JWT grants it: it is about all posts, all users or the cluster.
     Read,
-    /// [`Permission::Write`], or a JWT of the user whose like it is. The handler must check the
+    /// As [`Self::Read`], but [`Permission::Like`] does not grant it: one request returns all likes.
+    Export,
+    /// [`Permission::Like`], or a JWT of the user whose like it is. The handler must check the
     /// user with [`Caller::may_like_as`].
     WriteAsUser,
+    /// [`Permission::Write`], or a JWT of the user whose likes are cleared. The handler must check the
+    /// user with [`Caller::may_like_as`].
+    ClearAsUser,
     /// [`Permission::Write`]. No JWT grants it: it is about the likes of all users.
     Write,
     /// [`Permission::Admin`].
@@ -42,19 +49,20 @@ pub enum Caller {
         /// The name of the token in the file.
         name: String,
     },
-    /// The user in the `sub` claim of a JWT.
+    /// The user of a JWT.
     User(String),
 }
 
 impl Permission {
     /// All permissions, the weakest first.
-    pub const ALL: [Self; 3] = [Self::Read, Self::Write, Self::Admin];
+    pub const ALL: [Self; 4] = [Self::Read, Self::Like, Self::Write, Self::Admin];
 
     /// The name in files and on the command line.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Read => "read",
+            Self::Like => "like",
             Self::Write => "write",
             Self::Admin => "admin",
         }
@@ -72,8 +80,11 @@ impl RequiredPermission {
     pub const fn permission(self) -> Option<Permission> {
         match self {
             Self::Public => None,
-            Self::ReadPosts | Self::ReadAsUser | Self::Read => Some(Permission::Read),
-            Self::WriteAsUser | Self::Write => Some(Permission::Write),
+            Self::ReadPosts | Self::ReadAsUser | Self::Read | Self::Export => {
+                Some(Permission::Read)
+            }
+            Self::WriteAsUser => Some(Permission::Like),
+            Self::ClearAsUser | Self::Write => Some(Permission::Write),
             Self::Admin => Some(Permission::Admin),
         }
     }
@@ -82,14 +93,26 @@ impl RequiredPermission {
 impl Caller {
     /// Whether the caller may use a route with this requirement.
     pub fn has(&self, required: RequiredPermission) -> bool {
-        use RequiredPermission::{Admin, Public, Read, ReadAsUser, ReadPosts, Write, WriteAsUser};
+        use RequiredPermission::{
+            Admin, ClearAsUser, Export, Public, Read, ReadAsUser, ReadPosts, Write, WriteAsUser,
+        };
         match (self, required) {
             (_, Public) => true,
+            (Self::Token { permission: Permission::Like, .. }, Export) => false,
             (Self::Token { permission, .. }, required) => {
                 Some(*permission) >= required.permission()
             }
-            (Self::User(_), ReadPosts | ReadAsUser | WriteAsUser) => true,
-            (Self::User(_), Read | Write | Admin) => false,
+            (Self::User(_), ReadPosts | ReadAsUser | WriteAsUser | ClearAsUser) => true,
+            (Self::User(_), Read | Export | Write | Admin) => false,
+        }
+    }
+
+    /// The name of the caller in logs. Never the id of a user, because a log would keep it after the user is erased.
+    pub fn log_name(&self) -> &str {
+        match self {
+            Self::Token { name, .. } if name.is_empty() => "(unnamed)",
+            Self::Token { name, .. } => name,
+            Self::User(_) => "(JWT)",
         }
     }
 
@@ -104,7 +127,7 @@ impl Caller {
     /// Whether the caller may write likes of this user.
     pub fn may_like_as(&self, user: &str) -> bool {
         match self {
-            Self::Token { permission, .. } => *permission >= Permission::Write,
+            Self::Token { permission, .. } => *permission >= Permission::Like,
             Self::User(subject) => subject == user,
         }
     }
@@ -115,24 +138,31 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_permission_includes_those_before_it() {
-        use RequiredPermission::{Admin, Public, Read, ReadAsUser, ReadPosts, Write, WriteAsUser};
-        let readable = [Public, ReadPosts, ReadAsUser, Read];
+    fn each_caller_is_denied_exactly_what_it_lacks() {
+        use RequiredPermission::{
+            Admin, ClearAsUser, Export, Public, Read, ReadAsUser, ReadPosts, Write, WriteAsUser,
+        };
+        let all =
+            [Public, ReadPosts, ReadAsUser, Read, Export, WriteAsUser, ClearAsUser, Write, Admin];
         let token = |permission| Caller::Token { permission, name: String::new() };
-        for (caller, opened) in [
-            (token(Permission::Read), readable.to_vec()),
-            (token(Permission::Write), [&readable[..], &[WriteAsUser, Write]].concat()),
-            (token(Permission::Admin), [&readable[..], &[WriteAsUser, Write, Admin]].concat()),
-            (Caller::User("ann".to_owned()), vec![Public, ReadPosts, ReadAsUser, WriteAsUser]),
+        for (caller, expected) in [
+            (token(Permission::Read), &[WriteAsUser, ClearAsUser, Write, Admin][..]),
+            (token(Permission::Like), &[Export, ClearAsUser, Write, Admin]),
+            (token(Permission::Write), &[Admin]),
+            (token(Permission::Admin), &[]),
+            (Caller::User("ann".to_owned()), &[Read, Export, Write, Admin]),
         ] {
-            for required in [&readable[..], &[WriteAsUser, Write, Admin]].concat() {
-                assert_eq!(
-                    caller.has(required),
-                    opened.contains(&required),
-                    "{caller:?}, {required:?}"
-                );
-            }
+            let denied: Vec<_> = all.into_iter().filter(|&it| !caller.has(it)).collect();
+            assert_eq!(denied, expected, "{caller:?}");
         }
+    }
+
+    #[test]
+    fn logs_name_tokens_but_no_users() {
+        let token = |name: &str| Caller::Token { permission: Permission::Like, name: name.into() };
+        assert_eq!(token("web").log_name(), "web");
+        assert_eq!(token("").log_name(), "(unnamed)");
+        assert_eq!(Caller::User("ann".to_owned()).log_name(), "(JWT)");
     }
 
     #[test]
@@ -144,7 +174,7 @@ mod tests {
         assert!(token(Permission::Read).may_read_user("ann"));
         assert!(
             !token(Permission::Read).may_like_as("ann")
-                && token(Permission::Write).may_like_as("ann")
+                && token(Permission::Like).may_like_as("ann")
         );
     }
 

@@ -133,7 +133,7 @@ impl Entry {
         let (permission, rest) = word(line);
         // Don't quote the word: it may be a token that ended up here by mistake.
         let permission = Permission::from_name(permission).ok_or(
-            "must start with read, write, admin or #; copy the line from `likewise token`",
+            "must start with read, like, write, admin or #; copy the line from `likewise token`",
         )?;
         let (hash, name) = word(rest);
         let hash = hash.strip_prefix(HASH_PREFIX).and_then(of_hex).ok_or(

@@ -57,8 +57,8 @@ fn errors_name_the_line_and_quote_nothing() {
     let good = format!("read sha256:{HASH}\n");
     let long_name = "n".repeat(NAME_BYTES_MAX + 1);
     for (line, expected) in [
-        (format!("{TOKEN} sha256:{HASH}"), "must start with read, write, admin"),
-        (format!("Read sha256:{HASH}"), "must start with read, write, admin"),
+        (format!("{TOKEN} sha256:{HASH}"), "must start with read, like, write, admin"),
+        (format!("Read sha256:{HASH}"), "must start with read, like, write, admin"),
         (format!("read {TOKEN}"), "must have sha256: and 64 hexadecimal digits"),
         (format!("read {HASH}"), "must have sha256: and 64"),
         (format!("read sha256:{}", &HASH[1..]), "must have sha256: and 64"),

@@ -213,9 +213,9 @@ fn a_generated_token_works_from_a_file_and_from_a_variable() {
     let folder = tempfile::tempdir().unwrap();
     let (tokens, tokens_argument) = written(folder.path(), "tokens", &line("read", &token("read")));
     let mut node = Node::start(&folder.path().join("data"), &["--tokens-file", &tokens_argument]);
-    let made = run(&node, &["token", "write", "--name", "web shop"], &[]);
+    let made = run(&node, &["token", "like", "--name", "web shop"], &[]);
     let (token_made, made_line) = (made.stdout, String::from_utf8(made.stderr).unwrap());
-    assert!(made.status.success() && made_line.starts_with("write sha256:"), "{made_line}");
+    assert!(made.status.success() && made_line.starts_with("like sha256:"), "{made_line}");
     assert!(made_line.ends_with(" web shop\n"), "{made_line}");
     let (_, file) = written(folder.path(), "web.token", std::str::from_utf8(&token_made).unwrap());
     let like = ["like", "p", "ann", "--token-file", &file];
@@ -234,7 +234,7 @@ fn a_generated_token_works_from_a_file_and_from_a_variable() {
     let bench = ["bench", "--seconds", "1", "--connections", "2", "--token-file", &file];
     assert_eq!(ended(&node, &bench, &[]), (0, String::new()));
     for (arguments, right) in
-        [(&["like", "p", "ann"][..], "write"), (&["leave"], "admin"), (&["bench"], "write")]
+        [(&["like", "p", "ann"][..], "like"), (&["leave"], "admin"), (&["bench"], "like")]
     {
         let (code, error) = ended(&node, arguments, &variable);
         assert_eq!(code, 1, "{error}");
@@ -273,7 +273,7 @@ fn the_error_for_a_missing_token_says_how_to_pass_one() {
         assert_eq!(ended(&node, &["health"], &[(variable, value)]), (0, String::new()));
     }
     let (code, error) = ended(&node, &["token", "root"], &[]);
-    assert!(code == 2 && error.contains("possible values: read, write, admin"), "{error}");
+    assert!(code == 2 && error.contains("possible values: read, like, write, admin"), "{error}");
     let long = "n".repeat(65);
     let (code, error) = ended(&node, &["token", "read", "--name", &long], &[]);
     assert!(code == 1 && error.contains("at most 64 bytes"), "{error}");
