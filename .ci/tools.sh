@@ -1,0 +1,72 @@
+# shellcheck shell=bash
+# Installs the programs that a check needs, unless they are on PATH. Scripts source this file:
+#
+#   from_debian curl ip:iproute2              PROGRAM, or PROGRAM:PACKAGE; `:PACKAGE` for one without a program
+#   from_conda helm:kubernetes-helm=4         the same for conda-forge, where PACKAGE may have a version
+#   from_pypi ruff==0.17.8                    always these versions, in a virtual environment whose python3 is then on PATH
+#
+# Only Debian's packages change the machine, and need root or sudo. The others are kept in target/tools.
+
+tools_folder=${LIKEWISE_TOOLS:-$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)/target/tools}
+mkdir -p "$tools_folder"
+
+as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi; }
+
+from_debian() {
+    local wanted missing=()
+    for wanted in "$@"; do
+        case $wanted in
+            :*) [ "$(dpkg-query -Wf '${db:Status-Status}' "${wanted#:}" 2>/dev/null)" = installed ] ;;
+            *) command -v "${wanted%%:*}" >/dev/null ;;
+        esac || missing+=("${wanted#*:}")
+    done
+    [ "${#missing[@]}" != 0 ] || return 0
+    require_installer apt-get "${missing[@]}"
+    # The lock is for `update`, which doesn't wait for another one.
+    local apt=(flock /var/lib/apt env DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300)
+    as_root "${apt[@]}" update
+    as_root "${apt[@]}" install --yes --no-install-recommends "${missing[@]}" >/dev/null
+}
+
+from_conda() {
+    local wanted missing=()
+    for wanted in "$@"; do
+        command -v "${wanted%%:*}" >/dev/null || missing+=("${wanted#*:}")
+    done
+    [ "${#missing[@]}" != 0 ] || return 0
+    install_once conda_environment "${missing[@]}"
+    # At the end, so that the dependencies of the packages hide no program of the machine.
+    PATH=$PATH:$installed/bin
+}
+
+from_pypi() {
+    install_once python_environment "$@"
+    PATH=$installed/bin:$PATH
+}
+
+# Calls `$1 FOLDER PACKAGE...` unless the same call has succeeded before. Sets `installed` to the folder.
+install_once() {
+    installed=$tools_folder/$1-$(cksum <<<"$*" | cut -d ' ' -f 1)
+    (
+        flock 9
+        [ ! -e "$installed/complete" ] || exit 0
+        rm -rf "$installed"
+        "$1" "$installed" "${@:2}" >/dev/null && touch "$installed/complete"
+    ) 9>"$installed.lock"
+}
+
+conda_environment() {
+    require_installer micromamba "${@:2}"
+    micromamba create --yes --quiet --override-channels --channel conda-forge --prefix "$@"
+}
+
+python_environment() {
+    python3 -c 'import ensurepip' 2>/dev/null || from_debian :python3-venv
+    python3 -m venv "$1" && "$1/bin/pip" install --quiet --disable-pip-version-check "${@:2}"
+}
+
+require_installer() {
+    command -v "$1" >/dev/null && return
+    printf 'error: this check needs %s; put the programs on PATH, or install %s\n' "${*:2}" "$1" >&2
+    exit 1
+}
