@@ -24,6 +24,8 @@ use crate::config::settings::Settings;
 
 pub mod settings;
 pub mod error;
+mod home;
+mod size;
 mod access;
 pub mod edge;
 mod cluster;
@@ -125,7 +127,7 @@ impl Config {
     /// Never: the defaults set every field.
     pub fn new(settings: Settings) -> Result<Self, ConfigError> {
         let name_is_default = settings.name.is_none();
-        let settings = Settings::defaults().overlaid(&settings);
+        let settings = Settings::defaults().overlaid(&home::expanded(&settings)?);
         let set = "the defaults set every field";
         let cluster = cluster::cluster(&settings)?;
         let voters = votes::voters(&settings)?;

@@ -25,6 +25,14 @@ pub enum ConfigError {
         /// What is wrong.
         problem: String,
     },
+    /// A path begins with `~`, and the home folder that it means is unknown.
+    #[error("{setting} is {path:?}: can't find this home folder; use the full path")]
+    Home {
+        /// The setting, as in the settings file.
+        setting: String,
+        /// Its value.
+        path: String,
+    },
     /// A setting has an invalid value.
     #[error("{setting} is {value:?}: {remedy}")]
     Value {

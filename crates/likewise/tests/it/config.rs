@@ -61,6 +61,29 @@ fn flags_override_variables_and_variables_override_the_file() {
 }
 
 #[test]
+fn a_tilde_is_the_home_folder() {
+    let file = file("data = '~/likes'\ntokens-file = '~/tokens'\nname = '~'");
+    let config = Config::load(&Settings::default(), Some(file.path())).unwrap();
+    let home = std::env::home_dir().unwrap();
+    assert_eq!(config.data, Some(home.join("likes")));
+    assert_eq!(config.access.tokens_file, Some(home.join("tokens")));
+    assert_eq!(config.name, "~");
+    let problem = problem("data = '~ann/likes'");
+    assert_eq!(problem, "data is \"~ann/likes\": can't find this home folder; use the full path");
+}
+
+#[test]
+fn a_data_folder_named_tilde_stays_in_use() {
+    let folder = tempfile::tempdir().unwrap();
+    assert!(Node::start(&folder.path().join("~/likes"), &[]).stop().success());
+    let mut command = binary::command();
+    command.current_dir(&folder).env("HOME", folder.path());
+    command.args(["serve", "--data", "~/likes", "--http", "127.0.0.1:0", "--until-stdin-ends"]);
+    assert!(command.output().unwrap().status.success());
+    assert!(!folder.path().join("likes").exists());
+}
+
+#[test]
 fn an_unknown_key_is_reported_with_its_file() {
     let problem = problem("http = '127.0.0.1:1'\nhtpp = '127.0.0.1:2'\n");
     assert!(problem.starts_with("settings file FILE, line 2: "), "{problem}");
