@@ -25,7 +25,8 @@ pub(super) fn access(settings: &Settings) -> Result<AccessSettings, ConfigError>
             return Err(invalid("jwks-url", url, "set either this or jwks-file"));
         }
     }
-    let (jwt_issuer, jwt_audience) = (&settings.jwt_issuer, &settings.jwt_audience);
+    let jwt_issuer = &settings.jwt_issuer;
+    let jwt_audience = &settings.jwt_audience.as_ref().map(|all| all.join(","));
     for (setting, text) in [("jwt-issuer", jwt_issuer), ("jwt-audience", jwt_audience)] {
         let Some(text) = text else { continue };
         if jwks_file.is_none() && jwks_url.is_none() {
@@ -42,6 +43,22 @@ pub(super) fn access(settings: &Settings) -> Result<AccessSettings, ConfigError>
         jwt_issuer: jwt_issuer.clone(),
         jwt_audience: jwt_audience.clone(),
     })
+}
+
+/// Reads a setting that is a string, or a list of strings.
+pub(super) fn one_or_many<'de, D: serde::Deserializer<'de>>(
+    from: D,
+) -> Result<Option<Vec<String>>, D::Error> {
+    #[derive(serde::Deserialize)]
+    #[serde(untagged, expecting = "expected a string or a list of strings")]
+    enum Texts {
+        One(String),
+        Many(Vec<String>),
+    }
+    Ok(Some(match serde::Deserialize::deserialize(from)? {
+        Texts::One(text) => vec![text],
+        Texts::Many(texts) => texts,
+    }))
 }
 
 /// The warning for an address that other machines can reach and that needs no token.

@@ -117,16 +117,30 @@ pub struct Settings {
     pub jwks_file: Option<PathBuf>,
 
     /// URL of these keys, as identity providers publish them; the node fetches them again when they change
-    #[arg(long, env = "LIKEWISE_JWKS_URL", value_name = "URL")]
+    #[arg(long, env = "LIKEWISE_JWKS_URL", value_name = "URL", hide_env_values = true)]
     pub jwks_url: Option<String>,
+
+    /// PEM file with the certificates of the authorities to trust for --jwks-url, in place of the public ones
+    #[arg(long, env = "LIKEWISE_JWKS_CA_FILE", value_name = "FILE")]
+    pub jwks_ca_file: Option<PathBuf>,
 
     /// Required issuer (`iss`) of JWTs; not checked unless set
     #[arg(long, env = "LIKEWISE_JWT_ISSUER", value_name = "TEXT")]
     pub jwt_issuer: Option<String>,
 
-    /// Required audience (`aud`) of JWTs; unless set, JWTs with an audience are refused
-    #[arg(long, env = "LIKEWISE_JWT_AUDIENCE", value_name = "TEXT")]
-    pub jwt_audience: Option<String>,
+    /// Audience (`aud`) that JWTs must have; of several, one is enough. Unless set, JWTs with an audience are refused.
+    /// Can be repeated
+    #[arg(long, env = "LIKEWISE_JWT_AUDIENCE", value_name = "TEXT", value_delimiter = ',')]
+    #[serde(default, deserialize_with = "crate::config::access::one_or_many")]
+    pub jwt_audience: Option<Vec<String>>,
+
+    /// Claim that has the audience, if not `aud`: `client_id` for access tokens of Amazon Cognito
+    #[arg(long, env = "LIKEWISE_JWT_AUDIENCE_CLAIM", value_name = "NAME")]
+    pub jwt_audience_claim: Option<String>,
+
+    /// Claim that has the user's id, a string or an integer, if not `sub`
+    #[arg(long, env = "LIKEWISE_JWT_USER_CLAIM", value_name = "NAME")]
+    pub jwt_user_claim: Option<String>,
 
     /// Maximum number of client connections; further ones get status 503
     #[arg(long, env = "LIKEWISE_CONNECTIONS_MAX", value_name = "COUNT")]
@@ -234,8 +248,11 @@ impl Settings {
             tokens_file: None,
             jwks_file: None,
             jwks_url: None,
+            jwks_ca_file: None,
             jwt_issuer: None,
             jwt_audience: None,
+            jwt_audience_claim: None,
+            jwt_user_claim: None,
             connections_max: Some(10_000),
             idle_timeout: Some("75s".to_owned()),
             tls_certificate_file: None,

@@ -87,7 +87,7 @@ fn with_access_control(folder: &Path) -> Served {
         tokens_file: Some(tokens),
         jwks_file: Some(keys),
         jwt_issuer: Some("https://issuer.example".to_owned()),
-        jwt_audience: Some("likewise".to_owned()),
+        jwt_audience: Some(vec!["likewise".to_owned()]),
         ..Settings::default()
     };
     Served::start_with(Config::new(settings).unwrap())
