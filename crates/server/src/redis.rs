@@ -9,7 +9,7 @@
 //! In reading order: [`limits`] (every bound), [`request`] and [`reply`] (the protocol, RESP2 and
 //! RESP3), [`commands`] (the table of commands) and [`unsupported`] (why the others are missing),
 //! [`connected`] (all clients), [`connection`] (reading and writing), [`session`] (the state of a client), then the
-//! commands themselves: [`writes`] with [`timed_likes`], [`short_reads`], [`sets`], [`random_members`], [`combined_sets`], [`sorted_sets`]
+//! commands themselves: [`transaction`], [`writes`] with [`timed_likes`], [`short_reads`], [`sets`], [`random_members`], [`combined_sets`], [`sorted_sets`]
 //! with [`score`] and [`range`], [`lists`] (long replies) and [`fetched`] (those of other shards), [`scans`] with
 //! [`pattern`], [`greeting`], [`client`] and [`info`] with [`subcommands`].
 //!
@@ -45,6 +45,7 @@ mod unsupported;
 mod connected;
 mod connection;
 mod session;
+mod transaction;
 mod writes;
 mod timed_likes;
 mod short_reads;

@@ -12,3 +12,4 @@ mod scans;
 mod settings;
 mod shards;
 mod sorted_sets;
+mod transactions;

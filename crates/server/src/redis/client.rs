@@ -26,7 +26,7 @@ const SUBCOMMANDS: [Subcommand; 10] = [
 
 impl Session {
     pub(crate) fn client(&mut self, arguments: Arguments<'_>) -> Result<Next, CommandError> {
-        match subcommands::find("client", &SUBCOMMANDS, arguments)? {
+        match self.find_client_subcommand(arguments)? {
             "ID" => self.replies.count(self.client.number),
             "GETNAME" => match &self.client.label.lock().name {
                 name if name.is_empty() => self.replies.nothing(),
@@ -48,6 +48,18 @@ impl Session {
             },
         }
         Ok(Next::Continue)
+    }
+
+    /// Finds the subcommand and checks its arity and the client's permission.
+    pub(crate) fn find_client_subcommand(
+        &mut self,
+        arguments: Arguments<'_>,
+    ) -> Result<&'static str, CommandError> {
+        let subcommand = subcommands::find("client", &SUBCOMMANDS, arguments)?;
+        if matches!(subcommand, "LIST" | "KILL") {
+            self.check_permission(Acl::Admin)?;
+        }
+        Ok(subcommand)
     }
 
     fn set_library(&mut self, option: &[u8], value: &[u8]) -> Result<(), CommandError> {
@@ -81,7 +93,6 @@ impl Session {
 
     /// `CLIENT LIST [TYPE type | ID id…]`
     fn list_clients(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {
-        self.check_permission(Acl::Admin)?;
         let option = arguments.at(2).to_ascii_lowercase();
         let mut clients = self.client.all();
         match (option.as_slice(), arguments.len()) {
@@ -104,7 +115,6 @@ impl Session {
 
     /// `CLIENT KILL address`, or `CLIENT KILL option value…`
     fn kill_clients(&mut self, arguments: Arguments<'_>) -> Result<Next, CommandError> {
-        self.check_permission(Acl::Admin)?;
         let has_options = arguments.len() > 3;
         let filter = if has_options {
             Filter::parse(arguments)?

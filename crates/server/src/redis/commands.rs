@@ -65,10 +65,16 @@ pub(crate) enum Run {
     Zrevrange,
     Zrangebyscore,
     Zrevrangebyscore,
+    Zscan,
+    Multi,
+    Exec,
+    Discard,
     Del,
     Unlink,
     Type,
     Exists,
+    Ttl,
+    Pttl,
     Scan,
     Dbsize,
     Ping,
@@ -79,6 +85,10 @@ pub(crate) enum Run {
     Client,
     Command,
     Info,
+    Time,
+    Role,
+    Readonly,
+    Readwrite,
     Reset,
     Quit,
 }
@@ -90,6 +100,7 @@ pub(crate) enum Group {
     Generic,
     Set,
     SortedSet,
+    Transactions,
 }
 
 impl Group {
@@ -100,6 +111,7 @@ impl Group {
             Self::Generic => "generic",
             Self::Set => "set",
             Self::SortedSet => "sorted-set",
+            Self::Transactions => "transactions",
         }
     }
 
@@ -110,6 +122,7 @@ impl Group {
             Self::Generic => "@keyspace",
             Self::Set => "@set",
             Self::SortedSet => "@sortedset",
+            Self::Transactions => "@transaction",
         }
     }
 }
@@ -144,7 +157,7 @@ const ONE_KEY: [i64; 3] = [1, 1, 1];
 const ALL_KEYS: [i64; 3] = [1, -1, 1];
 
 /// All commands, the most frequent ones first.
-pub(crate) static COMMANDS: [Command; 40] = [
+pub(crate) static COMMANDS: [Command; 50] = [
     command("sadd", -3, Acl::Write, ONE_KEY, Run::Sadd, "Likes a post as one or more users."),
     command("srem", -3, Acl::Write, ONE_KEY, Run::Srem, "Unlikes a post as one or more users."),
     command(
@@ -267,6 +280,17 @@ pub(crate) static COMMANDS: [Command; 40] = [
         Run::Zrevrangebyscore,
         "Lists the users who liked a post within a period, the newest like first.",
     ),
+    command(
+        "zscan",
+        -3,
+        Acl::Read,
+        ONE_KEY,
+        Run::Zscan,
+        "Lists the users who like a post with the times of their likes, page by page.",
+    ),
+    command("multi", 1, Acl::Auth, NO_KEYS, Run::Multi, "Queues the next commands until EXEC."),
+    command("exec", 1, Acl::Auth, NO_KEYS, Run::Exec, "Runs queued commands, without isolation."),
+    command("discard", 1, Acl::Auth, NO_KEYS, Run::Discard, "Drops the queued commands."),
     command("del", -2, Acl::WriteAll, ALL_KEYS, Run::Del, "Removes all likes of posts."),
     command("unlink", -2, Acl::WriteAll, ALL_KEYS, Run::Unlink, "Removes all likes of posts."),
     command(
@@ -285,6 +309,8 @@ pub(crate) static COMMANDS: [Command; 40] = [
         Run::Exists,
         "Counts the given posts that have likes.",
     ),
+    command("ttl", 2, Acl::Read, ONE_KEY, Run::Ttl, "Returns -1 if the post has likes, else -2."),
+    command("pttl", 2, Acl::Read, ONE_KEY, Run::Pttl, "Returns -1 if the post has likes, else -2."),
     command(
         "scan",
         -2,
@@ -302,6 +328,10 @@ pub(crate) static COMMANDS: [Command; 40] = [
     command("client", -2, Acl::Auth, NO_KEYS, Run::Client, "Names or describes the connection."),
     command("command", -1, Acl::Auth, NO_KEYS, Run::Command, "Describes the commands."),
     command("info", -1, Acl::Auth, NO_KEYS, Run::Info, "Describes the node."),
+    command("time", 1, Acl::Auth, NO_KEYS, Run::Time, "Returns the time of the node."),
+    command("role", 1, Acl::Auth, NO_KEYS, Run::Role, "Returns master: every node accepts writes."),
+    command("readonly", 1, Acl::Auth, NO_KEYS, Run::Readonly, "Has no effect."),
+    command("readwrite", 1, Acl::Auth, NO_KEYS, Run::Readwrite, "Has no effect."),
     command("reset", 1, Acl::NoAuth, NO_KEYS, Run::Reset, "Resets the connection."),
     command("quit", -1, Acl::NoAuth, NO_KEYS, Run::Quit, "Closes the connection."),
 ];
@@ -326,12 +356,19 @@ impl Command {
     /// The group of the command in the documentation of Redis.
     pub(crate) fn group(&self) -> Group {
         match self.run {
-            Run::Scan | Run::Dbsize => Group::Generic,
+            Run::Scan | Run::Dbsize | Run::Ttl | Run::Pttl => Group::Generic,
+            Run::Multi | Run::Exec | Run::Discard => Group::Transactions,
             Run::Sintercard => Group::Set,
             _ if self.keys == NO_KEYS => Group::Connection,
             _ if self.name.starts_with('z') => Group::SortedSet,
             _ => Group::Set,
         }
+    }
+
+    /// Whether the command is exempt from temporary errors. After a failed `MULTI`, the next commands of the pipeline
+    /// would run at once. After a failed `DISCARD`, they would be queued.
+    pub(crate) const fn must_not_fail(&self) -> bool {
+        matches!(self.run, Run::Multi | Run::Discard)
     }
 
     /// Whether the command accepts this number of arguments.

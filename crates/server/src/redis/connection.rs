@@ -12,6 +12,7 @@ use std::task::{Context, Poll, ready};
 
 use bytes::{Buf, BytesMut};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::task::coop::consume_budget;
 use tokio::time::timeout;
 
 use crate::metrics::redis::QueuedBytes;
@@ -19,8 +20,10 @@ use crate::redis::limits::{
     CLOSE_TIME, IDLE_BUFFER_BYTES_MAX, QUEUE_BYTES_MAX, QUEUES_BYTES_MAX, READ_BYTES,
     REPLY_BYTES_MAX,
 };
+use crate::redis::lists::List;
 use crate::redis::request::{ProtocolError, Requests};
 use crate::redis::session::{Next, Session};
+use crate::redis::transaction::Queue;
 
 struct Connection<S> {
     stream: S,
@@ -114,9 +117,11 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
             }
             match self.session.run(self.requests.arguments(&self.input)).await {
                 Next::Continue => {}
-                Next::List(mut list) => {
-                    while self.session.write_list_part(&mut list) {
-                        self.make_room().await?;
+                Next::List(list) => self.write_list(list).await?,
+                Next::Exec(queue) => {
+                    // Boxing keeps the future of each connection small.
+                    if !Box::pin(self.exec(*queue)).await? {
+                        return Ok(false);
                     }
                 }
                 Next::Close => return Ok(false),
@@ -129,6 +134,31 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
             self.input = BytesMut::new();
         }
         Ok(true)
+    }
+
+    /// Runs all commands of a transaction, even after one that closes the connection. Returns whether it stays open.
+    async fn exec(&mut self, mut queue: Queue) -> io::Result<bool> {
+        let mut stays_open = true;
+        while let Some(arguments) = queue.next_command() {
+            match self.session.run(arguments).await {
+                Next::Continue => {}
+                Next::List(list) => self.write_list(list).await?,
+                Next::Exec(_) => unreachable!("EXEC is never queued"),
+                Next::Close => stays_open = false,
+            }
+            self.make_room().await?;
+            // A long queue of reads never waits, and would keep other clients from this thread.
+            consume_budget().await;
+        }
+        self.session.flush().await;
+        Ok(stays_open)
+    }
+
+    async fn write_list(&mut self, mut list: List) -> io::Result<()> {
+        while self.session.write_list_part(&mut list) {
+            self.make_room().await?;
+        }
+        Ok(())
     }
 
     /// Pauses the commands while many replies are queued, unless the client is still sending.

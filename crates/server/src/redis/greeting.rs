@@ -123,6 +123,7 @@ impl Session {
 
     /// `RESET`: returns the connection to its initial state, unauthenticated and with RESP2.
     pub(crate) fn reset(&mut self) {
+        self.transaction = None;
         self.log_out();
         let mut label = self.client.label.lock();
         label.name.clear();

@@ -1,6 +1,7 @@
-//! `COMMAND` and `INFO`.
+//! Commands that describe the node: `COMMAND`, `INFO`, `TIME` and `ROLE`.
 
 use std::fmt::Write;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use likewise_replica::query::scans::LikedPostsTotal;
 
@@ -14,7 +15,7 @@ use crate::redis::subcommands::{self, Subcommand};
 /// The version of Redis that the replies are compatible with. Clients use it to detect features.
 const AS_REDIS: &str = "7.2.0";
 
-const SUBCOMMANDS: [Subcommand; 5] =
+pub(crate) const SUBCOMMANDS: [Subcommand; 5] =
     [("COUNT", 2), ("DOCS", -2), ("GETKEYS", -4), ("INFO", -2), ("LIST", 2)];
 
 impl Session {
@@ -61,6 +62,22 @@ impl Session {
             }
         }
         Ok(())
+    }
+
+    /// Seconds since 1970, and microseconds within the second.
+    pub(crate) fn time(&mut self) {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        self.replies.list(2);
+        self.replies.text(now.as_secs().to_string());
+        self.replies.text(now.subsec_micros().to_string());
+    }
+
+    /// Every node accepts writes, so it answers like a master without replicas.
+    pub(crate) fn role(&mut self) {
+        self.replies.list(3);
+        self.replies.text("master");
+        self.replies.integer(0);
+        self.replies.list(0);
     }
 
     /// The fields that clients and tools expect. All other metrics are at `/metrics`.

@@ -1,4 +1,4 @@
-//! `SSCAN` lists the users who like a post, and `SCAN` all posts, page by page.
+//! `SSCAN` and `ZSCAN` list the users who like a post, and `SCAN` all posts, page by page.
 //!
 //! Cursors contain the numbers that a process has assigned to users and posts. So a cursor from another node, or from
 //! before a restart, is an error. If another shard holds the post, its node there has issued the cursor, and goes on as
@@ -9,19 +9,43 @@ use std::collections::BTreeSet;
 use likewise_replica::query::scans::{LikedPostsTotal, ScanLikers, ScanPosts, ScannedPage};
 use likewise_replica::shards::{Shard, Shards};
 use likewise_state::combined::Combination;
-use likewise_state::id::Kind;
+use likewise_state::id::{Kind, UserId};
 use likewise_state::post_scan::{CURSOR_BITS, SLOT_POSTS_MAX};
 use likewise_state::slot::SLOTS;
 
 use crate::redis::limits::{SCAN_PAGE_MAX, SCAN_PAGE_MIN};
 use crate::redis::pattern::matches;
 use crate::redis::request::{Arguments, number};
+use crate::redis::score;
 use crate::redis::session::{CommandError, Session};
-use crate::redis::sets::{NOT_AN_INTEGER, SYNTAX_ERROR, post, try_again};
+use crate::redis::sets::{NOT_AN_INTEGER, SYNTAX_ERROR, post, try_again, user};
 
 impl Session {
     /// Returns a page of members. Users who are members during the whole scan appear on at least one page.
     pub(crate) async fn sscan(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {
+        let (names, cursor) = self.scan_members(arguments).await?;
+        self.write_page(&names, cursor);
+        Ok(())
+    }
+
+    /// Like `SSCAN`, with the score after each member. Here scores are strings in RESP3 too, as in Redis.
+    pub(crate) async fn zscan(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {
+        let (names, cursor) = self.scan_members(arguments).await?;
+        let users: Vec<UserId<'_>> =
+            names.iter().map(|name| user(name.as_bytes())).collect::<Result<_, _>>()?;
+        let values = self.values(post(arguments.at(1))?, &users).await?;
+        // A user may have unliked the post between the two reads.
+        let members = names.into_iter().zip(values).filter(|(_, value)| value.liked());
+        let items = members.flat_map(|(name, value)| [name, score::of(value.at()).to_string()]);
+        self.write_page(&Vec::from_iter(items), cursor);
+        Ok(())
+    }
+
+    /// Reads a page of members, and the next cursor.
+    async fn scan_members(
+        &self,
+        arguments: Arguments<'_>,
+    ) -> Result<(Vec<String>, u64), CommandError> {
         let post = post(arguments.at(1))?;
         let cursor = cursor(arguments.at(2))?;
         let options = match Options::parse(arguments, 3) {
@@ -32,7 +56,7 @@ impl Session {
         let (posts, kind, limit) = (vec![post], Kind::LIKE, options.limit());
         let combination = Combination::Union;
         let page = self.read(&ScanLikers { posts, kind, combination, cursor, limit }).await?;
-        self.write_page(page, options.pattern)
+        matching(page, options.pattern)
     }
 
     /// Returns a page of posts. Posts that have likes during the whole scan appear on at least one page.
@@ -43,7 +67,9 @@ impl Session {
         if options.is_other_type {
             page = page.map(|_| (Vec::new(), 0));
         }
-        self.write_page(page, options.pattern)
+        let (names, cursor) = matching(page, options.pattern)?;
+        self.write_page(&names, cursor);
+        Ok(())
     }
 
     /// Reads a page of posts. Shards are read one after the other, in the order of their first slots. The position in a
@@ -71,21 +97,21 @@ impl Session {
         Ok(())
     }
 
-    fn write_page(
-        &mut self,
-        page: ScannedPage,
-        pattern: Option<&[u8]>,
-    ) -> Result<(), CommandError> {
-        let (mut names, cursor) = page.ok_or(
-            "ERR the cursor is from another node, or from before a restart; start again with 0",
-        )?;
-        names.retain(|name| pattern.is_none_or(|pattern| matches(pattern, name.as_bytes())));
+    fn write_page(&mut self, items: &[String], cursor: u64) {
         self.replies.list(2);
         self.replies.text(cursor.to_string());
-        self.replies.list(names.len());
-        names.iter().for_each(|name| self.replies.text(name));
-        Ok(())
+        self.replies.list(items.len());
+        items.iter().for_each(|item| self.replies.text(item));
     }
+}
+
+/// The names on a page that match the pattern, and the next cursor.
+fn matching(page: ScannedPage, pattern: Option<&[u8]>) -> Result<(Vec<String>, u64), CommandError> {
+    let (mut names, cursor) = page.ok_or(
+        "ERR the cursor is from another node, or from before a restart; start again with 0",
+    )?;
+    names.retain(|name| pattern.is_none_or(|pattern| matches(pattern, name.as_bytes())));
+    Ok((names, cursor))
 }
 
 /// The first slot of the shard that is scanned after this one, or 0 after the last one.
@@ -101,7 +127,7 @@ fn cursor(text: &[u8]) -> Result<u64, CommandError> {
     cursor.ok_or_else(|| "ERR invalid cursor".into())
 }
 
-/// The options of `SSCAN` and `SCAN`.
+/// The options of a scan.
 #[derive(Default)]
 struct Options<'a> {
     count: usize,

@@ -16,6 +16,7 @@ use crate::redis::lists::List;
 use crate::redis::reply::{Replies, Wanted};
 use crate::redis::request::{Arguments, Bounds};
 use crate::redis::short_reads::PendingReads;
+use crate::redis::transaction::{Queue, Transaction};
 use crate::redis::unsupported;
 use crate::redis::writes::Pending;
 
@@ -25,6 +26,8 @@ pub(crate) enum Next {
     Continue,
     /// Write a long list piece by piece, then continue.
     List(List),
+    /// Run the commands of a transaction, then continue.
+    Exec(Box<Queue>),
     /// Close.
     Close,
 }
@@ -36,6 +39,7 @@ pub(crate) struct Session {
     pub(crate) replies: Replies,
     pub(crate) pending: Pending,
     pub(crate) reads: PendingReads,
+    pub(crate) transaction: Option<Transaction>,
     pub(crate) rng: SmallRng,
     login: Option<Login>,
 }
@@ -57,6 +61,7 @@ impl Session {
             replies: Replies::default(),
             pending: Pending::default(),
             reads: PendingReads::default(),
+            transaction: None,
             // Predicting these numbers gains an attacker nothing.
             rng: SmallRng::seed_from_u64(api.node.state().instance_id() ^ client.number),
             client,
@@ -75,7 +80,7 @@ impl Session {
         self.login.is_none() && !self.api.access.is_open()
     }
 
-    /// Runs one command. Its reply may be pending until [`Self::flush`].
+    /// Runs or queues one command. Its reply may be pending until [`Self::flush`].
     pub(crate) async fn run(&mut self, arguments: Arguments<'_>) -> Next {
         if self.replies.wanted == Wanted::AllButThis {
             // The reply to the last command may still be pending. It is not wanted, but later ones are.
@@ -87,8 +92,14 @@ impl Session {
         }
         let command = match self.find_command(arguments) {
             Ok(command) => command,
-            Err(error) => return self.fail(&error).await,
+            Err(error) => return self.reject(arguments, &error).await,
         };
+        if self.must_queue(command) {
+            return match self.queue(command, arguments) {
+                Ok(()) => Next::Continue,
+                Err(error) => self.reject(arguments, &error).await,
+            };
+        }
         self.api.metrics.redis.count(command);
         self.client.note(command);
         let done = match command.run {
@@ -123,7 +134,8 @@ impl Session {
         self.flush_writes().await;
     }
 
-    async fn fail(&mut self, error: &str) -> Next {
+    /// Replies with an error.
+    pub(crate) async fn fail(&mut self, error: &str) -> Next {
         self.flush().await;
         self.api.metrics.redis.errors.inc();
         self.replies.error(error);
@@ -139,6 +151,7 @@ impl Session {
             Run::Srandmember => return self.srandmember(arguments).await,
             Run::Sinter | Run::Sunion | Run::Sdiff => return self.combine(run, arguments).await,
             Run::Sintercard => self.sintercard(arguments).await?,
+            Run::Zscan => self.zscan(arguments).await?,
             Run::Zmscore => self.zmscore(arguments).await?,
             Run::Zcount => self.zcount(arguments).await?,
             Run::Zrank | Run::Zrevrank => self.zrank(run, arguments).await?,
@@ -150,6 +163,10 @@ impl Session {
             Run::Exists => self.exists(arguments).await?,
             Run::Scan => self.scan(arguments).await?,
             Run::Dbsize => self.dbsize().await?,
+            Run::Ttl | Run::Pttl => self.ttl(arguments).await?,
+            Run::Multi => self.multi()?,
+            Run::Exec => return self.exec(),
+            Run::Discard => self.discard()?,
             Run::Ping => self.ping(arguments)?,
             Run::Echo => self.replies.text(arguments.at(1)),
             Run::Hello => self.hello(arguments)?,
@@ -158,6 +175,9 @@ impl Session {
             Run::Client => return self.client(arguments),
             Run::Command => self.command(arguments)?,
             Run::Info => self.info(arguments).await?,
+            Run::Time => self.time(),
+            Run::Role => self.role(),
+            Run::Readonly | Run::Readwrite => self.replies.word("OK"),
             Run::Reset => self.reset(),
             Run::Quit => {
                 self.replies.word("OK");
@@ -182,7 +202,9 @@ impl Session {
             let text = format!("ERR wrong number of arguments for '{}' command", command.name);
             return Err(text.into());
         }
-        self.check_permission(command.acl)?;
+        if !command.must_not_fail() || self.must_authenticate() {
+            self.check_permission(command.acl)?;
+        }
         Ok(command)
     }
 
@@ -219,7 +241,9 @@ impl Session {
         if let Some(token) = self.login.as_ref().filter(|it| is_stale(it)).map(|it| &it.token) {
             let token = token.clone();
             self.authenticate(&token).map_err(|denial| {
-                self.login = None;
+                if denial != Denial::KeysUnavailable {
+                    self.login = None;
+                }
                 self.denied("NOAUTH", &denial)
             })?;
         }
@@ -248,6 +272,7 @@ impl Session {
     /// The error reply to a denied command, which is counted.
     pub(crate) fn denied(&self, code: &str, denial: &Denial) -> CommandError {
         self.api.metrics.count_denied(denial.reason());
+        let code = if *denial == Denial::KeysUnavailable { "TRYAGAIN" } else { code };
         format!("{code} {denial}").into()
     }
 }

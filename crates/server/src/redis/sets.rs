@@ -102,6 +102,13 @@ impl Session {
         Ok(())
     }
 
+    /// `TTL` and `PTTL`: -1 stands for a key that never expires, and -2 for a missing key.
+    pub(crate) async fn ttl(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {
+        let exists = self.count(post(arguments.at(1))?).await? > 0;
+        self.replies.integer(if exists { -1 } else { -2 });
+        Ok(())
+    }
+
     pub(crate) async fn exists(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {
         let counts = self.counts(arguments.from(1).map(post).collect::<Result<_, _>>()?).await?;
         self.replies.count(counts.iter().filter(|&&likes| likes > 0).count() as u64);

@@ -5,6 +5,7 @@ use likewise_replica::query::users::ValuesOfUsers;
 use likewise_state::id::{Kind, PostId, UserId};
 use likewise_state::newest::TimedUser;
 use likewise_state::state::State;
+use likewise_state::value::Value;
 
 use crate::redis::commands::Run;
 use crate::redis::fetched::Fetched;
@@ -19,16 +20,26 @@ use crate::redis::sets::{SYNTAX_ERROR, like, post, user};
 
 impl Session {
     pub(crate) async fn zmscore(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {
-        let (post, kind) = (post(arguments.at(1))?, Kind::LIKE);
+        let post = post(arguments.at(1))?;
         let users: Vec<UserId<'_>> = arguments.from(2).map(user).collect::<Result<_, _>>()?;
-        let mut values = Vec::with_capacity(users.len());
-        for users in users.chunks(ASKED_MAX) {
-            let users = users.to_vec();
-            values.extend(self.read(&ValuesOfUsers { post, kind, users }).await?);
-        }
+        let values = self.values(post, &users).await?;
         self.replies.list(values.len());
         values.into_iter().for_each(|value| score::write(&mut self.replies, value));
         Ok(())
+    }
+
+    /// Whether each of some users likes a post, and since when.
+    pub(crate) async fn values(
+        &self,
+        post: PostId<'_>,
+        users: &[UserId<'_>],
+    ) -> Result<Vec<Value>, CommandError> {
+        let mut values = Vec::with_capacity(users.len());
+        for users in users.chunks(ASKED_MAX) {
+            let users = users.to_vec();
+            values.extend(self.read(&ValuesOfUsers { post, kind: Kind::LIKE, users }).await?);
+        }
+        Ok(values)
     }
 
     pub(crate) async fn zcount(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {

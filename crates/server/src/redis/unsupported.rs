@@ -15,7 +15,7 @@ pub(crate) fn reason(name: &str) -> Option<&'static str> {
     Some(match name {
         "FLUSHDB" | "FLUSHALL" => "likes can only be removed per post; name the posts in DEL",
         "SPOP" => "likes can only be removed per user; name the users in SREM",
-        "EXPIRE" | "PEXPIRE" | "EXPIREAT" | "PEXPIREAT" | "PERSIST" | "TTL" | "PTTL" => {
+        "EXPIRE" | "PEXPIRE" | "EXPIREAT" | "PEXPIREAT" | "PERSIST" => {
             "likes do not expire; remove them with SREM"
         }
         "SMOVE" | "SINTERSTORE" | "SUNIONSTORE" | "SDIFFSTORE" | "ZINTERSTORE" | "ZUNIONSTORE"
@@ -27,16 +27,16 @@ pub(crate) fn reason(name: &str) -> Option<&'static str> {
             "likes can only be removed per user; name the users in ZREM"
         }
         "ZINCRBY" => "a score is the time of a like; set it with ZADD",
-        "ZSCAN" | "ZRANDMEMBER" => {
-            "use SSCAN or SRANDMEMBER, and ZMSCORE for the times of these likes"
-        }
+        "ZRANDMEMBER" => "use SRANDMEMBER, and ZMSCORE for the times of these likes",
         "ZRANGEBYLEX" | "ZREVRANGEBYLEX" | "ZLEXCOUNT" => LEX,
         "ZINTER" | "ZUNION" | "ZDIFF" | "ZINTERCARD" => {
             "posts are combined without times; use SINTER, SUNION, SDIFF or SINTERCARD"
         }
-        "MULTI" | "EXEC" | "DISCARD" | "WATCH" | "UNWATCH" => {
-            "there are no transactions; use a plain pipeline, which is safe to retry \
-             (redis-py: pipeline(transaction=False))"
+        "WATCH" | "UNWATCH" => {
+            "transactions have no isolation; for a conditional write use ZADD with NX, XX, GT or LT"
+        }
+        "CLUSTER" | "ASKING" | "SENTINEL" => {
+            "every node answers for all posts; connect with a client for a single server"
         }
         "EVAL" | "EVALSHA" | "FCALL" | "SCRIPT" | "FUNCTION" => "there are no scripts",
         "SUBSCRIBE" | "PSUBSCRIBE" | "SSUBSCRIBE" | "PUBLISH" => {
@@ -48,7 +48,7 @@ pub(crate) fn reason(name: &str) -> Option<&'static str> {
         "SAVE" | "BGSAVE" | "BGREWRITEAOF" | "LASTSAVE" | "DUMP" => {
             "acknowledged likes are on disk already; for a copy use `likewise backup`"
         }
-        "CONFIG" | "ACL" | "SHUTDOWN" | "REPLICAOF" | "SLAVEOF" | "CLUSTER" | "FAILOVER" => {
+        "CONFIG" | "ACL" | "SHUTDOWN" | "REPLICAOF" | "SLAVEOF" | "FAILOVER" => {
             "configure the node with `likewise serve`, and see `likewise members`"
         }
         "WAIT" | "WAITAOF" => {

@@ -31,7 +31,7 @@ fn a_client_must_authenticate_first() {
     assert_eq!(client.say(&format!("AUTH {reader}")), "+OK");
     assert_eq!(client.say("SCARD p"), "0");
     let reply = client.say("SADD p ann");
-    assert!(reply.starts_with("-NOPERM ") && reply.contains("write"), "{reply}");
+    assert!(reply.starts_with("-NOPERM ") && reply.contains("like"), "{reply}");
     let reply = client.say(&format!("HELLO 3 AUTH default {writer}"));
     assert!(reply.starts_with("(\"server\" "), "{reply}");
     assert_eq!(client.say("SADD p ann"), "1");
@@ -96,4 +96,27 @@ fn commands_of_unauthenticated_clients_are_limited_in_size() {
         Reply::Error("ERR Protocol error: unauthenticated bulk length".to_owned())
     );
     assert!(client.try_reply().is_err());
+}
+
+#[test]
+fn a_transaction_needs_the_permissions_of_its_commands() {
+    let folder = tempfile::tempdir().unwrap();
+    let (liker, writer) = (token("liker"), token("writer"));
+    let (_, argument) =
+        written(folder.path(), "tokens", &(line("like", &liker) + &line("write", &writer)));
+    let node = node(&["--tokens-file", &argument]);
+    let mut client = Client::of(&node);
+    assert_eq!(client.say("MULTI"), "-NOAUTH Authentication required.");
+    assert_eq!(client.say(&format!("AUTH {liker}")), "+OK");
+    assert_eq!(client.say("SADD p ann"), "1");
+    for denied in ["DEL p", "UNLINK p", "CLIENT LIST"] {
+        let replies = [denied, "MULTI", "SADD p bob", denied, "EXEC"].map(|line| client.say(line));
+        let codes = replies.each_ref().map(|reply| reply.split(' ').next().unwrap());
+        assert_eq!(codes, ["-NOPERM", "+OK", "+QUEUED", "-NOPERM", "-EXECABORT"]);
+    }
+    // The permission is checked again when the command runs.
+    let lines = [&format!("AUTH {writer}"), "MULTI", &format!("AUTH {liker}"), "DEL p", "EXEC"];
+    let replies = lines.map(|line| client.say(line));
+    assert!(replies[4].starts_with("[+OK -NOPERM "), "{replies:?}");
+    assert_eq!(client.say("SMEMBERS p"), r#"["ann"]"#);
 }

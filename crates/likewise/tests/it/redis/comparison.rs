@@ -42,6 +42,10 @@ const TEMPLATES: &[&str] = &[
     "ZREVRANGE <sorted> <rank> <rank> WITHSCORES",
     "ZRANGEBYSCORE <sorted> <bound> <bound> LIMIT <rank> <rank>",
     "ZREVRANGEBYSCORE <sorted> <bound> <bound> WITHSCORES",
+    "ZSCAN <sorted> 0 MATCH <pattern>",
+    "TTL <set>",
+    "PTTL <sorted>",
+    "ROLE",
     "DEL <set> <sorted>",
     "UNLINK <set>",
     "TYPE <set>",
@@ -221,7 +225,7 @@ pub(super) fn random_command(rng: &mut SmallRng) -> Vec<&'static str> {
 /// Sends a command to both servers. Returns the reason if their replies differ.
 fn compare(clients: &mut [Client; 2], arguments: &[&str]) -> Option<&'static str> {
     // Members have no order.
-    let is_unordered = arguments[0].starts_with('S');
+    let is_unordered = arguments[0].starts_with('S') || arguments[0] == "ZSCAN";
     let [node, redis] = clients.each_mut().map(|client| {
         client.send(&command(arguments));
         String::from_utf8(client.raw_reply(is_unordered).unwrap()).unwrap()

@@ -4,7 +4,7 @@ use std::process::Output;
 
 use likewise_harness::node::Setup;
 
-use super::client::{Client, node, port};
+use super::client::{Client, node, port, texts};
 
 /// The error of a node that does not start with these settings.
 fn start_error(more: &[&str]) -> String {
@@ -57,4 +57,14 @@ fn all_commands_are_described() {
     let info = client.say("INFO");
     assert!(info.contains("role:master") && info.contains("server_name:likewise"), "{info}");
     assert!(!client.say("INFO clients").contains("role:master"));
+}
+
+#[test]
+fn the_time_is_that_of_the_machine() {
+    let node = node(&[]);
+    let now = || std::time::UNIX_EPOCH.elapsed().unwrap().as_micros();
+    let before = now();
+    let time = texts(Client::of(&node).ask(&["TIME"]));
+    let [seconds, micros] = [0, 1].map(|at| time[at].parse::<u128>().unwrap());
+    assert!((before..=now()).contains(&(seconds * 1_000_000 + micros)), "{time:?}");
 }

@@ -17,7 +17,7 @@ use crate::sharded;
 const POSTS: [&str; 4] = ["p0", "p1", "p2", "p3"];
 
 /// Commands that read one post.
-const READS: [&str; 16] = [
+const READS: [&str; 18] = [
     "SMEMBERS <post>",
     "SSCAN <post> 0",
     "SRANDMEMBER <post> 9",
@@ -32,12 +32,14 @@ const READS: [&str; 16] = [
     "ZCOUNT <post> 2 3",
     "ZRANK <post> bob",
     "ZRANGE <post> 0 -1 WITHSCORES",
+    "ZSCAN <post> 0 MATCH bob",
+    "TTL <post>",
     "TYPE <post>",
     "EXISTS <post> <post>",
 ];
 
 /// Starts nodes in memory. The first letter of a name is the shard.
-fn cluster(names: &[&str]) -> (Vec<Node>, TempDir) {
+pub(super) fn cluster(names: &[&str]) -> (Vec<Node>, TempDir) {
     let (nodes, folder) = sharded::start(names, &["--redis", "127.0.0.1:0", "--in-memory"]);
     wait_until_formed(&nodes.iter().collect::<Vec<_>>());
     (nodes, folder)
@@ -46,7 +48,7 @@ fn cluster(names: &[&str]) -> (Vec<Node>, TempDir) {
 /// The bytes of the reply. The members of sets are sorted, because they have no order.
 fn reply(client: &mut Client, arguments: &[&str]) -> String {
     client.send(&command(arguments));
-    let is_set = arguments[0].starts_with('S');
+    let is_set = arguments[0].starts_with('S') || arguments[0] == "ZSCAN";
     String::from_utf8(client.raw_reply(is_set).unwrap()).unwrap()
 }
 
@@ -193,6 +195,9 @@ fn long_lists_are_complete_at_every_node() {
             all.sort_unstable();
             all
         });
+        let scanned = scan(&mut clients, &["ZSCAN", post, "<cursor>"]);
+        let ranged = texts(whole.ask(&["ZRANGE", post, "0", "-1", "WITHSCORES"]));
+        assert!(BTreeSet::from_iter(scanned.chunks(2)) == BTreeSet::from_iter(ranged.chunks(2)));
         let some = texts(clients[0].ask(&["SRANDMEMBER", post, "2400"]));
         assert_eq!(BTreeSet::from_iter(some).len(), 2_400);
         assert_eq!(texts(clients[0].ask(&["SRANDMEMBER", post, "-5000"])).len(), 5_000);
@@ -287,6 +292,9 @@ fn the_posts_of_a_lost_shard_are_errors_and_the_others_are_not() {
     let replies = [0; 3].map(|_| clients[0].reply().to_string());
     assert!(replies[0] == "1" && replies[2] == "1", "{replies:?}");
     assert!(replies[1].starts_with("-TRYAGAIN no node of shard"), "{replies:?}");
+    let lines = ["MULTI", &format!("SADD {lost} kim"), &format!("SADD {kept} kim"), "EXEC"];
+    let [.., reply] = lines.map(|line| clients[0].say(line));
+    assert!(reply.starts_with("[-TRYAGAIN ") && reply.ends_with(" 1]"), "{reply}");
     let info = clients[0].text(&["INFO"]);
     assert!(info.contains("role:master") && !info.contains("db0:"), "{info}");
 }
