@@ -11,6 +11,7 @@ use likewise_access::AccessSettings;
 use likewise_journal::journal::Durability;
 use likewise_journal::limits::NODE_BYTES_MAX;
 use likewise_node::cluster::handshake::Versions;
+use likewise_node::memory::MEMORY_MAX_MIN;
 use likewise_node::traces::config::TraceConfig;
 use likewise_replica::quorum::voters::Voters;
 use likewise_replica::shards::OwnShard;
@@ -63,6 +64,10 @@ pub struct Config {
     pub durability: Durability,
     /// The time until no file has the id of an erased user any more.
     pub erase_within: Duration,
+    /// The memory limit in bytes, or `None` for a share of what the system allows.
+    pub memory_max: Option<u64>,
+    /// The nodes of its shard that a new node waits for, including itself.
+    pub expect_nodes: usize,
     /// The name of the cluster.
     pub cluster_name: String,
     /// How to reach other nodes, or `None` for a single node.
@@ -135,6 +140,9 @@ impl Config {
         let edge = edge::edge(&settings)?;
         let access = access::access(&settings)?;
         let traces = tracing::traces(&settings)?;
+        let expect_nodes = cluster::expect_nodes(&settings)?;
+        let memory_max =
+            settings.memory_max.map(|max| size::size("memory-max", &max, MEMORY_MAX_MIN));
         let in_memory = settings.in_memory.expect(set);
         let data = settings.data.expect(set);
         let connections_max = settings.connections_max.expect(set);
@@ -156,6 +164,8 @@ impl Config {
             data: (!in_memory).then_some(data),
             durability: durability(&settings.durability.expect(set))?,
             erase_within: erase_within(&settings.erase_within.expect(set))?,
+            memory_max: memory_max.transpose()?,
+            expect_nodes,
             cluster_name: name("cluster-name", settings.cluster_name.expect(set))?,
             access,
             connections_max: connections_max as usize,

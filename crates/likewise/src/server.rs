@@ -23,7 +23,8 @@ use likewise_journal::store::StoreId;
 use likewise_journal::voter_state::VOTER_STATE_NAME;
 use likewise_node::cluster::faults::Faults;
 use likewise_node::cluster::secret::Secret;
-use likewise_node::cluster::{Cluster, Sockets, StartOptions};
+use likewise_node::cluster::{Cluster, Sockets, StartOptions, joining};
+use likewise_node::memory::MemoryLimit;
 use likewise_node::node::{Node, NodeThread};
 use likewise_node::traces::Traces;
 use likewise_replica::member::{NodeId, Peer};
@@ -112,9 +113,7 @@ impl Server {
         let voting = voting(&config, recovery.as_ref(), &me)?;
         let (node, thread) =
             Node::start(me.node, me.name.clone(), state, journal, voting, config.own_shard.clone());
-        if let Some(traces) = &config.traces {
-            node.trace(Traces::start(traces, &me.name).map_err(StartError::Traces)?);
-        }
+        configure(&node, &config)?;
         let name = config.cluster_name.clone();
         let cluster = match bound {
             Some((settings, sockets, advertise)) => {
@@ -227,6 +226,18 @@ impl Server {
             .unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
             .map_err(StartError::Journal)
     }
+}
+
+/// Applies the settings that must be in force before the first link or request.
+fn configure(node: &Node, config: &Config) -> Result<(), StartError> {
+    if let Some(limit) = MemoryLimit::new(config.memory_max) {
+        node.limit_memory(limit);
+    }
+    if let Some(traces) = &config.traces {
+        node.trace(Traces::start(traces, node.name()).map_err(StartError::Traces)?);
+    }
+    joining::expect_nodes(node, config.expect_nodes, config.data.as_deref())
+        .map_err(StartError::Joining)
 }
 
 /// Serves Redis clients, if there is a port for them.

@@ -14,6 +14,7 @@
 //! |---|---|
 //! | `gossip` | the task that owns the membership (SWIM), its timers and the UDP socket |
 //! | `seeds` | resolves the addresses through which a node joins |
+//! | [`joining`] | keeps a new node from serving likes before it has met its peers |
 //! | `links` | keeps a link to each member, and accepts the links that peers open |
 //! | `link` | carries messages over one link |
 //! | [`secret`], [`key_file`] | the keys of the cluster, and the file that they come from |
@@ -75,6 +76,7 @@ pub mod handshake;
 pub mod stream;
 pub mod link_error;
 pub mod seeds;
+pub mod joining;
 mod gossip;
 pub(crate) mod hello;
 mod handshake_limit;
@@ -172,6 +174,8 @@ pub struct MemberView {
     pub sync: Option<SyncState>,
     /// About how many changes it is missing, if that is known.
     pub missing: Option<u64>,
+    /// Whether its memory or disk is too full for the changes of other nodes.
+    pub is_stalled: bool,
 }
 
 /// The TCP and UDP sockets of the cluster address.
@@ -252,7 +256,7 @@ impl Cluster {
         let shared = Arc::new(Shared::new(cluster, me, Some(advertise), node, queued, faults));
         let secret = Arc::new(secret);
         let seeds = Seeds::new(join, data);
-        if seeds.is_empty() {
+        if seeds.is_empty() && !shared.node.is_joining() {
             shared.node.skip_catch_up();
         }
         let targets = shared.targets.subscribe();
@@ -310,6 +314,7 @@ impl Cluster {
                 uptime: uptime.filter(|_| member.state == MemberState::Alive),
                 shard: shared.shard_name(shard),
                 sync: sync.filter(|_| are_all_linked || link.is_some()),
+                is_stalled: link.as_ref().is_some_and(|link| link.is_stalled),
                 link,
                 missing: missing.get(&member.identity.node).copied(),
             }
@@ -337,11 +342,12 @@ impl Cluster {
             uptime,
             shard: shared.shard_name(shard),
             link: None,
-            sync: Some(match shared.node.is_catching_up() {
+            sync: Some(match shared.node.is_catching_up() || shared.node.is_behind() {
                 true => SyncState::CatchingUp,
                 false => SyncState::InSync,
             }),
             missing: None,
+            is_stalled: shared.node.is_behind(),
         }
     }
 

@@ -20,7 +20,7 @@
 //! Reads skip the queue: [`reads`] goes to the shared [`State`], which locks one of its slots.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, mpsc as std_mpsc};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
@@ -32,6 +32,7 @@ use likewise_journal::stats::{SharedStats, Stats};
 use likewise_journal::writer::{self, Writer};
 use likewise_replica::forwarding::{Question, ShardStatus};
 use likewise_replica::member::{Direction, LinkId, NodeId, Peer};
+use likewise_replica::memory::Memory;
 use likewise_replica::output::Answer;
 use likewise_replica::peers::{PeerStatus, RepairMetrics};
 use likewise_replica::quorum::QuorumConfig;
@@ -49,12 +50,14 @@ use tokio::runtime::Handle;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
 use crate::changes::Changes;
+use crate::memory::MemoryLimit;
 use crate::traces::Traces;
 
 mod clock;
 mod event_loop;
 mod other_shards;
 mod persisting;
+mod readiness;
 mod reads;
 mod requests;
 mod scheduling;
@@ -66,6 +69,7 @@ use clock::Clock;
 use event_loop::EventLoop;
 pub use other_shards::OtherShards;
 use persisting::Persisting;
+pub use readiness::Status;
 pub use reads::ShortAnswer;
 pub use requests::{QuorumError, WriteError};
 pub use shards::{Asked, ReadError};
@@ -94,6 +98,12 @@ struct Shared {
     read_only: Mutex<Option<String>>,
     draining: AtomicBool,
     catching_up: AtomicBool,
+    behind: AtomicBool,
+    expected_peers: AtomicUsize,
+    has_met_peers: AtomicBool,
+    memory_limit: OnceLock<MemoryLimit>,
+    /// The level that the replica knows.
+    memory: Mutex<Memory>,
     next_link: AtomicU64,
     received: Arc<Semaphore>,
     long_reads: Arc<Semaphore>,
@@ -139,6 +149,8 @@ enum Event {
     Received { link: LinkId, message: Vec<u8>, _permit: OwnedSemaphorePermit },
     LinkClosed { link: LinkId },
     Alone,
+    Joining { peers: usize },
+    Tick,
     Flush { done: oneshot::Sender<()> },
     Stop,
 }
@@ -150,17 +162,6 @@ struct OpenedLink {
     direction: Direction,
     format: Format,
     outgoing: mpsc::Sender<Vec<u8>>,
-}
-
-/// Readiness of the node.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Status {
-    /// Whether load balancers should send requests here.
-    pub ready: bool,
-    /// Whether the node accepts writes.
-    pub writable: bool,
-    /// The reason, for people.
-    pub detail: String,
 }
 
 /// Counters and gauges of the node.
@@ -237,6 +238,11 @@ impl Node {
             read_only: Mutex::new(None),
             draining: AtomicBool::new(false),
             catching_up: AtomicBool::new(true),
+            behind: AtomicBool::new(false),
+            expected_peers: AtomicUsize::new(0),
+            has_met_peers: AtomicBool::new(false),
+            memory_limit: OnceLock::new(),
+            memory: Mutex::default(),
             next_link: AtomicU64::new(0),
             received: Arc::new(Semaphore::new(RECEIVED_MAX)),
             long_reads: Arc::new(Semaphore::new(reads::LONG_READS_MAX)),
@@ -290,14 +296,6 @@ impl Node {
         self.0.cluster.lock().votes.clone()
     }
 
-    /// Makes the node ready without a peer to catch up with: it runs standalone, or is the first of its cluster.
-    pub fn skip_catch_up(&self) {
-        // Not left to the node thread: a standalone node must be ready before its first request.
-        self.0.catching_up.store(false, Ordering::Relaxed);
-        // An error means that the node thread has ended, and then nothing becomes ready any more.
-        self.0.turns.events.send(Event::Alone);
-    }
-
     /// Takes no more requests of other shards. Their nodes ask others instead.
     pub fn refuse_other_shards(&self) {
         self.0.turns.events.send(Event::Leaving);
@@ -344,38 +342,6 @@ impl Node {
         self.0.turns.events.send(Event::LinkClosed { link });
     }
 
-    /// Reports "not ready" from now on, so that load balancers send new requests to other nodes.
-    pub fn drain(&self) {
-        self.0.draining.store(true, Ordering::Relaxed);
-        // Open event streams check for this when they wake up, and end.
-        self.0.changes.wake();
-    }
-
-    /// Whether the node is shutting down.
-    #[must_use]
-    pub fn is_draining(&self) -> bool {
-        self.0.draining.load(Ordering::Relaxed)
-    }
-
-    /// Whether the node is still copying what its peers have.
-    #[must_use]
-    pub fn is_catching_up(&self) -> bool {
-        self.0.catching_up.load(Ordering::Relaxed)
-    }
-
-    /// Whether the node is ready, and why not.
-    #[must_use]
-    pub fn status(&self) -> Status {
-        let read_only = self.read_only();
-        let writable = read_only.is_none();
-        let draining = self.is_draining().then(|| "shutting down".to_owned());
-        let catching_up = || self.is_catching_up().then(|| self.catching_up_detail());
-        let problem = draining.or(read_only).or_else(catching_up);
-        let ready = problem.is_none();
-        let detail = problem.unwrap_or_else(|| "recovered and writable".to_owned());
-        Status { ready, writable, detail }
-    }
-
     /// Whether files of this node may still have the id of an erased user.
     #[must_use]
     pub fn has_on_disk(&self, user: UserId<'_>) -> bool {
@@ -393,17 +359,6 @@ impl Node {
             shed: self.0.shed.load(Ordering::Relaxed),
             read_only: self.read_only().is_some(),
         }
-    }
-
-    /// What the catch-up waits for: a first link, or the data of the members that are linked.
-    fn catching_up_detail(&self) -> String {
-        let linked = self.0.cluster.lock().peers.len();
-        let why = match linked {
-            0 => "no link to any member yet".to_owned(),
-            1 => "1 member linked".to_owned(),
-            _ => format!("{linked} members linked"),
-        };
-        format!("catching up with the cluster: {why}")
     }
 
     fn read_only(&self) -> Option<String> {

@@ -121,7 +121,7 @@ pub(crate) enum Reply {
     Read(Vec<u8>),
     /// The outcome of each write. All of them are durable.
     Written(Vec<Outcome>),
-    /// Nothing was done: the node has not caught up yet, or is about to leave.
+    /// Nothing was done: the node has not caught up yet, is behind, or is about to leave.
     NotReady,
     /// Nothing was done: too much is waiting.
     Overloaded,
@@ -191,6 +191,7 @@ mod tests {
                 Reply::Written(vec![Ok(written), Err(Refusal::PostDeleted)]),
                 &[1, 2, 0, 1, 1, 3, 1, 0, 5, 1, 1],
             ),
+            (Reply::Written(vec![Err(Refusal::MemoryFull)]), &[1, 1, 1, 10]),
             (Reply::NotReady, &[2]),
             (Reply::Overloaded, &[3]),
             (Reply::Unavailable, &[4]),

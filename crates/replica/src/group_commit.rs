@@ -19,6 +19,7 @@ use likewise_state::id::Like;
 use likewise_state::value::Value;
 
 use crate::member::LinkId;
+use crate::memory::Memory;
 use crate::output::BatchId;
 use crate::quorum::message::VoterReply;
 use crate::shared_batch::{Pending, SharedBatch};
@@ -139,9 +140,9 @@ impl GroupCommit {
 
     /// Tells clients that merge on their own threads how much waits.
     #[inline]
-    pub(crate) fn publish_pending(&mut self) {
-        let (is_blocked, bytes, requests) = (!self.is_writable(), self.bytes(), self.waiting());
-        let pending = Pending { is_blocked, bytes, requests };
+    pub(crate) fn publish_pending(&mut self, memory: Memory) {
+        let is_blocked = !self.is_writable() || memory != Memory::Available;
+        let pending = Pending { is_blocked, bytes: self.bytes(), requests: self.waiting() };
         if let Some(shared) = self.shared.as_ref().filter(|_| pending != self.published) {
             shared.set_pending(pending);
             self.published = pending;

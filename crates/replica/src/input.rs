@@ -6,6 +6,7 @@ use likewise_state::codec::Format;
 
 use crate::forwarding::Question;
 use crate::member::{Direction, LinkId, Peer};
+use crate::memory::Memory;
 use crate::output::BatchId;
 use crate::quorum::request::Operation;
 use crate::shards::Shard;
@@ -87,6 +88,14 @@ pub enum Input {
     Tick,
     /// There is no other node to catch up with: this one is the first of its cluster, or runs alone.
     Alone,
+    /// This node has never caught up, and does not count as caught up before it has links to so many peers of its shard.
+    /// Must come before any link.
+    Joining {
+        /// The number of peers.
+        peers: usize,
+    },
+    /// The memory of the node has reached another level.
+    Memory(Memory),
     /// The journal can't write at present. It keeps what it was given, and tries again.
     JournalStalled,
     /// The journal has failed. It writes nothing more until the node is restarted.

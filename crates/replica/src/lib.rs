@@ -36,7 +36,7 @@
 //!
 //! # Reading order
 //!
-//! 1. [`input`], [`output`], [`write`], [`condition`], [`query`] and [`member`]: the vocabulary.
+//! 1. [`input`], [`output`], [`write`], [`condition`], [`memory`], [`query`] and [`member`]: the vocabulary.
 //! 2. [`replica`]: hands each input to a state machine.
 //! 3. `replication` merges writes and frames; `group_commit` makes batches of them, [`shared_batch`] also of those that
 //!    clients merge on their own threads; [`peers`] and `outbox` send them.
@@ -51,6 +51,7 @@ pub mod input;
 pub mod output;
 pub mod write;
 pub mod condition;
+pub mod memory;
 pub mod query;
 pub mod member;
 pub mod shards;

@@ -59,6 +59,9 @@ pub const BATCH_BYTES_MAX: usize = 16 << 20;
 /// clients, so that no client is turned away because a node catches up.
 pub const BATCH_BYTES_FROM_PEERS: usize = 4 << 20;
 
+/// The same while the [memory](crate::memory) is full. Merged, they take up to 1 MB of it.
+pub const BATCH_BYTES_WHEN_FULL: usize = 256 << 10;
+
 /// Requests that wait for one batch. One more is answered [`Overloaded`](crate::output::Answer::Overloaded). Those that
 /// [clients have merged](crate::shared_batch) and that the replica has not heard of yet come on top: at most as many as
 /// fit into the queue of its thread.
@@ -81,6 +84,10 @@ pub const FRAME_ENTRIES_MAX: usize = 2_048;
 /// Frames that a peer has not acknowledged. The next one waits, so a slow peer slows down its senders. At one frame per
 /// tick, 32 frames cover at least 160 ms, which is longer than most syncs take. Together, 32 full frames have 2 MB.
 pub const FRAMES_IN_FLIGHT_MAX: usize = 32;
+
+/// Bytes of these frames at which the next one waits too. The peer holds them in memory, and with the longest ids 32 frames
+/// would have 64 MB.
+pub const IN_FLIGHT_BYTES_MAX: usize = 2 << 20;
 
 /// Entries that wait for one peer, 16 MB of references. One more empties the outbox, and repair finds what was in it.
 pub const OUTBOX_ENTRIES_MAX: usize = 1_000_000;

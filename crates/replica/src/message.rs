@@ -95,7 +95,7 @@ pub enum Message {
     },
     /// The digest of the sender's state.
     Status {
-        /// The digest.
+        /// The digest, or a reserved value if the sender is stalled or has not caught up.
         root: Digest,
     },
     /// Begins a repair: are the states equal?

@@ -14,7 +14,7 @@ use likewise_state::codec::Format;
 use likewise_state::entry_ref::EntryRef;
 use likewise_state::state::State;
 
-use crate::limits::Bounds;
+use crate::limits::{Bounds, IN_FLIGHT_BYTES_MAX};
 use crate::message::Message;
 use crate::trace::{TraceContext, WaitingContexts};
 
@@ -36,6 +36,7 @@ pub(crate) struct Outbox {
     chunks: VecDeque<Vec<u8>>,
     chunks_sent: u64,
     in_flight: VecDeque<Frame>,
+    in_flight_bytes: usize,
     last_frame: u64,
     /// When the next frame that is not full may be sent.
     due: Duration,
@@ -45,6 +46,7 @@ pub(crate) struct Outbox {
 struct Frame {
     number: u64,
     entries: usize,
+    bytes: usize,
     since: Duration,
 }
 
@@ -63,6 +65,7 @@ impl Outbox {
             chunks: VecDeque::new(),
             chunks_sent: 0,
             in_flight: VecDeque::new(),
+            in_flight_bytes: 0,
             last_frame: 0,
             due: Duration::ZERO,
         }
@@ -105,9 +108,15 @@ impl Outbox {
 
     /// The peer has made all frames up to this one durable.
     pub(crate) fn acknowledged(&mut self, frame: u64) {
-        while self.in_flight.front().is_some_and(|first| first.number <= frame) {
-            self.in_flight.pop_front();
+        while let Some(first) = self.in_flight.pop_front_if(|first| first.number <= frame) {
+            self.in_flight_bytes -= first.bytes;
         }
+    }
+
+    /// Whether another frame may be sent before the peer acknowledges one.
+    fn may_send(&self) -> bool {
+        self.in_flight.len() < self.bounds.frames_in_flight
+            && self.in_flight_bytes < IN_FLIGHT_BYTES_MAX
     }
 
     /// The next frame, if one is due, or the trace contexts that precede it.
@@ -115,7 +124,7 @@ impl Outbox {
         if let Some(frame) = self.after_contexts.take() {
             return Some(frame);
         }
-        if self.in_flight.len() >= self.bounds.frames_in_flight {
+        if !self.may_send() {
             return None;
         }
         let is_due = self.entries.len() >= self.bounds.frame_entries || now >= self.due;
@@ -128,7 +137,7 @@ impl Outbox {
             entries.dedup();
             self.waiting_since = (!self.entries.is_empty()).then_some(since);
             let delta = state.delta_of(&entries);
-            let frame = self.next_frame(delta.len(), since);
+            let frame = self.next_frame(delta.len(), delta.as_bytes().len(), since);
             let (contexts, delta) = (self.contexts.take(taken), Message::Delta { frame, delta });
             if contexts.is_empty() {
                 return Some(delta);
@@ -138,13 +147,14 @@ impl Outbox {
         }
         let chunk = self.next_chunk(state)?;
         self.chunks_sent += 1;
-        let frame = self.next_frame(0, now);
+        let frame = self.next_frame(0, chunk.len(), now);
         Some(Message::Chunk { frame, first: self.chunks_sent == 1, chunk })
     }
 
-    fn next_frame(&mut self, entries: usize, since: Duration) -> u64 {
+    fn next_frame(&mut self, entries: usize, bytes: usize, since: Duration) -> u64 {
+        self.in_flight_bytes += bytes;
         self.last_frame += 1;
-        self.in_flight.push_back(Frame { number: self.last_frame, entries, since });
+        self.in_flight.push_back(Frame { number: self.last_frame, entries, bytes, since });
         self.last_frame
     }
 
@@ -169,7 +179,7 @@ impl Outbox {
     /// When [`Self::poll`] has something to give, if nothing else happens before.
     pub(crate) fn next_deadline(&self) -> Duration {
         let is_full = self.entries.len() >= self.bounds.frame_entries;
-        match self.in_flight.len() < self.bounds.frames_in_flight {
+        match self.may_send() {
             true if is_full || self.is_transferring() => Duration::ZERO,
             true if !self.entries.is_empty() => self.due,
             _ => Duration::MAX,

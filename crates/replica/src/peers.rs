@@ -15,10 +15,11 @@ use likewise_state::entry_ref::EntryRef;
 use likewise_state::state::State;
 
 use crate::limits::{
-    Bounds, PEERS_MAX, PENDING_REPAIR_ROUNDS, REPAIR_INTERVAL, REPAIR_START_DELAY, STATUS_INTERVAL,
-    TICK_MAX, TICK_MIN, TICK_PER_PEER,
+    Bounds, PEERS_MAX, PENDING_REPAIR_ROUNDS, REPAIR_INTERVAL, REPAIR_START_DELAY, TICK_MAX,
+    TICK_MIN, TICK_PER_PEER,
 };
 use crate::member::{Direction, LinkId, NodeId, Peer};
+use crate::memory::Memory;
 use crate::message::Message;
 use crate::outbox::Outbox;
 use crate::output::Output;
@@ -30,6 +31,7 @@ use crate::trace::TraceContext;
 pub(crate) mod scope;
 mod schedule;
 mod progress;
+mod readiness;
 mod status;
 
 use progress::Progress;
@@ -53,6 +55,8 @@ pub(crate) struct Peers {
     /// take most of a node's time.
     frames_due: Duration,
     next_status: Duration,
+    /// What the last status had in place of the digest: see [`readiness`].
+    last_unfit: Option<Digest>,
     /// The repair that this node has begun.
     pub(crate) repair: Option<Repair>,
     /// The repair of a peer that this node responds to.
@@ -69,12 +73,15 @@ pub(crate) struct Peers {
     came_with_data: bool,
     /// Whether this node holds what a peer held when this node started.
     pub(crate) caught_up: bool,
+    /// The peers of its shard that a new node must have links to. Zero once it had them.
+    expected_peers: usize,
     /// What was missing here at the last comparison.
     pub(crate) awaited: Option<Awaited>,
     /// Comparisons after which everything has arrived that was missing.
     pub(crate) completed_rounds: u32,
-    /// Whether the journal takes writes. If not, there is no use in finding out what is missing here.
+    /// Whether the journal takes writes.
     pub(crate) writable: bool,
+    pub(crate) memory: Memory,
     /// The peer that sends whole slots, and when it last did. One at a time, or every peer would send the same to an
     /// empty node.
     transfer: Option<(NodeId, Duration)>,
@@ -119,6 +126,8 @@ pub(crate) struct Link {
     frames: usize,
     /// The digest of the peer's state, when it last told it.
     root: Option<Digest>,
+    /// Whether the peer was fit then and had other likes, while this node was stalled.
+    is_ahead: bool,
 }
 
 /// The trace contexts of a frame, and when they came in.
@@ -148,6 +157,7 @@ impl Peers {
             receivers: BTreeMap::new(),
             frames_due: Duration::MAX,
             next_status: Duration::ZERO,
+            last_unfit: None,
             repair: None,
             response: None,
             repairs: 0,
@@ -158,9 +168,11 @@ impl Peers {
             last_change: Duration::ZERO,
             progress: Progress::default(),
             caught_up: false,
+            expected_peers: 0,
             awaited: None,
             completed_rounds: 0,
             writable: true,
+            memory: Memory::Available,
             transfer: None,
             outputs: VecDeque::new(),
             metrics: RepairMetrics::default(),
@@ -207,9 +219,13 @@ impl Peers {
             };
             self.receivers.insert(peer.node, receiver);
             self.repairs_due.insert(peer.node, self.now + delay);
+            if self.of_this_shard().count() >= self.expected_peers {
+                self.expected_peers = 0;
+            }
         }
         let (chunks, traced) = (ChunkLoader::default(), VecDeque::new());
-        let link_state = Link { peer, direction, view, chunks, traced, frames: 0, root: None };
+        let link_state =
+            Link { peer, direction, view, chunks, traced, frames: 0, root: None, is_ahead: false };
         self.links.insert(link, link_state);
     }
 
@@ -301,10 +317,7 @@ impl Peers {
                     self.with_outbox(node, |outbox| outbox.acknowledged(frame));
                 }
             }
-            (Direction::Incoming, Message::Status { root }) => {
-                known.root = Some(root);
-                self.root_received(link);
-            }
+            (Direction::Incoming, Message::Status { root }) => self.status_received(link, root),
             (Direction::Incoming, Message::Contexts { frame, contexts }) => {
                 // A peer that sends contexts without their frames loses them, and nothing else.
                 if known.traced.len() < self.bounds.frames_in_flight {
@@ -373,16 +386,8 @@ impl Peers {
         if self.now >= self.frames_due {
             self.send_frames();
         }
-        if self.now >= self.next_status && !self.receivers.is_empty() {
-            self.next_status = self.now + STATUS_INTERVAL;
-            self.note_progress();
-            let state = self.state.clone();
-            let mut root = root_digests(&state);
-            let links: Vec<LinkId> = self.receivers.values().map(|it| it.link).collect();
-            for link in links {
-                let root = root(self.view(link));
-                self.send(link, &Message::Status { root });
-            }
+        if !self.receivers.is_empty() {
+            self.send_status();
         }
         self.advance_repair();
         if self.repair.is_none() {
@@ -432,8 +437,8 @@ impl Peers {
         }
         let repair = match &self.repair {
             Some(repair) => Some(repair.deadline()),
-            // The journal will say when it goes on.
-            None if !self.writable => None,
+            // An input will say when there is room again.
+            None if self.is_stalled() => None,
             None => {
                 let due = self.repairs_due.values().copied();
                 due.chain([self.next_repair]).min().max(self.transfer_until())

@@ -112,6 +112,8 @@ impl Replica {
             }
             Input::Tick => {}
             Input::Alone => self.replication.peers.caught_up = true,
+            Input::Joining { peers } => self.replication.peers.expect(peers),
+            Input::Memory(memory) => self.replication.peers.memory = memory,
             Input::JournalStalled => self.replication.journal_stopped(Journal::Stalled),
             Input::JournalFailed => self.replication.journal_stopped(Journal::Failed),
         }
@@ -130,7 +132,7 @@ impl Replica {
             return self.poll_forwarding(output);
         }
         if output.is_none() {
-            self.replication.commit.publish_pending();
+            self.replication.commit.publish_pending(self.replication.peers.memory);
         }
         output
     }
@@ -228,7 +230,20 @@ impl Replica {
     /// there is no peer to catch up with.
     #[must_use]
     pub const fn has_caught_up(&self) -> bool {
-        self.replication.peers.caught_up
+        self.replication.peers.has_caught_up()
+    }
+
+    /// Whether it has had links to as many peers as [`Input::Joining`] asks for.
+    #[must_use]
+    pub const fn has_met_peers(&self) -> bool {
+        self.replication.peers.has_met_peers()
+    }
+
+    /// Whether its memory or disk is too full for the changes of peers, while a peer with other likes has room. Clients
+    /// should read there. O(links) while it is that full.
+    #[must_use]
+    pub fn is_behind(&self) -> bool {
+        self.replication.peers.is_behind()
     }
 
     /// Whether all peers have acknowledged everything.
@@ -241,7 +256,7 @@ impl Replica {
     /// Whether a peer is bootstrapped, as far as it has said: see [`PeerStatus::bootstrapped`].
     #[must_use]
     pub fn is_bootstrapped(&self, peer: NodeId) -> Option<bool> {
-        self.replication.peers.receivers.get(&peer)?.bootstrapped
+        self.replication.peers.can_catch_up_with(peer)
     }
 
     /// The peers that there is a link with. O(slots).

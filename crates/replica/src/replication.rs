@@ -25,8 +25,9 @@ use likewise_state::state::State;
 use likewise_state::value::Value;
 
 use crate::group_commit::{GroupCommit, Journal, Waiter};
-use crate::limits::{Bounds, ERASED_ID_TIME, WRITE_PAUSE, WRITES_MAX};
+use crate::limits::{BATCH_BYTES_WHEN_FULL, Bounds, ERASED_ID_TIME, WRITE_PAUSE, WRITES_MAX};
 use crate::member::{LinkId, NodeId};
+use crate::memory::Memory;
 use crate::output::{Answer, BatchId, Output};
 use crate::peers::Peers;
 use crate::quorum::request::PostKey;
@@ -136,8 +137,10 @@ impl Replication {
         }
         let state = self.state.clone();
         let has_older = writes.raises_floors() && self.peers.has_older();
-        let (outcomes, trace) =
-            writes.merge(&state, has_older, |like, value, entry| self.changed(like, value, entry));
+        let memory = self.peers.memory;
+        let (outcomes, trace) = writes.merge(&state, has_older, memory, |like, value, entry| {
+            self.changed(like, value, entry)
+        });
         state.settle();
         let batch = self.commit.next();
         self.wait_for_disk(request, Merged { outcomes, trace, batch });
@@ -238,12 +241,23 @@ impl Replication {
     /// Merges the frames of peers that may be merged now.
     #[inline]
     pub(crate) fn merge_frames(&mut self) {
-        while self.commit.is_writable()
-            && self.commit.bytes() < self.bounds().batch_bytes_from_peers
+        while !self.frames.is_empty()
+            && self.takes_entries()
+            && self.commit.bytes() < self.batch_bytes_from_peers()
             && !self.is_next_frame_paused()
         {
             let Some((link, frame)) = self.frames.pop_front() else { break };
             self.merge_frame(link, frame);
+        }
+    }
+
+    /// The node measures its memory between batches, so a full node takes smaller steps.
+    fn batch_bytes_from_peers(&self) -> usize {
+        let bytes = self.bounds().batch_bytes_from_peers;
+        if self.peers.memory == Memory::Available {
+            bytes
+        } else {
+            bytes.min(BATCH_BYTES_WHEN_FULL)
         }
     }
 
@@ -307,9 +321,11 @@ impl Replication {
         loaded
     }
 
-    /// Whether entries of other nodes can be merged: the disk takes them, and not too many wait for it.
+    /// Whether entries of other nodes can be merged: memory and disk take them, and not too many wait for the disk.
     pub(crate) fn takes_entries(&self) -> bool {
-        self.commit.is_writable() && self.commit.bytes() <= self.bounds().batch_bytes
+        self.commit.is_writable()
+            && self.peers.memory < Memory::Critical
+            && self.commit.bytes() <= self.bounds().batch_bytes
     }
 
     /// The journal can't write. Every client that waits is told so at once.

@@ -27,6 +27,7 @@ use likewise_state::value::Value;
 use parking_lot::Mutex;
 
 use crate::limits::{Bounds, WRITES_MAX};
+use crate::memory::Memory;
 use crate::output::BatchId;
 use crate::write::{Merged, Writes};
 
@@ -55,7 +56,7 @@ struct Changes {
 /// What waits for the disk, as the replica has last said.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Pending {
-    /// Whether the journal can't write.
+    /// Whether the journal can't write, or the memory is full.
     pub(crate) is_blocked: bool,
     /// Bytes of entries in the next batch.
     pub(crate) bytes: usize,
@@ -73,7 +74,8 @@ impl SharedBatch {
     /// [`Input::Merged`](crate::input::Input::Merged), and the client is answered when they are durable.
     ///
     /// `None` if nothing was done because only the replica can decide: about floors, and while a user is erased, the
-    /// journal can't write or too much waits for it. Then pass in [`Input::Write`](crate::input::Input::Write).
+    /// memory is full, the journal can't write or too much waits for it. Then pass in
+    /// [`Input::Write`](crate::input::Input::Write).
     #[must_use]
     pub fn merge(&self, writes: &Writes) -> Option<Merged> {
         assert!(writes.len() <= WRITES_MAX, "a request of {} writes", writes.len());
@@ -85,7 +87,9 @@ impl SharedBatch {
             return None;
         }
         let (outcomes, trace) =
-            writes.merge(&self.state, false, |like, value, entry| self.push(like, value, entry));
+            writes.merge(&self.state, false, Memory::Available, |like, value, entry| {
+                self.push(like, value, entry)
+            });
         // All that was changed or found is in this batch at the latest.
         Some(Merged { outcomes, trace, batch: BatchId(self.next.load(Ordering::Relaxed)) })
     }

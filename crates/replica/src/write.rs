@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::condition::Condition;
 use crate::limits::SEEN_AHEAD_MAX;
+use crate::memory::Memory;
 use crate::output::BatchId;
 use crate::trace::TraceContext;
 
@@ -156,7 +157,7 @@ impl Writes {
 
     /// Appends an entry of a backup: raises a like to `value`, unless it has a greater one already.
     ///
-    /// Only a floor can be refused, with [`Refusal::OlderMembers`].
+    /// It can be refused with [`Refusal::MemoryFull`], and a floor with [`Refusal::OlderMembers`].
     pub fn push_entry(&mut self, like: Like<'_>, value: Value) {
         self.raises_floors |= like.user == UserId::FLOOR || floor::is_of_user(like);
         self.packed.push(like, ENTRY_MARK | value.length().value(), value.at());
@@ -214,6 +215,7 @@ impl Writes {
         &self,
         state: &State,
         has_older: bool,
+        memory: Memory,
         mut on_change: impl FnMut(Like<'_>, Value, EntryRef),
     ) -> (Vec<Outcome>, Option<TraceContext>) {
         let (mut outcomes, mut has_changed) = (Vec::with_capacity(self.len()), false);
@@ -225,16 +227,30 @@ impl Writes {
                     outcomes.push(Err(Refusal::OlderMembers));
                     continue;
                 }
+                _ if memory == Memory::Exhausted && change.needs_floors(like) => {
+                    outcomes.push(Err(Refusal::MemoryFull));
+                    continue;
+                }
                 Change::Floor(change, now) => {
                     let raised = state.change_floor(like, change, now);
                     raised.entry.into_iter().for_each(|entry| on_change(raised.after, entry));
                     raised
                 }
-                // An entry of a backup, which may be a floor.
-                Change::Entry(value) => state.raise_with(like, |_| Some(value), on_change),
+                Change::Entry(floor) if change.needs_floors(like) => {
+                    state.raise_with(like, |_| Some(floor), on_change)
+                }
+                Change::Entry(value) => {
+                    let target =
+                        |held| memory.admit(held, value).map_err(|why| refusal = Some(why)).ok();
+                    state.raise_with(like, target, on_change)
+                }
                 Change::Action { .. } | Change::Conditional { .. } => {
                     let target = |held| {
-                        change.target(held, self.now).map_err(|why| refusal = Some(why)).ok()
+                        let target = change.target(held, self.now);
+                        target
+                            .and_then(|target| memory.admit(held, target))
+                            .map_err(|why| refusal = Some(why))
+                            .ok()
                     };
                     state.write_with(like, target, on_change)
                 }
@@ -361,9 +377,20 @@ pub enum Refusal {
          retrying is safe"
     )]
     ShardReadOnly,
+    /// The write needs memory, and the node that holds the post is near its limit.
+    #[error(
+        "the node that holds the post is out of memory, and reads go on; retry after the operator has raised memory-max"
+    )]
+    MemoryFull,
 }
 
 impl Refusal {
+    /// Whether the write itself is fine, and the client should send it again later.
+    #[must_use]
+    pub const fn is_temporary(self) -> bool {
+        self.is_of_shard() || matches!(self, Self::MemoryFull)
+    }
+
     /// Whether the write itself is fine, but another shard has not done it, or not said so.
     #[must_use]
     pub const fn is_of_shard(self) -> bool {

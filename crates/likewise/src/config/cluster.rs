@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use likewise_node::cluster::handshake::Versions;
+use likewise_replica::limits::PEERS_MAX;
 
 use crate::config::error::{ConfigError, invalid};
 use crate::config::settings::Settings;
@@ -57,6 +58,18 @@ pub(super) fn cluster(settings: &Settings) -> Result<Option<ClusterConfig>, Conf
     let advertise_http = settings.advertise_http.clone();
     let versions = Versions::SPOKEN;
     Ok(Some(ClusterConfig { bind, advertise, advertise_http, join, key_file, versions }))
+}
+
+/// The nodes that a new node waits for, including itself.
+pub(super) fn expect_nodes(settings: &Settings) -> Result<usize, ConfigError> {
+    let nodes = settings.expect_nodes.expect("it has a default") as usize;
+    if !(1..=PEERS_MAX).contains(&nodes) {
+        return Err(invalid("expect-nodes", nodes, &format!("use 1 to {PEERS_MAX}")));
+    }
+    if nodes > 1 && settings.cluster.is_none() {
+        return Err(invalid("expect-nodes", nodes, "set cluster too, the address for other nodes"));
+    }
+    Ok(nodes)
 }
 
 fn host_and_port(setting: &'static str, value: &str) -> Result<(), ConfigError> {

@@ -53,6 +53,11 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_ERASE_WITHIN", value_name = "TIME")]
     pub erase_within: Option<String>,
 
+    /// Memory limit, such as 4GiB; new likes are refused from three quarters of it on. Unless set, 90% of what the
+    /// cgroup, the data limit and the machine allow
+    #[arg(long, env = "LIKEWISE_MEMORY_MAX", value_name = "SIZE")]
+    pub memory_max: Option<String>,
+
     /// Name of the cluster; nodes with another cluster name can't join
     #[arg(long, env = "LIKEWISE_CLUSTER_NAME", value_name = "NAME")]
     pub cluster_name: Option<String>,
@@ -72,6 +77,11 @@ pub struct Settings {
     /// Node to join. A host name can resolve to many nodes, and is resolved again for each attempt. Can be repeated
     #[arg(long, env = "LIKEWISE_JOIN", value_name = "HOST:PORT", value_delimiter = ',')]
     pub join: Option<Vec<String>>,
+
+    /// Nodes of the cluster, or of this shard, including this one. A node without data serves no likes until it has met
+    /// the others and has caught up
+    #[arg(long, env = "LIKEWISE_EXPECT_NODES", value_name = "COUNT")]
+    pub expect_nodes: Option<u32>,
 
     /// File with the secret key of the cluster, the same on all nodes; `likewise keygen` creates one
     #[arg(long, env = "LIKEWISE_CLUSTER_KEY_FILE", value_name = "FILE")]
@@ -234,11 +244,13 @@ impl Settings {
             in_memory: Some(false),
             durability: Some("always".to_owned()),
             erase_within: Some("24h".to_owned()),
+            memory_max: None,
             cluster_name: Some("likewise".to_owned()),
             cluster: None,
             advertise: None,
             advertise_http: None,
             join: None,
+            expect_nodes: Some(1),
             cluster_key_file: None,
             insecure: Some(false),
             shards: None,

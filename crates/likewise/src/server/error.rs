@@ -16,6 +16,11 @@ use crate::server::shard_file::ShardFileError;
 /// Why a node could not start or shut down.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
+    /// The data folder of a new node can't be marked as such.
+    #[error(
+        "can't create the file `joining` in the data folder: {0}; check its permissions and free space"
+    )]
+    Joining(#[source] std::io::Error),
     /// An address can't be bound.
     #[error(
         "can't listen on {address}: {source}; choose another address with --http or --cluster, or stop what uses it"

@@ -81,7 +81,8 @@ impl Gossip {
         shared: Arc<Shared>,
         seeds: Seeds,
     ) -> Self {
-        let catch_up_timeout = (!seeds.is_empty()).then(|| JoinTimeout::new(Duration::ZERO));
+        let catch_up_timeout =
+            shared.node.is_catching_up().then(|| JoinTimeout::new(Duration::ZERO));
         Self {
             membership,
             started: Instant::now(),
@@ -196,6 +197,9 @@ impl Gossip {
     /// the first of its cluster, or its seeds are down.
     fn check_catch_up_timeout(&mut self) {
         let Some(timeout) = &mut self.catch_up_timeout else { return };
+        if !self.shared.node.has_met_peers() {
+            *timeout = JoinTimeout::new(self.started.elapsed());
+        }
         let peers = self.shared.node.cluster().peers;
         let is_bootstrapped = |node| peers.iter().find(|peer| peer.peer.node == node)?.bootstrapped;
         if timeout.has_expired(&self.membership, is_bootstrapped, self.started.elapsed()) {

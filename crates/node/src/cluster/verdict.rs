@@ -95,6 +95,7 @@ impl Verdict {
         let staying = others.iter().filter(|member| member.sync.is_some()).count();
         let me_name = name(me);
         let sentence = match staying {
+            _ if me.is_stalled => stalled(&[me]),
             _ if me.sync == Some(SyncState::CatchingUp) => {
                 format!("{me_name} is catching up with the cluster.")
             }
@@ -138,10 +139,15 @@ impl<'a> Groups<'a> {
     fn problems(&self) -> Vec<String> {
         let Self { waiting, catching_up, unreachable, .. } = self;
         let mut sentences = Vec::new();
+        let (full, catching_up): (Vec<_>, Vec<_>) =
+            catching_up.iter().copied().partition(|it| it.is_stalled);
+        if !full.is_empty() {
+            sentences.push(stalled(&full));
+        }
         if !catching_up.is_empty() {
             let verb = if catching_up.len() == 1 { "is" } else { "are" };
-            let behind = behind(catching_up, ", ", "");
-            sentences.push(format!("{} {verb} catching up{behind}.", names(catching_up)));
+            let behind = behind(&catching_up, ", ", "");
+            sentences.push(format!("{} {verb} catching up{behind}.", names(&catching_up)));
         }
         if !unreachable.is_empty() {
             let behind = behind(unreachable, " (", ")");
@@ -152,6 +158,11 @@ impl<'a> Groups<'a> {
         }
         sentences
     }
+}
+
+fn stalled(members: &[&MemberView]) -> String {
+    let verb = if members.len() == 1 { "is" } else { "are" };
+    format!("{} {verb} behind: no room in memory or on disk.", names(members))
 }
 
 fn name(member: &MemberView) -> String {
@@ -220,6 +231,7 @@ mod tests {
             link: None,
             sync,
             missing,
+            is_stalled: false,
         }
     }
 

@@ -36,9 +36,16 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::turns::{Loop, Next};
 use super::{ClusterView, Event, Node, OpenedLink};
+use crate::memory;
 
 /// Time between two updates of the [`ClusterView`].
 const VIEW_INTERVAL: Duration = Duration::from_millis(250);
+
+/// The shortest time between two measurements of the memory. The fastest writers add about 1 MB in it.
+const MEMORY_INTERVAL: Duration = Duration::from_millis(2);
+
+/// The longest time between two turns, so that an idle node measures its memory too.
+const IDLE_TIME_MAX: Duration = Duration::from_secs(1);
 
 /// The state of the event loop. [`turns`](super::turns) says which thread runs it.
 pub(super) struct EventLoop {
@@ -57,6 +64,7 @@ pub(super) struct EventLoop {
     /// The changes of the batch that is at the journal. The change feed gets them once they are durable.
     unpublished: Option<Delta>,
     next_view: Duration,
+    next_measurement: Duration,
     /// The counters of repair that were published last.
     repair: RepairMetrics,
     /// The voter status that was published last.
@@ -80,7 +88,9 @@ impl Loop for EventLoop {
             self.handle_output(output);
         }
         self.publish_state();
-        match self.replica.next_deadline() {
+        let measurement =
+            self.node.0.memory_limit.get().map(|_| self.next_measurement + IDLE_TIME_MAX);
+        match self.replica.next_deadline().into_iter().chain(measurement).min() {
             _ if self.is_over() => Next::Over,
             Some(deadline) => self.started.checked_add(deadline).map_or(Next::Idle, Next::At),
             None => Next::Idle,
@@ -103,6 +113,7 @@ impl EventLoop {
             flushes: Vec::new(),
             unpublished: None,
             next_view: Duration::ZERO,
+            next_measurement: Duration::ZERO,
             repair: RepairMetrics::default(),
             stopping: false,
         }
@@ -120,7 +131,27 @@ impl EventLoop {
     }
 
     fn handle(&mut self, input: Input) {
-        self.replica.handle(input, self.started.elapsed());
+        let now = self.started.elapsed();
+        if now >= self.next_measurement {
+            self.measure_memory(now);
+        }
+        self.replica.handle(input, now);
+    }
+
+    /// Tells the replica and the operator when the memory has reached another level.
+    fn measure_memory(&mut self, now: Duration) {
+        let Some((before, usage)) = self.node.memory() else { return };
+        self.next_measurement = now + MEMORY_INTERVAL;
+        let level = usage.level(before);
+        if level == before {
+            return;
+        }
+        *self.node.0.memory.lock() = level;
+        self.replica.handle(Input::Memory(level), now);
+        match memory::problem(level, usage) {
+            Some(problem) => tracing::error!("{problem}"),
+            None => tracing::info!("the memory has room again ({usage}): likes resume"),
+        }
     }
 
     /// Publishes the state of the replica to the [`Node`] handles, and wakes callers of [`Node::flushed`].
@@ -129,6 +160,9 @@ impl EventLoop {
         // Only ever cleared: a node that has caught up stays ready, and `skip_catch_up` may have cleared it before.
         if self.replica.has_caught_up() {
             shared.catching_up.store(false, Ordering::Relaxed);
+        }
+        if self.replica.is_behind() != self.node.is_behind() {
+            shared.behind.fetch_not(Ordering::Relaxed);
         }
         if !self.flushes.is_empty() && self.replica.is_flushed() {
             for done in self.flushes.drain(..) {
@@ -192,6 +226,7 @@ impl EventLoop {
             Event::LinkOpened(OpenedLink { link, peer, direction, format, outgoing }) => {
                 self.links.insert(link, outgoing);
                 self.handle(Input::LinkOpened { link, peer, direction, format });
+                self.node.0.has_met_peers.store(self.replica.has_met_peers(), Ordering::Relaxed);
             }
             Event::Received { link, message, .. } => {
                 self.handle(Input::Received { link, message });
@@ -201,6 +236,8 @@ impl EventLoop {
                 self.handle(Input::LinkClosed { link });
             }
             Event::Alone => self.handle(Input::Alone),
+            Event::Joining { peers } => self.handle(Input::Joining { peers }),
+            Event::Tick => self.handle(Input::Tick),
             Event::Flush { done } => self.flushes.push(done),
             Event::Stop => self.stopping = true,
         }

@@ -25,7 +25,7 @@ impl Peers {
     /// Compares states with all peers of this shard once more. A peer whose disk has failed does not take part: it has
     /// changes only in memory, so this node must not leave them to it.
     pub(crate) fn compare_with_all(&mut self) {
-        let peers: Vec<NodeId> = self.of_this_shard().filter(|_| self.writable).collect();
+        let peers: Vec<NodeId> = self.of_this_shard().filter(|_| !self.is_stalled()).collect();
         peers.into_iter().for_each(|node| self.needs_repair(node, self.now));
     }
 
@@ -64,7 +64,7 @@ impl Peers {
     }
 
     pub(super) fn begin_due_repair(&mut self) {
-        if !self.writable || self.transfer_until().is_some() {
+        if self.is_stalled() || self.transfer_until().is_some() {
             return;
         }
         let due = self.repairs_due.iter().find(|&(_, &due)| due <= self.now);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::readiness::STALLED;
 use super::scope::Scope;
 use super::{Peers, root_digests};
 use crate::limits::{LAG_IN_SYNC_MAX, SETTLING_TIME};
@@ -32,6 +33,8 @@ pub struct PeerStatus {
     pub in_sync: Option<bool>,
     /// Whether it may lack entries that are not in its outbox: repair has not ruled that out yet.
     pub repair_pending: bool,
+    /// Whether its memory or disk is too full for the changes of peers.
+    pub is_stalled: bool,
     /// Whether other nodes can catch up with it: it has caught up itself, or was started with data.
     pub bootstrapped: Option<bool>,
 }
@@ -74,6 +77,7 @@ impl PeerStatus {
             equal: None,
             in_sync: None,
             repair_pending: false,
+            is_stalled: false,
             bootstrapped: None,
         }
     }
@@ -88,6 +92,7 @@ impl Peers {
             let unknown = || PeerStatus::new(link.peer.clone());
             let status = statuses.entry(link.peer.node).or_insert_with(unknown);
             status.incoming |= link.direction == Direction::Incoming;
+            status.is_stalled |= link.root == Some(STALLED);
             if link.view.scope == Scope::Everything {
                 let is_equal = link.root.map(|theirs| theirs == root(link.view));
                 status.equal = status.equal.or(is_equal);
@@ -101,11 +106,12 @@ impl Peers {
             status.lag = receiver.outbox.lag(self.now);
             status.overflows = receiver.overflows;
             status.repair_pending = receiver.pending_rounds > 0;
-            status.bootstrapped = receiver.bootstrapped;
+            status.bootstrapped = self.can_catch_up_with(*node);
         }
         let is_settling = self.now < self.last_change + SETTLING_TIME;
         for status in statuses.values_mut() {
-            let follows = !status.repair_pending && status.lag < LAG_IN_SYNC_MAX;
+            let follows =
+                !status.is_stalled && !status.repair_pending && status.lag < LAG_IN_SYNC_MAX;
             status.in_sync = status.equal.map(|is_equal| is_equal || is_settling && follows);
         }
         statuses.into_values().collect()

@@ -9,6 +9,7 @@ use likewise_state::value::{Time, Value};
 
 use crate::limits::{OPERATIONS_CHECK_INTERVAL, OPERATIONS_MAX, VOTER_RETRY_INTERVAL};
 use crate::member::LinkId;
+use crate::memory::Memory;
 use crate::output::Answer;
 use crate::quorum::identities::VoterIdentity;
 use crate::quorum::message::{RoundId, VoterReply, VoterRequest};
@@ -17,7 +18,7 @@ use crate::quorum::request::{Agreed, NoMajority, Operation, OperationKind, PostK
 use crate::quorum::{Paused, Quorum};
 use crate::replication::Replication;
 use crate::trace::TraceContext;
-use crate::write::{RequestId, target};
+use crate::write::{Refusal, RequestId, target};
 use crate::write_pause;
 
 /// A client's request that waits for voters.
@@ -136,6 +137,11 @@ impl Quorum {
         let Some(&PendingOperation { now, trace, .. }) = self.operations.get(&request) else {
             return;
         };
+        let held = replication.state.value(post.like(&user));
+        let memory = replication.peers.memory;
+        if memory >= Memory::Critical || is_change && memory.admit(held, length.into()).is_err() {
+            return self.finish(request, Answer::Refused(Refusal::MemoryFull), replication);
+        }
         if !replication.takes_entries() {
             return self.finish(request, Answer::Unavailable, replication);
         }
@@ -143,7 +149,6 @@ impl Quorum {
         // An unlike of what no one ever liked changes nothing: there is no entry to write.
         if length != CausalLength::UNTOUCHED {
             let like = post.like(&user);
-            let held = replication.state.value(like);
             // A reader writes back what other nodes hold. They know the time, and repair brings it.
             let now = now.filter(|_| is_change);
             let value = if held.length() == length { held } else { Value::new(length, now) };

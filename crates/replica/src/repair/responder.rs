@@ -66,12 +66,12 @@ impl Peers {
         self.is_bootstrapped() && self.view(link).scope == Scope::Everything
     }
 
-    /// Whether a comparison would only find what is on its way, or what the disk here could not take.
+    /// Whether a comparison would only find what is on its way, or what this node has no room for.
     fn is_busy_for(&self, link: LinkId) -> bool {
         let node = self.links[&link].peer.node;
         let receiver = self.receivers.get(&node);
         let is_transferring = receiver.is_some_and(|receiver| receiver.outbox.is_transferring());
-        is_transferring || !self.writable || self.has_other_transfer(node)
+        is_transferring || self.is_stalled() || self.has_other_transfer(node)
     }
 
     /// A peer wants some slots compared, and makes its sketch of them. This node makes its own meanwhile.

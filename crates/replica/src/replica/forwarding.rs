@@ -100,10 +100,10 @@ impl Replica {
     fn serve(&mut self, link: LinkId, questions: &Numbered) -> bool {
         let questions_max = self.replication.bounds().forwarded;
         let state = self.replication.state.clone();
-        let has_caught_up = self.has_caught_up();
+        let is_current = self.has_caught_up() && !self.is_behind();
         questions.iter().all(|(number, question)| {
             let serving = &mut self.forwarding.as_mut().expect("the caller has checked it").serving;
-            if serving.is_leaving || !has_caught_up {
+            if serving.is_leaving || !is_current {
                 serving.reply(link, *number, Reply::NotReady);
                 return true;
             }
@@ -151,7 +151,7 @@ impl Replica {
                     let Some((link, message)) =
                         asking.poll_message().or_else(|| serving.poll_message())
                     else {
-                        self.replication.commit.publish_pending();
+                        self.replication.commit.publish_pending(self.replication.peers.memory);
                         return None;
                     };
                     self.replication.peers.send(link, &message);

@@ -41,6 +41,7 @@ use crate::http::parameters::Parameters;
 )]
 pub(crate) async fn read(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
     Parameters::parse(&uri, &[])?;
+    api.check_complete()?;
     let Ok(permit) = api.backups.clone().try_acquire_owned() else {
         return Err(ApiError::TooMany { what: "backups", max: BACKUPS_MAX });
     };

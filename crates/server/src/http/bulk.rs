@@ -209,7 +209,7 @@ impl<'a> Bulk<'a> {
                     self.tally.changed += u64::from(written.changed);
                     self.api.metrics.count_operation(source.action, Some(written.changed));
                 }
-                Err(refusal) if refusal.is_of_shard() => {
+                Err(refusal) if refusal.is_temporary() => {
                     result = result.and(Err(ApiError::Refused(*refusal)));
                 }
                 Err(refusal) => self.tally.reject(source.line, refusal.to_string()),

@@ -126,6 +126,7 @@ impl ApiError {
             Self::Refused(Refusal::PostDeleted) => &problem::POST_DELETED,
             Self::Refused(Refusal::UserErased) => &problem::USER_ERASED,
             Self::Refused(Refusal::Behind) => &problem::BEHIND,
+            Self::Refused(Refusal::MemoryFull) => &problem::MEMORY_FULL,
             Self::Refused(Refusal::OlderMembers) => &problem::OLDER_MEMBERS,
             Self::Refused(Refusal::ShardUnreachable)
             | Self::Write(WriteError::ShardUnreachable { .. })

@@ -61,6 +61,7 @@ pub(crate) struct ExportLine<'a> {
 )]
 pub(crate) async fn export(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
     Parameters::parse(&uri, &[])?;
+    api.check_complete()?;
     let Ok(permit) = api.exports.clone().try_acquire_owned() else {
         return Err(ApiError::TooMany { what: "exports", max: EXPORTS_MAX });
     };

@@ -88,7 +88,7 @@ pub(crate) fn wrap(
     mut methods: MethodRouter<Api>,
 ) -> MethodRouter<Api> {
     let middleware = &api.middleware;
-    if let Some(rates) = middleware.rates.as_ref().filter(|_| shedding == Shedding::Sheds) {
+    if let Some(rates) = middleware.rates.as_ref().filter(|_| shedding != Shedding::AlwaysServed) {
         let state = (rates.clone(), api.metrics.rate_limited.clone());
         methods = methods.layer(from_fn_with_state(state, rates::limit));
     }

@@ -206,6 +206,14 @@ impl Api {
         write_within(&self.node, writes, self.limits.write_time).await
     }
 
+    /// Fails if this node may lack many likes: a copy of it would look complete.
+    fn check_complete(&self) -> Result<(), ApiError> {
+        let Some(why) = self.node.why_incomplete() else { return Ok(()) };
+        Err(ApiError::NotReady(format!(
+            "this node may lack likes ({why}); retry when it is ready, or use another node"
+        )))
+    }
+
     /// Takes a slot for a bulk request. Dropping the permit frees it.
     fn bulk_permit(&self, body: &Body) -> Result<SemaphorePermit<'_>, ApiError> {
         let max = self.limits.bulk_requests_max;
@@ -234,9 +242,9 @@ async fn write_within(
 }
 
 /// The table of routes: whether overload sheds each of them, and the permission that each method requires.
-fn routes() -> [Route; 31] {
+fn routes() -> [Route; 32] {
     use RequiredPermission::{Admin, Public, Read, ReadAsUser, ReadPosts, Write, WriteAsUser};
-    use Shedding::{AlwaysServed, Sheds};
+    use Shedding::{AlwaysServed, Sheds, ShedsOverload};
     [
         route("/v1/posts/{post}/likes/{user}", Sheds)
             .put(WriteAsUser, likes::like)
@@ -268,17 +276,18 @@ fn routes() -> [Route; 31] {
         route("/v1/top", Sheds).get(Read, posts::top),
         route("/like", Sheds).post(WriteAsUser, classic::like),
         route("/likes", Sheds).get(ReadPosts, classic::likes),
-        route("/", Sheds).get(Public, classic::node),
+        route("/", ShedsOverload).get(Public, classic::node),
         route("/ui", AlwaysServed).get(Public, ui::folder),
         route("/ui/", AlwaysServed).get(Public, ui::index),
         route("/ui/{file}", AlwaysServed).get(Public, ui::file),
         route("/like-button.js", AlwaysServed).get(Public, ui::like_button),
         route("/v1/cluster", AlwaysServed).get(Read, members::read),
-        route("/v1/cluster/events", Sheds).get(Read, events::stream),
+        route("/v1/cluster/events", ShedsOverload).get(Read, events::stream),
         route("/v1/cluster/leave", AlwaysServed).post(Admin, members::leave),
         route("/v1/cluster/members/{name}", AlwaysServed).delete(Admin, members::forget),
         route("/livez", AlwaysServed).get(Public, operate::livez),
         route("/readyz", AlwaysServed).get(Public, operate::readyz),
+        route("/readyz/reads", AlwaysServed).get(Public, operate::ready_for_reads),
         route("/metrics", AlwaysServed).get(Public, operate::metrics),
         route("/openapi.json", AlwaysServed).get(Public, openapi::serve),
         route("/problems/{slug}", AlwaysServed).get(Public, operate::problem),
@@ -292,7 +301,7 @@ fn build(api: &Api) -> Router {
         let methods = wrap(api, template, shedding, route.into_method_router(api));
         router.route(template, methods)
     });
-    let unknown = wrap(api, UNKNOWN, Shedding::Sheds, any(not_found));
+    let unknown = wrap(api, UNKNOWN, Shedding::ShedsOverload, any(not_found));
     router.fallback_service(unknown.with_state(api.clone())).with_state(api.clone())
 }
 

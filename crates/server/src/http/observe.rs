@@ -30,8 +30,10 @@ pub(crate) const UNKNOWN: &str = "unknown";
 /// Whether overload sheds requests to a route.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Shedding {
-    /// Beyond the limit of requests, it responds with 503.
+    /// It responds with 503 beyond the limit of requests, and while a new node waits for its peers.
     Sheds,
+    /// It serves no likes, so it responds with 503 only beyond the limit of requests.
+    ShedsOverload,
     /// It is for operators, who need it most during overload.
     AlwaysServed,
 }
@@ -62,7 +64,7 @@ impl Observe {
     /// The span of a request, if the request is traced.
     fn span(&self, request: &Request) -> Option<RequestSpan> {
         let begins = match self.shedding {
-            Shedding::Sheds => RootSpan::Sampled,
+            Shedding::Sheds | Shedding::ShedsOverload => RootSpan::Sampled,
             Shedding::AlwaysServed => RootSpan::Never,
         };
         let template = Some(self.template).filter(|&template| template != UNKNOWN);
@@ -73,7 +75,10 @@ impl Observe {
     fn admit(&self, request: &Request) -> Result<InFlight, ApiError> {
         let in_flight = InFlight::begin(&self.api.metrics.requests_in_flight);
         let max = self.api.limits.requests_max;
-        if self.shedding == Shedding::Sheds && in_flight.number > max {
+        if self.shedding == Shedding::Sheds && self.api.node.is_joining() {
+            return Err(ApiError::NotReady(self.api.node.status().detail));
+        }
+        if self.shedding != Shedding::AlwaysServed && in_flight.number > max {
             self.api.metrics.count_shed(Shed::Requests);
             return Err(ApiError::TooMany { what: "requests", max });
         }

@@ -47,7 +47,7 @@ use crate::http::{
         changes::of_post, changes::of_posts,
         classic::like, classic::likes, classic::node, ui::folder, ui::index, ui::file, ui::like_button,
         export::export, backup::read, restore::write, members::read, events::stream, members::leave, members::forget,
-        operate::livez, operate::readyz, operate::metrics, operate::problem, serve,
+        operate::livez, operate::readyz, operate::ready_for_reads, operate::metrics, operate::problem, serve,
     ),
     components(schemas(
         ProblemDocument, answers::LineError, answers::TopPost, answers::FeedPost<'static>,

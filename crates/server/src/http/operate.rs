@@ -4,6 +4,7 @@ use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderMap, HeaderValue, Uri};
 use axum::response::Response;
+use likewise_node::node::Status;
 
 use crate::http::Api;
 use crate::http::answers::StatusAnswer;
@@ -23,7 +24,7 @@ pub(crate) async fn livez(uri: Uri) -> Result<Response, ApiError> {
     Ok(text("live\n".to_owned()))
 }
 
-/// Checks whether the node is ready for requests.
+/// Checks whether the node is ready for reads, and its disk takes writes.
 #[utoipa::path(
     get, path = "/readyz", operation_id = "checkReadiness", tag = "operation",
     responses((status = 200, description = "The node is ready", body = StatusAnswer)),
@@ -31,7 +32,28 @@ pub(crate) async fn livez(uri: Uri) -> Result<Response, ApiError> {
 pub(crate) async fn readyz(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
     Parameters::parse(&uri, &[])?;
     let status = api.node.status();
-    if !status.ready {
+    readiness(status.ready, status)
+}
+
+/// Checks whether the node is ready for reads.
+///
+/// This is the probe for load balancers. A node whose memory or disk is full stays ready, unless it has fallen behind a
+/// peer that has room.
+#[utoipa::path(
+    get, path = "/readyz/reads", operation_id = "checkReadinessForReads", tag = "operation",
+    responses((status = 200, description = "The node is ready for reads", body = StatusAnswer)),
+)]
+pub(crate) async fn ready_for_reads(
+    State(api): State<Api>,
+    uri: Uri,
+) -> Result<Response, ApiError> {
+    Parameters::parse(&uri, &[])?;
+    let status = api.node.status();
+    readiness(status.readable, status)
+}
+
+fn readiness(is_ready: bool, status: Status) -> Result<Response, ApiError> {
+    if !is_ready {
         return Err(ApiError::NotReady(status.detail));
     }
     Ok(json(&StatusAnswer { ready: true, writable: status.writable, detail: status.detail }))

@@ -87,6 +87,8 @@ problems! {
         "The node has reached one of its limits, and this request was not processed. Retry after the number of seconds in Retry-After, or use another node.";
     READ_ONLY = "read-only", SERVICE_UNAVAILABLE, "The node is read-only", Some(5),
         "The node's disk is full or has failed. Reads still work, and acknowledged writes are safe. Retrying a write is safe, on this node later or on another node.";
+    MEMORY_FULL = "memory-full", SERVICE_UNAVAILABLE, "The memory is full", Some(5),
+        "The node that holds the post is near its memory limit, and refuses writes that need more memory. Reads and backups go on, and so do unlikes and deletions up to the limit itself. Acknowledged writes are safe. Retry after the operator has added memory or raised --memory-max.";
     OUTCOME_UNKNOWN = "outcome-unknown", SERVICE_UNAVAILABLE, "The outcome of the write is unknown", Some(1),
         "The node did not learn in time whether the write is durable. It may still take effect. Retrying it is safe, and with the same `seen` it counts once even if the like changes in the meantime.";
     SHARD_UNREACHABLE = "shard-unreachable", SERVICE_UNAVAILABLE, "The shard that holds the post is unreachable", Some(1),

@@ -133,7 +133,7 @@ impl Restore<'_> {
             let Some(outcome) = self.in_flight.pop_front() else { break };
             match outcome.await {
                 Ok(outcomes) => {
-                    // A deletion in the backup that some members would not understand.
+                    // The memory is full, or some members would not understand a deletion in the backup.
                     if let Some(&refusal) =
                         outcomes.iter().find_map(|outcome| outcome.as_ref().err())
                     {
@@ -141,7 +141,7 @@ impl Restore<'_> {
                     }
                     let changed = outcomes.iter().flatten().filter(|written| written.changed);
                     self.answer.changed += changed.count() as u64;
-                    self.answer.entries += outcomes.len() as u64;
+                    self.answer.entries += outcomes.iter().flatten().count() as u64;
                 }
                 Err(error) => result = result.and(Err(error)),
             }

@@ -193,6 +193,7 @@ mod tests {
         };
         let link = PeerStatus { outgoing: true, incoming: true, ..PeerStatus::new(peer) };
         MemberView {
+            is_stalled: false,
             node,
             is_self: false,
             name: Some(name),

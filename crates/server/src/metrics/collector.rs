@@ -3,7 +3,9 @@
 use std::fmt;
 
 use likewise_node::cluster::Cluster;
+use likewise_node::node::Node;
 use likewise_node::traces::Traces;
+use likewise_replica::memory::Memory;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::DescriptorEncoder;
 
@@ -32,7 +34,12 @@ impl Collector for NodeCollector {
         lines.gauge("users", help, totals.users)?;
         let status = node.status();
         lines.gauge("ready", "1 while the node is ready for requests", status.ready.into())?;
-        lines.gauge("writable", "1 while the node accepts writes", status.writable.into())?;
+        lines.gauge(
+            "writable",
+            "1 while the disk of the node takes writes",
+            status.writable.into(),
+        )?;
+        encode_memory(&mut lines, node)?;
         let metrics = node.metrics();
         cluster::encode(&mut lines, &self.0)?;
         node.quorum().map_or(Ok(()), |view| quorum::encode(&mut lines, &view))?;
@@ -69,4 +76,16 @@ impl Collector for NodeCollector {
         lines.size("snapshot_size", "Size of the newest snapshot", journal.snapshot_bytes)?;
         lines.gauge("journal_segments", "Segment files of the journal in use", journal.segments)
     }
+}
+
+fn encode_memory(lines: &mut Lines<'_>, node: &Node) -> fmt::Result {
+    let help = "1 while the node has no room for the changes of peers that go on";
+    lines.gauge("behind", help, node.is_behind().into())?;
+    let Some((level, usage)) = node.memory() else { return Ok(()) };
+    lines.size("memory_used", "Memory that counts towards the limit", usage.used)?;
+    let help = "Used memory at which new likes are refused";
+    lines.size("memory_capacity", help, usage.threshold(Memory::Full))?;
+    lines.size("memory_max", "The memory limit", usage.max)?;
+    let help = "1 while new likes are refused for lack of memory";
+    lines.gauge("memory_full", help, (level >= Memory::Full).into())
 }

@@ -205,6 +205,9 @@ impl Session {
         if !command.must_not_fail() || self.must_authenticate() {
             self.check_permission(command.acl)?;
         }
+        if self.api.node.is_joining() && !matches!(command.acl, Acl::NoAuth | Acl::Auth) {
+            return Err(format!("LOADING {}", self.api.node.status().detail).into());
+        }
         Ok(command)
     }
 

@@ -215,6 +215,7 @@ fn refused(refusal: &Refusal) -> CommandError {
         Refusal::ShardUnreachable | Refusal::ShardOverloaded => {
             format!("TRYAGAIN {refusal}").into()
         }
+        Refusal::MemoryFull => format!("OOM {refusal}").into(),
         Refusal::ShardReadOnly => format!("MISCONF {refusal}").into(),
         _ => format!("ERR {refusal}").into(),
     }

@@ -49,6 +49,7 @@ const REQUIRED: &[(&str, &str, &str)] = &[
     ("DELETE", "/v1/cluster/members/{name}", "admin"),
     ("GET", "/livez", "-"),
     ("GET", "/readyz", "-"),
+    ("GET", "/readyz/reads", "-"),
     ("GET", "/metrics", "-"),
     ("GET", "/openapi.json", "-"),
     ("GET", "/problems/{slug}", "-"),

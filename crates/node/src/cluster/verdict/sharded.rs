@@ -1,7 +1,7 @@
 //! The verdict where there are shards. Only the nodes of one shard can be in sync with each other. Of the other shards, a
 //! node knows whether it can reach them.
 
-use super::{Groups, MemberView, SyncState, Verdict, listed, name};
+use super::{Groups, MemberView, SyncState, Verdict, listed, name, stalled};
 use crate::cluster::shards::ShardView;
 
 /// The verdict on these members, of which the first one is this node, and on all shards.
@@ -21,7 +21,9 @@ pub(super) fn verdict(members: &[MemberView], shards: &[ShardView]) -> Verdict {
         return Verdict { sync, sentence };
     }
     let mut sentences: Vec<String> = posts_out_of_reach(&lost).into_iter().collect();
-    if me.sync == Some(SyncState::CatchingUp) {
+    if me.is_stalled {
+        sentences.push(stalled(&[me]));
+    } else if me.sync == Some(SyncState::CatchingUp) {
         sentences.push(format!("{} is catching up with shard {own}.", name(me)));
     } else {
         // That a shard is lost says more than the names of its nodes.

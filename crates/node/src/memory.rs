@@ -1,0 +1,151 @@
+//! The memory limit of a node: measures the process, and tells which [level](Memory) it has reached.
+//!
+//! ```text
+//! 0                                   75%            95%   100% of memory-max     limit of the system
+//! ├──────────── available ─────────────┼──── full ────┼ critical ┼─── exhausted ───┤
+//! ```
+//!
+//! The measure is what the kernel counts, not a sum of our structures: the kernel also ends a process for its buffers, and
+//! for the gaps in its heap.
+
+use std::fmt;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use bytesize::ByteSize;
+use likewise_replica::memory::Memory;
+
+mod system;
+
+use system::Meter;
+
+/// The smallest limit that an operator can set. An empty node takes a quarter of it under load.
+pub const MEMORY_MAX_MIN: u64 = 64 << 20;
+
+/// The default limit, in percent of what the system allows. The rest is for the code, the kernel's buffers, and the part of
+/// the journal that recovery reads at once.
+const DEFAULT_PERCENT: u64 = 90;
+
+/// The bytes that clients can't fill, if that is more than a quarter of the limit and less than half of it. Two sketches of
+/// repair, batches and frames take about as much, however small the state is.
+const RESERVE_BYTES: u64 = 48 << 20;
+
+/// A level ends this many percent of the limit below its beginning, so that a node does not flap between two.
+const HYSTERESIS_PERCENT: u64 = 1;
+
+/// The memory limit of this process.
+#[derive(Debug)]
+pub struct MemoryLimit {
+    max: u64,
+    meter: Meter,
+    /// The last measurement.
+    used: AtomicU64,
+}
+
+/// How much of its limit a node uses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct MemoryUsage {
+    /// Bytes in use.
+    pub used: u64,
+    /// The limit in bytes.
+    pub max: u64,
+}
+
+impl MemoryLimit {
+    /// A limit of `max` bytes, or the default one. `None` if this system does not tell how much memory a process uses.
+    #[must_use]
+    pub fn new(max: Option<u64>) -> Option<Self> {
+        let Some((meter, allowed)) = system::open() else {
+            tracing::warn!(
+                "can't read /proc/self/statm, so memory-max has no effect; it needs Linux"
+            );
+            return None;
+        };
+        let max = max.unwrap_or(allowed / 100 * DEFAULT_PERCENT);
+        if max > allowed {
+            tracing::warn!(
+                "memory-max is {}, but the system ends this process at {}; lower it, or leave it unset",
+                ByteSize(max),
+                ByteSize(allowed)
+            );
+        }
+        Some(Self { max, meter, used: AtomicU64::new(0) })
+    }
+
+    /// Measures the process, which takes one system call.
+    pub fn measure(&self) -> MemoryUsage {
+        if let Some(used) = self.meter.read() {
+            self.used.store(used, Ordering::Relaxed);
+        }
+        MemoryUsage { used: self.used.load(Ordering::Relaxed), max: self.max }
+    }
+}
+
+impl MemoryUsage {
+    /// The bytes in use at which a level begins.
+    #[must_use]
+    pub fn threshold(self, level: Memory) -> u64 {
+        let reserve = RESERVE_BYTES.clamp(self.max / 4, self.max / 2);
+        match level {
+            Memory::Available => 0,
+            Memory::Full => self.max - reserve,
+            Memory::Critical => self.max - reserve / 5,
+            Memory::Exhausted => self.max,
+        }
+    }
+
+    /// The level of a node that was at the level `before`.
+    pub(crate) fn level(self, before: Memory) -> Memory {
+        let is_reached = |&level: &Memory| {
+            let margin = if level <= before { self.max / 100 * HYSTERESIS_PERCENT } else { 0 };
+            self.used + margin >= self.threshold(level)
+        };
+        [Memory::Exhausted, Memory::Critical, Memory::Full]
+            .into_iter()
+            .find(is_reached)
+            .unwrap_or_default()
+    }
+}
+
+impl fmt::Display for MemoryUsage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} of {}", ByteSize(self.used), ByteSize(self.max))
+    }
+}
+
+/// What a level means, and what to do. `None` if all is well.
+pub(crate) fn problem(level: Memory, usage: MemoryUsage) -> Option<String> {
+    let refused = match level {
+        Memory::Available => return None,
+        Memory::Full => "new likes",
+        Memory::Critical => "new likes and the changes of peers",
+        Memory::Exhausted => "all changes",
+    };
+    Some(format!(
+        "the memory is full ({usage}): {refused} are refused; add memory, or raise memory-max"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use Memory::{Available, Critical, Exhausted, Full};
+
+    use super::*;
+
+    fn level(used: u64, max: u64, before: Memory) -> Memory {
+        MemoryUsage { used: used << 20, max: max << 20 }.level(before)
+    }
+
+    #[test]
+    fn a_level_begins_at_its_threshold_and_ends_below_it() {
+        let rising = [749, 750, 949, 950, 999, 1_000].map(|used| level(used, 1_000, Available));
+        assert_eq!(rising, [Available, Full, Full, Critical, Critical, Exhausted]);
+        let falling = [990, 989, 940, 939, 740, 739].map(|used| level(used, 1_000, Exhausted));
+        assert_eq!(falling, [Exhausted, Critical, Critical, Full, Full, Available]);
+    }
+
+    #[test]
+    fn a_small_limit_has_a_larger_share_in_reserve() {
+        assert_eq!([79, 80].map(|used| level(used, 128, Available)), [Available, Full]);
+        assert_eq!([31, 32].map(|used| level(used, 64, Available)), [Available, Full]);
+    }
+}

@@ -1,0 +1,127 @@
+//! Whether the node is ready for reads and for writes, and why not.
+
+use std::sync::atomic::Ordering;
+
+use likewise_replica::memory::Memory;
+
+use super::{Event, Node};
+use crate::memory::{self, MemoryLimit, MemoryUsage};
+
+/// Readiness of the node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Status {
+    /// Whether the node is ready for reads, and its disk takes writes.
+    pub ready: bool,
+    /// Whether load balancers should send reads here.
+    pub readable: bool,
+    /// Whether the disk takes writes.
+    pub writable: bool,
+    /// The reason, for people.
+    pub detail: String,
+}
+
+impl Node {
+    /// Whether the node is ready, and why not.
+    #[must_use]
+    pub fn status(&self) -> Status {
+        let draining = self.is_draining().then(|| "shutting down".to_owned());
+        let unreadable = draining.or_else(|| self.why_incomplete());
+        let read_only = self.read_only();
+        let full = self.memory().and_then(|(level, usage)| memory::problem(level, usage));
+        let readable = unreadable.is_none();
+        let writable = read_only.is_none();
+        let problems: Vec<String> = [unreadable, read_only, full].into_iter().flatten().collect();
+        let detail = if problems.is_empty() {
+            "recovered and writable".to_owned()
+        } else {
+            problems.join("; ")
+        };
+        Status { ready: readable && writable, readable, writable, detail }
+    }
+
+    /// Why this node may lack many of the likes that its peers have, if it may.
+    #[must_use]
+    pub fn why_incomplete(&self) -> Option<String> {
+        if self.is_behind() {
+            return Some("behind the cluster: no room for the changes of peers".to_owned());
+        }
+        if !self.is_catching_up() {
+            return None;
+        }
+        let mut why = match self.0.cluster.lock().peers.len() {
+            0 => "no link to any member yet".to_owned(),
+            1 => "1 member linked".to_owned(),
+            linked => format!("{linked} members linked"),
+        };
+        if !self.has_met_peers() {
+            let nodes = self.0.expected_peers.load(Ordering::Relaxed) + 1;
+            let scope = if self.own_shard().is_some() { " for this shard" } else { "" };
+            why += &format!(", and expect-nodes is {nodes}{scope}");
+        }
+        Some(format!("catching up with the cluster: {why}"))
+    }
+
+    /// Limits the memory of the node. A second call has no effect.
+    pub fn limit_memory(&self, limit: MemoryLimit) {
+        let _ = self.0.memory_limit.set(limit);
+        self.0.turns.events.send(Event::Tick);
+    }
+
+    /// The level of the memory and its usage, if there is a limit.
+    #[must_use]
+    pub fn memory(&self) -> Option<(Memory, MemoryUsage)> {
+        let usage = self.0.memory_limit.get()?.measure();
+        Some((*self.0.memory.lock(), usage))
+    }
+
+    /// Keeps the node from serving likes until it has met so many peers of its shard, and has caught up. Call it before the
+    /// first link opens.
+    pub(crate) fn expect_peers(&self, peers: usize) {
+        self.0.expected_peers.store(peers, Ordering::Relaxed);
+        self.0.turns.events.send(Event::Joining { peers });
+    }
+
+    /// Whether the node has met the peers that it expects.
+    pub(crate) fn has_met_peers(&self) -> bool {
+        !self.is_joining() || self.0.has_met_peers.load(Ordering::Relaxed)
+    }
+
+    /// Whether the node is new, expects peers, and has not caught up with them. Its counts would be false zeros.
+    #[must_use]
+    pub fn is_joining(&self) -> bool {
+        self.is_catching_up() && self.0.expected_peers.load(Ordering::Relaxed) > 0
+    }
+
+    /// Whether the node has no room for the changes of peers, while a peer goes on.
+    #[must_use]
+    pub fn is_behind(&self) -> bool {
+        self.0.behind.load(Ordering::Relaxed)
+    }
+
+    /// Makes the node ready without a peer to catch up with: it runs standalone, or is the first of its cluster.
+    pub fn skip_catch_up(&self) {
+        // Not left to the node thread: a standalone node must be ready before its first request.
+        self.0.catching_up.store(false, Ordering::Relaxed);
+        // An error means that the node thread has ended, and then nothing becomes ready any more.
+        self.0.turns.events.send(Event::Alone);
+    }
+
+    /// Reports "not ready" from now on, so that load balancers send new requests to other nodes.
+    pub fn drain(&self) {
+        self.0.draining.store(true, Ordering::Relaxed);
+        // Open event streams check for this when they wake up, and end.
+        self.0.changes.wake();
+    }
+
+    /// Whether the node is shutting down.
+    #[must_use]
+    pub fn is_draining(&self) -> bool {
+        self.0.draining.load(Ordering::Relaxed)
+    }
+
+    /// Whether the node is still copying what its peers have.
+    #[must_use]
+    pub fn is_catching_up(&self) -> bool {
+        self.0.catching_up.load(Ordering::Relaxed)
+    }
+}

@@ -1,0 +1,94 @@
+//! Whether the likes of this node are fit to be read, and what it tells its peers about that.
+//!
+//! A node is *stalled* while its memory or its disk is too full for the changes of peers. If a peer goes on, the stalled
+//! node is *behind*, and clients should read at that peer. If all nodes are stalled, none is behind, and reads go on.
+//!
+//! To tell the two cases apart, only a node that is fit sends its digest in a [`Status`](Message::Status). Other nodes send
+//! one of two reserved values, which older releases take for a digest that differs from theirs.
+
+use likewise_state::digest::Digest;
+
+use super::scope::Scope;
+use super::{Peers, root_digests};
+use crate::limits::STATUS_INTERVAL;
+use crate::member::{LinkId, NodeId};
+use crate::memory::Memory;
+use crate::message::Message;
+
+/// The status of a node that takes no changes of peers.
+pub(super) const STALLED: Digest = Digest::from_bytes([0xff; 16]);
+
+/// The status of a node that has not caught up.
+const CATCHING_UP: Digest = Digest::from_bytes([0xfe; 16]);
+
+impl Peers {
+    /// This node has never caught up, whatever it holds, and must meet so many peers first.
+    pub(crate) const fn expect(&mut self, peers: usize) {
+        self.came_with_data = false;
+        self.expected_peers = peers;
+    }
+
+    pub(crate) const fn has_met_peers(&self) -> bool {
+        self.expected_peers == 0
+    }
+
+    pub(crate) const fn has_caught_up(&self) -> bool {
+        self.caught_up && self.has_met_peers()
+    }
+
+    /// Whether the changes of peers have to wait. Then there is no use in finding out what is missing here.
+    pub(crate) fn is_stalled(&self) -> bool {
+        !self.writable || self.memory >= Memory::Critical
+    }
+
+    pub(crate) fn is_behind(&self) -> bool {
+        self.is_stalled() && self.links.values().any(|link| link.is_ahead)
+    }
+
+    /// Whether this node should wait to catch up with a peer. A stalled peer repairs nothing, so a node that has data of its
+    /// own goes on without it.
+    pub(crate) fn can_catch_up_with(&self, node: NodeId) -> Option<bool> {
+        let mut links = self.links.values().filter(|link| link.peer.node == node);
+        if !self.caught_up && self.came_with_data && links.any(|link| link.root == Some(STALLED)) {
+            return Some(false);
+        }
+        self.receivers.get(&node)?.bootstrapped
+    }
+
+    /// Tells the peers the status of this node: regularly, and at once when it becomes fit or unfit.
+    pub(super) fn send_status(&mut self) {
+        let unfit = match (self.is_stalled(), self.has_caught_up()) {
+            (true, _) => Some(STALLED),
+            (false, false) => Some(CATCHING_UP),
+            (false, true) => None,
+        };
+        if self.now < self.next_status && unfit == self.last_unfit {
+            return;
+        }
+        self.next_status = self.now + STATUS_INTERVAL;
+        self.last_unfit = unfit;
+        self.note_progress();
+        let state = self.state.clone();
+        let mut root = root_digests(&state);
+        let links: Vec<LinkId> = self.receivers.values().map(|it| it.link).collect();
+        for link in links {
+            let view = self.view(link);
+            let root = match (unfit, view.scope) {
+                (Some(unfit), Scope::Everything) => unfit,
+                _ => root(view),
+            };
+            self.send(link, &Message::Status { root });
+        }
+    }
+
+    /// A peer has told its status.
+    pub(super) fn status_received(&mut self, link: LinkId, root: Digest) {
+        let is_stalled = self.is_stalled();
+        let Some(known) = self.links.get_mut(&link) else { return };
+        known.root = Some(root);
+        known.is_ahead = is_stalled
+            && known.view.scope == Scope::Everything
+            && ![STALLED, CATCHING_UP, known.view.root_digest(&self.state)].contains(&root);
+        self.root_received(link);
+    }
+}
