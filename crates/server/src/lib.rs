@@ -5,6 +5,7 @@
 
 pub mod http;
 pub mod redis;
+mod audit;
 pub mod consistency;
 pub mod metrics;
 pub mod assets;

@@ -40,9 +40,6 @@ impl PermissionCheck {
         next: Next,
     ) -> Result<Response, ApiError> {
         let caller = check.authorize(&request).map_err(|denial| check.api.denied(denial))?;
-        if check.required == RequiredPermission::Admin {
-            log_admin_request(&caller, &request);
-        }
         request.extensions_mut().insert(caller);
         Ok(next.run(request).await)
     }
@@ -53,14 +50,6 @@ impl PermissionCheck {
             Some(permission) if !caller.has(self.required) => Err(Denial::Permission(permission)),
             _ => Ok(caller),
         }
-    }
-}
-
-/// Logs administrative requests for audits.
-fn log_admin_request(caller: &Caller, request: &Request) {
-    if let Caller::Token { name, .. } = caller {
-        let (method, path) = (request.method(), request.uri().path());
-        tracing::info!(%method, path, token = name, "administrative request");
     }
 }
 

@@ -243,7 +243,9 @@ async fn write_within(
 
 /// The table of routes: whether overload sheds each of them, and the permission that each method requires.
 fn routes() -> [Route; 32] {
-    use RequiredPermission::{Admin, Public, Read, ReadAsUser, ReadPosts, Write, WriteAsUser};
+    use RequiredPermission::{
+        Admin, ClearAsUser, Export, Public, Read, ReadAsUser, ReadPosts, Write, WriteAsUser,
+    };
     use Shedding::{AlwaysServed, Sheds, ShedsOverload};
     [
         route("/v1/posts/{post}/likes/{user}", Sheds)
@@ -266,11 +268,11 @@ fn routes() -> [Route; 32] {
             .delete(Write, erasure::erase),
         route("/v1/users/{user}/likes", Sheds)
             .get(ReadAsUser, users::likes)
-            .delete(WriteAsUser, erasure::clear),
+            .delete(ClearAsUser, erasure::clear),
         route("/v1/events", Sheds).get(ReadPosts, changes::of_posts),
         route("/v1/query", Sheds).post(ReadPosts, query::query),
         route("/v1/likes", Sheds).post(WriteAsUser, bulk::write),
-        route("/v1/export", Sheds).get(Read, export::export),
+        route("/v1/export", Sheds).get(Export, export::export),
         route("/v1/backup", Sheds).get(Admin, backup::read),
         route("/v1/restore", Sheds).post(Admin, restore::write),
         route("/v1/top", Sheds).get(Read, posts::top),

@@ -2,10 +2,11 @@
 
 use axum::handler::Handler;
 use axum::http::Method;
-use axum::middleware::from_fn_with_state;
+use axum::middleware::{from_fn_with_state, map_request};
 use axum::routing::{MethodFilter, MethodRouter, on};
 use likewise_access::permission::RequiredPermission;
 
+use crate::audit;
 use crate::http::access::PermissionCheck;
 use crate::http::observe::Shedding;
 use crate::http::{Api, method_not_allowed};
@@ -78,7 +79,11 @@ impl Route {
         required: RequiredPermission,
         handler: impl Handler<T, Api>,
     ) -> Self {
-        self.methods.push(RouteMethod { method, required, handler: on(filter, handler) });
+        let mut handler = on(filter, handler);
+        if audit::is_audited(required) {
+            handler = handler.route_layer(map_request(audit::log_request));
+        }
+        self.methods.push(RouteMethod { method, required, handler });
         self
     }
 

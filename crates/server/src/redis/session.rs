@@ -267,6 +267,11 @@ impl Session {
         Ok(())
     }
 
+    /// The caller that the client has authenticated as.
+    pub(crate) fn logged_in_as(&self) -> Option<&Caller> {
+        self.login.as_ref().map(|login| &login.caller)
+    }
+
     /// Logs the client out.
     pub(crate) fn log_out(&mut self) {
         self.login = None;

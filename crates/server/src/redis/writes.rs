@@ -15,6 +15,7 @@ use likewise_state::length::Action;
 use likewise_state::value::Time;
 use tokio::time::timeout;
 
+use crate::audit;
 use crate::http::deletion;
 use crate::redis::commands::Run;
 use crate::redis::request::Arguments;
@@ -96,6 +97,7 @@ impl Session {
         self.pending.begin(Action::Unlike, Counted::None);
         for (post, likes) in posts.into_iter().zip(counts) {
             self.make_room().await;
+            audit::log_del(self.logged_in_as(), post);
             let floor = floor::of_kind(post, Kind::LIKE);
             self.pending.push(|writes| deletion::push(writes, floor, FloorChange::Clear));
             self.pending.count(likes > 0);

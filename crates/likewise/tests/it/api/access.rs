@@ -11,11 +11,11 @@ use sha2::{Digest, Sha256};
 
 use super::client::{Answer, Served};
 
-/// The permission that each method of each route requires, independent of the table in the server. "-" is none. "write"
+/// The permission that each method of each route requires, independent of the table in the server. "-" is none. "like"
 /// also allows the user whose like it is.
 const REQUIRED: &[(&str, &str, &str)] = &[
-    ("PUT", "/v1/posts/{post}/likes/{user}", "write"),
-    ("DELETE", "/v1/posts/{post}/likes/{user}", "write"),
+    ("PUT", "/v1/posts/{post}/likes/{user}", "like"),
+    ("DELETE", "/v1/posts/{post}/likes/{user}", "like"),
     ("GET", "/v1/posts/{post}/likes/{user}", "read"),
     ("GET", "/v1/posts/{post}/likes", "read"),
     ("GET", "/v1/posts/{post}/reactions", "read"),
@@ -30,12 +30,12 @@ const REQUIRED: &[(&str, &str, &str)] = &[
     ("DELETE", "/v1/users/{user}/likes", "write"),
     ("GET", "/v1/posts/{post}", "read"),
     ("POST", "/v1/query", "read"),
-    ("POST", "/v1/likes", "write"),
+    ("POST", "/v1/likes", "like"),
     ("GET", "/v1/export", "read"),
     ("GET", "/v1/backup", "admin"),
     ("POST", "/v1/restore", "admin"),
     ("GET", "/v1/top", "read"),
-    ("POST", "/like", "write"),
+    ("POST", "/like", "like"),
     ("GET", "/likes", "read"),
     ("GET", "/", "-"),
     ("GET", "/ui", "-"),
@@ -78,7 +78,8 @@ pub(crate) fn line(permission: &str, token: &str) -> String {
 /// A node with access control: a token for each permission, and the keys of an issuer.
 fn with_access_control(folder: &Path) -> Served {
     let (tokens, keys) = (folder.join("tokens"), folder.join("jwks.json"));
-    let lines = ["read", "write", "admin"].map(|permission| line(permission, &token(permission)));
+    let lines =
+        ["read", "like", "write", "admin"].map(|permission| line(permission, &token(permission)));
     std::fs::write(&tokens, lines.concat()).unwrap();
     std::fs::write(&keys, JWKS).unwrap();
     let settings = Settings {
@@ -106,6 +107,7 @@ fn callers() -> Vec<(&'static str, Option<String>, &'static str)> {
         ("two words", bearer("two words".to_owned()), "malformed"),
         ("unknown token", bearer("f".repeat(64)), "unknown"),
         ("read", bearer(token("read")), "read"),
+        ("like", bearer(token("like")), "like"),
         ("write", bearer(token("write")), "write"),
         ("admin", Some(format!("bEARER  {}", token("admin"))), "admin"),
         ("own user", bearer(signed(&claims("ann"))), "ann"),
@@ -134,7 +136,9 @@ fn callers() -> Vec<(&'static str, Option<String>, &'static str)> {
 
 /// The expected status, or 0 if the request is allowed.
 fn expected(required: &str, outcome: &str, writes_own: bool) -> u16 {
-    let rank = |permission| ["-", "read", "write", "admin"].iter().position(|&it| it == permission);
+    let rank = |permission| {
+        ["-", "read", "like", "write", "admin"].iter().position(|&it| it == permission)
+    };
     match (rank(outcome), outcome) {
         _ if required == "-" => 0,
         (Some(granted), _) => {
@@ -146,8 +150,8 @@ fn expected(required: &str, outcome: &str, writes_own: bool) -> u16 {
         }
         (None, "ann" | "bob") if required == "read" => 0,
         // A bulk write rejects lines rather than the whole request.
-        (None, "ann") if required == "write" => 0,
-        (None, "bob") if required == "write" => {
+        (None, "ann") if ["like", "write"].contains(&required) => 0,
+        (None, "bob") if ["like", "write"].contains(&required) => {
             if writes_own {
                 0
             } else {
@@ -192,15 +196,9 @@ fn every_method_of_every_route_requires_its_permission() {
         callers.sort_by_key(|(_, _, outcome)| *outcome == "admin");
         for (caller, credentials, outcome) in callers {
             let answer = request(&served, method, template, credentials.as_deref());
-            let is_of_all_users = *required == "write"
-                && ![
-                    "/v1/posts/{post}/likes/{user}",
-                    "/v1/users/{user}/likes",
-                    "/like",
-                    "/v1/likes",
-                ]
-                .contains(template);
+            let is_of_all_users = *required == "write" && *template != "/v1/users/{user}/likes";
             let expected = match outcome {
+                "like" if *template == "/v1/export" => 403,
                 "ann" | "bob" if is_of_all_users => 403,
                 "ann" | "bob" if HIDDEN_FROM_USERS.contains(template) => 403,
                 "bob" if *required == "read" && READ_BY_OWNER.contains(template) => 403,

@@ -1,0 +1,41 @@
+//! The audit log: who has asked to delete, erase, export or administer, on either port.
+//!
+//! A request is logged before it runs, so that a client can't avoid the line by disconnecting. A line never has the id of
+//! a user, because the log would keep it after the user is erased.
+
+use axum::extract::{MatchedPath, Request};
+use likewise_access::permission::{Caller, RequiredPermission};
+use likewise_state::id::PostId;
+
+/// The target of the log events, for filters.
+const TARGET: &str = "likewise::audit";
+
+/// Whether requests that require this permission are logged.
+pub(crate) const fn is_audited(required: RequiredPermission) -> bool {
+    use RequiredPermission::{
+        Admin, ClearAsUser, Export, Public, Read, ReadAsUser, ReadPosts, Write, WriteAsUser,
+    };
+    match required {
+        Export | ClearAsUser | Write | Admin => true,
+        Public | ReadPosts | ReadAsUser | Read | WriteAsUser => false,
+    }
+}
+
+/// Logs an HTTP request that has passed access control.
+pub(crate) async fn log_request(route: MatchedPath, request: Request) -> Request {
+    let route = route.as_str();
+    let path = if route.contains("{user}") { route } else { request.uri().path() };
+    let token = name(request.extensions().get());
+    tracing::info!(target: TARGET, method = %request.method(), path, token, "administrative request");
+    request
+}
+
+/// Logs that a Redis client clears a post.
+pub(crate) fn log_del(caller: Option<&Caller>, post: PostId<'_>) {
+    let token = name(caller);
+    tracing::info!(target: TARGET, command = "DEL", post = post.as_str(), token, "administrative request");
+}
+
+fn name(caller: Option<&Caller>) -> &str {
+    caller.map_or("(none)", Caller::log_name)
+}
