@@ -165,3 +165,26 @@ tests:
         eval_time: 12m
         exp_samples:
           - {labels: '{instance="a:8080"}', value: 1}
+
+  - name: growing memory is reported days before likes are refused
+    interval: 5m
+    input_series:
+      - {series: 'likewise_memory_used_bytes{instance="a"}', values: "500+1x100"}
+      - {series: 'likewise_memory_capacity_bytes{instance="a"}', values: "1000x100"}
+      - {series: 'likewise_memory_used_bytes{instance="b"}', values: "850x100"}
+      - {series: 'likewise_memory_capacity_bytes{instance="b"}', values: "1000x100"}
+    alert_rule_test:
+      - eval_time: 2h
+        alertname: LikewiseMemoryFillsUp
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: The memory of a will be full within three days
+              description: Check whether the growth is expected, and give all nodes more memory.
+      - eval_time: 2h
+        alertname: LikewiseMemoryHigh
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: b}
+            exp_annotations:
+              summary: b has used 85% of its memory for likes
+              description: At 100% it refuses new likes. Give all nodes more memory, one after the other.

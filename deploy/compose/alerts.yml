@@ -36,6 +36,42 @@ groups:
             recovers by itself. If it has failed, replace the disk and start the node with an empty data folder; it
             copies all data from its peers.
 
+      - alert: LikewiseMemoryHigh
+        expr: likewise_memory_used_bytes / likewise_memory_capacity_bytes > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its memory for likes"
+          description: At 100% it refuses new likes. Give all nodes more memory, one after the other.
+
+      - alert: LikewiseMemoryFillsUp
+        # A new node grows quickly, so the trend counts only from half of the capacity on.
+        expr: >-
+          predict_linear(likewise_memory_used_bytes[6h], 259200) > likewise_memory_capacity_bytes
+          and likewise_memory_used_bytes / likewise_memory_capacity_bytes > 0.5
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The memory of {{ $labels.instance }} will be full within three days"
+          description: Check whether the growth is expected, and give all nodes more memory.
+
+      - alert: LikewiseMemoryFull
+        expr: max_over_time(likewise_memory_full[5m]) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses new likes: its memory is full"
+          description: Reads go on. Give it more memory or raise memory-max, and restart it.
+
+      - alert: LikewiseNodeBehind
+        expr: likewise_behind == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no room for the likes of its peers"
+          description: >-
+            New likes have one copy less, and it gets no reads. `GET /readyz` says whether its memory or its disk is
+            full. Give it as much as its peers have, and it catches up.
+
       - alert: LikewiseNodeRestarts
         expr: changes(process_start_time_seconds[15m]) >= 3 and on (job, instance) likewise_ready
         labels: {severity: warning}

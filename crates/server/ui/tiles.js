@@ -14,7 +14,7 @@ const isWrite = ({ route, method }) => WRITES.includes(route) && method !== "GET
 const isRead = ({ route, method }) => READS.includes(route) && (method === "GET" || method === "POST");
 const DURATIONS = "likewise_http_request_duration_seconds";
 
-/** One sample of the metrics. All but `likes` and `posts` are counters, which start at 0 when the node starts. */
+/** One sample of the metrics. All but `likes`, `posts` and the memory are counters, which start at 0 when the node starts. */
 function sample(text) {
   const metrics = parse(text);
   return {
@@ -22,6 +22,9 @@ function sample(text) {
     started: sum(metrics, "likewise_start_time_seconds"),
     likes: sum(metrics, "likewise_likes") ?? 0,
     posts: sum(metrics, "likewise_posts") ?? 0,
+    memory: sum(metrics, "likewise_memory_used_bytes") ?? null,
+    capacity: sum(metrics, "likewise_memory_capacity_bytes"),
+    isFull: sum(metrics, "likewise_memory_full") === 1,
     written: sum(metrics, "likewise_operations_total", ({ changed }) => changed !== "false") ?? 0,
     replicated: sum(metrics, "likewise_cluster_merged_entries_total") ?? 0,
     repaired: sum(metrics, "likewise_repair_bytes_total") ?? 0,
@@ -71,6 +74,7 @@ export function tiles(place) {
   const replicated = tile("rate-out", "Replicated in", ["changes"], perSecond);
   const writes = tile("latency", "Write latency", ["median", "99th percentile"], duration);
   const reads = tile("latency-reads", "Read latency", ["median", "99th percentile"], duration);
+  const memory = tile("memory", "Memory", ["used"], bytes);
   mark(find("likes", place).querySelector(".note"), { "data-test": "posts" });
   written.choose();
 
@@ -97,6 +101,8 @@ export function tiles(place) {
         const [p50, p99] = [of(0.5), of(0.99)];
         tile.show([p50, p99], shown(p50, duration, "p50"), p99 === null ? "No requests" : `p99 ${duration(p99)}`);
       }
+      const room = now.capacity ? `full at ${bytes(now.capacity)}` : "No limit";
+      memory.show([now.memory], shown(now.memory, bytes, ""), now.isFull ? "Full: likes refused" : room);
       say(byId("repair"), bytes(now.repaired));
       before = now;
     },
