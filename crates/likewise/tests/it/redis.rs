@@ -1,6 +1,7 @@
 //! The Redis port: the replies are compared with those of Redis, and features that only a node has are tested.
 
 mod access;
+mod audit;
 mod client;
 mod clients;
 mod comparison;

@@ -131,7 +131,7 @@ pub fn outcomes(answer: Answer) -> Result<Vec<Outcome>, Refusal> {
 /// The outcome of a write that concerns several shards.
 fn join(one: Outcome, other: Outcome) -> Outcome {
     if let (Ok(_), Err(refusal)) | (Err(refusal), Ok(_)) = (one, other)
-        && refusal.is_of_shard()
+        && refusal.is_temporary()
     {
         // One shard has done it, and repair brings it to the others.
         return Err(Refusal::OutcomeUnknown);

@@ -10,14 +10,14 @@ use likewise_state::slot::SLOTS;
 use super::cluster::Cluster;
 use super::*;
 
-fn delete() -> Writes {
+pub(crate) fn delete() -> Writes {
     let mut writes = Writes::default();
     writes.push_floor(floor::of_post(like("ann").post), FloorChange::Close, 1_000_000);
     writes
 }
 
 /// What a client is told about its one write.
-fn outcome(cluster: &mut Cluster, node: usize, writes: Writes) -> Result<bool, Refusal> {
+pub(crate) fn outcome(cluster: &mut Cluster, node: usize, writes: Writes) -> Result<bool, Refusal> {
     let request = cluster.write_all(node, writes);
     cluster.run_for(Duration::from_secs(1));
     match cluster.nodes[node].answers.remove(&request) {

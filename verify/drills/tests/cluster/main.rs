@@ -3,7 +3,10 @@
 #![expect(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 
 mod faults;
+mod joining;
 mod leaving;
+#[cfg(target_os = "linux")]
+mod memory;
 mod rolling;
 mod shards;
 mod partition;

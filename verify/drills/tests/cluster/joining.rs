@@ -1,0 +1,72 @@
+//! A node that has not caught up does not pass its likes off as those of the cluster.
+
+use std::time::{Duration, Instant};
+
+use likewise_harness::client::{agent, fetch, get};
+use likewise_harness::node::{Node, Setup};
+use likewise_harness::process::free_address;
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
+
+/// Longer than a node looks for peers before it starts without them.
+const ALONE_TIME: Duration = Duration::from_secs(12);
+
+fn assert_not_ready(node: &Node, path: &str, why: &str) {
+    let (status, body) = fetch(&format!("{}{path}", node.url)).unwrap();
+    assert!(status == 503 && body.contains("not-ready") && body.contains(why), "{path}: {body}");
+}
+
+#[test]
+fn a_new_node_serves_no_likes_until_it_has_met_the_expected_nodes() {
+    let folder = tempfile::tempdir().unwrap();
+    let setup = |name| Setup::new(name, folder.path());
+    let mut old = setup("old").start();
+    agent(TIMEOUT).put(format!("{}/v1/posts/p/likes/ann", old.url)).send_empty().unwrap();
+    let expecting = ["--expect-nodes", "3"];
+    let mut interrupted = setup("interrupted").join(&old.address).with(&expecting).start();
+    wait_until("the first copy has begun", TIMEOUT, || {
+        check(interrupted.view()?.digest == old.view()?.digest, String::new)
+    });
+    interrupted.stop();
+    old.kill();
+    interrupted.restart();
+    let empty = setup("empty").join(&old.address).with(&expecting).start();
+    let began = Instant::now();
+    while began.elapsed() < ALONE_TIME {
+        for path in ["/readyz", "/readyz/reads", "/v1/posts/p"] {
+            assert_not_ready(&empty, path, "expect-nodes is 3");
+            assert_not_ready(&interrupted, path, "expect-nodes is 3");
+        }
+        std::thread::sleep(Duration::from_millis(200));
+    }
+    old.restart();
+    for node in [&empty, &interrupted] {
+        node.wait_until_ready();
+        assert_eq!(get(&format!("{}/v1/posts/p", node.url)).unwrap()["likes"], 1);
+    }
+    // A node with a complete copy does not wait for all of them again.
+    let mark = interrupted.setup.data.join("joining");
+    wait_until("the mark is gone", TIMEOUT, || check(!mark.exists(), String::new));
+    drop(empty);
+    interrupted.kill();
+    interrupted.restart();
+    interrupted.wait_until_ready();
+}
+
+#[test]
+fn new_nodes_that_expect_each_other_form_a_cluster() {
+    let folder = tempfile::tempdir().unwrap();
+    let setup = |name| Setup::new(name, folder.path()).with(&["--expect-nodes", "2"]);
+    let first = setup("a").start();
+    assert_not_ready(&first, "/readyz", "expect-nodes is 2");
+    let second = setup("b").join(&first.address).start();
+    first.wait_until_ready();
+    second.wait_until_ready();
+}
+
+#[test]
+fn a_node_that_catches_up_refuses_backups_and_exports() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Setup::new("a", folder.path()).join(&free_address().to_string()).start();
+    assert_not_ready(&node, "/v1/backup", "may lack likes");
+    assert_not_ready(&node, "/v1/export", "may lack likes");
+}

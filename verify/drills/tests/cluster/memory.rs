@@ -1,0 +1,103 @@
+//! Nodes are filled up to their memory limit. None dies, and no acknowledged like is lost.
+
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpStream;
+
+use likewise_harness::client::{agent, fetch, get, metric};
+use likewise_harness::node::{ANY_PORT, Node, Setup};
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
+
+/// Few enough that a node reads a refused request completely, so that the response arrives.
+const LIKES_PER_REQUEST: usize = 200;
+
+/// Requests after which a node of these tests must be full: they have 400 MB of ids.
+const REQUESTS_MAX: usize = 2_000;
+
+/// Runs a node under a data limit of 160 MiB. The stacks of threads count towards it, so their number is fixed.
+const LIMITED: [&str; 4] = ["env", "TOKIO_WORKER_THREADS=2", "prlimit", "--data=167772160"];
+
+/// Likes new posts with long ids until the node refuses, and returns how many likes it has acknowledged.
+fn fill(node: &Node) -> f64 {
+    let agent = agent(TIMEOUT);
+    for request in 0..REQUESTS_MAX {
+        let line = |number| {
+            let id = format!("{request}.{number:x<500}");
+            format!("{{\"post\":\"{id}\",\"user\":\"{id}\"}}\n")
+        };
+        let lines: String = (0..LIKES_PER_REQUEST).map(line).collect();
+        let mut response = agent.post(format!("{}/v1/likes", node.url)).send(lines).unwrap();
+        let body = response.body_mut().read_to_string().unwrap();
+        if response.status() != 200 {
+            assert!(response.status() == 503 && body.contains("/problems/memory-full"), "{body}");
+            return (request * LIKES_PER_REQUEST) as f64;
+        }
+    }
+    panic!("the node refuses no likes");
+}
+
+fn redis(node: &Node, command: &str) -> String {
+    let address = node.redis.as_ref().unwrap().trim_start_matches("redis://");
+    let mut stream = TcpStream::connect(address).unwrap();
+    write!(stream, "{command}\r\n").unwrap();
+    BufReader::new(stream).lines().next().unwrap().unwrap()
+}
+
+fn likes(node: &Node) -> f64 {
+    metric(&node.url, "likewise_likes").unwrap()
+}
+
+#[test]
+fn a_full_node_serves_reads_removals_and_backups_and_starts_again() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut node =
+        Setup::single(folder.path()).with(&["--redis", ANY_PORT]).under(&LIMITED).start();
+    assert_eq!(redis(&node, "SADD first ann bob"), ":2");
+    let acknowledged = fill(&node);
+    assert!(acknowledged > 20_000.0, "full after {acknowledged} likes");
+    node.kill();
+    node.restart();
+    assert!(likes(&node) >= acknowledged);
+    // A limit that is far below the likes keeps the node full, whatever buffers it frees.
+    let max =
+        (metric(&node.url, "likewise_memory_used_bytes").unwrap() as u64 + (28 << 20)).to_string();
+    node.kill();
+    node.setup.more.extend(["--memory-max".to_owned(), max]);
+    node.restart();
+    node.wait_for_log("the memory is full");
+    assert_eq!(metric(&node.url, "likewise_memory_full"), Ok(1.0));
+    assert!(redis(&node, "SADD first carl").starts_with("-OOM "));
+    for command in ["SREM first bob", "SCARD first", "DEL first"] {
+        assert_eq!(redis(&node, command), ":1", "{command}");
+    }
+    get(&format!("{}/readyz/reads", node.url)).unwrap();
+    let mut backup = agent(TIMEOUT).get(format!("{}/v1/backup", node.url)).call().unwrap();
+    assert_eq!(backup.status(), 200);
+    backup.body_mut().read_to_vec().unwrap();
+}
+
+#[test]
+fn a_node_smaller_than_its_peer_says_that_it_is_behind() {
+    let folder = tempfile::tempdir().unwrap();
+    let large = Setup::new("large", folder.path()).with(&["--memory-max", "256MiB"]).start();
+    let mut small = Setup::new("small", folder.path()).join(&large.address).under(&LIMITED).start();
+    small.wait_until_ready();
+    let acknowledged = fill(&large);
+    for node in [&large, &small] {
+        wait_until("the verdict names the small node", TIMEOUT, || {
+            let verdict = get(&format!("{}/v1/cluster", node.url))?["verdict"].to_string();
+            check(verdict.contains("small is behind"), || verdict)
+        });
+    }
+    wait_until("reads leave the small node", TIMEOUT, || {
+        let (status, body) = fetch(&format!("{}/readyz/reads", small.url))?;
+        check(status == 503 && body.contains("memory is full"), || body)
+    });
+    get(&format!("{}/readyz/reads", large.url)).unwrap();
+    assert!(likes(&small) < acknowledged);
+    small.kill();
+    small.restart();
+    small.kill();
+    small.setup.under.clear();
+    small.restart();
+    wait_until("it has all likes", TIMEOUT, || check(likes(&small) >= acknowledged, String::new));
+}
