@@ -11,6 +11,7 @@ use likewise_replica::backoff::Backoff;
 use likewise_replica::input::Input;
 use likewise_replica::member::{LinkId, NodeId, Peer};
 use likewise_replica::membership::{JoinTimeout, Membership, Target, Targets};
+use likewise_replica::memory::Memory;
 use likewise_replica::replica::Replica;
 use likewise_replica::write::RequestId;
 use likewise_state::state::State;
@@ -80,6 +81,8 @@ pub(crate) struct Node {
     pub(crate) shards: ShardRequests,
     /// Whether it has had a link to a node of its shard, or is alone.
     pub(crate) may_be_ready: bool,
+    /// The level of its memory.
+    pub(crate) memory: Memory,
     /// Requests that were merged on the threads of their clients, and that the replica has not heard of. The number now,
     /// and the largest one so far.
     pub(crate) merged: (usize, usize),

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
+use likewise_replica::memory::Memory;
+
 use crate::options::Options;
 use crate::rng::Rng;
 
@@ -76,6 +78,8 @@ pub enum Fault {
     /// A machine and a voter are isolated from all others. The voter then loses its disk, and restarts in the other
     /// partition. The machine rejoins one node after the other when the voter is active again, or after `apart`.
     ReplacedVoter { machine: usize, voter: usize, alone: Duration, down: Duration, apart: Duration },
+    /// The memory of the process is at this level.
+    MemoryFull { machine: usize, level: Memory, lasts: Duration },
 }
 
 impl Fault {
@@ -108,6 +112,7 @@ impl Fault {
             Self::Forget { .. } => Kind::Forget,
             Self::Burst { .. } => Kind::Burst,
             Self::ReplacedVoter { .. } => Kind::ReplacedVoter,
+            Self::MemoryFull { .. } => Kind::MemoryFull,
         }
     }
 
@@ -129,6 +134,7 @@ impl Fault {
             | Self::PacketLoss { machine, .. }
             | Self::DatagramLoss { machine, .. }
             | Self::DiskFull { machine, .. }
+            | Self::MemoryFull { machine, .. }
             | Self::FileLimit { machine, .. }
             | Self::SyncFails { machine }
             | Self::WriteFails { machine }
@@ -172,6 +178,7 @@ pub enum Kind {
     Forget,
     Burst,
     ReplacedVoter,
+    MemoryFull,
 }
 
 impl Kind {
@@ -182,7 +189,7 @@ impl Kind {
         | 1 << Self::Burst as u32;
 
     /// All kinds.
-    pub const ALL: [Self; 25] = [
+    pub const ALL: [Self; 26] = [
         Self::Kill,
         Self::PowerLoss,
         Self::DiskLoss,
@@ -208,6 +215,7 @@ impl Kind {
         Self::Forget,
         Self::Burst,
         Self::ReplacedVoter,
+        Self::MemoryFull,
     ];
 }
 
@@ -220,7 +228,7 @@ pub fn schedule(options: &Options) -> Vec<Planned> {
         .enumerate()
         .filter(|(bit, _)| options.kinds >> bit & 1 == 1)
         .map(|(_, kind)| kind)
-        .filter(|&kind| kind != Kind::ReplacedVoter)
+        .filter(|kind| !matches!(kind, Kind::ReplacedVoter | Kind::MemoryFull))
         .collect();
     let count = if enabled.is_empty() { 0 } else { options.faults };
     let mut planned: Vec<Planned> = (0..count)
@@ -230,6 +238,7 @@ pub fn schedule(options: &Options) -> Vec<Planned> {
         })
         .collect();
     planned.extend(replaced_voters(options));
+    planned.extend(full_memories(options));
     planned.sort_by_key(|planned| planned.at);
     planned
 }
@@ -256,6 +265,21 @@ fn replaced_voters(options: &Options) -> Vec<Planned> {
         Planned { at: rng.duration(FIRST..options.fault_phase), fault }
     };
     (0..quorum.replaced_voters).map(succession).collect()
+}
+
+/// Full memories in a fifth of the runs, with a random stream of their own.
+fn full_memories(options: &Options) -> Vec<Planned> {
+    let mut rng = Rng::new(options.seed, "memory");
+    let count = if rng.chance(0.2) { options.faults.min(options.machines) } else { 0 };
+    let full = |_| {
+        let fault = Fault::MemoryFull {
+            machine: rng.below(options.machines),
+            level: *rng.choose(&[Memory::Full, Memory::Critical, Memory::Exhausted]),
+            lasts: rng.duration(Duration::from_millis(100)..Duration::from_secs(15)),
+        };
+        Planned { at: rng.duration(FIRST..options.fault_phase), fault }
+    };
+    (0..count).map(full).collect()
 }
 
 fn fault(rng: &mut Rng, enabled: &[Kind], options: &Options) -> Fault {
@@ -312,7 +336,7 @@ fn fault(rng: &mut Rng, enabled: &[Kind], options: &Options) -> Fault {
         Kind::Swap => Fault::Swap { one: machine, other, down: short },
         Kind::Forget => Fault::Forget { machine },
         Kind::Burst => Fault::Burst { machine, requests: 10 + rng.below(200) },
-        Kind::ReplacedVoter => unreachable!("these are drawn separately"),
+        Kind::ReplacedVoter | Kind::MemoryFull => unreachable!("these are drawn separately"),
     }
 }
 

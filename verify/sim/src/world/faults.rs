@@ -3,6 +3,9 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use likewise_replica::input::Input;
+use likewise_replica::memory::Memory;
+
 use super::nodes::address;
 use super::{Event, World};
 use crate::schedule::Fault;
@@ -26,6 +29,7 @@ pub(super) enum FaultEnd {
     PacketLoss(usize),
     DatagramLoss(usize),
     DiskFull(usize),
+    MemoryFull(usize),
     FileLimit(usize),
     SlowDisk(usize),
     BrokenDisk(usize),
@@ -99,8 +103,21 @@ impl World {
                 self.network.set_datagram_loss(machine, true);
                 self.end_after(lasts, FaultEnd::DatagramLoss(machine))
             }
+            Fault::MemoryFull { machine, level, lasts } => {
+                self.set_memory(machine, level)
+                    && self.end_after(lasts, FaultEnd::MemoryFull(machine))
+            }
             ref of_a_disk => self.inject_disk_fault(of_a_disk),
         }
+    }
+
+    /// Tells a node the level of its memory, which lasts until a restart at most. Returns false if the node is down.
+    pub(super) fn set_memory(&mut self, machine: usize, level: Memory) -> bool {
+        let Some(node) = &mut self.machines[machine].node else { return false };
+        if std::mem::replace(&mut node.memory, level) != level {
+            self.enqueue(machine, Input::Memory(level));
+        }
+        true
     }
 
     fn inject_disk_fault(&mut self, fault: &Fault) -> bool {
@@ -312,6 +329,9 @@ impl World {
             FaultEnd::DatagramLoss(machine) => self.network.set_datagram_loss(machine, false),
             FaultEnd::DiskFull(machine) => {
                 self.machines[machine].set_disk_faults(|faults| faults.bytes_max = None);
+            }
+            FaultEnd::MemoryFull(machine) => {
+                self.set_memory(machine, Memory::Available);
             }
             FaultEnd::FileLimit(machine) => {
                 self.machines[machine].set_disk_faults(|faults| faults.descriptors = false);

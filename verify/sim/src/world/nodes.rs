@@ -153,6 +153,7 @@ impl World {
             deletions: Default::default(),
             shards: Default::default(),
             may_be_ready: is_alone,
+            memory: Default::default(),
             merged: (0, 0),
             requests_taken: 0,
             frames: Default::default(),

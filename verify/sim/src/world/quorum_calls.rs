@@ -226,6 +226,11 @@ impl World {
         answer: Answer,
     ) {
         let outcome = match answer {
+            Answer::Done(outcomes)
+                if outcomes == [Err(Refusal::MemoryFull)] && self.is_clear(attempt) =>
+            {
+                Outcome::Failed
+            }
             Answer::Done(_) if self.is_clear(attempt) => {
                 return self.confirm_clear(machine, attempt);
             }
@@ -246,7 +251,7 @@ impl World {
                     Outcome::Failed
                 }
             }
-            Answer::Overloaded => Outcome::Failed,
+            Answer::Overloaded | Answer::Refused(Refusal::MemoryFull) => Outcome::Failed,
             Answer::Unavailable => Outcome::Unknown,
             // The node has not heard of a clear yet. It asks its peers.
             Answer::Refused(Refusal::Behind) => Outcome::Failed,
@@ -327,7 +332,7 @@ impl World {
         let clients = self.quorum_clients.as_ref().expect("the run has voters");
         let it = &clients.calls[attempt.call_id];
         let post = clients.sessions[it.session].post;
-        if let Some(Err(Refusal::Behind)) = outcomes.first() {
+        if let Some(Err(Refusal::Behind | Refusal::MemoryFull)) = outcomes.first() {
             return;
         }
         let (Some(Ok(written)), Call::Raise { user, to }) = (outcomes.first(), it.call) else {

@@ -7,6 +7,7 @@ use std::time::Duration;
 use likewise_replica::limits::RECENT_CHANGES_MAX;
 use likewise_replica::member::NodeId;
 use likewise_replica::membership::{Event as MemberEvent, EventKind, MemberState};
+use likewise_replica::memory::Memory;
 use likewise_replica::shards::Shard;
 use likewise_state::codec::Format;
 
@@ -92,6 +93,7 @@ impl World {
             if storage.is_some_and(|storage| storage.has_failed()) {
                 self.kill(machine);
             }
+            self.set_memory(machine, Memory::Available);
             self.wake(machine);
             let it = &self.machines[machine];
             if it.node.is_none() && !it.is_gone {

@@ -126,7 +126,7 @@ impl World {
         let mut lengths = Vec::with_capacity(writes.len());
         let mut is_whole = true;
         for (write, outcome) in writes.iter().zip(&outcomes) {
-            if matches!(outcome, Err(refusal) if refusal.is_of_shard()) {
+            if matches!(outcome, Err(refusal) if refusal.is_temporary()) {
                 is_whole = false;
                 continue;
             }
