@@ -276,12 +276,14 @@ impl Client {
         }
     }
 
-    /// GET of a long answer, which is read as it arrives.
+    /// GET of a long answer, which is read as it arrives. It does not wait for a node that is not ready: such a node may give
+    /// up on its peers, and would then answer without their likes.
     ///
     /// # Errors
     /// If the node can't be reached or refuses the request.
     pub fn stream(&self, path: &str) -> Result<impl Read + use<>, ClientError> {
-        let mut response = self.with_retries(|| self.agent.get(self.at(path)).call())?;
+        let mut response =
+            self.retry_unless("/problems/not-ready", || self.agent.get(self.at(path)).call())?;
         if !response.status().is_success() {
             let text = self.text(&mut response)?;
             return Err(refused(response.status(), &text));
@@ -358,6 +360,14 @@ impl Client {
         &self,
         send: impl Fn() -> Result<Response<Body>, ureq::Error>,
     ) -> Result<Response<Body>, ClientError> {
+        self.retry_unless("/problems/no-majority", send)
+    }
+
+    fn retry_unless(
+        &self,
+        problem: &str,
+        send: impl Fn() -> Result<Response<Body>, ureq::Error>,
+    ) -> Result<Response<Body>, ClientError> {
         let mut attempts = 0;
         loop {
             let mut response = send().map_err(|source| self.unreachable(source))?;
@@ -371,7 +381,7 @@ impl Client {
                         response.status(),
                         StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS
                     ) && attempts < ATTEMPTS_MAX
-                        && !self.is_without_majority(&mut response)? =>
+                        && self.problem_type(&mut response)? != problem =>
                 {
                     std::thread::sleep(wait.min(RETRY_AFTER_MAX));
                 }
@@ -380,12 +390,12 @@ impl Client {
         }
     }
 
-    /// Whether the node reports that the voters have no majority.
-    fn is_without_majority(&self, response: &mut Response<Body>) -> Result<bool, ClientError> {
+    /// The type of the problem that the node reports.
+    fn problem_type(&self, response: &mut Response<Body>) -> Result<Value, ClientError> {
         let text = self.text(response)?;
         let problem: Value = serde_json::from_str(&text).unwrap_or_default();
         *response.body_mut() = Body::builder().data(text);
-        Ok(problem["type"] == "/problems/no-majority")
+        Ok(problem["type"].clone())
     }
 
     fn text(&self, response: &mut Response<Body>) -> Result<String, ClientError> {

@@ -99,6 +99,12 @@ pub(crate) const LEFTOVER_BYTES_MAX: u64 = 256 << 10;
 /// How long discarding them may take.
 pub(crate) const LEFTOVER_TIME: Duration = Duration::from_millis(500);
 
+/// The same bytes before a 503, where the client has done nothing wrong. `likewise import` sends half as many at once.
+pub(crate) const REFUSED_BYTES_MAX: u64 = 16 << 20;
+
+/// How long discarding these may take.
+pub(crate) const REFUSED_TIME: Duration = Duration::from_secs(2);
+
 /// How long a TLS handshake may take. Then the connection is closed.
 const HANDSHAKE_TIME: Duration = Duration::from_secs(10);
 

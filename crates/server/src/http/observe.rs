@@ -157,7 +157,7 @@ where
                 Err(error) => error.into_response(),
             };
             if response.status().as_u16() >= 400 {
-                unread.discard().await;
+                unread.discard(&mut response).await;
             }
             if is_event_source {
                 response = sse::with_retry(response);

@@ -10,17 +10,19 @@ use std::task::{Context, Poll};
 
 use axum::body::Body;
 use axum::extract::Request;
-use axum::http::header::EXPECT;
+use axum::http::header::{CONNECTION, EXPECT};
+use axum::http::{HeaderValue, StatusCode, Version};
+use axum::response::Response;
 use bytes::Bytes;
 use http_body_util::BodyExt;
 use hyper::body::{Frame, SizeHint};
 use tokio::time::timeout;
 
-use crate::http::limits::{LEFTOVER_BYTES_MAX, LEFTOVER_TIME};
+use crate::http::limits::{LEFTOVER_BYTES_MAX, LEFTOVER_TIME, REFUSED_BYTES_MAX, REFUSED_TIME};
 
 /// Recovers the request body from a handler.
 #[derive(Default)]
-pub(crate) struct UnreadBody(Option<Returned>);
+pub(crate) struct UnreadBody(Option<(Returned, Version)>);
 
 type Returned = Arc<Mutex<Option<Body>>>;
 
@@ -41,27 +43,37 @@ impl UnreadBody {
         let returned = Returned::default();
         let (parts, body) = request.into_parts();
         let tracked = Body::new(TrackedBody { body, returned: returned.clone() });
-        (Request::from_parts(parts, tracked), Self(Some(returned)))
+        let unread = Self(Some((returned, parts.version)));
+        (Request::from_parts(parts, tracked), unread)
     }
 
-    /// Reads and discards the rest of the body, within bounds. Beyond them, hyper closes the connection.
-    pub(crate) async fn discard(self) {
-        let returned = self.0.and_then(|slot| lock(&slot).take());
-        let Some(mut body) = returned else { return };
-        let mut left = LEFTOVER_BYTES_MAX;
-        if hyper::body::Body::size_hint(&body).lower() > left {
-            return;
-        }
-        let read = async {
-            while let Some(Ok(frame)) = body.frame().await {
-                let bytes = frame.data_ref().map_or(0, Bytes::len) as u64;
-                let Some(rest) = left.checked_sub(bytes) else { break };
-                left = rest;
-            }
+    /// Reads and discards the rest of the body, within bounds. Beyond them hyper closes a connection of HTTP/1, and the
+    /// response says so. Otherwise the client would lose its next request.
+    pub(crate) async fn discard(self, response: &mut Response) {
+        let Some((slot, version)) = self.0 else { return };
+        let Some(body) = lock(&slot).take() else { return };
+        let (bytes_max, time) = match response.status() {
+            StatusCode::SERVICE_UNAVAILABLE => (REFUSED_BYTES_MAX, REFUSED_TIME),
+            _ => (LEFTOVER_BYTES_MAX, LEFTOVER_TIME),
         };
-        // A timeout is fine: the connection closes.
-        let _ = timeout(LEFTOVER_TIME, read).await;
+        let is_read = timeout(time, read_to_end(body, bytes_max)).await.unwrap_or(false);
+        if !is_read && version < Version::HTTP_2 {
+            response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+        }
     }
+}
+
+/// Returns false if the body has more than `left` bytes.
+async fn read_to_end(mut body: Body, mut left: u64) -> bool {
+    if hyper::body::Body::size_hint(&body).lower() > left {
+        return false;
+    }
+    while let Some(Ok(frame)) = body.frame().await {
+        let bytes = frame.data_ref().map_or(0, Bytes::len) as u64;
+        let Some(rest) = left.checked_sub(bytes) else { return false };
+        left = rest;
+    }
+    true
 }
 
 fn lock(slot: &Mutex<Option<Body>>) -> std::sync::MutexGuard<'_, Option<Body>> {

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use likewise_harness::binary;
 use likewise_harness::client::{agent, fetch, get};
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::process::free_address;
@@ -69,4 +70,7 @@ fn a_node_that_catches_up_refuses_backups_and_exports() {
     let node = Setup::new("a", folder.path()).join(&free_address().to_string()).start();
     assert_not_ready(&node, "/v1/backup", "may lack likes");
     assert_not_ready(&node, "/v1/export", "may lack likes");
+    let file = folder.path().join("backup");
+    let output = binary::run(&["backup", file.to_str().unwrap(), "--url", &node.url]);
+    assert!(output.status.code() == Some(1) && !file.exists(), "{output:?}");
 }

@@ -7,11 +7,11 @@ use likewise_harness::client::{agent, fetch, get, metric};
 use likewise_harness::node::{ANY_PORT, Node, Setup};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
-/// Few enough that a node reads a refused request completely, so that the response arrives.
-const LIKES_PER_REQUEST: usize = 200;
+/// As many bytes as `likewise import` sends at once: the refusal must reach a client that is still sending.
+const LIKES_PER_REQUEST: usize = 8_000;
 
 /// Requests after which a node of these tests must be full: they have 400 MB of ids.
-const REQUESTS_MAX: usize = 2_000;
+const REQUESTS_MAX: usize = 50;
 
 /// Runs a node under a data limit of 160 MiB. The stacks of threads count towards it, so their number is fixed.
 const LIMITED: [&str; 4] = ["env", "TOKIO_WORKER_THREADS=2", "prlimit", "--data=167772160"];
