@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use likewise_state::delta::Delta;
+use likewise_state::mistake;
 
 use crate::disk::{Disk, DiskFile};
 use crate::error::{JournalError, is_no_space};
@@ -196,6 +197,7 @@ impl<D: Disk> Journal<D> {
         self.stats.committed_bytes += size;
         self.stats.journal_bytes += size;
         self.stats.entries += record.entries();
+        mistake!("acknowledged before the sync" => return Ok(()));
         if self.options.durability == Durability::Always { self.sync() } else { Ok(()) }
     }
 

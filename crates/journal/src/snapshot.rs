@@ -16,6 +16,7 @@ use std::num::NonZeroUsize;
 use likewise_state::chunk::ChunkLoader;
 use likewise_state::codec::DecodeError;
 use likewise_state::image::{self, ImageLoader};
+use likewise_state::mistake;
 use likewise_state::state::{State, TableKey};
 
 use crate::disk::{Disk, DiskFile};
@@ -149,7 +150,9 @@ impl<D: Disk> SnapshotJob<D> {
         out.put(&crc32c::crc32c(&totals).to_le_bytes()).map_err(failed)?;
         out.put(&totals).map_err(failed)?;
         out.flush().map_err(failed)?;
-        out.file.sync().map_err(failed)?;
+        if !mistake!("a snapshot is not synced") {
+            out.file.sync().map_err(failed)?;
+        }
         self.disk.rename(temporary, name).map_err(failed)?;
         self.disk.sync_folder().map_err(failed)?;
         let Self { number, first_segment, first_sequence, .. } = *self;

@@ -24,6 +24,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use likewise_state::codec::{DecodeCause, DecodeError, Reader};
+use likewise_state::mistake;
 
 use crate::query::streams::NextRound;
 use crate::query::{self, Query};
@@ -73,6 +74,7 @@ impl Question {
     pub fn write(writes: &Writes) -> Self {
         let mut bytes = vec![WRITE];
         writes.put(&mut bytes);
+        mistake!("a write without a version is sent again" => return Self { bytes: bytes.into(), is_repeatable: true });
         Self { bytes: bytes.into(), is_repeatable: writes.are_repeatable() }
     }
 }

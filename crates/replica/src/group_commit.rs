@@ -16,6 +16,7 @@ use std::sync::Arc;
 use likewise_state::delta::Delta;
 use likewise_state::entry_ref::EntryRef;
 use likewise_state::id::Like;
+use likewise_state::mistake;
 use likewise_state::value::Value;
 
 use crate::member::LinkId;
@@ -199,6 +200,12 @@ impl GroupCommit {
             return None;
         }
         self.last = self.next();
+        mistake!("changes of clients are taken after the batch was closed" => {
+            let delta = std::mem::take(&mut self.delta);
+            self.take_shared(self.next());
+            self.in_flight = Some((self.last, std::mem::take(&mut self.waiters)));
+            return Some((self.last, delta));
+        });
         // Some of the waiters have found these changes in the state.
         self.take_shared(self.next());
         self.in_flight = Some((self.last, std::mem::take(&mut self.waiters)));

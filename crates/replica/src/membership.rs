@@ -31,6 +31,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use foca::{AccumulatingRuntime, Foca, NoCustomBroadcast, OwnedNotification, State, Timer};
+use likewise_state::mistake;
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 
@@ -216,6 +217,7 @@ impl Membership {
     /// Whether a suspect has refuted the suspicion in time. Foca (2.0) would leave it alive, but tell it that it is
     /// down. It would come back in another incarnation, and all of its links would be opened anew.
     fn is_refuted(&self, timer: &Timer<Identity>) -> bool {
+        mistake!("a refuted suspicion still marks a member down" => return false);
         let Timer::ChangeSuspectToDown { member_id, incarnation, .. } = timer else { return false };
         let mut members = self.foca.iter_membership_state();
         !members.any(|member| {
@@ -413,6 +415,7 @@ impl Membership {
     /// This node was marked down, and can only come back in a later incarnation. Which one is late enough is not known,
     /// because the node may run on an old copy of its data. So each attempt goes twice as far.
     fn renew(&mut self) {
+        mistake!("a member that was marked down does not rejoin" => return);
         while self.renewals.front().is_some_and(|&at| at + RENEWAL_WINDOW < self.now) {
             self.renewals.pop_front();
         }

@@ -12,6 +12,7 @@ use std::time::Duration;
 use likewise_state::chunk::ChunkWriter;
 use likewise_state::codec::Format;
 use likewise_state::entry_ref::EntryRef;
+use likewise_state::mistake;
 use likewise_state::state::State;
 
 use crate::limits::{Bounds, IN_FLIGHT_BYTES_MAX};
@@ -165,7 +166,7 @@ impl Outbox {
             }
             match self.slots.pop_front() {
                 Some(slot) => {
-                    if self.stream.is_none() {
+                    if self.stream.is_none() && !mistake!("a second transfer has no start flag") {
                         self.chunks_sent = 0;
                     }
                     let stream = self.stream.get_or_insert_with(|| ChunkWriter::new(self.format));

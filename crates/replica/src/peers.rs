@@ -12,6 +12,7 @@ use likewise_state::chunk::ChunkLoader;
 use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
 use likewise_state::entry_ref::EntryRef;
+use likewise_state::mistake;
 use likewise_state::state::State;
 
 use crate::limits::{
@@ -268,12 +269,15 @@ impl Peers {
     pub(crate) fn with_outbox(&mut self, node: NodeId, change: impl FnOnce(&mut Outbox)) {
         if let Some(receiver) = self.receivers.get_mut(&node) {
             change(&mut receiver.outbox);
+            mistake!("no deadline for a changed outbox" => return);
             self.frames_due = self.frames_due.min(receiver.outbox.next_deadline());
         }
     }
 
     /// The last changes belong to a trace.
     pub(crate) fn trace(&mut self, context: TraceContext) {
+        mistake!("contexts are sent to peers that don't accept them" =>
+            return self.receivers.values_mut().for_each(|receiver| receiver.outbox.trace(context)));
         for receiver in self.receivers.values_mut().filter(|receiver| receiver.takes_contexts) {
             receiver.outbox.trace(context);
         }

@@ -14,6 +14,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use likewise_state::mistake;
 use likewise_state::state::State;
 
 use crate::group_commit::{Journal, Waiter};
@@ -126,7 +127,9 @@ impl Replica {
         if let Some(quorum) = &mut self.quorum {
             quorum.poll(&mut self.replication);
         }
-        self.replication.send_merged();
+        if !mistake!("changes of clients are taken after the batch was closed") {
+            self.replication.send_merged();
+        }
         let output = self.replication.poll().or_else(|| self.next_batch());
         if self.forwarding.is_some() {
             return self.poll_forwarding(output);

@@ -21,6 +21,7 @@ use likewise_state::delta::Delta;
 use likewise_state::entry_ref::EntryRef;
 use likewise_state::floor;
 use likewise_state::id::{Like, PostId};
+use likewise_state::mistake;
 use likewise_state::state::State;
 use likewise_state::value::Value;
 
@@ -168,6 +169,7 @@ impl Replication {
         if self.commit.is_durable(batch) {
             return self.answer(request, Answer::Done(outcomes));
         }
+        mistake!("writes are acknowledged before the sync" => return self.answer(request, Answer::Done(outcomes)));
         self.commit.add_client(batch, request, outcomes);
     }
 
@@ -297,6 +299,7 @@ impl Replication {
         // them since. A chunk also holds entries that were here all along, so only the new ones count as missing.
         let missing = merged.as_ref().map_or(0, |entries| entries.unwrap_or(new));
         self.peers.merged(link, missing as u64, new as u64);
+        mistake!("frames are acknowledged before the sync" => return self.peers.acknowledge(link, frame.number));
         match merged {
             Ok(_) => self.commit.wait(Waiter::Peer(link, frame.number)),
             Err(error) => self.close(link, format!("invalid entries: {error}")),
@@ -316,6 +319,7 @@ impl Replication {
                 recent.slot_changed(self.state.slot_of(like), batch);
             }
         };
+        mistake!("chunks are not merged" => self.peers.transfer_from(node); return Ok(()));
         let loaded = known.chunks.load_with(&self.state, chunk, on_change).map(drop);
         self.peers.transfer_from(node);
         loaded
@@ -343,6 +347,7 @@ impl Replication {
     /// The journal has confirmed a batch. If it had stalled, it may be able to write again.
     pub(crate) fn journal_resumed(&mut self) {
         if self.commit.resume() {
+            mistake!("no repair after a stall" => return);
             self.peers.writable = true;
         }
     }

@@ -22,6 +22,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use likewise_state::delta::Delta;
 use likewise_state::entry_ref::EntryRef;
 use likewise_state::id::Like;
+use likewise_state::mistake;
 use likewise_state::state::State;
 use likewise_state::value::Value;
 use parking_lot::Mutex;
@@ -109,6 +110,7 @@ impl SharedBatch {
     /// Takes all changes, if there are any. Those of the same like are in order. Later ones are for the batch `next`.
     pub(crate) fn take(&self, next: BatchId) -> Option<(Delta, Vec<EntryRef>)> {
         let mut changes = self.changes.lock();
+        mistake!("a merged write waits for the batch before that of its changes" => let next = BatchId(next.0 - 1));
         self.next.store(next.0, Ordering::Relaxed);
         changes.requests = 0;
         if changes.delta.is_empty() {

@@ -4,6 +4,7 @@ use likewise_state::entry_ref::EntryRef;
 use likewise_state::floor::{self, FloorChange};
 use likewise_state::id::{Like, UserId};
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::mistake;
 use likewise_state::packed::Packed;
 use likewise_state::state::{Deleted, State};
 use likewise_state::value::{Time, Value};
@@ -420,6 +421,7 @@ pub(crate) fn target(
     seen: Option<CausalLength>,
 ) -> Result<CausalLength, Refusal> {
     let seen = seen.unwrap_or(held);
+    mistake!("seen is ignored" => let seen = held);
     if seen > CausalLength::FROZEN && seen.value() > held.value() + SEEN_AHEAD_MAX {
         return Err(Refusal::Behind);
     }

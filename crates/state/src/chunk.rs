@@ -22,6 +22,7 @@ use crate::codec::{DecodeCause, DecodeError, Format, Reader, put_kind, put_varin
 use crate::id::{ID_BYTES_MAX, Kind, Like, PostId, UserId};
 use crate::interner::UserIndex;
 use crate::length::CausalLength;
+use crate::mistake;
 use crate::short_id::TextBuffer;
 use crate::slot::SLOTS;
 use crate::state::State;
@@ -248,6 +249,7 @@ impl ChunkLoader {
         chunk: &'a [u8],
     ) -> Result<ResolvedChunk<'a>, DecodeError> {
         let (format, mut reader) = Format::read(chunk)?;
+        mistake!("each chunk starts with an empty user table" => self.users.clear());
         for _ in 0..reader.varint()? {
             let id = reader.user()?;
             // An erased user gets a number only after a return: see `read_group`.

@@ -9,6 +9,7 @@ use crate::floor::FloorChange;
 use crate::id::{Kind, Like, PostId};
 use crate::interner::UserIndex;
 use crate::length::CausalLength;
+use crate::mistake;
 use crate::short_id::TextBuffer;
 use crate::slot::{PostKey, Slot};
 use crate::state::{Deleted, Raised, State};
@@ -104,6 +105,8 @@ impl State {
         let covered = slot.covered_by(&key, &self.codec);
         let known = covered.iter().map(|&post| slot.posts.likers.of(post).longest()).max();
         let to = target(own, known.unwrap_or_default()).filter(|&to| to > own);
+        mistake!("a deletion that has not heard of another one does nothing" =>
+            let to = to.filter(|_| own == CausalLength::UNTOUCHED));
         let before = own.into();
         let Some(to) = to else {
             return Raised::unchanged(before, 0);

@@ -8,6 +8,7 @@ use std::borrow::Cow;
 use crate::codec::{DecodeError, Format};
 use crate::id::Like;
 use crate::length::CausalLength;
+use crate::mistake;
 use crate::packed::Packed;
 use crate::value::Value;
 
@@ -35,6 +36,7 @@ impl Delta {
     /// The same entries for readers of `format`. Version 1 has no times.
     #[must_use]
     pub fn in_format(&self, format: Format) -> Cow<'_, Self> {
+        mistake!("times are sent to nodes that don't know them" => return Cow::Borrowed(self));
         if self.0.format() <= format {
             return Cow::Borrowed(self);
         }

@@ -16,6 +16,7 @@ use crate::floor::{FloorChange, is_closed};
 use crate::id::{Like, UserId};
 use crate::interner::UserIndex;
 use crate::length::CausalLength;
+use crate::mistake;
 use crate::short_id::TextBuffer;
 use crate::slot::Slot;
 use crate::state::{Raised, State};
@@ -161,6 +162,7 @@ impl State {
                 }
             });
         }
+        mistake!("the floor of a user leaves earlier likes" => covered.clear());
         for (user, floor) in covered {
             self.drop_likes(user, floor);
         }

@@ -41,6 +41,7 @@
 //! | [`chunk`], [`sketch`] | what replicas exchange to become equal: whole slots, or only the difference |
 //! | [`image`] | the state as it is in memory, for a fast restart |
 //! | `wire` | ids and values in questions between nodes |
+//! | `mistake` | points where the simulator plants a mistake; readers can skip them |
 
 pub mod length;
 pub mod lattice;
@@ -87,3 +88,8 @@ pub mod chunk;
 pub mod sketch;
 pub mod image;
 mod wire;
+#[cfg(not(mistakes))]
+mod mistake;
+
+#[cfg(mistakes)]
+pub use likewise_mistakes::mistake;

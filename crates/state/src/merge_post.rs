@@ -3,6 +3,7 @@
 use crate::digest::PostHasher;
 use crate::id::{Kind, Like, PostId, UserId};
 use crate::interner::UserIndex;
+use crate::mistake;
 use crate::prefetch::GROUP_LEN;
 use crate::state::State;
 use crate::user_posts::PostRef;
@@ -23,7 +24,7 @@ impl State {
             let floors = self.user_floors.read();
             let is_above = |(user, value): &&(_, Value)| value.length() > floors.of_index(*user);
             above_floors = entries.iter().filter(is_above).copied().collect::<Vec<_>>();
-            &above_floors
+            if mistake!("a chunk brings an erased user back") { entries } else { &above_floors }
         } else {
             entries
         };

@@ -30,6 +30,7 @@ use crate::interner::{UserIndex, UserKey, Users};
 use crate::lattice::{Changed, Lattice};
 use crate::length::CausalLength;
 use crate::likers::Likers;
+use crate::mistake;
 use crate::recent_lists::RecentLists;
 use crate::slot::{PostKey, SLOTS, Slot};
 use crate::sorted_users::SortedList;
@@ -244,6 +245,7 @@ impl State {
         on_change: impl FnOnce(Value, EntryRef),
     ) -> Raised {
         let user_floor = self.user_floor(like.user);
+        mistake!("an entry under the floor of a user is merged" => let user_floor = CausalLength::UNTOUCHED);
         let (key, number) = self.key_to_insert(like.post, like.kind);
         let user = self.users.key_to_insert(like.user.as_str());
         let known = self.users.find(&user);
@@ -254,13 +256,15 @@ impl State {
         let likers = post.map(|post| slot.posts.likers.of(post));
         let entry = likers.zip(known).and_then(|(likers, user)| likers.entry(user));
         let before = entry.unwrap_or_else(|| slot.floor(&key, &self.codec).max(user_floor).into());
+        mistake!("an entry under a floor is merged" => let before = entry.unwrap_or_default());
         let deleted = match is_write {
             true if is_closed(user_floor) => Some(Deleted::User),
             true if slot.is_closed(&key, &self.codec) => Some(Deleted::Post),
             _ => None,
         };
         let after = if deleted.is_some() { None } else { target(before) };
-        let Some(after) = after.map(Into::into).filter(|&after| after > before) else {
+        let is_new = |&it: &Value| it > before || mistake!("the later write wins") && it != before;
+        let Some(after) = after.map(Into::into).filter(is_new) else {
             let likes = likers.map_or(0, Likers::count);
             return Raised { deleted, ..Raised::unchanged(before, likes) };
         };
@@ -350,6 +354,7 @@ impl State {
         let (key, number) = self.key(post, kind);
         let slot = self.slots[number].read();
         let floors = self.digest_of_floors(&slot, &key, post);
+        mistake!("voters compare a post without its floors" => let floors = Digest::default());
         slot.likers(&key, &self.codec).map_or(PostSummary { likes: 0, digest: floors }, |likers| {
             PostSummary {
                 likes: likers.count(),

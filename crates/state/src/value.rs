@@ -13,6 +13,7 @@ use std::num::NonZeroU32;
 
 use crate::lattice::{Changed, Lattice};
 use crate::length::CausalLength;
+use crate::mistake;
 
 /// A time in seconds since 1970, until the year 2106.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -77,6 +78,7 @@ impl From<CausalLength> for Value {
 
 impl Ord for Value {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
+        mistake!("the later of two times wins" => return (self.length, self.at).cmp(&(other.length, other.at)));
         let rank = |value: &Self| (value.length, value.at.map(Reverse));
         rank(self).cmp(&rank(other))
     }

@@ -15,7 +15,8 @@
 //!
 //! Reading order: [`world`] and its modules, `machine`, `storage`, `network`, `clients`, `quorum_clients`,
 //! `voter_tracker`; `model`, which knows what must hold; [`run`], which runs a seed, and shrinks failing runs;
-//! [`sweep`], which runs many seeds. [`scaling`] is separate: it measures latency and traffic by cluster size.
+//! [`sweep`], which runs many seeds; [`mistakes`], which the runs must find.
+//! [`scaling`] is separate: it measures latency and traffic by cluster size.
 
 pub mod rng;
 pub mod clock;
@@ -32,4 +33,5 @@ mod voter_tracker;
 mod model;
 pub mod run;
 pub mod sweep;
+pub mod mistakes;
 pub mod scaling;

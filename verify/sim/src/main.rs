@@ -7,6 +7,7 @@ use std::thread;
 
 use clap::Parser;
 use clap::builder::PossibleValuesParser;
+use likewise_sim::mistakes::MISTAKES;
 use likewise_sim::options::Options;
 use likewise_sim::run::{RunSpec, Totals, run, shrink};
 use likewise_sim::sweep::Sweep;
@@ -60,6 +61,10 @@ struct Arguments {
     /// Don't shrink failing runs
     #[arg(long)]
     no_shrink: bool,
+
+    /// Enable the planted mistake of this name, which the runs should then find
+    #[arg(long, value_name = "NAME", value_parser = mistakes(), hide_possible_values = true)]
+    mistake: Option<String>,
 }
 
 /// The numbers of faults.
@@ -87,8 +92,15 @@ fn names() -> PossibleValuesParser {
     PossibleValuesParser::new(Options::SIMPLIFICATIONS.iter().map(|(name, _)| *name))
 }
 
+fn mistakes() -> PossibleValuesParser {
+    PossibleValuesParser::new(MISTAKES.iter().map(|mistake| mistake.name))
+}
+
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
+    if let Some(name) = &arguments.mistake {
+        likewise_mistakes::enable(name);
+    }
     let passed = match (arguments.seed, arguments.runs) {
         (Some(seed), _) => run_one(seed, &arguments),
         (None, Some(runs)) => run_many(runs, &arguments),
@@ -217,5 +229,9 @@ fn print_shrunk(seed: u64, failure: &Failure, runs_max: usize) {
     print("\nlast lines of its trace:\n");
     trace.kept().for_each(print);
     print(&format!("\nFAILED      {failure}"));
-    print(&format!("repeat with cargo run --release -p likewise-sim -- {}", spec.arguments()));
+    let mut arguments = spec.arguments();
+    if let Some(name) = likewise_mistakes::enabled() {
+        arguments += &format!(" --mistake \"{name}\"");
+    }
+    print(&format!("repeat with cargo run --release -p likewise-sim -- {arguments}"));
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use likewise_state::mistake;
 use likewise_state::sketch::salted;
 
 use super::{Question, Reply, ShardStatus};
@@ -197,6 +198,7 @@ impl Asking {
         now: Duration,
     ) -> Result<LinkId, Answer> {
         let chosen = self.chosen.get(&shard).copied();
+        mistake!("a node asks another one each time" => let chosen = None);
         let link = chosen.or_else(|| self.best(shard, now)).ok_or(Answer::Unreachable)?;
         let route = &self.routes[&link];
         // A refusal from before the question may be outdated: a rolling update stops a node as soon as the previous one is
@@ -214,8 +216,12 @@ impl Asking {
     /// The link to the node of a shard that is most likely to answer: one without a refusal, or else with the oldest. Each
     /// node breaks ties in another order.
     fn best(&self, shard: Shard, now: Duration) -> Option<LinkId> {
+        let salt = self.me.0;
+        mistake!("a node asks another one each time" => let salt = salt ^ self.asked);
         let rank =
-            |it: &Route| (it.recent_refusal(now), !it.can_write(now), salted(it.node.0, self.me.0));
+            |it: &Route| (it.recent_refusal(now), !it.can_write(now), salted(it.node.0, salt));
+        mistake!("the holder of a post depends on who is alive" =>
+            return self.routes.iter().min_by_key(|(_, route)| rank(route)).map(|(&link, _)| link));
         let routes = self.routes.iter().filter(|(_, route)| route.shard == shard);
         routes.min_by_key(|(_, route)| rank(route)).map(|(&link, _)| link)
     }

@@ -7,6 +7,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use bytes::{Buf, BufMut};
 use foca::{Codec, Header, Member, Message, State};
+use likewise_state::mistake;
 
 use crate::limits::GOSSIP_BYTES_MAX;
 use crate::member::NodeId;
@@ -87,6 +88,7 @@ impl Codec<Identity> for Bytes {
         header: &Header<Identity>,
         mut buf: impl BufMut,
     ) -> Result<(), GossipError> {
+        mistake!("suspicion is not refuted" => let header = &Header { src_incarnation: 0, ..header.clone() });
         let mut bytes = Vec::with_capacity(128);
         put_identity(&mut bytes, &header.src);
         bytes.put_u16_le(header.src_incarnation);

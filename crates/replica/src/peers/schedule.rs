@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use likewise_state::mistake;
 use likewise_state::sketch::salted;
 
 use super::Peers;
@@ -64,6 +65,10 @@ impl Peers {
     }
 
     pub(super) fn begin_due_repair(&mut self) {
+        mistake!("no repair after an overflow" => if self.metrics.overflows > 0 {
+            self.repairs_due.clear();
+            self.next_repair = self.now + REPAIR_INTERVAL;
+        });
         if self.is_stalled() || self.transfer_until().is_some() {
             return;
         }

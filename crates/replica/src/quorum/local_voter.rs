@@ -30,6 +30,8 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use likewise_state::mistake;
+
 use crate::limits::{CLAIM_INTERVAL, COPY_RETRY_INTERVAL, RESUME_TIMEOUT};
 use crate::member::NodeId;
 use crate::output::BatchId;
@@ -242,6 +244,7 @@ impl LocalVoter {
             }
             VoterStatus::Syncing => {
                 let active = self.copied.values().filter(|(_, is_active)| *is_active).count();
+                mistake!("a wiped voter is active at once" => let has_all = has_all || self.identity.generation > 1);
                 if has_all || active >= majority {
                     self.status = VoterStatus::Persisting;
                     self.has_unsaved = true;

@@ -18,6 +18,7 @@ use std::time::Duration;
 use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::mistake;
 
 use crate::limits::{
     ROUND_DELAY, ROUND_ENTRIES_FIRST, ROUND_ENTRIES_MAX, ROUND_GRACE, ROUND_USERS_MAX, ROUNDS_MAX,
@@ -111,6 +112,8 @@ impl Quorum {
             pending.step = Step::Read(id);
         }
         if let Some(read) = self.reads.get_mut(&id) {
+            mistake!("readers join a round that has started" =>
+                if reader.user.iter().all(|user| read.users.contains(user)) { return read.readers.push(reader) });
             return read.joining.push(reader);
         }
         if is_shared {
@@ -205,9 +208,11 @@ impl Quorum {
     /// Ends a round if its replies allow that.
     fn check_round(&mut self, id: ReadId, replication: &mut Replication) {
         let now = replication.now();
+        let majority = self.voters.majority();
+        mistake!("a majority of reachable voters is enough" =>
+            let majority = (self.reachable(replication).len() + usize::from(self.is_active())) / 2 + 1);
         let Some(read) = self.reads.get_mut(&id) else { return };
         let reports: Vec<&Report> = read.reports.values().map(|(_, report)| report).collect();
-        let majority = self.voters.majority();
         if reports.len() < majority {
             return;
         }
@@ -222,6 +227,12 @@ impl Quorum {
         if let Some(agreed) = agreed.map(|&agreed| agreed.clone()) {
             return self.agreed(id, &agreed, replication);
         }
+        mistake!("a read returns the merged state" => if read.round > 0 {
+            let (post, state) = (&read.post, &replication.state);
+            let lengths = read.users.iter().map(|user| state.length(post.like(user))).collect();
+            let merged = state.post(post.id(), post.kind());
+            return self.agreed(id, &(merged.digest, merged.likes, lengths), replication);
+        });
         let all_replied = read.asked.iter().all(|voter| read.reports.contains_key(voter));
         if all_replied || read.next_round_at.is_some_and(|at| at <= now) {
             return self.next_round(id, replication);
@@ -244,6 +255,7 @@ impl Quorum {
         self.metrics.rounds[(round as usize).min(3)] += 1;
         let lists = readers.iter().any(|reader| reader.lists);
         let listing = lists.then(|| replication.state.listing(post.id(), post.kind()));
+        mistake!("a list is not the agreed one" => let digest = &listing.as_ref().map_or(*digest, |own| own.digest));
         // This node's own list is an answer only if it is the list of the agreed state.
         let listing = listing.filter(|listing| listing.digest == *digest);
         let is_answered = |reader: &Reader| !reader.lists || listing.is_some();
@@ -323,6 +335,7 @@ impl Quorum {
         let post = read.post.clone();
         let length = lengths.last().copied().unwrap_or_default();
         let is_everywhere = lengths.len() == 1;
+        mistake!("the length of a like is not written back" => let is_everywhere = true);
         for reader in std::mem::take(&mut read.readers) {
             let target = reader.action.map_or(Some(length), |action| length.target(action));
             match (target, reader.user.clone()) {
@@ -410,6 +423,7 @@ impl Quorum {
     /// Drops the replies of voters that have a later identity by now. Other replies came after theirs, from voters
     /// that have heard of the new identity, and the two must not be counted together.
     pub(super) fn drop_outdated_replies(&mut self) {
+        mistake!("replies of replaced voters count" => return);
         let Self { known, writes, reads, .. } = self;
         for write in writes.values_mut() {
             write.replies.retain(|&voter, identity| known.of(voter) == *identity);

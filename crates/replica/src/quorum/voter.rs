@@ -5,6 +5,7 @@
 use likewise_state::delta::Delta;
 use likewise_state::floor;
 use likewise_state::id::{Like, UserId};
+use likewise_state::mistake;
 use likewise_state::value::Value;
 
 use crate::group_commit::Waiter;
@@ -119,6 +120,7 @@ impl Quorum {
         reply: VoterReply,
         replication: &mut Replication,
     ) {
+        mistake!("voters reply before the sync" => return self.reply(to, reply, replication));
         if replication.commit.is_durable(batch) {
             return self.reply(to, reply, replication);
         }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use likewise_state::delta::Delta;
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::mistake;
 use likewise_state::value::{Time, Value};
 
 use crate::limits::{OPERATIONS_CHECK_INTERVAL, OPERATIONS_MAX, VOTER_RETRY_INTERVAL};
@@ -84,6 +85,10 @@ impl Quorum {
         let deadline = replication.now() + timeout;
         self.next_check = self.next_check.min(deadline);
         let Operation { level, post, kind, now, trace } = operation;
+        mistake!("requests about one user read only one like" => let level = match kind {
+            OperationKind::Read { user: None, .. } => level,
+            _ => super::request::Level::Quorum,
+        });
         let pending = PendingOperation { deadline, step: Step::Pause, rounds: 0, now, trace };
         self.operations.insert(request, pending);
         if let OperationKind::Write { user, action: Action::Like, .. } = &kind
@@ -107,6 +112,10 @@ impl Quorum {
                 };
             }
             OperationKind::Write { user, action, seen: None } => {
+                mistake!("a write without a target starts with a guess" => {
+                    let guess = replication.state.length(post.like(&user)).target(action);
+                    replication.write_target(post.like(&user), guess.unwrap_or_default().into(), None);
+                });
                 Reader { request, user: Some(user), lists: false, action: Some(action) }
             }
             OperationKind::Read { user, lists } => Reader { request, user, lists, action: None },
@@ -262,10 +271,13 @@ impl Quorum {
         identity: VoterIdentity,
         replication: &mut Replication,
     ) {
+        let majority = self.voters.majority();
+        mistake!("a majority of reachable voters is enough" =>
+            let majority = (self.reachable(replication).len() + usize::from(self.is_active())) / 2 + 1);
         let Some(write) = self.writes.get_mut(&id) else { return };
         write.replies.insert(voter, identity);
         let (request, length) = (write.request, write.length);
-        if write.replies.len() >= self.voters.majority() {
+        if write.replies.len() >= majority {
             self.writes.remove(&id);
             self.metrics.writes += 1;
             self.finish(request, Answer::Agreed(Agreed::on_length(length)), replication);

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use likewise_state::digest::Digest;
 use likewise_state::entry_ref::EntryRef;
+use likewise_state::mistake;
 use likewise_state::sketch::decode;
 
 use super::sketch::SlotSketch;
@@ -39,6 +40,7 @@ impl Peers {
     /// A peer asks whether the states are equal.
     pub(crate) fn compare(&mut self, link: LinkId, salt: u64, root: Digest, theirs: &[u8; GROUPS]) {
         let view = self.view(link);
+        mistake!("only roots are compared" => let root = view.root_digest(&self.state));
         // What the disk could not take may be gone after the next start, so then this node is equal to none.
         if self.writable && view.root_digest(&self.state) == root {
             self.found_equal(self.links[&link].peer.node);
@@ -63,6 +65,7 @@ impl Peers {
 
     /// Whether the peer can catch up with this node. One of another shard can't.
     fn helps_to_catch_up(&self, link: LinkId) -> bool {
+        mistake!("a node catches up with another shard" => return self.is_bootstrapped());
         self.is_bootstrapped() && self.view(link).scope == Scope::Everything
     }
 

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use likewise_state::floor::{self, FloorChange};
 use likewise_state::id::UserId;
+use likewise_state::mistake;
 use likewise_state::state::State;
 
 use super::{Change, Outcome, Refusal, Writes, Written};
@@ -62,6 +63,8 @@ impl Division {
         };
         for (number, write) in writes.packed.iter().enumerate() {
             if floor::is_of_user(write.0) {
+                mistake!("the floor of a user stays in one shard" =>
+                    shards.all().take(1).for_each(|shard| push(shard, number, write)); continue);
                 shards.all().for_each(|shard| push(shard, number, write));
             } else {
                 push(shards.holder(state.slot(write.0.post)), number, write);
@@ -94,10 +97,12 @@ impl Division {
                 Ok(_) => vec![Err(Refusal::OutcomeUnknown); numbers.len()],
                 Err(refusal) => vec![Err(refusal); numbers.len()],
             };
+            mistake!("outcomes come back in another order" => let part = part.into_iter().rev().collect());
             numbers.iter().zip(part).for_each(|(&number, outcome)| outcomes[number].push(outcome));
         }
         let mut floors = Writes::default();
         for (number, user) in &self.users {
+            mistake!("the floors of a user differ between shards" => continue);
             let mut lengths = outcomes[*number].iter().flatten().map(|it| it.value.length());
             let (first, highest) = (lengths.next(), outcomes[*number].iter().flatten());
             let highest = highest.map(|written| written.value.length()).max();

@@ -16,6 +16,7 @@ use crate::gaps;
 use crate::interner::UserIndex;
 use crate::interner::image::HighestUsers;
 use crate::length::CausalLength;
+use crate::mistake;
 use crate::user_set::{DIGEST_BYTES, INLINE_MAX, NO_USER, PackedUserSet, UserSet};
 
 impl SlotLikers {
@@ -23,6 +24,7 @@ impl SlotLikers {
     pub(crate) fn write(&self, post: u32, bytes: &mut Vec<u8>) -> usize {
         let likers = self.of(post);
         let floors = self.floors.get(&post).copied();
+        mistake!("a floor is forgotten by a snapshot" => let floors = None);
         let has_more = likers.has_longer() || floors.is_some();
         let digest = likers.digest();
         let flags = u64::from(digest.is_some()) << 1 | u64::from(has_more);

@@ -6,7 +6,7 @@ use likewise_sim::run::{RunSpec, run};
 use likewise_sim::trace::Trace;
 
 mod determinism;
-mod mutations;
+mod mistakes;
 mod scaling;
 mod seeds;
 mod sweeps;

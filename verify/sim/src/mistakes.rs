@@ -1,0 +1,200 @@
+//! How the simulator finds each planted mistake.
+
+/// A planted mistake: see [`likewise_mistakes`].
+pub struct Mistake {
+    /// The name at its `mistake!` points in the sources.
+    pub name: &'static str,
+    /// The seed that found it last.
+    pub seed: u64,
+    /// The possible checks that find it, by the start of their names.
+    pub found_by: &'static [&'static str],
+}
+
+const POST: &str = "a post is linearizable";
+
+const LIKE: &str = "a like is linearizable";
+
+/// All planted mistakes.
+pub const MISTAKES: &[Mistake] = &[
+    // Replication, membership, storage and state.
+    Mistake { name: "chunks are not merged", seed: 259, found_by: &["all nodes converge"] },
+    Mistake {
+        name: "acknowledged before the sync",
+        seed: 2,
+        found_by: &["an acknowledged write", "an acknowledged frame"],
+    },
+    Mistake {
+        name: "writes are acknowledged before the sync",
+        seed: 2,
+        found_by: &["an acknowledged write"],
+    },
+    Mistake {
+        name: "frames are acknowledged before the sync",
+        seed: 2,
+        found_by: &["an acknowledged frame"],
+    },
+    Mistake { name: "no repair after an overflow", seed: 3, found_by: &["all nodes converge"] },
+    Mistake {
+        name: "no deadline for a changed outbox",
+        seed: 1,
+        found_by: &["all nodes converge"],
+    },
+    Mistake { name: "only roots are compared", seed: 2, found_by: &["all nodes converge"] },
+    Mistake {
+        name: "suspicion is not refuted",
+        seed: 7,
+        found_by: &["a live suspect", "all nodes converge"],
+    },
+    Mistake {
+        name: "a refuted suspicion still marks a member down",
+        seed: 109,
+        found_by: &["a live suspect"],
+    },
+    Mistake {
+        name: "a member that was marked down does not rejoin",
+        seed: 4,
+        // Two such nodes may also mark each other down repeatedly.
+        found_by: &["all nodes converge", "a run ends"],
+    },
+    Mistake { name: "seen is ignored", seed: 1, found_by: &["the state of a node", "an answer"] },
+    Mistake {
+        name: "the later write wins",
+        seed: 1,
+        found_by: &["the state of a node", "nothing panics"],
+    },
+    Mistake { name: "the later of two times wins", seed: 2, found_by: &["the state of a node"] },
+    Mistake {
+        name: "times are sent to nodes that don't know them",
+        seed: 3,
+        found_by: &["only nodes that know times"],
+    },
+    Mistake {
+        name: "a snapshot is not synced",
+        seed: 16,
+        found_by: &["a journal can be recovered", "durable entries"],
+    },
+    Mistake {
+        name: "a second transfer has no start flag",
+        seed: 19,
+        found_by: &["the state of a node", "no node rejects", "all nodes converge"],
+    },
+    Mistake {
+        name: "each chunk starts with an empty user table",
+        seed: 259,
+        found_by: &[
+            "the state of a node",
+            "no node rejects",
+            "a journal can be recovered",
+            "durable entries",
+        ],
+    },
+    Mistake { name: "no repair after a stall", seed: 18, found_by: &["all nodes converge"] },
+    Mistake {
+        name: "contexts are sent to peers that don't accept them",
+        seed: 1,
+        found_by: &["only peers that accept"],
+    },
+    // Clients that merge their own writes.
+    Mistake {
+        name: "changes of clients are taken after the batch was closed",
+        seed: 12,
+        found_by: &["an acknowledged write"],
+    },
+    Mistake {
+        name: "a merged write waits for the batch before that of its changes",
+        seed: 12,
+        found_by: &["an acknowledged write"],
+    },
+    // Deletions of posts and users.
+    Mistake {
+        name: "an entry under a floor is merged",
+        seed: 4,
+        found_by: &["nothing under a floor", "nothing panics"],
+    },
+    Mistake {
+        name: "a floor is forgotten by a snapshot",
+        seed: 59,
+        found_by: &["no acknowledged deletion", "all nodes converge"],
+    },
+    Mistake {
+        name: "a deletion that has not heard of another one does nothing",
+        seed: 134,
+        found_by: &["no acknowledged deletion", "all nodes converge", "nothing under a floor"],
+    },
+    Mistake {
+        name: "an entry under the floor of a user is merged",
+        seed: 9,
+        found_by: &["nothing under a floor", "nothing panics"],
+    },
+    Mistake {
+        name: "the floor of a user leaves earlier likes",
+        seed: 174,
+        found_by: &["nothing under a floor"],
+    },
+    Mistake {
+        name: "a chunk brings an erased user back",
+        seed: 1674,
+        found_by: &["nothing under a floor"],
+    },
+    Mistake {
+        name: "voters compare a post without its floors",
+        seed: 9,
+        found_by: &["a post is linearizable", "voters answer in the recovery phase"],
+    },
+    // Voters and coordinators.
+    Mistake { name: "a read returns the merged state", seed: 32, found_by: &[POST] },
+    Mistake { name: "requests about one user read only one like", seed: 1, found_by: &[POST] },
+    Mistake { name: "a majority of reachable voters is enough", seed: 2, found_by: &[POST, LIKE] },
+    Mistake {
+        name: "a wiped voter is active at once",
+        seed: 23,
+        // The first node of a voter has no data to lose, so this affects only replacements.
+        found_by: &[POST, LIKE],
+    },
+    Mistake { name: "voters reply before the sync", seed: 230, found_by: &[POST, LIKE] },
+    Mistake { name: "replies of replaced voters count", seed: 1275, found_by: &[POST, LIKE] },
+    Mistake { name: "readers join a round that has started", seed: 37, found_by: &[POST] },
+    Mistake {
+        name: "a write without a target starts with a guess",
+        seed: 2,
+        found_by: &[POST, LIKE],
+    },
+    Mistake { name: "a list is not the agreed one", seed: 18, found_by: &[POST] },
+    Mistake { name: "the length of a like is not written back", seed: 126, found_by: &[LIKE] },
+    // Shards.
+    Mistake {
+        name: "a write without a version is sent again",
+        seed: 10,
+        found_by: &["no write is done twice"],
+    },
+    Mistake {
+        name: "a node catches up with another shard",
+        seed: 26,
+        found_by: &["a node catches up with its shard"],
+    },
+    Mistake {
+        name: "the holder of a post depends on who is alive",
+        seed: 10,
+        found_by: &["a node holds only posts of its shard"],
+    },
+    Mistake {
+        name: "a node asks another one each time",
+        seed: 10,
+        found_by: &["no count goes back while links live"],
+    },
+    Mistake {
+        name: "the floor of a user stays in one shard",
+        seed: 417,
+        found_by: &["no like after a deletion is lost", "no acknowledged deletion is lost"],
+    },
+    Mistake {
+        name: "the floors of a user differ between shards",
+        seed: 551,
+        found_by: &["no like after a deletion is lost"],
+    },
+    Mistake {
+        name: "outcomes come back in another order",
+        seed: 16,
+        found_by: &["an answer has the requested length", "an acknowledged write is durable"],
+    },
+];
