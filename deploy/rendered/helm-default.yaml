@@ -81,10 +81,11 @@ automountServiceAccountToken: false
 
 ---
 # Source: likewise/templates/configmap.yaml
+# The next upgrade is checked against this record. No pod reads it.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: likewise
+  name: likewise-installed
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
@@ -92,14 +93,15 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: likewise-0.1.0
 data:
-  LIKEWISE_HTTP: "0.0.0.0:8080"
-  LIKEWISE_DATA: /data
-  LIKEWISE_CLUSTER_NAME: likewise
-  LIKEWISE_CLUSTER: "0.0.0.0:9293"
+  LIKEWISE_CLUSTER: 0.0.0.0:9293
   LIKEWISE_CLUSTER_KEY_FILE: /etc/likewise/cluster/cluster.key
+  LIKEWISE_CLUSTER_NAME: likewise
+  LIKEWISE_DATA: /data
+  LIKEWISE_EXPECT_NODES: "3"
+  LIKEWISE_HTTP: 0.0.0.0:8080
   LIKEWISE_JOIN: likewise-nodes:9293
+  LIKEWISE_LOG_FORMAT: json
   LIKEWISE_VOTERS: likewise-0,likewise-1,likewise-2
-  LIKEWISE_LOG_FORMAT: "json"
 
 ---
 # Source: likewise/templates/services.yaml
@@ -123,7 +125,6 @@ spec:
     - name: http
       port: 80
       targetPort: http
-
 ---
 # Source: likewise/templates/services.yaml
 apiVersion: v1
@@ -199,9 +200,6 @@ spec:
       labels:
         app.kubernetes.io/name: likewise
         app.kubernetes.io/instance: likewise
-      annotations:
-        # Changed settings change the pod template, which restarts the nodes, one at a time.
-        checksum/config: f18cea413ed02fa5b8b9704f4c630670cbe7ac51c419e08a0923e62b9f09e135
     spec:
       serviceAccountName: likewise
       automountServiceAccountToken: false
@@ -243,10 +241,26 @@ spec:
             - name: cluster-udp
               containerPort: 9293
               protocol: UDP
-          envFrom:
-            - configMapRef:
-                name: likewise
+          # The settings are part of the pod, so an upgrade changes nothing for the pods that it has not replaced yet.
           env:
+            - name: LIKEWISE_CLUSTER
+              value: "0.0.0.0:9293"
+            - name: LIKEWISE_CLUSTER_KEY_FILE
+              value: "/etc/likewise/cluster/cluster.key"
+            - name: LIKEWISE_CLUSTER_NAME
+              value: "likewise"
+            - name: LIKEWISE_DATA
+              value: "/data"
+            - name: LIKEWISE_EXPECT_NODES
+              value: "3"
+            - name: LIKEWISE_HTTP
+              value: "0.0.0.0:8080"
+            - name: LIKEWISE_JOIN
+              value: "likewise-nodes:9293"
+            - name: LIKEWISE_LOG_FORMAT
+              value: "json"
+            - name: LIKEWISE_VOTERS
+              value: "likewise-0,likewise-1,likewise-2"
             - name: LIKEWISE_NAME
               valueFrom:
                 fieldRef:
@@ -267,7 +281,7 @@ spec:
             timeoutSeconds: 5
           readinessProbe:
             httpGet:
-              path: /readyz
+              path: /readyz/reads
               port: http
               scheme: HTTP
             failureThreshold: 2
@@ -311,7 +325,8 @@ spec:
 ---
 # Source: likewise/templates/tests/likes.yaml
 # Likes a post on the first node, counts on all nodes, unlikes on the last one, and counts again. Each step is a
-# separate container, because the image has no shell.
+# separate container, because the image has no shell. All but the last are init containers, because
+# `helm test --logs` fails on a pod with several containers.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -326,7 +341,9 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
-  restartPolicy: Never
+  # A failed step is repeated, because the nodes and their DNS names may not be ready yet.
+  restartPolicy: OnFailure
+  activeDeadlineSeconds: 252
   serviceAccountName: likewise
   automountServiceAccountToken: false
   enableServiceLinks: false
@@ -340,7 +357,7 @@ spec:
       type: RuntimeDefault
   initContainers:
     - name: like
-      args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-0.likewise-nodes:8080"]
+      args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -352,7 +369,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-0
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-0.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -364,7 +381,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-1
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-1.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-1.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -376,7 +393,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-2
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-2.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-2.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -388,7 +405,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: unlike
-      args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-2.likewise-nodes:8080"]
+      args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-2.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -399,9 +416,8 @@ spec:
         readOnlyRootFilesystem: true
         capabilities:
           drop: [ALL]
-  containers:
     - name: read-again-0
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-0.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -413,7 +429,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-again-1
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-1.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-1.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -424,8 +440,9 @@ spec:
         readOnlyRootFilesystem: true
         capabilities:
           drop: [ALL]
+  containers:
     - name: read-again-2
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-2.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-2.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:

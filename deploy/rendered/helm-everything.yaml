@@ -95,10 +95,11 @@ automountServiceAccountToken: false
 
 ---
 # Source: likewise/templates/configmap.yaml
+# The next upgrade is checked against this record. No pod reads it.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: likes
+  name: likes-installed
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
@@ -106,35 +107,38 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: likewise-0.1.0
 data:
-  LIKEWISE_HTTP: "[::]:8080"
-  LIKEWISE_DATA: /data
-  LIKEWISE_CLUSTER_NAME: likes
-  LIKEWISE_CLUSTER: "[::]:9293"
-  LIKEWISE_CLUSTER_KEY_FILE: /etc/likewise/cluster/secret.key
-  LIKEWISE_JOIN: likes-nodes:9293
-  LIKEWISE_VOTERS: likes-0,likes-1,likes-2,likes-3,likes-4
-  LIKEWISE_TOKENS_FILE: /etc/likewise/tokens/tokens
-  LIKEWISE_JWKS_FILE: /etc/likewise/jwks/jwks.json
-  LIKEWISE_TLS_CERTIFICATE_FILE: /etc/likewise/tls/tls.crt
-  LIKEWISE_TLS_KEY_FILE: /etc/likewise/tls/tls.key
   LIKEWISE_ACCESS_LOG: "true"
-  LIKEWISE_CONNECTION_AGE_MAX: "10m"
+  LIKEWISE_CLUSTER: '[::]:9293'
+  LIKEWISE_CLUSTER_KEY_FILE: /etc/likewise/cluster/secret.key
+  LIKEWISE_CLUSTER_NAME: likes
+  LIKEWISE_CONNECTION_AGE_MAX: 10m
   LIKEWISE_CONNECTIONS_MAX: "1000000"
-  LIKEWISE_CONSISTENCY: "quorum"
-  LIKEWISE_CORS_ORIGINS: "https://example.org,https://www.example.org"
-  LIKEWISE_DRAIN_DELAY: "5s"
-  LIKEWISE_DURABILITY: "always"
-  LIKEWISE_ERASE_WITHIN: "12h"
-  LIKEWISE_IDLE_TIMEOUT: "11m"
-  LIKEWISE_JWT_AUDIENCE: "likes"
-  LIKEWISE_JWT_ISSUER: "https://issuer.example.org"
-  LIKEWISE_LOG: "info,likewise::node=debug"
-  LIKEWISE_LOG_FORMAT: "json"
+  LIKEWISE_CONSISTENCY: quorum
+  LIKEWISE_CORS_ORIGINS: https://example.org,https://www.example.org
+  LIKEWISE_DATA: /data
+  LIKEWISE_DRAIN_DELAY: 5s
+  LIKEWISE_DURABILITY: always
+  LIKEWISE_ERASE_WITHIN: 12h
+  LIKEWISE_EXPECT_NODES: "4"
+  LIKEWISE_HTTP: '[::]:8080'
+  LIKEWISE_IDLE_TIMEOUT: 11m
+  LIKEWISE_JOIN: likes-nodes:9293
+  LIKEWISE_JWKS_FILE: /etc/likewise/jwks/jwks.json
+  LIKEWISE_JWT_AUDIENCE: likes,shop
+  LIKEWISE_JWT_AUDIENCE_CLAIM: client_id
+  LIKEWISE_JWT_ISSUER: https://issuer.example.org
+  LIKEWISE_JWT_USER_CLAIM: uid
+  LIKEWISE_LOG: info,likewise::node=debug
+  LIKEWISE_LOG_FORMAT: json
   LIKEWISE_RATE_LIMIT: "100"
   LIKEWISE_RATE_LIMIT_BURST: "200"
-  LIKEWISE_TRACE_ENDPOINT: "http://collector.observability:4318"
+  LIKEWISE_TLS_CERTIFICATE_FILE: /etc/likewise/tls/tls.crt
+  LIKEWISE_TLS_KEY_FILE: /etc/likewise/tls/tls.key
+  LIKEWISE_TOKENS_FILE: /etc/likewise/tokens/tokens
+  LIKEWISE_TRACE_ENDPOINT: http://collector.observability:4318
   LIKEWISE_TRACE_RATIO: "0.1"
-  LIKEWISE_TRUSTED_PROXIES: "10.0.0.0/8"
+  LIKEWISE_TRUSTED_PROXIES: 10.0.0.0/8
+  LIKEWISE_VOTERS: likes-0,likes-1,likes-2,likes-3,likes-4
 
 ---
 # Source: likewise/templates/grafana-dashboard.yaml
@@ -2335,7 +2339,6 @@ spec:
       port: 443
       targetPort: http
       nodePort: 31001
-
 ---
 # Source: likewise/templates/services.yaml
 apiVersion: v1
@@ -2416,8 +2419,6 @@ spec:
         app.kubernetes.io/instance: likewise
         example.org/tier: data
       annotations:
-        # Changed settings change the pod template, which restarts the nodes, one at a time.
-        checksum/config: 95f64eed8ea11c31d4e4bbed741827737dae1f073011ec42702c2ded87cff8d4
         example.org/note: none
     spec:
       serviceAccountName: likes
@@ -2480,11 +2481,74 @@ spec:
               protocol: UDP
           envFrom:
             - configMapRef:
-                name: likes
-            - configMapRef:
                 name: more
                 optional: true
+          # The settings are part of the pod, so an upgrade changes nothing for the pods that it has not replaced yet.
           env:
+            - name: LIKEWISE_ACCESS_LOG
+              value: "true"
+            - name: LIKEWISE_CLUSTER
+              value: "[::]:9293"
+            - name: LIKEWISE_CLUSTER_KEY_FILE
+              value: "/etc/likewise/cluster/secret.key"
+            - name: LIKEWISE_CLUSTER_NAME
+              value: "likes"
+            - name: LIKEWISE_CONNECTIONS_MAX
+              value: "1000000"
+            - name: LIKEWISE_CONNECTION_AGE_MAX
+              value: "10m"
+            - name: LIKEWISE_CONSISTENCY
+              value: "quorum"
+            - name: LIKEWISE_CORS_ORIGINS
+              value: "https://example.org,https://www.example.org"
+            - name: LIKEWISE_DATA
+              value: "/data"
+            - name: LIKEWISE_DRAIN_DELAY
+              value: "5s"
+            - name: LIKEWISE_DURABILITY
+              value: "always"
+            - name: LIKEWISE_ERASE_WITHIN
+              value: "12h"
+            - name: LIKEWISE_EXPECT_NODES
+              value: "4"
+            - name: LIKEWISE_HTTP
+              value: "[::]:8080"
+            - name: LIKEWISE_IDLE_TIMEOUT
+              value: "11m"
+            - name: LIKEWISE_JOIN
+              value: "likes-nodes:9293"
+            - name: LIKEWISE_JWKS_FILE
+              value: "/etc/likewise/jwks/jwks.json"
+            - name: LIKEWISE_JWT_AUDIENCE
+              value: "likes,shop"
+            - name: LIKEWISE_JWT_AUDIENCE_CLAIM
+              value: "client_id"
+            - name: LIKEWISE_JWT_ISSUER
+              value: "https://issuer.example.org"
+            - name: LIKEWISE_JWT_USER_CLAIM
+              value: "uid"
+            - name: LIKEWISE_LOG
+              value: "info,likewise::node=debug"
+            - name: LIKEWISE_LOG_FORMAT
+              value: "json"
+            - name: LIKEWISE_RATE_LIMIT
+              value: "100"
+            - name: LIKEWISE_RATE_LIMIT_BURST
+              value: "200"
+            - name: LIKEWISE_TLS_CERTIFICATE_FILE
+              value: "/etc/likewise/tls/tls.crt"
+            - name: LIKEWISE_TLS_KEY_FILE
+              value: "/etc/likewise/tls/tls.key"
+            - name: LIKEWISE_TOKENS_FILE
+              value: "/etc/likewise/tokens/tokens"
+            - name: LIKEWISE_TRACE_ENDPOINT
+              value: "http://collector.observability:4318"
+            - name: LIKEWISE_TRACE_RATIO
+              value: "0.1"
+            - name: LIKEWISE_TRUSTED_PROXIES
+              value: "10.0.0.0/8"
+            - name: LIKEWISE_VOTERS
+              value: "likes-0,likes-1,likes-2,likes-3,likes-4"
             - name: LIKEWISE_NAME
               valueFrom:
                 fieldRef:
@@ -2507,7 +2571,7 @@ spec:
             timeoutSeconds: 5
           readinessProbe:
             httpGet:
-              path: /readyz
+              path: /readyz/reads
               port: http
               scheme: HTTPS
             failureThreshold: 2
@@ -2954,7 +3018,8 @@ spec:
 ---
 # Source: likewise/templates/tests/likes.yaml
 # Likes a post on the first node, counts on all nodes, unlikes on the last one, and counts again. Each step is a
-# separate container, because the image has no shell.
+# separate container, because the image has no shell. All but the last are init containers, because
+# `helm test --logs` fails on a pod with several containers.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -2969,7 +3034,9 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
-  restartPolicy: Never
+  # A failed step is repeated, because the nodes and their DNS names may not be ready yet.
+  restartPolicy: OnFailure
+  activeDeadlineSeconds: 264
   serviceAccountName: likes
   automountServiceAccountToken: false
   enableServiceLinks: false
@@ -2985,7 +3052,7 @@ spec:
       type: RuntimeDefault
   initContainers:
     - name: like
-      args: [like, helm-test, "likewise", --consistency, local, --url, "https://likes-0.likes-nodes:8080"]
+      args: [like, helm-test, "likewise", --consistency, local, --url, "https://likes-0.likes-nodes.likes.svc:8080"]
       image: "registry.example.org/likewise@sha256:0000000000000000000000000000000000000000000000000000000000000000"
       imagePullPolicy: IfNotPresent
       env:
@@ -3009,7 +3076,7 @@ spec:
           mountPath: /etc/likewise/tls
           readOnly: true
     - name: read-0
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "https://likes-0.likes-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "https://likes-0.likes-nodes.likes.svc:8080"]
       image: "registry.example.org/likewise@sha256:0000000000000000000000000000000000000000000000000000000000000000"
       imagePullPolicy: IfNotPresent
       env:
@@ -3033,7 +3100,7 @@ spec:
           mountPath: /etc/likewise/tls
           readOnly: true
     - name: read-1
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "https://likes-1.likes-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "https://likes-1.likes-nodes.likes.svc:8080"]
       image: "registry.example.org/likewise@sha256:0000000000000000000000000000000000000000000000000000000000000000"
       imagePullPolicy: IfNotPresent
       env:
@@ -3057,7 +3124,7 @@ spec:
           mountPath: /etc/likewise/tls
           readOnly: true
     - name: read-2
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "https://likes-2.likes-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "https://likes-2.likes-nodes.likes.svc:8080"]
       image: "registry.example.org/likewise@sha256:0000000000000000000000000000000000000000000000000000000000000000"
       imagePullPolicy: IfNotPresent
       env:
@@ -3081,7 +3148,7 @@ spec:
           mountPath: /etc/likewise/tls
           readOnly: true
     - name: read-3
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "https://likes-3.likes-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "https://likes-3.likes-nodes.likes.svc:8080"]
       image: "registry.example.org/likewise@sha256:0000000000000000000000000000000000000000000000000000000000000000"
       imagePullPolicy: IfNotPresent
       env:
@@ -3105,7 +3172,7 @@ spec:
           mountPath: /etc/likewise/tls
           readOnly: true
     - name: read-4
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "https://likes-4.likes-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "https://likes-4.likes-nodes.likes.svc:8080"]
       image: "registry.example.org/likewise@sha256:0000000000000000000000000000000000000000000000000000000000000000"
       imagePullPolicy: IfNotPresent
       env:
@@ -3129,7 +3196,7 @@ spec:
           mountPath: /etc/likewise/tls
           readOnly: true
     - name: read-5
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "https://likes-5.likes-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "https://likes-5.likes-nodes.likes.svc:8080"]
       image: "registry.example.org/likewise@sha256:0000000000000000000000000000000000000000000000000000000000000000"
       imagePullPolicy: IfNotPresent
       env:
@@ -3153,7 +3220,7 @@ spec:
           mountPath: /etc/likewise/tls
           readOnly: true
     - name: unlike
-      args: [unlike, helm-test, "likewise", --consistency, local, --url, "https://likes-5.likes-nodes:8080"]
+      args: [unlike, helm-test, "likewise", --consistency, local, --url, "https://likes-5.likes-nodes.likes.svc:8080"]
       image: "registry.example.org/likewise@sha256:0000000000000000000000000000000000000000000000000000000000000000"
       imagePullPolicy: IfNotPresent
       env:
@@ -3176,9 +3243,8 @@ spec:
         - name: tls
           mountPath: /etc/likewise/tls
           readOnly: true
-  containers:
     - name: read-again-0
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "https://likes-0.likes-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "https://likes-0.likes-nodes.likes.svc:8080"]
       image: "registry.example.org/likewise@sha256:0000000000000000000000000000000000000000000000000000000000000000"
       imagePullPolicy: IfNotPresent
       env:
@@ -3202,7 +3268,7 @@ spec:
           mountPath: /etc/likewise/tls
           readOnly: true
     - name: read-again-1
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "https://likes-1.likes-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "https://likes-1.likes-nodes.likes.svc:8080"]
       image: "registry.example.org/likewise@sha256:0000000000000000000000000000000000000000000000000000000000000000"
       imagePullPolicy: IfNotPresent
       env:
@@ -3226,7 +3292,7 @@ spec:
           mountPath: /etc/likewise/tls
           readOnly: true
     - name: read-again-2
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "https://likes-2.likes-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "https://likes-2.likes-nodes.likes.svc:8080"]
       image: "registry.example.org/likewise@sha256:0000000000000000000000000000000000000000000000000000000000000000"
       imagePullPolicy: IfNotPresent
       env:
@@ -3250,7 +3316,7 @@ spec:
           mountPath: /etc/likewise/tls
           readOnly: true
     - name: read-again-3
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "https://likes-3.likes-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "https://likes-3.likes-nodes.likes.svc:8080"]
       image: "registry.example.org/likewise@sha256:0000000000000000000000000000000000000000000000000000000000000000"
       imagePullPolicy: IfNotPresent
       env:
@@ -3274,7 +3340,7 @@ spec:
           mountPath: /etc/likewise/tls
           readOnly: true
     - name: read-again-4
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "https://likes-4.likes-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "https://likes-4.likes-nodes.likes.svc:8080"]
       image: "registry.example.org/likewise@sha256:0000000000000000000000000000000000000000000000000000000000000000"
       imagePullPolicy: IfNotPresent
       env:
@@ -3297,8 +3363,9 @@ spec:
         - name: tls
           mountPath: /etc/likewise/tls
           readOnly: true
+  containers:
     - name: read-again-5
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "https://likes-5.likes-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "https://likes-5.likes-nodes.likes.svc:8080"]
       image: "registry.example.org/likewise@sha256:0000000000000000000000000000000000000000000000000000000000000000"
       imagePullPolicy: IfNotPresent
       env:

@@ -82,10 +82,11 @@ automountServiceAccountToken: false
 
 ---
 # Source: likewise/templates/configmap.yaml
+# The next upgrade is checked against this record. No pod reads it.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: likewise
+  name: likewise-installed
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
@@ -93,14 +94,15 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: likewise-0.1.0
 data:
-  LIKEWISE_HTTP: "0.0.0.0:8080"
-  LIKEWISE_REDIS: "0.0.0.0:6379"
-  LIKEWISE_IN_MEMORY: "true"
-  LIKEWISE_CLUSTER_NAME: likewise
-  LIKEWISE_CLUSTER: "0.0.0.0:9293"
+  LIKEWISE_CLUSTER: 0.0.0.0:9293
   LIKEWISE_CLUSTER_KEY_FILE: /etc/likewise/cluster/cluster.key
+  LIKEWISE_CLUSTER_NAME: likewise
+  LIKEWISE_EXPECT_NODES: "3"
+  LIKEWISE_HTTP: 0.0.0.0:8080
+  LIKEWISE_IN_MEMORY: "true"
   LIKEWISE_JOIN: likewise-nodes:9293
-  LIKEWISE_LOG_FORMAT: "json"
+  LIKEWISE_LOG_FORMAT: json
+  LIKEWISE_REDIS: 0.0.0.0:6379
 
 ---
 # Source: likewise/templates/services.yaml
@@ -127,7 +129,6 @@ spec:
     - name: redis
       port: 6380
       targetPort: redis
-
 ---
 # Source: likewise/templates/services.yaml
 apiVersion: v1
@@ -187,9 +188,6 @@ spec:
       labels:
         app.kubernetes.io/name: likewise
         app.kubernetes.io/instance: likewise
-      annotations:
-        # Changed settings change the pod template, which restarts the nodes, one at a time.
-        checksum/config: c894ddae0f975cdc82fbfd9255f75b904a6f9b04c57dda67719f5032adc6824d
     spec:
       serviceAccountName: likewise
       automountServiceAccountToken: false
@@ -233,10 +231,26 @@ spec:
             - name: cluster-udp
               containerPort: 9293
               protocol: UDP
-          envFrom:
-            - configMapRef:
-                name: likewise
+          # The settings are part of the pod, so an upgrade changes nothing for the pods that it has not replaced yet.
           env:
+            - name: LIKEWISE_CLUSTER
+              value: "0.0.0.0:9293"
+            - name: LIKEWISE_CLUSTER_KEY_FILE
+              value: "/etc/likewise/cluster/cluster.key"
+            - name: LIKEWISE_CLUSTER_NAME
+              value: "likewise"
+            - name: LIKEWISE_EXPECT_NODES
+              value: "3"
+            - name: LIKEWISE_HTTP
+              value: "0.0.0.0:8080"
+            - name: LIKEWISE_IN_MEMORY
+              value: "true"
+            - name: LIKEWISE_JOIN
+              value: "likewise-nodes:9293"
+            - name: LIKEWISE_LOG_FORMAT
+              value: "json"
+            - name: LIKEWISE_REDIS
+              value: "0.0.0.0:6379"
             - name: LIKEWISE_NAME
               valueFrom:
                 fieldRef:
@@ -257,7 +271,7 @@ spec:
             timeoutSeconds: 5
           readinessProbe:
             httpGet:
-              path: /readyz
+              path: /readyz/reads
               port: http
               scheme: HTTP
             failureThreshold: 2
@@ -299,7 +313,8 @@ spec:
 ---
 # Source: likewise/templates/tests/likes.yaml
 # Likes a post on the first node, counts on all nodes, unlikes on the last one, and counts again. Each step is a
-# separate container, because the image has no shell.
+# separate container, because the image has no shell. All but the last are init containers, because
+# `helm test --logs` fails on a pod with several containers.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -314,7 +329,9 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
-  restartPolicy: Never
+  # A failed step is repeated, because the nodes and their DNS names may not be ready yet.
+  restartPolicy: OnFailure
+  activeDeadlineSeconds: 256
   serviceAccountName: likewise
   automountServiceAccountToken: false
   enableServiceLinks: false
@@ -328,7 +345,7 @@ spec:
       type: RuntimeDefault
   initContainers:
     - name: like
-      args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-0.likewise-nodes:8080"]
+      args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -340,7 +357,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-0
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-0.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -352,7 +369,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-1
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-1.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-1.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -364,7 +381,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-2
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-2.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-2.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -376,7 +393,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-3
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-3.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-3.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -388,7 +405,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: unlike
-      args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-3.likewise-nodes:8080"]
+      args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-3.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -399,9 +416,8 @@ spec:
         readOnlyRootFilesystem: true
         capabilities:
           drop: [ALL]
-  containers:
     - name: read-again-0
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-0.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -413,7 +429,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-again-1
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-1.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-1.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -425,7 +441,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-again-2
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-2.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-2.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -436,8 +452,9 @@ spec:
         readOnlyRootFilesystem: true
         capabilities:
           drop: [ALL]
+  containers:
     - name: read-again-3
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-3.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-3.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:

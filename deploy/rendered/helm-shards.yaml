@@ -66,7 +66,6 @@ spec:
       app.kubernetes.io/name: likewise
       app.kubernetes.io/instance: likewise
       likewise/shard: "c"
-
 ---
 # Source: likewise/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1
@@ -89,7 +88,6 @@ spec:
       app.kubernetes.io/name: likewise
       app.kubernetes.io/instance: likewise
       likewise/shard: "a"
-
 ---
 # Source: likewise/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1
@@ -129,10 +127,11 @@ automountServiceAccountToken: false
 
 ---
 # Source: likewise/templates/configmap.yaml
+# The next upgrade is checked against this record. No pod reads it.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: likewise
+  name: likewise-installed
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
@@ -140,14 +139,15 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: likewise-0.1.0
 data:
-  LIKEWISE_HTTP: "0.0.0.0:8080"
-  LIKEWISE_DATA: /data
-  LIKEWISE_CLUSTER_NAME: likewise
-  LIKEWISE_CLUSTER: "0.0.0.0:9293"
+  LIKEWISE_CLUSTER: 0.0.0.0:9293
   LIKEWISE_CLUSTER_KEY_FILE: /etc/likewise/cluster/cluster.key
+  LIKEWISE_CLUSTER_NAME: likewise
+  LIKEWISE_DATA: /data
+  LIKEWISE_EXPECT_NODES: "2"
+  LIKEWISE_HTTP: 0.0.0.0:8080
   LIKEWISE_JOIN: likewise-nodes:9293
-  LIKEWISE_SHARDS: "a,b2,c"
-  LIKEWISE_LOG_FORMAT: "json"
+  LIKEWISE_LOG_FORMAT: json
+  LIKEWISE_SHARDS: a,b2,c
 
 ---
 # Source: likewise/templates/services.yaml
@@ -171,7 +171,6 @@ spec:
     - name: http
       port: 80
       targetPort: http
-
 ---
 # Source: likewise/templates/services.yaml
 apiVersion: v1
@@ -251,9 +250,6 @@ spec:
         app.kubernetes.io/name: likewise
         app.kubernetes.io/instance: likewise
         likewise/shard: "c"
-      annotations:
-        # Changed settings change the pod template, which restarts the nodes, one at a time.
-        checksum/config: 3c6dd5fbb9c3746e96d519026abb156aff19fdacf3a691ea3433cfb670351f63
     spec:
       serviceAccountName: likewise
       automountServiceAccountToken: false
@@ -297,10 +293,26 @@ spec:
             - name: cluster-udp
               containerPort: 9293
               protocol: UDP
-          envFrom:
-            - configMapRef:
-                name: likewise
+          # The settings are part of the pod, so an upgrade changes nothing for the pods that it has not replaced yet.
           env:
+            - name: LIKEWISE_CLUSTER
+              value: "0.0.0.0:9293"
+            - name: LIKEWISE_CLUSTER_KEY_FILE
+              value: "/etc/likewise/cluster/cluster.key"
+            - name: LIKEWISE_CLUSTER_NAME
+              value: "likewise"
+            - name: LIKEWISE_DATA
+              value: "/data"
+            - name: LIKEWISE_EXPECT_NODES
+              value: "2"
+            - name: LIKEWISE_HTTP
+              value: "0.0.0.0:8080"
+            - name: LIKEWISE_JOIN
+              value: "likewise-nodes:9293"
+            - name: LIKEWISE_LOG_FORMAT
+              value: "json"
+            - name: LIKEWISE_SHARDS
+              value: "a,b2,c"
             - name: LIKEWISE_NAME
               valueFrom:
                 fieldRef:
@@ -323,7 +335,7 @@ spec:
             timeoutSeconds: 5
           readinessProbe:
             httpGet:
-              path: /readyz
+              path: /readyz/reads
               port: http
               scheme: HTTP
             failureThreshold: 2
@@ -364,7 +376,6 @@ spec:
             secretName: likewise-cluster
             # 0400 in decimal, because YAML parsers differ on octal numbers. fsGroup also gives the group read access.
             defaultMode: 256
-
 ---
 # Source: likewise/templates/statefulset.yaml
 apiVersion: apps/v1
@@ -412,9 +423,6 @@ spec:
         app.kubernetes.io/name: likewise
         app.kubernetes.io/instance: likewise
         likewise/shard: "a"
-      annotations:
-        # Changed settings change the pod template, which restarts the nodes, one at a time.
-        checksum/config: 3c6dd5fbb9c3746e96d519026abb156aff19fdacf3a691ea3433cfb670351f63
     spec:
       serviceAccountName: likewise
       automountServiceAccountToken: false
@@ -458,10 +466,26 @@ spec:
             - name: cluster-udp
               containerPort: 9293
               protocol: UDP
-          envFrom:
-            - configMapRef:
-                name: likewise
+          # The settings are part of the pod, so an upgrade changes nothing for the pods that it has not replaced yet.
           env:
+            - name: LIKEWISE_CLUSTER
+              value: "0.0.0.0:9293"
+            - name: LIKEWISE_CLUSTER_KEY_FILE
+              value: "/etc/likewise/cluster/cluster.key"
+            - name: LIKEWISE_CLUSTER_NAME
+              value: "likewise"
+            - name: LIKEWISE_DATA
+              value: "/data"
+            - name: LIKEWISE_EXPECT_NODES
+              value: "2"
+            - name: LIKEWISE_HTTP
+              value: "0.0.0.0:8080"
+            - name: LIKEWISE_JOIN
+              value: "likewise-nodes:9293"
+            - name: LIKEWISE_LOG_FORMAT
+              value: "json"
+            - name: LIKEWISE_SHARDS
+              value: "a,b2,c"
             - name: LIKEWISE_NAME
               valueFrom:
                 fieldRef:
@@ -484,7 +508,7 @@ spec:
             timeoutSeconds: 5
           readinessProbe:
             httpGet:
-              path: /readyz
+              path: /readyz/reads
               port: http
               scheme: HTTP
             failureThreshold: 2
@@ -525,7 +549,6 @@ spec:
             secretName: likewise-cluster
             # 0400 in decimal, because YAML parsers differ on octal numbers. fsGroup also gives the group read access.
             defaultMode: 256
-
 ---
 # Source: likewise/templates/statefulset.yaml
 apiVersion: apps/v1
@@ -573,9 +596,6 @@ spec:
         app.kubernetes.io/name: likewise
         app.kubernetes.io/instance: likewise
         likewise/shard: "b2"
-      annotations:
-        # Changed settings change the pod template, which restarts the nodes, one at a time.
-        checksum/config: 3c6dd5fbb9c3746e96d519026abb156aff19fdacf3a691ea3433cfb670351f63
     spec:
       serviceAccountName: likewise
       automountServiceAccountToken: false
@@ -619,10 +639,26 @@ spec:
             - name: cluster-udp
               containerPort: 9293
               protocol: UDP
-          envFrom:
-            - configMapRef:
-                name: likewise
+          # The settings are part of the pod, so an upgrade changes nothing for the pods that it has not replaced yet.
           env:
+            - name: LIKEWISE_CLUSTER
+              value: "0.0.0.0:9293"
+            - name: LIKEWISE_CLUSTER_KEY_FILE
+              value: "/etc/likewise/cluster/cluster.key"
+            - name: LIKEWISE_CLUSTER_NAME
+              value: "likewise"
+            - name: LIKEWISE_DATA
+              value: "/data"
+            - name: LIKEWISE_EXPECT_NODES
+              value: "2"
+            - name: LIKEWISE_HTTP
+              value: "0.0.0.0:8080"
+            - name: LIKEWISE_JOIN
+              value: "likewise-nodes:9293"
+            - name: LIKEWISE_LOG_FORMAT
+              value: "json"
+            - name: LIKEWISE_SHARDS
+              value: "a,b2,c"
             - name: LIKEWISE_NAME
               valueFrom:
                 fieldRef:
@@ -645,7 +681,7 @@ spec:
             timeoutSeconds: 5
           readinessProbe:
             httpGet:
-              path: /readyz
+              path: /readyz/reads
               port: http
               scheme: HTTP
             failureThreshold: 2
@@ -689,7 +725,8 @@ spec:
 ---
 # Source: likewise/templates/tests/likes.yaml
 # Likes a post on the first node, counts on all nodes, unlikes on the last one, and counts again. Each step is a
-# separate container, because the image has no shell.
+# separate container, because the image has no shell. All but the last are init containers, because
+# `helm test --logs` fails on a pod with several containers.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -705,7 +742,9 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
-  restartPolicy: Never
+  # A failed step is repeated, because the nodes and their DNS names may not be ready yet.
+  restartPolicy: OnFailure
+  activeDeadlineSeconds: 248
   serviceAccountName: likewise
   automountServiceAccountToken: false
   enableServiceLinks: false
@@ -719,7 +758,7 @@ spec:
       type: RuntimeDefault
   initContainers:
     - name: like
-      args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-c-0.likewise-nodes:8080"]
+      args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-c-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -731,7 +770,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-0
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-c-0.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-c-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -743,7 +782,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-1
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-c-1.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-c-1.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -755,7 +794,19 @@ spec:
         capabilities:
           drop: [ALL]
     - name: unlike
-      args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-c-1.likewise-nodes:8080"]
+      args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-c-1.likewise-nodes.likes.svc:8080"]
+      image: "likewise:0.1.0"
+      imagePullPolicy: IfNotPresent
+      resources:
+        requests: {cpu: 10m, memory: 16Mi}
+        limits: {memory: 64Mi}
+      securityContext:
+        allowPrivilegeEscalation: false
+        readOnlyRootFilesystem: true
+        capabilities:
+          drop: [ALL]
+    - name: read-again-0
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-c-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -767,20 +818,8 @@ spec:
         capabilities:
           drop: [ALL]
   containers:
-    - name: read-again-0
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-c-0.likewise-nodes:8080"]
-      image: "likewise:0.1.0"
-      imagePullPolicy: IfNotPresent
-      resources:
-        requests: {cpu: 10m, memory: 16Mi}
-        limits: {memory: 64Mi}
-      securityContext:
-        allowPrivilegeEscalation: false
-        readOnlyRootFilesystem: true
-        capabilities:
-          drop: [ALL]
     - name: read-again-1
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-c-1.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-c-1.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -791,11 +830,11 @@ spec:
         readOnlyRootFilesystem: true
         capabilities:
           drop: [ALL]
-
 ---
 # Source: likewise/templates/tests/likes.yaml
 # Likes a post on the first node, counts on all nodes, unlikes on the last one, and counts again. Each step is a
-# separate container, because the image has no shell.
+# separate container, because the image has no shell. All but the last are init containers, because
+# `helm test --logs` fails on a pod with several containers.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -811,7 +850,9 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
-  restartPolicy: Never
+  # A failed step is repeated, because the nodes and their DNS names may not be ready yet.
+  restartPolicy: OnFailure
+  activeDeadlineSeconds: 248
   serviceAccountName: likewise
   automountServiceAccountToken: false
   enableServiceLinks: false
@@ -825,7 +866,7 @@ spec:
       type: RuntimeDefault
   initContainers:
     - name: like
-      args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-a-0.likewise-nodes:8080"]
+      args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-a-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -837,7 +878,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-0
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-a-0.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-a-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -849,7 +890,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-1
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-a-1.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-a-1.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -861,7 +902,19 @@ spec:
         capabilities:
           drop: [ALL]
     - name: unlike
-      args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-a-1.likewise-nodes:8080"]
+      args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-a-1.likewise-nodes.likes.svc:8080"]
+      image: "likewise:0.1.0"
+      imagePullPolicy: IfNotPresent
+      resources:
+        requests: {cpu: 10m, memory: 16Mi}
+        limits: {memory: 64Mi}
+      securityContext:
+        allowPrivilegeEscalation: false
+        readOnlyRootFilesystem: true
+        capabilities:
+          drop: [ALL]
+    - name: read-again-0
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-a-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -873,20 +926,8 @@ spec:
         capabilities:
           drop: [ALL]
   containers:
-    - name: read-again-0
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-a-0.likewise-nodes:8080"]
-      image: "likewise:0.1.0"
-      imagePullPolicy: IfNotPresent
-      resources:
-        requests: {cpu: 10m, memory: 16Mi}
-        limits: {memory: 64Mi}
-      securityContext:
-        allowPrivilegeEscalation: false
-        readOnlyRootFilesystem: true
-        capabilities:
-          drop: [ALL]
     - name: read-again-1
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-a-1.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-a-1.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -897,11 +938,11 @@ spec:
         readOnlyRootFilesystem: true
         capabilities:
           drop: [ALL]
-
 ---
 # Source: likewise/templates/tests/likes.yaml
 # Likes a post on the first node, counts on all nodes, unlikes on the last one, and counts again. Each step is a
-# separate container, because the image has no shell.
+# separate container, because the image has no shell. All but the last are init containers, because
+# `helm test --logs` fails on a pod with several containers.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -917,7 +958,9 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
-  restartPolicy: Never
+  # A failed step is repeated, because the nodes and their DNS names may not be ready yet.
+  restartPolicy: OnFailure
+  activeDeadlineSeconds: 248
   serviceAccountName: likewise
   automountServiceAccountToken: false
   enableServiceLinks: false
@@ -931,7 +974,7 @@ spec:
       type: RuntimeDefault
   initContainers:
     - name: like
-      args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-b2-0.likewise-nodes:8080"]
+      args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-b2-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -943,7 +986,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-0
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-b2-0.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-b2-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -955,7 +998,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-1
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-b2-1.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-b2-1.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -967,7 +1010,19 @@ spec:
         capabilities:
           drop: [ALL]
     - name: unlike
-      args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-b2-1.likewise-nodes:8080"]
+      args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-b2-1.likewise-nodes.likes.svc:8080"]
+      image: "likewise:0.1.0"
+      imagePullPolicy: IfNotPresent
+      resources:
+        requests: {cpu: 10m, memory: 16Mi}
+        limits: {memory: 64Mi}
+      securityContext:
+        allowPrivilegeEscalation: false
+        readOnlyRootFilesystem: true
+        capabilities:
+          drop: [ALL]
+    - name: read-again-0
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-b2-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -979,20 +1034,8 @@ spec:
         capabilities:
           drop: [ALL]
   containers:
-    - name: read-again-0
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-b2-0.likewise-nodes:8080"]
-      image: "likewise:0.1.0"
-      imagePullPolicy: IfNotPresent
-      resources:
-        requests: {cpu: 10m, memory: 16Mi}
-        limits: {memory: 64Mi}
-      securityContext:
-        allowPrivilegeEscalation: false
-        readOnlyRootFilesystem: true
-        capabilities:
-          drop: [ALL]
     - name: read-again-1
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-b2-1.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-b2-1.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:

@@ -1,10 +1,11 @@
 # Rendered from deploy/helm/likewise with ci/single-values.yaml by .ci/manifests.
 ---
 # Source: likewise/templates/configmap.yaml
+# The next upgrade is checked against this record. No pod reads it.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: likewise
+  name: likewise-installed
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
@@ -12,14 +13,15 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: likewise-0.1.0
 data:
-  LIKEWISE_HTTP: "0.0.0.0:8080"
-  LIKEWISE_DATA: /data
-  LIKEWISE_CLUSTER_NAME: likewise
-  LIKEWISE_CLUSTER: "0.0.0.0:9293"
+  LIKEWISE_CLUSTER: 0.0.0.0:9293
   LIKEWISE_CLUSTER_KEY_FILE: /etc/likewise/cluster/cluster.key
+  LIKEWISE_CLUSTER_NAME: likewise
+  LIKEWISE_DATA: /data
+  LIKEWISE_EXPECT_NODES: "1"
+  LIKEWISE_HTTP: 0.0.0.0:8080
   LIKEWISE_JOIN: likewise-nodes:9293
+  LIKEWISE_LOG_FORMAT: json
   LIKEWISE_VOTERS: likewise-0
-  LIKEWISE_LOG_FORMAT: "json"
 
 ---
 # Source: likewise/templates/services.yaml
@@ -43,7 +45,6 @@ spec:
     - name: http
       port: 80
       targetPort: http
-
 ---
 # Source: likewise/templates/services.yaml
 apiVersion: v1
@@ -119,9 +120,6 @@ spec:
       labels:
         app.kubernetes.io/name: likewise
         app.kubernetes.io/instance: likewise
-      annotations:
-        # Changed settings change the pod template, which restarts the nodes, one at a time.
-        checksum/config: 011f41c8dbb436167d290e6496d4e0fa8b69aae0409de9ee9f9c37a82503a161
     spec:
       serviceAccountName: default
       automountServiceAccountToken: false
@@ -163,10 +161,26 @@ spec:
             - name: cluster-udp
               containerPort: 9293
               protocol: UDP
-          envFrom:
-            - configMapRef:
-                name: likewise
+          # The settings are part of the pod, so an upgrade changes nothing for the pods that it has not replaced yet.
           env:
+            - name: LIKEWISE_CLUSTER
+              value: "0.0.0.0:9293"
+            - name: LIKEWISE_CLUSTER_KEY_FILE
+              value: "/etc/likewise/cluster/cluster.key"
+            - name: LIKEWISE_CLUSTER_NAME
+              value: "likewise"
+            - name: LIKEWISE_DATA
+              value: "/data"
+            - name: LIKEWISE_EXPECT_NODES
+              value: "1"
+            - name: LIKEWISE_HTTP
+              value: "0.0.0.0:8080"
+            - name: LIKEWISE_JOIN
+              value: "likewise-nodes:9293"
+            - name: LIKEWISE_LOG_FORMAT
+              value: "json"
+            - name: LIKEWISE_VOTERS
+              value: "likewise-0"
             - name: LIKEWISE_NAME
               valueFrom:
                 fieldRef:
@@ -187,7 +201,7 @@ spec:
             timeoutSeconds: 5
           readinessProbe:
             httpGet:
-              path: /readyz
+              path: /readyz/reads
               port: http
               scheme: HTTP
             failureThreshold: 2
@@ -231,7 +245,8 @@ spec:
 ---
 # Source: likewise/templates/tests/likes.yaml
 # Likes a post on the first node, counts on all nodes, unlikes on the last one, and counts again. Each step is a
-# separate container, because the image has no shell.
+# separate container, because the image has no shell. All but the last are init containers, because
+# `helm test --logs` fails on a pod with several containers.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -246,7 +261,9 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
-  restartPolicy: Never
+  # A failed step is repeated, because the nodes and their DNS names may not be ready yet.
+  restartPolicy: OnFailure
+  activeDeadlineSeconds: 244
   serviceAccountName: default
   automountServiceAccountToken: false
   enableServiceLinks: false
@@ -260,7 +277,7 @@ spec:
       type: RuntimeDefault
   initContainers:
     - name: like
-      args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-0.likewise-nodes:8080"]
+      args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -272,7 +289,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: read-0
-      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-0.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -284,7 +301,7 @@ spec:
         capabilities:
           drop: [ALL]
     - name: unlike
-      args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-0.likewise-nodes:8080"]
+      args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:
@@ -297,7 +314,7 @@ spec:
           drop: [ALL]
   containers:
     - name: read-again-0
-      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-0.likewise-nodes:8080"]
+      args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
       image: "likewise:0.1.0"
       imagePullPolicy: IfNotPresent
       resources:

@@ -11,6 +11,7 @@ apiVersion: v1
 data:
   LIKEWISE_CLUSTER: 0.0.0.0:9293
   LIKEWISE_CLUSTER_KEY_FILE: /etc/likewise/cluster/cluster.key
+  LIKEWISE_EXPECT_NODES: "3"
   LIKEWISE_HTTP: 0.0.0.0:8080
   LIKEWISE_IN_MEMORY: "true"
   LIKEWISE_JOIN: likewise-nodes:9293
@@ -19,7 +20,7 @@ kind: ConfigMap
 metadata:
   labels:
     app.kubernetes.io/name: likewise
-  name: likewise-8ghmk95824
+  name: likewise-c4b24967hc
 ---
 apiVersion: v1
 data:
@@ -106,7 +107,7 @@ spec:
           value: $(POD_IP):9293
         envFrom:
         - configMapRef:
-            name: likewise-8ghmk95824
+            name: likewise-c4b24967hc
         image: likewise:0.1.0
         lifecycle:
           preStop:
@@ -131,7 +132,7 @@ spec:
         readinessProbe:
           failureThreshold: 2
           httpGet:
-            path: /readyz
+            path: /readyz/reads
             port: http
           periodSeconds: 5
           timeoutSeconds: 5

@@ -12,6 +12,7 @@ data:
   LIKEWISE_CLUSTER: 0.0.0.0:9293
   LIKEWISE_CLUSTER_KEY_FILE: /etc/likewise/cluster/cluster.key
   LIKEWISE_DATA: /data
+  LIKEWISE_EXPECT_NODES: "3"
   LIKEWISE_HTTP: 0.0.0.0:8080
   LIKEWISE_JOIN: likewise-nodes:9293
   LIKEWISE_LOG_FORMAT: json
@@ -20,7 +21,7 @@ kind: ConfigMap
 metadata:
   labels:
     app.kubernetes.io/name: likewise
-  name: likewise-9hcbkkhcgg
+  name: likewise-cfd7gkbf82
 ---
 apiVersion: v1
 data:
@@ -127,7 +128,7 @@ spec:
           value: $(POD_IP):9293
         envFrom:
         - configMapRef:
-            name: likewise-9hcbkkhcgg
+            name: likewise-cfd7gkbf82
         image: likewise:latest
         imagePullPolicy: Never
         lifecycle:
@@ -153,7 +154,7 @@ spec:
         readinessProbe:
           failureThreshold: 2
           httpGet:
-            path: /readyz
+            path: /readyz/reads
             port: http
           periodSeconds: 5
           timeoutSeconds: 5

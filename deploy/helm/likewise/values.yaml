@@ -4,6 +4,8 @@ enabled: true
 # Number of nodes. Each has all data, so more nodes tolerate more failures and serve more reads.
 # With `shards`, the number of nodes in each shard.
 replicas: 3
+# Leave the number of nodes to `kubectl scale` or an autoscaler. `replicas` is then the smallest number that you will run.
+externalScaling: false
 
 # Names of shards: groups of nodes that each hold a part of the posts, for more likes than fit into the memory of a node.
 #   []          every node holds everything, which is better while all likes fit into one node's memory
@@ -52,6 +54,7 @@ voters: auto
 #     trusted-proxies: [10.0.0.0/8]
 #     cors-origins: ["https://example.org"]
 #     trace-endpoint: http://collector.observability:4318
+# `expect-nodes` defaults to `replicas`, but at most 3, and `memory-max` to a share of `resources.limits.memory`.
 settings:
   log-format: json
 
@@ -63,7 +66,7 @@ cluster:
   # An existing Secret. Create it with `likewise keygen cluster.key` and
   # `kubectl create secret generic NAME --from-file=cluster.key`.
   # By default the chart generates a key at the first install and keeps it. Tools that render without access to the
-  # cluster, such as Argo CD, would generate a new one each time, so they need this value.
+  # cluster, such as Argo CD, need this value.
   existingSecret: ""
   secretKey: cluster.key
 
@@ -81,6 +84,9 @@ auth:
 tls:
   # A Secret of the type kubernetes.io/tls, for example from cert-manager. Renewed certificates need no restart.
   secret: ""
+
+# Accept an upgrade that turns authentication or TLS off.
+allowInsecureUpgrade: false
 
 # The Service for clients.
 service:
@@ -112,8 +118,8 @@ networkPolicy:
   enabled: true
   # Allowed clients, as NetworkPolicy peers; all by default.
   httpFrom: []
-  # Additional egress rules. DNS on port 53, other nodes and the port of `trace-endpoint` are already allowed. Add a
-  # rule if the pods behind a Service use another port, such as 5353 for DNS on OpenShift.
+  # Additional egress rules. DNS on port 53, other nodes and the ports of `trace-endpoint` and `jwks-url` are already
+  # allowed. Add a rule for a proxy, or if the pods behind a Service use another port, such as 5353 for DNS on OpenShift.
   extraEgress: []
 
 podDisruptionBudget:
@@ -131,9 +137,10 @@ minReadySeconds: 10
 probes:
   startup: {periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 300}
   liveness: {periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 12}
-  readiness: {periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 2}
+  # With the path /readyz, a node that refuses writes gets no reads either.
+  readiness: {path: /readyz/reads, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 2}
 
-# All likes are also in memory, so the limit must grow with them.
+# All likes are also in memory, so the limit must grow with them. Near the limit, nodes refuse new likes.
 resources:
   requests: {cpu: 100m, memory: 256Mi}
   limits: {memory: 1Gi}
@@ -160,9 +167,11 @@ grafanaDashboard:
 
 # `helm test` likes a post on one node and counts on all of them.
 tests:
-  # A Secret with a client token that has the permission `write`; needed with `auth`.
+  # A Secret with a client token that has the permission `like` or `write`; needed with `auth`.
   tokenSecret: ""
   tokenKey: token
+  # The test connects to <pod>.<domain>. Defaults to <fullname>-nodes.<namespace>.svc.
+  domain: ""
 
 podAnnotations: {}
 podLabels: {}

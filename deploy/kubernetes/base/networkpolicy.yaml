@@ -1,4 +1,5 @@
 # Every pod can be a client. Only nodes can reach the cluster port, and nodes can only reach each other and DNS servers.
+# With LIKEWISE_JWKS_URL or LIKEWISE_TRACE_ENDPOINT, add an egress rule for the port, such as `- ports: [{port: 443}]`.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -104,10 +104,10 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 12
-          # A new cluster is ready after ten seconds, because each node first looks for existing peers.
+          # Memory and disks fill up on all nodes at once. This route keeps the nodes in the Service then, for reads.
           readinessProbe:
             httpGet:
-              path: /readyz
+              path: /readyz/reads
               port: http
             periodSeconds: 5
             timeoutSeconds: 5

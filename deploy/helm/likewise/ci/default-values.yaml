@@ -1,3 +1,3 @@
-# The default values. Only the Secret is set, because the chart would generate another key each time.
+# The default values. Only the Secret is set, because offline rendering needs it.
 cluster:
   existingSecret: likewise-cluster

@@ -12,6 +12,7 @@ storage:
 settings:
   log-format: json
   log: info,likewise::node=debug
+  expect-nodes: 4
   durability: always
   consistency: quorum
   connections-max: 1000000
@@ -25,7 +26,9 @@ settings:
   drain-delay: 5s
   erase-within: 12h
   jwt-issuer: https://issuer.example.org
-  jwt-audience: likes
+  jwt-audience: [likes, shop]
+  jwt-audience-claim: client_id
+  jwt-user-claim: uid
   trace-endpoint: http://collector.observability:4318
   trace-ratio: 0.1
 bindAddress: "[::]"

@@ -12,10 +12,14 @@ LIKEWISE_IN_MEMORY: "true"
 {{- else }}
 LIKEWISE_DATA: /data
 {{- end }}
-LIKEWISE_CLUSTER_NAME: {{ $fullname }}
+LIKEWISE_CLUSTER_NAME: {{ $fullname | quote }}
 LIKEWISE_CLUSTER: {{ printf "%s:9293" .Values.bindAddress | quote }}
 LIKEWISE_CLUSTER_KEY_FILE: {{ printf "/etc/likewise/cluster/%s" .Values.cluster.secretKey }}
 LIKEWISE_JOIN: {{ $fullname }}-nodes:9293
+{{- if not (get .Values.settings "expect-nodes") }}
+{{- /* With three, two empty nodes don't take each other for the cluster, and a larger cluster may have nodes down. */}}
+LIKEWISE_EXPECT_NODES: {{ min 3 .Values.replicas | max 1 | quote }}
+{{- end }}
 {{- with include "likewise.shards" . }}
 LIKEWISE_SHARDS: {{ . | quote }}
 {{- end }}
@@ -39,6 +43,19 @@ LIKEWISE_TLS_KEY_FILE: /etc/likewise/tls/tls.key
 {{ printf "LIKEWISE_%s" ($name | upper | replace "-" "_") }}: {{ include "likewise.setting" $value | quote }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* The variables that the operator sets directly, each with its source, as YAML. They replace those of the chart. */}}
+{{- define "likewise.overrides" -}}
+{{- $names := dict }}
+{{- range $from := .Values.extraEnvFrom }}
+{{- $source := dict }}
+{{- with $from.configMapRef }}{{ $source = lookup "v1" "ConfigMap" $.Release.Namespace .name }}{{ end }}
+{{- with $from.secretRef }}{{ $source = lookup "v1" "Secret" $.Release.Namespace .name }}{{ end }}
+{{- range dig "data" dict $source | keys }}{{ $_ := set $names (print (default "" $from.prefix) .) "extraEnvFrom" }}{{ end }}
+{{- end }}
+{{- range .Values.extraEnv }}{{ $_ := set $names .name "extraEnv" }}{{ end }}
+{{- toYaml $names }}
 {{- end }}
 
 {{/* A value as text. Numbers are floats in Helm, and large ones would be written as 1e+06. */}}

@@ -31,8 +31,8 @@ list is accepted.
 {{- if gt $nodes 257 }}
 {{- fail (printf "shards: %d replicas for each shard make %d nodes, and at most 257 are possible; use fewer shards or replicas" (int .Values.replicas) $nodes) }}
 {{- end }}
-{{- with lookup "v1" "ConfigMap" .Release.Namespace $fullname }}
-{{- $before := dig "data" "LIKEWISE_SHARDS" "" . }}
+{{- with include "likewise.installed" . | fromYaml }}
+{{- $before := get . "LIKEWISE_SHARDS" }}
 {{- $after := include "likewise.shards" $ }}
 {{- if ne $before $after }}
 {{- fail (printf "shards: this release can't change from %s to %s, because the data of its nodes only fits the current list. Install another release with the new list, and restore a backup of this one into it; see docs/scaling.md" (default "no shards" $before) (default "no shards" $after)) }}

@@ -31,9 +31,7 @@ Refuses a new list that removes a majority of the current voters, because change
 no other node. The current list comes from the cluster. Without access to it, as in offline rendering, nothing is refused.
 */}}
 {{- define "likewise.judgeVoters" -}}
-{{- $fullname := include "likewise.fullname" . }}
-{{- $settings := lookup "v1" "ConfigMap" .Release.Namespace $fullname }}
-{{- $before := dig "data" "LIKEWISE_VOTERS" "" (default dict $settings) }}
+{{- $before := get (include "likewise.installed" . | fromYaml) "LIKEWISE_VOTERS" }}
 {{- $after := include "likewise.voters" . }}
 {{- if and $before $after }}
 {{- $old := splitList "," $before }}
@@ -64,10 +62,17 @@ Refuses incompatible settings. The node would refuse them too, but only after a 
 {{- if and .Values.redis.enabled (ne $consistency "local") }}
 {{- fail (printf "redis.enabled: Redis clients only get local consistency, but settings.consistency is %s; unset one of them" $consistency) }}
 {{- end }}
+{{- $expected := int (get $settings "expect-nodes") }}
+{{- if gt $expected (int .Values.replicas) }}
+{{- fail (printf "settings.expect-nodes: new nodes would wait for %d nodes, but replicas is %d; expect fewer" $expected (int .Values.replicas)) }}
+{{- end }}
 {{- if and (hasKey $settings "rate-limit-burst") (not (hasKey $settings "rate-limit")) }}
 {{- fail "settings.rate-limit-burst: set rate-limit too" }}
 {{- end }}
-{{- range list "jwt-issuer" "jwt-audience" }}
+{{- if and (hasKey $settings "jwks-ca-file") (not (hasKey $settings "jwks-url")) }}
+{{- fail "settings.jwks-ca-file: set jwks-url too" }}
+{{- end }}
+{{- range list "jwt-issuer" "jwt-audience" "jwt-audience-claim" "jwt-user-claim" }}
 {{- if and (hasKey $settings .) (not (or $.Values.auth.jwksSecret (hasKey $settings "jwks-url"))) }}
 {{- fail (printf "settings.%s: set auth.jwksSecret or settings.jwks-url too, the keys of the JWT issuer" .) }}
 {{- end }}

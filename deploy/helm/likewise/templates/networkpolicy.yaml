@@ -39,11 +39,13 @@ spec:
         - port: 9293
         - port: 9293
           protocol: UDP
-    {{- with index .Values.settings "trace-endpoint" }}
+    {{- range list "trace-endpoint" "jwks-url" }}
+    {{- with get $.Values.settings . }}
     {{- $url := urlParse . }}
     {{- $port := regexFind "[0-9]+$" (regexFind ":[0-9]+$" $url.host) }}
     - ports:
-        - port: {{ default "80" $port }}
+        - port: {{ $port | default (ternary "443" "80" (eq $url.scheme "https")) }}
+    {{- end }}
     {{- end }}
     {{- with .Values.networkPolicy.extraEgress }}
     {{- toYaml . | nindent 4 }}

@@ -1,5 +1,8 @@
 {{- if not .Values.cluster.existingSecret }}
 {{- $name := include "likewise.clusterSecret" . }}
+{{- if not (include "likewise.online" .) }}
+{{- fail (printf "cluster.existingSecret: required without access to the cluster, because each rendering would have a new key, and split the nodes. Set it to %[1]s. If that Secret does not exist yet, run `likewise keygen %[2]s` and `kubectl create secret generic %[1]s --from-file=%[2]s`" $name .Values.cluster.secretKey) }}
+{{- end }}
 {{- $known := dig "data" .Values.cluster.secretKey "" (default dict (lookup "v1" "Secret" .Release.Namespace $name)) }}
 {{- if and .Release.IsUpgrade (not $known) }}
 {{- fail (printf "cluster: can't find the key %[2]s in the Secret %[1]s. With a new key, restarted nodes could not connect to the others: restore the Secret, or set cluster.existingSecret" $name .Values.cluster.secretKey) }}

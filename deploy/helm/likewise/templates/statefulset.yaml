@@ -1,5 +1,6 @@
 {{- $fullname := include "likewise.fullname" . }}
 {{- $scheme := ternary "HTTPS" "HTTP" (not (empty .Values.tls.secret)) }}
+{{- $overrides := include "likewise.overrides" . | fromYaml }}
 {{- range default (list "") .Values.shards }}
 {{- with merge (dict "Shard" .) $ }}
 {{- $selector := include "likewise.selector" . }}
@@ -10,7 +11,9 @@ metadata:
   name: {{ include "likewise.set" . }}
   labels: {{- include "likewise.labels" . | nindent 4 }}
 spec:
-  replicas: {{ .Values.replicas }}
+  {{- with include "likewise.replicas" . }}
+  replicas: {{ . }}
+  {{- end }}
   serviceName: {{ $fullname }}-nodes
   # Nodes start and stop at the same time, because none depends on another. Updates still replace one at a time.
   podManagementPolicy: Parallel
@@ -45,12 +48,9 @@ spec:
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      annotations:
-        # Changed settings change the pod template, which restarts the nodes, one at a time.
-        checksum/config: {{ include "likewise.settings" . | trim | sha256sum }}
-        {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       serviceAccountName: {{ include "likewise.serviceAccount" . }}
       automountServiceAccountToken: false
@@ -101,13 +101,17 @@ spec:
             - name: cluster-udp
               containerPort: 9293
               protocol: UDP
-          envFrom:
-            - configMapRef:
-                name: {{ $fullname }}
-            {{- with .Values.extraEnvFrom }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
+          {{- with .Values.extraEnvFrom }}
+          envFrom: {{- toYaml . | nindent 12 }}
+          {{- end }}
+          # The settings are part of the pod, so an upgrade changes nothing for the pods that it has not replaced yet.
           env:
+            {{- range $name, $value := include "likewise.settings" . | fromYaml }}
+            {{- if not (hasKey $overrides $name) }}
+            - name: {{ $name }}
+              value: {{ $value | replace "$" "$$" | quote }}
+            {{- end }}
+            {{- end }}
             - name: LIKEWISE_NAME
               valueFrom:
                 fieldRef:
@@ -128,10 +132,10 @@ spec:
           {{- range $name, $probe := .Values.probes }}
           {{ $name }}Probe:
             httpGet:
-              path: {{ ternary "/readyz" "/livez" (eq $name "readiness") }}
+              path: {{ $probe.path | default (ternary "/readyz/reads" "/livez" (eq $name "readiness")) }}
               port: http
               scheme: {{ $scheme }}
-            {{- toYaml $probe | nindent 12 }}
+            {{- omit $probe "path" | toYaml | nindent 12 }}
           {{- end }}
           {{- with .Values.preStopSleepSeconds }}
           lifecycle:

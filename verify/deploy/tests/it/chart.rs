@@ -63,6 +63,7 @@ fn the_chart_has_exactly_the_settings_of_the_program() {
     let mut possible = in_chart;
     // It has `auth.jwksSecret` instead.
     possible.remove("jwks-url");
+    possible.remove("jwks-ca-file");
     assert_eq!(
         keys(&complete["settings"]),
         possible,

@@ -37,6 +37,7 @@ fn each_rendering_has_the_expected_objects() {
     assert_eq!(contents("kustomize-minikube"), minikube);
     let mut chart: Vec<&str> =
         base.into_iter().filter(|object| *object != "Secret likewise-cluster").collect();
+    chart[0] = "ConfigMap likewise-installed";
     chart.push("Pod likewise-test");
     chart.sort_unstable();
     assert_eq!(contents("helm-default"), chart);
@@ -47,8 +48,8 @@ fn each_rendering_has_the_expected_objects() {
     assert_eq!(
         contents("helm-everything"),
         [
-            "ConfigMap likes",
             "ConfigMap likes-dashboard",
+            "ConfigMap likes-installed",
             "Ingress likes",
             "NetworkPolicy likes",
             "Pod likes-test",
@@ -64,7 +65,7 @@ fn each_rendering_has_the_expected_objects() {
     assert_eq!(
         contents("helm-shards"),
         [
-            "ConfigMap likewise",
+            "ConfigMap likewise-installed",
             "NetworkPolicy likewise",
             "Pod likewise-a-test",
             "Pod likewise-b2-test",

@@ -5,6 +5,7 @@ use likewise::args::{self, Args, command};
 use likewise_cli::args::{Command, CountArgs};
 use serde_json::Value;
 
+use super::pods::containers;
 use super::rendering::{Rendering, list, name, renderings, text};
 
 /// Parses the command line of a container.
@@ -23,7 +24,7 @@ fn urls(rendering: &Rendering) -> Vec<String> {
     let (set, nodes) = (name(rendering.the("StatefulSet")), text(&rendering.set()["serviceName"]));
     let tls = rendering.name == "helm-everything";
     let scheme = if tls { "https" } else { "http" };
-    let url = |number: u64| format!("{scheme}://{set}-{number}.{nodes}:8080");
+    let url = |number: u64| format!("{scheme}://{set}-{number}.{nodes}.likes.svc:8080");
     (0..rendering.replicas()).map(url).collect()
 }
 
@@ -43,26 +44,26 @@ fn helm_test_reads_from_every_node_after_a_like_and_after_the_unlike() {
         for pod in rendering.all("Pod") {
             tested += 1;
             let urls = urls(&rendering);
-            let steps: Vec<&Value> = list(&pod["spec"]["initContainers"]).collect();
-            let [like, reads @ .., unlike] = &steps[..] else {
+            let main_containers = list(&pod["spec"]["containers"]).count();
+            assert_eq!(main_containers, 1, "`helm test --logs` fails with several containers");
+            let steps: Vec<&Value> = containers(&pod["spec"]).collect();
+            let ([like, reads @ ..], [unlike, reads_after_unlike @ ..]) =
+                steps.split_at(steps.len() / 2)
+            else {
                 panic!("at least two steps are expected")
             };
             let (Command::Like(like), Command::Unlike(unlike)) = (parse(like), parse(unlike))
             else {
-                panic!(
-                    "{}: the steps must start with a like and end with an unlike",
-                    rendering.name
-                )
+                panic!("{}: a like and an unlike must precede the reads", rendering.name)
             };
             assert_eq!((&like.post, &like.user), (&unlike.post, &unlike.user));
             assert_eq!(like.post, "helm-test");
             assert_eq!((&like.node.url, &unlike.node.url), (&urls[0], &urls[urls.len() - 1]));
             let reads: Vec<String> = reads.iter().map(|read| count_url(read, 1)).collect();
             assert_eq!(reads, urls);
-            let reads_after_unlike =
-                list(&pod["spec"]["containers"]).map(|read| count_url(read, 0));
+            let reads_after_unlike = reads_after_unlike.iter().map(|read| count_url(read, 0));
             assert_eq!(reads_after_unlike.collect::<Vec<_>>(), urls);
-            for container in steps.into_iter().chain(list(&pod["spec"]["containers"])) {
+            for container in steps {
                 assert_eq!(container["image"], rendering.node()["image"]);
             }
             assert_eq!(pod["metadata"]["annotations"]["helm.sh/hook"], "test");

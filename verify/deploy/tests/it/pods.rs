@@ -124,7 +124,7 @@ fn probes_use_existing_routes_and_tolerate_slow_nodes() {
             assert!(routes["paths"][path]["get"].is_object(), "{path} is not a route");
         }
         // A node that is catching up with its peers is not ready, but must not be killed.
-        assert_eq!([&*startup.0, &*live.0, &*ready.0], ["/livez", "/livez", "/readyz"]);
+        assert_eq!([&*startup.0, &*live.0, &*ready.0], ["/livez", "/livez", "/readyz/reads"]);
         assert!(live.1 >= Duration::from_secs(60), "a slow node is killed after {:?}", live.1);
         assert!(startup.1 >= RECOVERY, "a recovering node is killed after {:?}", startup.1);
     }

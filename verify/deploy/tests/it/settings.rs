@@ -132,6 +132,19 @@ fn the_first_nodes_are_voters() {
 }
 
 #[test]
+fn an_empty_node_waits_for_other_nodes_of_its_shard() {
+    for rendering in renderings() {
+        let expected = match rendering.name.as_str() {
+            "helm-single" => "1",
+            "helm-shards" => "2",
+            "helm-everything" => "4",
+            _ => "3",
+        };
+        assert_eq!(variables(&rendering)["LIKEWISE_EXPECT_NODES"], expected, "{}", rendering.name);
+    }
+}
+
+#[test]
 fn a_pod_can_have_an_ipv6_address() {
     let rendering = rendering("helm-everything");
     let variables = variables_of(&rendering, 0, "fd00::7");

@@ -1,15 +1,18 @@
 {{- $fullname := include "likewise.fullname" . }}
 {{- $scheme := include "likewise.portName" . }}
+{{- /* TLS clients accept a wildcard only if at least two labels follow it. */}}
+{{- $domain := .Values.tests.domain | default (printf "%s-nodes.%s.svc" $fullname .Release.Namespace) }}
 {{- range default (list "") .Values.shards }}
 {{- with merge (dict "Shard" .) $ }}
 {{- $set := include "likewise.set" . }}
 {{- $nodes := list }}
 {{- range until (int .Values.replicas) }}
-{{- $nodes = append $nodes (printf "%s://%s-%d.%s-nodes:8080" $scheme $set . $fullname) }}
+{{- $nodes = append $nodes (printf "%s://%s-%d.%s:8080" $scheme $set . $domain) }}
 {{- end }}
 ---
 # Likes a post on the first node, counts on all nodes, unlikes on the last one, and counts again. Each step is a
-# separate container, because the image has no shell.
+# separate container, because the image has no shell. All but the last are init containers, because
+# `helm test --logs` fails on a pod with several containers.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -20,7 +23,9 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
-  restartPolicy: Never
+  # A failed step is repeated, because the nodes and their DNS names may not be ready yet.
+  restartPolicy: OnFailure
+  activeDeadlineSeconds: {{ add 240 (mul 4 (len $nodes)) }}
   serviceAccountName: {{ include "likewise.serviceAccount" . }}
   automountServiceAccountToken: false
   enableServiceLinks: false
@@ -40,8 +45,10 @@ spec:
     - name: unlike
       args: [unlike, helm-test, {{ .Release.Name | quote }}, --consistency, local, --url, {{ last $nodes | quote }}]
       {{- include "likewise.testStep" . | nindent 6 }}
-  containers:
     {{- range $number, $url := $nodes }}
+    {{- if eq $url (last $nodes) }}
+  containers:
+    {{- end }}
     - name: read-again-{{ $number }}
       args: [count, helm-test, --expect, "0", --consistency, local, --url, {{ $url | quote }}]
       {{- include "likewise.testStep" $ | nindent 6 }}

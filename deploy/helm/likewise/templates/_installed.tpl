@@ -1,0 +1,51 @@
+{{/* What the cluster says about the installed release. In offline rendering, every `lookup` is empty. */}}
+
+{{/* Not empty if Helm has access to the cluster, which returns a list object even if it has no items. */}}
+{{- define "likewise.online" -}}
+{{- if lookup "apps/v1" "StatefulSet" .Release.Namespace "" }}true{{ end }}
+{{- end }}
+
+{{/* The variables of the installed release, as YAML. The first chart had them in a ConfigMap without a suffix. */}}
+{{- define "likewise.installed" -}}
+{{- $fullname := include "likewise.fullname" . }}
+{{- $record := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-installed" $fullname) }}
+{{- or $record (lookup "v1" "ConfigMap" .Release.Namespace $fullname) | dig "data" dict | toYaml }}
+{{- end }}
+
+{{/* The variables to record for the next upgrade. Overrides count only for the protections. */}}
+{{- define "likewise.record" -}}
+{{- $overrides := include "likewise.overrides" . | fromYaml }}
+{{- $protections := pick $overrides "LIKEWISE_TOKENS_FILE" "LIKEWISE_JWKS_FILE" "LIKEWISE_JWKS_URL" "LIKEWISE_TLS_KEY_FILE" }}
+{{- merge (include "likewise.settings" . | fromYaml) $protections | toYaml }}
+{{- end }}
+
+{{/*
+`spec.replicas` of a StatefulSet; empty to leave it out. With `externalScaling`, Helm repeats the current number, which
+conflicts with no other manager. If Helm dropped a field that it owns, Kubernetes would scale down to one pod.
+*/}}
+{{- define "likewise.replicas" -}}
+{{- if not .Values.externalScaling }}
+{{- .Values.replicas | default "" }}
+{{- else if include "likewise.online" . }}
+{{- lookup "apps/v1" "StatefulSet" .Release.Namespace (include "likewise.set" .) | dig "spec" "replicas" .Values.replicas }}
+{{- end }}
+{{- end }}
+
+{{/* The protections that a set of variables turns on, as YAML. */}}
+{{- define "likewise.protections" -}}
+authentication: {{ or .LIKEWISE_TOKENS_FILE .LIKEWISE_JWKS_FILE .LIKEWISE_JWKS_URL | empty | not }}
+TLS: {{ .LIKEWISE_TLS_KEY_FILE | empty | not }}
+{{- end }}
+
+{{/* Refuses an upgrade that turns a protection off, which `helm upgrade --set` does by dropping all earlier values. */}}
+{{- define "likewise.judgeProtections" -}}
+{{- $before := include "likewise.installed" . | fromYaml | include "likewise.protections" | fromYaml }}
+{{- $after := include "likewise.record" . | fromYaml | include "likewise.protections" | fromYaml }}
+{{- $lost := list }}
+{{- range $name, $wasOn := $before }}
+{{- if and $wasOn (not (get $after $name)) }}{{ $lost = append $lost $name }}{{ end }}
+{{- end }}
+{{- if and $lost (not .Values.allowInsecureUpgrade) }}
+{{- fail (printf "this upgrade would turn off %s. Helm drops earlier values if it gets --set or --values: add --reset-then-reuse-values to keep them. If the change is intended, add --set allowInsecureUpgrade=true" (join " and " $lost)) }}
+{{- end }}
+{{- end }}
