@@ -1,0 +1,23 @@
+"""The command blocks of the documents, and which of them have run."""
+
+import re
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[3]
+DOCUMENTS = ["docs/kubernetes.md", "deploy/helm/likewise/README.md"]
+BLOCKS: set[str] = {
+    commands
+    for document in DOCUMENTS
+    for commands in re.findall(r"^```sh\n(.*?)^```", (ROOT / document).read_text(), re.DOTALL | re.MULTILINE)
+}
+
+# minikube is a cluster of its own. .ci/manifests checks what `make run` would do.
+unused = {commands for commands in BLOCKS if not commands.startswith("minikube start")}
+
+
+def block(part: str) -> str:
+    """The only block that contains `part`."""
+    found = [commands for commands in BLOCKS if part in commands]
+    assert len(found) == 1, f"{len(found)} blocks of the documents contain {part!r}"
+    unused.discard(found[0])
+    return found[0]

@@ -1,0 +1,57 @@
+"""Runs the named scenarios, or all, each in its own namespace. .ci/kubernetes starts this inside the cluster."""
+
+import sys
+import traceback
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import documents
+from failures import lost_memory, lost_volume, memory
+from namespace import Namespace
+from operations import helm, kustomize, offline, protections, released, shards, voters
+
+Scenario = Callable[[Namespace], None]
+
+# Scenarios mostly wait, so those of a round run side by side, the longest first. The second round takes DNS down.
+ROUNDS: list[list[Scenario]] = [
+    [released, kustomize, voters, helm, protections, shards, memory, offline],
+    [lost_volume, lost_memory],
+]
+# The CPU requests of their pods must fit on two cores.
+SIDE_BY_SIDE_MAX = 4
+
+
+def passes(scenario: Scenario) -> bool:
+    namespace = Namespace(scenario.__name__)
+    try:
+        scenario(namespace)
+    except Exception:  # noqa: BLE001 (the failure is reported, and the other scenarios go on)
+        namespace.say(f"FAILED\n{traceback.format_exc()}")
+        namespace.say(namespace.report())
+        return False
+    finally:
+        namespace.close()
+    namespace.say("PASSED")
+    return True
+
+
+def main(names: list[str]) -> None:
+    if not Path("/proc/1/cmdline").read_bytes().endswith(b"/real-cluster\0inside\0"):
+        sys.exit("error: scenarios change the firewall, so they run only in their own cluster; use .ci/kubernetes")
+    known = [scenario.__name__ for scenarios in ROUNDS for scenario in scenarios]
+    if unknown := set(names) - set(known):
+        sys.exit(f"error: no scenario {', '.join(unknown)}; choose from {', '.join(known)}")
+    failed = []
+    with ThreadPoolExecutor(SIDE_BY_SIDE_MAX) as pool:
+        for scenarios in ROUNDS:
+            runs = {each.__name__: pool.submit(passes, each) for each in scenarios if each.__name__ in (names or known)}
+            failed += [name for name, run in runs.items() if not run.result()]
+    if failed:
+        sys.exit(f"error: these scenarios failed: {' '.join(failed)}")
+    if documents.unused and not names:
+        sys.exit("error: no scenario runs these commands of the documents:\n" + "\n".join(documents.unused))
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])
