@@ -51,15 +51,15 @@ pub enum Denial {
     #[error("the JWT has the wrong audience; get one that is issued for this service")]
     Audience,
     /// The JWT lacks a required claim.
-    #[error("the JWT has a missing or invalid claim; it needs exp, a number, and sub, a string")]
+    #[error(
+        "the JWT has a missing or invalid claim; it needs exp, a number, and the user, a string or an integer, in sub or the claim of --jwt-user-claim"
+    )]
     Claims,
     /// The token lacks the permission that the route requires.
     #[error("the token lacks the permission {:?}; use a token that has it", .0.as_str())]
     Permission(Permission),
     /// The JWT belongs to another user.
-    #[error(
-        "the JWT does not belong to user {user:?}; use it only for the likes of the user in its sub claim"
-    )]
+    #[error("the JWT does not belong to user {user:?}; use it only for the likes of its own user")]
     User {
         /// The user of the like.
         user: String,

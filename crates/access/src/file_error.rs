@@ -23,6 +23,8 @@ pub(crate) enum FileKind {
     Jwks,
     /// `--jwks-url`
     JwksUrl,
+    /// `--jwks-ca-file`
+    JwksCa,
 }
 
 #[derive(Debug)]
@@ -43,6 +45,7 @@ impl FileKind {
             Self::Tokens => "tokens file",
             Self::Jwks => "JWKS file",
             Self::JwksUrl => "JWKS",
+            Self::JwksCa => "CA file",
         }
     }
 
@@ -55,7 +58,12 @@ impl FileKind {
             Self::Jwks => {
                 "check the path in --jwks-file, and that the node's user may read the file"
             }
-            Self::JwksUrl => "check --jwks-url, and that this machine can reach it",
+            Self::JwksUrl => {
+                "check --jwks-url, that this machine can reach it, and for a private authority --jwks-ca-file"
+            }
+            Self::JwksCa => {
+                "check the path in --jwks-ca-file, and that the node's user may read the file"
+            }
         }
     }
 

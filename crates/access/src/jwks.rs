@@ -103,6 +103,13 @@ impl Keys {
         Ok(found)
     }
 
+    /// Warns of each key that was skipped.
+    pub(crate) fn log_skipped(&self) {
+        for problem in &self.skipped {
+            tracing::warn!("skipping a key of the JWT issuer: {problem}");
+        }
+    }
+
     /// The number of keys.
     pub fn count(&self) -> usize {
         self.keys.len()

@@ -8,8 +8,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::errors::ErrorKind;
 use jsonwebtoken::{Algorithm, Validation, decode, decode_header};
-use serde::Deserialize;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::denial::Denial;
 use crate::jwks::Keys;
@@ -20,23 +19,64 @@ pub(crate) const LEEWAY: Duration = Duration::from_secs(30);
 
 /// Verifies JWTs.
 pub struct Verifier {
-    keys: Keys,
+    pub(crate) keys: Keys,
+    rules: ClaimRules,
     /// One per supported algorithm, because a JWT must use the algorithm of its key.
     validations: [Validation; 4],
 }
 
-/// The claims that are used here. The library checks times, issuer and audience.
-#[derive(Deserialize)]
-struct Claims {
-    sub: String,
+/// What the claims of a JWT must be.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ClaimRules {
+    /// The required issuer, if any.
+    pub issuer: Option<String>,
+    /// The audiences of this node. A JWT must have one of them.
+    pub audiences: Vec<String>,
+    /// The claim with the audience, if not `aud`.
+    pub audience_claim: Option<String>,
+    /// The claim with the user, if not `sub`.
+    pub user_claim: Option<String>,
+}
+
+/// The claims of a JWT, by name.
+type Claims = Map<String, Value>;
+
+impl ClaimRules {
+    /// Checks the audience and returns the user. The library checks times and issuer.
+    fn user(&self, mut claims: Claims) -> Result<String, Denial> {
+        let is_ours = |audience: &Value| self.audiences.iter().any(|ours| audience == ours);
+        let is_for_this_node = match claims.get(self.audience_claim.as_deref().unwrap_or("aud")) {
+            None | Some(Value::Null) => self.audiences.is_empty(),
+            // A node without an audience refuses JWTs that have one, as RFC 7519 requires.
+            Some(Value::Array(audiences)) => audiences.iter().any(is_ours),
+            Some(audience) => is_ours(audience),
+        };
+        if !is_for_this_node {
+            return Err(Denial::Audience);
+        }
+        match claims.remove(self.user_claim.as_deref().unwrap_or("sub")) {
+            Some(Value::String(user)) => Ok(user),
+            // A number that was rounded could be the id of another user.
+            Some(Value::Number(user)) if !user.is_f64() => Ok(user.to_string()),
+            _ => Err(Denial::Claims),
+        }
+    }
 }
 
 impl Verifier {
     /// Accepts JWTs signed with one of `keys`, from `issuer` and for `audience` if they are set.
     pub fn new(keys: Keys, issuer: Option<&str>, audience: Option<&str>) -> Self {
+        let issuer = issuer.map(str::to_owned);
+        let audiences = audience.into_iter().map(str::to_owned).collect();
+        Self::with_rules(keys, &ClaimRules { issuer, audiences, ..ClaimRules::default() })
+    }
+
+    /// Accepts JWTs that are signed with one of `keys` and follow `rules`.
+    pub(crate) fn with_rules(keys: Keys, rules: &ClaimRules) -> Self {
         signature::install();
         let algorithms = [Algorithm::HS256, Algorithm::RS256, Algorithm::ES256, Algorithm::EdDSA];
-        Self { keys, validations: algorithms.map(|it| validation(it, issuer, audience)) }
+        let validations = algorithms.map(|it| validation(it, rules.issuer.as_deref()));
+        Self { keys, rules: rules.clone(), validations }
     }
 
     /// Returns the user of a JWT.
@@ -66,7 +106,7 @@ impl Verifier {
                 }
             };
             match decoded {
-                Ok(decoded) => return Ok(decoded.claims.sub),
+                Ok(decoded) => return self.rules.user(decoded.claims),
                 Err(error) => denial = denied(error.kind()),
             }
             // The signature is checked first: if anything else is wrong, no other key can help.
@@ -87,20 +127,17 @@ fn rename_ed25519(jwt: &str) -> Option<String> {
     Some(format!("{}.{rest}", URL_SAFE_NO_PAD.encode(header.to_string())))
 }
 
-fn validation(algorithm: Algorithm, issuer: Option<&str>, audience: Option<&str>) -> Validation {
+fn validation(algorithm: Algorithm, issuer: Option<&str>) -> Validation {
     let mut validation = Validation::new(algorithm);
-    let mut required = vec!["exp", "sub"];
+    let mut required = vec!["exp"];
     validation.leeway = LEEWAY.as_secs();
     validation.validate_nbf = true;
     if let Some(issuer) = issuer {
         validation.set_issuer(&[issuer]);
         required.push("iss");
     }
-    // Without a configured audience, the library rejects JWTs that have one, as RFC 7519 requires.
-    if let Some(audience) = audience {
-        validation.set_audience(&[audience]);
-        required.push("aud");
-    }
+    // `ClaimRules` checks the audience, which may be in another claim.
+    validation.validate_aud = false;
     validation.set_required_spec_claims(&required);
     validation
 }
@@ -111,9 +148,7 @@ fn denied(error: &ErrorKind) -> Denial {
         ErrorKind::ExpiredSignature => Denial::Expired,
         ErrorKind::ImmatureSignature => Denial::NotYetValid,
         ErrorKind::InvalidIssuer => Denial::Issuer,
-        ErrorKind::InvalidAudience => Denial::Audience,
         ErrorKind::MissingRequiredClaim(claim) if claim == "iss" => Denial::Issuer,
-        ErrorKind::MissingRequiredClaim(claim) if claim == "aud" => Denial::Audience,
         ErrorKind::MissingRequiredClaim(_)
         | ErrorKind::InvalidClaimFormat(_)
         | ErrorKind::Json(_) => Denial::Claims,

@@ -6,24 +6,28 @@
 //!                                 neither                   ──> 401
 //! ```
 //!
-//! In reading order: [`permission`] (permissions), [`tokens`], [`jwt`] with [`jwks`], [`jwks_url`] and [`signature`],
-//! [`denial`] and [`file_error`] (the errors), [`reload`] (changed files). Without a tokens file and
+//! In reading order: [`permission`] (permissions), [`tokens`], [`jwt`] with [`jwks`], [`jwks_url`], [`provider`] and
+//! [`signature`], [`denial`] and [`file_error`] (the errors), [`reload`] (changed files). Without a tokens file and
 //! the keys of an issuer, all routes are public and tokens are not checked.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use crate::denial::Denial;
 use crate::file_error::{AccessFileError, FileKind};
 use crate::jwks::Keys;
-use crate::jwt::Verifier;
+use crate::jwks_url::JwksUrl;
+use crate::jwt::{ClaimRules, Verifier};
 use crate::permission::Caller;
-use crate::reload::{Reloaded, Reloader, Wanted};
+use crate::provider::Provider;
+use crate::reload::{Reloaded, Reloader};
 use crate::tokens::Tokens;
 
 pub mod permission;
 pub mod tokens;
 pub mod jwks;
-mod jwks_url;
+pub mod jwks_url;
+mod provider;
 pub mod signature;
 pub mod jwt;
 pub mod denial;
@@ -38,11 +42,11 @@ pub struct AccessSettings {
     /// The JWKS file, with the keys of JWTs.
     pub jwks_file: Option<PathBuf>,
     /// The URL of the same keys. Not together with the file.
-    pub jwks_url: Option<String>,
-    /// The required issuer of JWTs, if any.
-    pub jwt_issuer: Option<String>,
-    /// The required audience of JWTs.
-    pub jwt_audience: Option<String>,
+    pub jwks_url: Option<JwksUrl>,
+    /// The certificate authorities for that URL, if not the public ones.
+    pub jwks_ca_file: Option<PathBuf>,
+    /// What the claims of JWTs must be.
+    pub claims: ClaimRules,
 }
 
 impl AccessSettings {
@@ -58,8 +62,8 @@ impl AccessSettings {
 pub struct Access {
     tokens: Option<Reloaded<Tokens>>,
     jwts: Option<Reloaded<Verifier>>,
-    /// Requests new keys, if they come from a URL.
-    new_keys: Option<Wanted>,
+    /// Updates `jwts`, if the keys come from a URL.
+    provider: Option<Arc<Provider>>,
 }
 
 impl Access {
@@ -78,27 +82,32 @@ impl Access {
             access.tokens = Some(reloader.add("the tokens", files, load)?);
         }
         if let Some(file) = settings.jwks_file.clone() {
-            let (files, without_keys) = (vec![file.clone()], verifier(Keys::default(), settings));
-            let settings = settings.clone();
+            let files = vec![file.clone()];
+            let rules = settings.claims.clone();
             let load = move || {
                 let keys = Keys::parse(&file, &read(FileKind::Jwks, &file)?)?;
-                Ok::<_, AccessFileError>(verifier(keys, &settings))
+                keys.log_skipped();
+                Ok(Verifier::with_rules(keys, &rules))
             };
-            // Clients with other tokens must not suffer from a key of an issuer.
-            let recover = |error: AccessFileError| {
+            // A valid set without a usable key withdraws all keys. The node still serves clients with other tokens.
+            let recover = |error: &AccessFileError| {
                 if !error.lacks_usable_key() {
-                    return Err(error);
+                    return None;
                 }
                 tracing::error!(%error, "no JWT is accepted until the file has a usable key");
-                Ok(without_keys)
+                Some(Verifier::new(Keys::default(), None, None))
             };
             access.jwts = Some(reloader.add_or("the keys of JWTs", files, load, recover)?);
         }
         if let Some(url) = settings.jwks_url.clone() {
-            let (without_keys, settings) = (verifier(Keys::default(), settings), settings.clone());
-            let load = move || jwks_url::fetch(&url).map(|keys| verifier(keys, &settings));
-            let (jwts, new_keys) = reloader.add_url("the keys of JWTs", without_keys, load);
-            (access.jwts, access.new_keys) = (Some(jwts), Some(new_keys));
+            let ca_file = settings.jwks_ca_file.clone();
+            // Unlike a provider that is down, a wrong file keeps the node from starting.
+            jwks_url::authorities(ca_file.as_deref())?;
+            let load = move || url.fetch(ca_file.as_deref());
+            let provider = Arc::new(Provider::new(settings.claims.clone(), load));
+            reloader.set_provider(provider.clone());
+            access.jwts = Some(provider.verifier.clone());
+            access.provider = Some(provider);
         }
         Ok(access)
     }
@@ -111,13 +120,36 @@ impl Access {
 
     /// Returns the caller with this token.
     pub fn caller(&self, token: &str) -> Result<Caller, Denial> {
-        let (tokens, jwts) =
-            (self.tokens.as_ref().map(Reloaded::now), self.jwts.as_ref().map(Reloaded::now));
-        let caller = caller(tokens.as_deref(), jwts.as_deref(), token);
-        if let (Err(Denial::Key), Some(new_keys)) = (&caller, &self.new_keys) {
-            new_keys.set();
+        match (self.check(token), &self.provider) {
+            // Check again, because the keys may have arrived since the first check.
+            (Err(Denial::Key), Some(provider)) if provider.is_current_for(token) => {
+                self.check(token)
+            }
+            (Err(Denial::Key), Some(provider)) => {
+                provider.request_fetch();
+                Err(Denial::KeysUnavailable)
+            }
+            (caller, _) => caller,
         }
-        caller
+    }
+
+    /// Like [`Self::caller`], but waits briefly for keys that are being fetched.
+    pub async fn wait_for_caller(&self, token: &str) -> Result<Caller, Denial> {
+        match (self.caller(token), &self.provider) {
+            (Err(Denial::KeysUnavailable), Some(provider)) => {
+                let attempt =
+                    || Some(self.caller(token)).filter(|it| *it != Err(Denial::KeysUnavailable));
+                // The box keeps the future of all other requests small.
+                Box::pin(provider.wait_for(attempt)).await.ok_or(Denial::KeysUnavailable)?
+            }
+            (caller, _) => caller,
+        }
+    }
+
+    fn check(&self, token: &str) -> Result<Caller, Denial> {
+        let tokens = self.tokens.as_ref().map(Reloaded::now);
+        let jwts = self.jwts.as_ref().map(Reloaded::now);
+        caller(tokens.as_deref(), jwts.as_deref(), token)
     }
 }
 
@@ -139,13 +171,6 @@ pub fn caller(
 pub fn is_token(text: &str) -> bool {
     let may_be = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~+/=".contains(&byte);
     !text.is_empty() && text.bytes().all(may_be)
-}
-
-fn verifier(keys: Keys, settings: &AccessSettings) -> Verifier {
-    for problem in &keys.skipped {
-        tracing::warn!("skipping a key of the JWT issuer: {problem}");
-    }
-    Verifier::new(keys, settings.jwt_issuer.as_deref(), settings.jwt_audience.as_deref())
 }
 
 fn read(kind: FileKind, file: &Path) -> Result<Vec<u8>, AccessFileError> {

@@ -6,7 +6,7 @@
 //! request  Reloaded::now() ──> Arc<T>, the last version that could be loaded
 //! ```
 //!
-//! A value can also come from a URL. It is loaded again every [`REFRESH_INTERVAL`], or earlier if it is [`Wanted`].
+//! The reloader also runs the [`Provider`] of keys from a URL, in a task of its own: a slow server must not delay files.
 //!
 //! If a file can't be reloaded, the error is logged and the previous version stays in use: a mistake must not lock
 //! everyone out. A changed file is loaded only once it has stayed the same for one interval, so that a half-written
@@ -21,22 +21,18 @@ use std::io::{self, Read};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::RwLock;
 use prometheus_client::metrics::gauge::Gauge;
 use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
+
+use crate::provider::Provider;
 
 /// The interval between checks of the files. A change takes effect after at most two of them, plus the time to load it.
 pub(crate) const CHECK_INTERVAL: Duration = Duration::from_secs(2);
-
-/// The interval between loads of a value from a URL.
-pub(crate) const REFRESH_INTERVAL: Duration = Duration::from_secs(600);
-
-/// The minimum time between two such loads, if one has failed or another is wanted.
-pub(crate) const RETRY_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Bytes of a file. A longer one is an error, so that a wrong path can't fill the memory.
 pub(crate) const FILE_BYTES_MAX: u64 = 1 << 20;
@@ -54,25 +50,24 @@ impl<T> Clone for Reloaded<T> {
 }
 
 impl<T> Reloaded<T> {
+    pub(crate) fn new(first: T) -> Self {
+        Self(Arc::new(RwLock::new(Arc::new(first))))
+    }
+
+    pub(crate) fn set(&self, next: T) {
+        *self.0.write() = Arc::new(next);
+    }
+
     /// Returns the current version. A request must call this only once, so that one version applies to all of it.
     pub fn now(&self) -> Arc<T> {
         self.0.read().clone()
     }
 }
 
-/// A request to load a value from a URL again, because it seems to be outdated. Cheap to clone.
-#[derive(Clone, Default)]
-pub(crate) struct Wanted(Arc<AtomicBool>);
-
-impl Wanted {
-    pub(crate) fn set(&self) {
-        self.0.store(true, Ordering::Relaxed);
-    }
-}
-
 /// Watches files and reloads them.
 pub struct Reloader {
     watched: Vec<Watched>,
+    provider: Option<Arc<Provider>>,
     hangup: Signal,
     stale: Gauge,
 }
@@ -84,7 +79,7 @@ impl Reloader {
     /// If the signal handler can't be installed.
     pub fn new() -> io::Result<Self> {
         let hangup = signal(SignalKind::hangup())?;
-        Ok(Self { watched: Vec::new(), hangup, stale: Gauge::default() })
+        Ok(Self { watched: Vec::new(), provider: None, hangup, stale: Gauge::default() })
     }
 
     /// Loads a value from files, now and whenever one of them changes. `what` is its name in logs,
@@ -98,74 +93,65 @@ impl Reloader {
         files: Vec<PathBuf>,
         load: impl Fn() -> Result<T, E> + Send + 'static,
     ) -> Result<Reloaded<T>, E> {
-        self.add_or(what, files, load, Err)
+        self.add_or(what, files, load, |_| None)
     }
 
-    /// Like [`Self::add`]. If the value can't be loaded now, `recover` may replace it until the files change.
+    /// Like [`Self::add`]. Whenever the value can't be loaded, `recover` may log the error and return a substitute.
     ///
     /// # Errors
-    /// If `recover` returns one.
+    /// If it can't be loaded now, and there is no substitute.
     pub(crate) fn add_or<T: Send + Sync + 'static, E: Display>(
         &mut self,
         what: &'static str,
         files: Vec<PathBuf>,
         load: impl Fn() -> Result<T, E> + Send + 'static,
-        recover: impl FnOnce(E) -> Result<T, E>,
+        recover: impl Fn(&E) -> Option<T> + Send + 'static,
     ) -> Result<Reloaded<T>, E> {
         // Read the metadata before the contents, so that a change during the load causes a reload.
         let marks = marks(&files);
-        let (first, is_stale) = match load() {
-            Ok(first) => (first, false),
-            Err(error) => (recover(error)?, true),
+        let load = move || match load() {
+            Ok(value) => Ok((value, Loaded::Contents)),
+            Err(error) => Ok((recover(&error).ok_or(error)?, Loaded::Substitute)),
         };
-        let source = Source::Files { files, seen: marks.clone(), loaded: marks };
-        Ok(self.watch(what, source, first, is_stale, load))
-    }
-
-    /// Loads a value from a URL, now and from time to time. Until a load succeeds, the value is `fallback`: the node
-    /// starts also if the server at the URL can't be reached.
-    pub(crate) fn add_url<T: Send + Sync + 'static, E: Display>(
-        &mut self,
-        what: &'static str,
-        fallback: T,
-        load: impl Fn() -> Result<T, E> + Send + 'static,
-    ) -> (Reloaded<T>, Wanted) {
-        let first = load();
-        if let Err(error) = &first {
-            tracing::error!(what, %error, "starting without them, and trying again soon");
-        }
-        let (is_stale, wanted) = (first.is_err(), Wanted::default());
-        let source = Source::Url { last: Instant::now(), wanted: wanted.clone() };
-        (self.watch(what, source, first.unwrap_or(fallback), is_stale, load), wanted)
-    }
-
-    fn watch<T: Send + Sync + 'static, E: Display>(
-        &mut self,
-        what: &'static str,
-        source: Source,
-        first: T,
-        is_stale: bool,
-        load: impl Fn() -> Result<T, E> + Send + 'static,
-    ) -> Reloaded<T> {
-        let slot = Arc::new(RwLock::new(Arc::new(first)));
-        let reloaded = Reloaded(slot.clone());
+        let (first, loaded) = load()?;
+        let is_stale = loaded == Loaded::Substitute;
+        self.stale.inc_by(is_stale.into());
+        let reloaded = Reloaded::new(first);
+        let slot = reloaded.clone();
         let load = Box::new(move || {
-            let loaded = load().map_err(|error| error.to_string())?;
-            *slot.write() = Arc::new(loaded);
-            Ok(())
+            let (next, loaded) = load().map_err(|error: E| error.to_string())?;
+            slot.set(next);
+            Ok(loaded)
         });
-        self.watched.push(Watched { what, source, load, is_stale });
-        reloaded
+        self.watched.push(Watched {
+            what,
+            files,
+            seen: marks.clone(),
+            loaded: marks,
+            load,
+            is_stale,
+        });
+        Ok(reloaded)
     }
 
-    /// The number of values whose last reload failed, so that their previous version is in use.
+    /// Runs `provider` too, and passes SIGHUP on to it.
+    pub(crate) fn set_provider(&mut self, provider: Arc<Provider>) {
+        self.provider = Some(provider);
+    }
+
+    /// The number of values whose last reload failed.
     pub fn stale(&self) -> Gauge {
         self.stale.clone()
     }
 
     /// Watches the files forever.
     pub async fn run(self) {
-        let Self { mut watched, mut hangup, stale } = self;
+        let Self { mut watched, provider, mut hangup, stale } = self;
+        // Dropping the set ends the task.
+        let mut fetching = JoinSet::new();
+        if let Some(provider) = provider.clone() {
+            fetching.spawn(provider.run(stale.clone()));
+        }
         let mut ticks = interval(CHECK_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
@@ -178,6 +164,9 @@ impl Reloader {
                     files = watched.len(),
                     "received SIGHUP; reloading certificates, keys and tokens"
                 );
+                if let Some(provider) = &provider {
+                    provider.request_fetch();
+                }
             }
             let stale = stale.clone();
             // File access may block.
@@ -194,85 +183,51 @@ impl Reloader {
 /// The metadata of a file that changes with its contents; `None` if the file can't be accessed.
 type Mark = Option<[i64; 7]>;
 
-/// Where a value comes from.
-enum Source {
-    Files {
-        files: Vec<PathBuf>,
-        /// The marks at the last check.
-        seen: Vec<Mark>,
-        /// The marks before the last load, whether it succeeded or not.
-        loaded: Vec<Mark>,
-    },
-    Url {
-        /// The last load, whether it succeeded or not.
-        last: Instant,
-        wanted: Wanted,
-    },
+/// What replaced the previous version of a value.
+#[derive(PartialEq, Eq)]
+enum Loaded {
+    Contents,
+    Substitute,
 }
 
-/// A value that is loaded from files or a URL.
+/// A value that is loaded from files.
 struct Watched {
     what: &'static str,
-    source: Source,
-    load: Box<dyn Fn() -> Result<(), String> + Send>,
+    files: Vec<PathBuf>,
+    /// The marks at the last check.
+    seen: Vec<Mark>,
+    /// The marks before the last load, whether it succeeded or not.
+    loaded: Vec<Mark>,
+    load: Box<dyn Fn() -> Result<Loaded, String> + Send>,
     /// Whether the last load failed.
     is_stale: bool,
 }
 
 fn check(watched: &mut [Watched], is_forced: bool, stale: &Gauge) {
-    for it in &mut *watched {
+    for it in watched {
+        let was_stale = it.is_stale;
         it.check(is_forced);
-    }
-    stale.set(watched.iter().filter(|it| it.is_stale).count() as i64);
-}
-
-impl Source {
-    /// Whether to load the value now: its files have changed and then stayed the same since the last check, or it is
-    /// time to ask the server again. If so, this counts as loaded.
-    fn is_due(&mut self, is_forced: bool, is_stale: bool) -> bool {
-        match self {
-            Self::Files { files, seen, loaded } => {
-                let marks = marks(files);
-                let is_unchanged = marks == *seen;
-                seen.clone_from(&marks);
-                let is_due = is_forced || marks != *loaded && is_unchanged;
-                if is_due {
-                    *loaded = marks;
-                }
-                is_due
-            }
-            Self::Url { last, wanted } => {
-                let is_wanted = wanted.0.load(Ordering::Relaxed) || is_stale;
-                let wait = if is_wanted { RETRY_INTERVAL } else { REFRESH_INTERVAL };
-                let is_due = is_forced || last.elapsed() >= wait;
-                if is_due {
-                    *last = Instant::now();
-                    wanted.0.store(false, Ordering::Relaxed);
-                }
-                is_due
-            }
-        }
+        stale.inc_by(i64::from(it.is_stale) - i64::from(was_stale));
     }
 }
 
 impl Watched {
+    /// Loads the value if its files have changed, and then stayed the same since the last check.
     fn check(&mut self, is_forced: bool) {
-        if !self.source.is_due(is_forced, self.is_stale) {
+        let marks = marks(&self.files);
+        let is_due = is_forced || marks != self.loaded && marks == self.seen;
+        self.seen.clone_from(&marks);
+        if !is_due {
             return;
         }
+        self.loaded = marks;
         let what = self.what;
         let result = (self.load)();
-        self.is_stale = result.is_err();
-        match (result, &self.source) {
-            (Ok(()), Source::Files { files, .. }) => tracing::info!(what, ?files, "reloaded"),
-            (Ok(()), Source::Url { .. }) => tracing::debug!(what, "reloaded"),
-            (Err(error), Source::Files { .. }) => tracing::error!(
-                what,
-                %error,
-                "keeping the previous version; fix the file and it reloads"
-            ),
-            (Err(error), Source::Url { .. }) => {
-                tracing::error!(what, %error, "keeping the previous version, and trying again soon");
+        self.is_stale = result != Ok(Loaded::Contents);
+        match result {
+            Ok(_) => tracing::info!(what, files = ?self.files, "reloaded"),
+            Err(error) => {
+                tracing::error!(what, %error, "keeping the previous version; fix the file and it reloads");
             }
         }
     }

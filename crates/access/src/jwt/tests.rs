@@ -86,7 +86,9 @@ fn required_claims_must_be_present_and_valid() {
         ("exp", json!(1e300), Denial::Claims),
         ("nbf", json!("0"), Denial::Claims),
         ("sub", Value::Null, Denial::Claims),
-        ("sub", json!(1), Denial::Claims),
+        ("sub", json!(1.5), Denial::Claims),
+        ("sub", json!(1e20), Denial::Claims),
+        ("sub", json!(true), Denial::Claims),
         ("sub", json!(["ann"]), Denial::Claims),
         ("iss", Value::Null, Denial::Issuer),
         ("iss", json!("https://issuer.example/"), Denial::Issuer),
@@ -100,6 +102,30 @@ fn required_claims_must_be_present_and_valid() {
     }
     let both = but(claims("ann"), "aud", json!(["others", "likewise"]));
     assert_eq!(verifier().user(&signed(&both)), ann());
+}
+
+#[test]
+fn an_integer_is_the_user_with_these_digits() {
+    for id in [json!(0), json!(-7), json!(u64::MAX)] {
+        let jwt = signed(&but(claims("ann"), "sub", id.clone()));
+        assert_eq!(verifier().user(&jwt), Ok(id.to_string()));
+    }
+}
+
+#[test]
+fn configured_claims_replace_sub_and_aud() {
+    let rules = ClaimRules {
+        issuer: None,
+        audiences: vec!["likewise".to_owned(), "app".to_owned()],
+        audience_claim: Some("client_id".to_owned()),
+        user_claim: Some("https://shop.example/id".to_owned()),
+    };
+    let user = |claims| Verifier::with_rules(keys(JWKS), &rules).user(&signed(&claims));
+    let own = json!({ "exp": now() + 600, "client_id": "app", "https://shop.example/id": "ann" });
+    assert_eq!(user(own.clone()), ann());
+    assert_eq!(user(but(own, "aud", json!("account"))), ann());
+    assert_eq!(user(claims("ann")), Err(Denial::Audience));
+    assert_eq!(user(but(claims("ann"), "client_id", json!("app"))), Err(Denial::Claims));
 }
 
 #[test]

@@ -1,7 +1,6 @@
 //! Reloading changed files, one check at a time.
 
 use std::os::unix::fs::symlink;
-use std::sync::atomic::AtomicU32;
 
 use super::*;
 
@@ -40,35 +39,6 @@ async fn a_changed_file_is_loaded_once_it_stops_changing() {
     assert_eq!(*number.now(), 1, "the file is still changing");
     reloader.check(false);
     assert_eq!(*number.now(), 333);
-}
-
-#[tokio::test]
-async fn a_value_from_a_url_is_loaded_again_when_it_is_old_or_wanted() {
-    let loads = Arc::new(AtomicU32::new(0));
-    let counted = loads.clone();
-    let load = move || match counted.fetch_add(1, Ordering::Relaxed) {
-        0 | 2 => Err("unreachable"),
-        number => Ok(number),
-    };
-    let mut reloader = Reloader::new().unwrap();
-    let (number, wanted) = reloader.add_url("the number", 99, load);
-    assert_eq!(*number.now(), 99, "the first load failed");
-    let mut check_after = |wait: Duration| {
-        let Source::Url { last, .. } = &mut reloader.watched[0].source else { unreachable!() };
-        *last = Instant::now().checked_sub(wait).unwrap();
-        reloader.check(false);
-        (*number.now(), reloader.stale.get())
-    };
-    let (second, soon) = (Duration::from_secs(1), RETRY_INTERVAL - Duration::from_secs(1));
-    assert_eq!(check_after(soon), (99, 1), "too early");
-    assert_eq!(check_after(RETRY_INTERVAL), (1, 0));
-    assert_eq!(check_after(REFRESH_INTERVAL - second), (1, 0), "it is recent enough");
-    assert_eq!(check_after(REFRESH_INTERVAL), (1, 1), "the previous version stays");
-    assert_eq!(check_after(RETRY_INTERVAL), (3, 0));
-    wanted.set();
-    assert_eq!(check_after(soon), (3, 0), "too early");
-    assert_eq!(check_after(RETRY_INTERVAL), (4, 0));
-    assert_eq!(check_after(RETRY_INTERVAL), (4, 0), "it is no longer wanted");
 }
 
 #[tokio::test]

@@ -4,45 +4,77 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use likewise_access::AccessSettings;
+use likewise_access::jwks_url::JwksUrl;
+use likewise_access::jwt::ClaimRules;
 
 use crate::config::error::{ConfigError, invalid};
 use crate::config::settings::Settings;
 
 /// The files for access control. They are read when the node starts.
 pub(super) fn access(settings: &Settings) -> Result<AccessSettings, ConfigError> {
-    let (tokens_file, jwks_file) = (&settings.tokens_file, &settings.jwks_file);
-    for (setting, file) in [("tokens-file", tokens_file), ("jwks-file", jwks_file)] {
+    let Settings { tokens_file, jwks_file, jwks_url, jwks_ca_file, .. } = settings;
+    for (setting, file) in
+        [("tokens-file", tokens_file), ("jwks-file", jwks_file), ("jwks-ca-file", jwks_ca_file)]
+    {
         if file.as_deref() == Some(Path::new("")) {
             return Err(invalid(setting, "", "set a file, or unset it"));
         }
     }
-    let jwks_url = &settings.jwks_url;
+    let is_https = jwks_url.as_ref().is_some_and(|url| url.starts_with("https://"));
     if let Some(url) = jwks_url {
-        if !["https://", "http://"].iter().any(|scheme| url.starts_with(scheme)) {
-            return Err(invalid("jwks-url", url, "start it with https:// or http://"));
+        let shown = JwksUrl::new(url);
+        if !is_https && !url.starts_with("http://") {
+            return Err(invalid("jwks-url", shown, "start it with https:// or http://"));
         }
         if jwks_file.is_some() {
-            return Err(invalid("jwks-url", url, "set either this or jwks-file"));
+            return Err(invalid("jwks-url", shown, "set either this or jwks-file"));
         }
     }
-    let jwt_issuer = &settings.jwt_issuer;
-    let jwt_audience = &settings.jwt_audience.as_ref().map(|all| all.join(","));
-    for (setting, text) in [("jwt-issuer", jwt_issuer), ("jwt-audience", jwt_audience)] {
-        let Some(text) = text else { continue };
-        if jwks_file.is_none() && jwks_url.is_none() {
-            return Err(invalid(setting, text, "set jwks-file or jwks-url too, the issuer's keys"));
-        }
-        if text.is_empty() {
-            return Err(invalid(setting, "", "set the value that the JWTs have, or unset it"));
-        }
+    if let Some(file) = jwks_ca_file
+        && !is_https
+    {
+        return Err(invalid("jwks-ca-file", file.display(), "set jwks-url to an https:// URL too"));
     }
     Ok(AccessSettings {
         tokens_file: tokens_file.clone(),
         jwks_file: jwks_file.clone(),
-        jwks_url: jwks_url.clone(),
-        jwt_issuer: jwt_issuer.clone(),
-        jwt_audience: jwt_audience.clone(),
+        jwks_url: jwks_url.as_deref().map(JwksUrl::new),
+        jwks_ca_file: jwks_ca_file.clone(),
+        claims: claim_rules(settings)?,
     })
+}
+
+fn claim_rules(settings: &Settings) -> Result<ClaimRules, ConfigError> {
+    let mut rules = ClaimRules {
+        issuer: settings.jwt_issuer.clone(),
+        audiences: settings.jwt_audience.clone().unwrap_or_default(),
+        audience_claim: settings.jwt_audience_claim.clone(),
+        user_claim: settings.jwt_user_claim.clone(),
+    };
+    for (setting, texts) in [
+        ("jwt-issuer", rules.issuer.as_slice()),
+        ("jwt-audience", rules.audiences.as_slice()),
+        ("jwt-audience-claim", rules.audience_claim.as_slice()),
+        ("jwt-user-claim", rules.user_claim.as_slice()),
+    ] {
+        let Some(text) = texts.first() else { continue };
+        if settings.jwks_file.is_none() && settings.jwks_url.is_none() {
+            return Err(invalid(setting, text, "set jwks-file or jwks-url too, the issuer's keys"));
+        }
+        if texts.iter().any(String::is_empty) {
+            return Err(invalid(setting, "", "set the value that the JWTs have, or unset it"));
+        }
+    }
+    if let Some(claim) = &rules.audience_claim
+        && rules.audiences.is_empty()
+    {
+        return Err(invalid("jwt-audience-claim", claim, "set jwt-audience too"));
+    }
+    // The flag and the variable also split a single audience that contains commas.
+    if rules.audiences.len() > 1 {
+        rules.audiences.push(rules.audiences.join(","));
+    }
+    Ok(rules)
 }
 
 /// Reads a setting that is a string, or a list of strings.
@@ -75,6 +107,30 @@ pub(super) fn open_access(http: SocketAddr, access: &AccessSettings) -> Option<S
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn with_keys(line: &str) -> Result<AccessSettings, ConfigError> {
+        access(&Settings::parse(Path::new("FILE"), &format!("jwks-file = 'k'\n{line}"))?)
+    }
+
+    #[test]
+    fn the_audience_is_a_string_or_a_list() {
+        let audiences = |line| with_keys(line).unwrap().claims.audiences;
+        assert_eq!(audiences("jwt-audience = 'a,b'"), ["a,b"]);
+        assert_eq!(audiences("jwt-audience = ['a', 'b']"), ["a", "b", "a,b"]);
+    }
+
+    #[test]
+    fn incomplete_settings_for_jwts_are_refused() {
+        for (line, remedy) in [
+            ("jwt-audience-claim = 'client_id'", "set jwt-audience too"),
+            ("jwt-audience = ['a', '']", "or unset it"),
+            ("jwt-user-claim = ''", "or unset it"),
+            ("jwks-ca-file = 'ca.crt'", "set jwks-url to an https:// URL"),
+        ] {
+            let error = with_keys(line).unwrap_err().to_string();
+            assert!(error.contains(remedy), "{error}");
+        }
+    }
 
     #[test]
     fn open_access_is_a_warning_only_on_addresses_that_other_machines_reach() {

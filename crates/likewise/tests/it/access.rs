@@ -1,19 +1,21 @@
 //! Access control with the real binary: token and key files that change while a node runs, and commands with a token.
 
 use std::io::{BufRead, BufReader, Write};
-use std::net::TcpListener;
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::Output;
-use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
 
 use likewise_harness::binary;
 use likewise_harness::jwt::{JWKS, WEAK_RSA, claims, golden, signed, signed_by};
 use likewise_harness::node::{Node, Setup};
-use likewise_harness::wait::TIMEOUT;
+use likewise_harness::wait::{self, TIMEOUT};
 use serde_json::json;
 
 use super::api::access::{line, token};
+use super::api::client::{Answer, Client};
+
+mod mock_provider;
+mod jwks_url;
 
 /// Runs a client command with these environment variables.
 fn run(node: &Node, arguments: &[&str], variables: &[(&str, &str)]) -> Output {
@@ -37,11 +39,24 @@ fn is_accepted(node: &Node, token: &str) -> bool {
 }
 
 fn wait_until(what: &str, is_done: impl Fn() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
-    while !is_done() {
-        assert!(Instant::now() < deadline, "timeout after {TIMEOUT:?}: {what}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    wait::wait_until(what, TIMEOUT, || wait::check(is_done(), String::new));
+}
+
+fn request(node: &Node, method: &str, path: &str, token: &str) -> Answer {
+    let mut client = Client::connect(node.url.trim_start_matches("http://").parse().unwrap());
+    client.request(method, path, &[("authorization", &format!("Bearer {token}"))], b"")
+}
+
+/// Sends commands with replies of one line to the Redis port.
+fn redis<const N: usize>(node: &Node, commands: [&str; N]) -> [String; N] {
+    let address = node.redis.as_deref().unwrap().trim_start_matches("redis://");
+    let stream = TcpStream::connect(address).unwrap();
+    stream.set_read_timeout(Some(TIMEOUT)).unwrap();
+    let mut replies = BufReader::new(&stream).lines();
+    commands.map(|command| {
+        write!(&stream, "{command}\r\n").unwrap();
+        replies.next().unwrap().unwrap()
+    })
 }
 
 /// Replaces a file atomically.
@@ -135,52 +150,34 @@ fn a_node_starts_without_a_usable_jwt_key_and_says_why() {
     replace(&file, JWKS);
     node.reload();
     wait_until("the new key is accepted", || is_accepted(&node, &golden("ES256")));
-    // Without a usable key again, the last keys stay in use.
-    replace(&file, WEAK_RSA);
+    // An invalid file changes nothing, but an empty set withdraws all keys.
+    replace(&file, "{}");
     node.reload();
     node.wait_for_log("keeping the previous version");
     assert!(is_accepted(&node, &golden("ES256")));
-}
-
-/// Answers each request with the present content, like an identity provider.
-fn provider(keys: &Arc<Mutex<String>>) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let url = format!("http://{}/jwks.json", listener.local_addr().unwrap());
-    let keys = keys.clone();
-    std::thread::spawn(move || {
-        for stream in listener.incoming() {
-            let mut stream = stream.unwrap();
-            let mut lines = BufReader::new(stream.try_clone().unwrap()).lines();
-            while lines.next().is_some_and(|line| !line.unwrap().is_empty()) {}
-            let keys = keys.lock().unwrap().clone();
-            let status = if keys.is_empty() { "503 Down" } else { "200 OK" };
-            let length = keys.len();
-            write!(
-                stream,
-                "HTTP/1.1 {status}\r\ncontent-length: {length}\r\nconnection: close\r\n\r\n{keys}"
-            )
-            .unwrap();
-        }
-    });
-    url
+    replace(&file, r#"{"keys":[]}"#);
+    node.reload();
+    wait_until("the withdrawn key is rejected", || !is_accepted(&node, &golden("ES256")));
 }
 
 #[test]
-fn jwt_keys_are_fetched_from_a_url() {
-    let keys = Arc::new(Mutex::new(String::new()));
-    let url = provider(&keys);
-    // The provider is down, and the node starts all the same.
+fn a_like_token_neither_deletes_nor_exports_on_either_port() {
     let folder = tempfile::tempdir().unwrap();
-    let settings = ["--in-memory", "--jwks-url", &url, "--jwt-audience", "likewise"];
-    let mut node = Node::start(&folder.path().join("data"), &settings);
-    assert!(!is_accepted(&node, &golden("ES256")));
-    JWKS.clone_into(&mut keys.lock().unwrap());
-    node.reload();
-    wait_until("the new key is fetched", || is_accepted(&node, &golden("ES256")));
-    keys.lock().unwrap().clear();
-    node.reload();
-    node.wait_for_log("keeping the previous version");
-    assert!(is_accepted(&node, &golden("ES256")));
+    let token = token("like");
+    let (_, tokens) = written(folder.path(), "tokens", &line("like", &token));
+    let settings = ["--tokens-file", &tokens, "--redis", "127.0.0.1:0"];
+    let node = Node::start(&folder.path().join("data"), &settings);
+    let auth = format!("AUTH {token}");
+    assert_eq!(redis(&node, [&auth, "SADD p ann bob", "SREM p bob"]), ["+OK", ":2", ":1"]);
+    for command in ["DEL p", "UNLINK p"] {
+        let [_, reply] = redis(&node, [&auth, command]);
+        assert!(reply.starts_with("-NOPERM ") && reply.contains("\"write\""), "{reply}");
+    }
+    for path in ["/v1/posts/p", "/v1/posts/p/likes", "/v1/users/ann", "/v1/users/ann/likes"] {
+        assert_eq!(request(&node, "DELETE", path, &token).status, 403, "{path}");
+    }
+    assert_eq!(request(&node, "GET", "/v1/export", &token).status, 403);
+    assert_eq!(request(&node, "GET", "/v1/posts/p", &token).json()["likes"], 1);
 }
 
 #[test]

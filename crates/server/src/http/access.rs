@@ -8,8 +8,8 @@
 //! Without access control this middleware is not installed, so it costs nothing.
 
 use axum::extract::{FromRequestParts, Request, State};
-use axum::http::HeaderValue;
 use axum::http::request::Parts;
+use axum::http::{HeaderMap, HeaderValue};
 use axum::middleware::Next;
 use axum::response::Response;
 use likewise_access::denial::Denial;
@@ -39,13 +39,14 @@ impl PermissionCheck {
         mut request: Request,
         next: Next,
     ) -> Result<Response, ApiError> {
-        let caller = check.authorize(&request).map_err(|denial| check.api.denied(denial))?;
+        let caller =
+            check.authorize(request.headers()).await.map_err(|denial| check.api.denied(denial))?;
         request.extensions_mut().insert(caller);
         Ok(next.run(request).await)
     }
 
-    fn authorize(&self, request: &Request) -> Result<Caller, Denial> {
-        let caller = self.api.access.caller(bearer::token(request.headers())?)?;
+    async fn authorize(&self, headers: &HeaderMap) -> Result<Caller, Denial> {
+        let caller = self.api.access.wait_for_caller(bearer::token(headers)?).await?;
         match self.required.permission() {
             Some(permission) if !caller.has(self.required) => Err(Denial::Permission(permission)),
             _ => Ok(caller),
