@@ -1,10 +1,10 @@
-# The Likewise image: a static binary and an empty data folder. Build it from the root of the repository:
+# The Likewise image: the binary, its C libraries, licenses and an empty data folder. Build it in the repository:
 #
 #     docker build -f deploy/Dockerfile -t likewise .
 #
-# With an existing binary, or without access to base images, use a folder with the static binary `likewise` and an empty
-# folder `data`, as `.ci/image` does:
+# With an existing binary, or without access to base images:
 #
+#     LIKEWISE_BINARY=target/dist/likewise deploy/package/image-files FOLDER
 #     docker build -f deploy/Dockerfile --target prebuilt -t likewise FOLDER
 #
 # The image has no shell. To inspect a running container:
@@ -16,6 +16,7 @@
 # In busybox, run `ls -l /proc/1/root/data /proc/1/fd`. In Kubernetes: `kubectl debug -it POD --image busybox --target likewise`.
 
 ARG RUST_IMAGE=rust:1.95-slim-bookworm
+# Any other base must have glibc 2.34 or later and libgcc_s, as Debian 12 does.
 ARG BASE_IMAGE=scratch
 
 # Shared by both variants. It is the first stage, so that no builder runs a stage that it does not need.
@@ -40,7 +41,8 @@ CMD ["serve"]
 # With an existing binary.
 FROM base AS prebuilt
 COPY --chown=65532:65532 data /data/
-COPY likewise /likewise
+# The pattern makes `root` optional: a static binary needs no libraries.
+COPY likewise root* /
 VOLUME /data
 
 FROM ${RUST_IMAGE} AS builder
@@ -48,16 +50,13 @@ WORKDIR /build
 COPY . .
 # Named by `likewise --version`.
 ARG REVISION
-# Only the final link needs the static flag, on amd64 and arm64. Function names are kept for backtraces.
+ARG BASE_IMAGE
 RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked \
     --mount=type=cache,target=/build/target,sharing=locked \
-    LIKEWISE_COMMIT=$REVISION cargo rustc --profile dist --locked --package likewise --bin likewise -- \
-        -C target-feature=+crt-static -C strip=debuginfo \
-    && mkdir -p /image/data \
-    && cp target/dist/likewise /image/likewise
+    LIKEWISE_COMMIT=$REVISION deploy/package/image-files /image
 
 FROM base
 COPY --from=builder --chown=65532:65532 /image/data /data/
-COPY --from=builder /image/likewise /likewise
+COPY --from=builder /image/likewise /image/root /
 # After the copies, so that a new volume starts as a copy of this folder, which the user can write to.
 VOLUME /data
