@@ -13,6 +13,7 @@
 //! | [`posts`], [`by_time`], [`users`] | about one post, as a sorted list, and about some of its users |
 //! | [`feed`] | about many posts |
 //! | [`all`] | that each shard answers for the posts that it holds |
+//! | [`until`] | by time, without likes of the future |
 //! | [`scans`], [`entries`] | for all users or posts, and for everything, page by page |
 //! | [`streams`] | for event streams |
 
@@ -26,6 +27,7 @@ pub mod users;
 pub mod by_time;
 pub mod feed;
 pub mod all;
+pub mod until;
 pub mod entries;
 pub mod streams;
 pub mod scans;
@@ -135,6 +137,11 @@ pub fn answer(
         users::ValuesOfUsers::TAG => asked.answer::<users::ValuesOfUsers<'_>>(),
         users::RandomLikers::TAG => asked.answer::<users::RandomLikers<'_>>(),
         users::AreLiked::TAG => asked.answer::<users::AreLiked<'_>>(),
+        posts::KindsBefore::TAG => asked.answer::<posts::KindsBefore<'_>>(),
+        until::Until::<all::Top<'_>>::TAG => asked.answer::<until::Until<all::Top<'_>>>(),
+        until::Until::<posts::History<'_>>::TAG => {
+            asked.answer::<until::Until<posts::History<'_>>>()
+        }
         unknown => Err(QueryError::Unknown(unknown)),
     }
 }

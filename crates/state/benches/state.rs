@@ -129,7 +129,12 @@ fn lists_among_ten_million() {
     }
     println!("newest 50 of 1,000 liked posts: {:.2} ms", began.elapsed().as_secs_f64());
     let began = Instant::now();
-    black_box(state.top(Kind::LIKE, Time::new(YEAR_END - 86_400), "", 10));
+    black_box(state.top(
+        Kind::LIKE,
+        Some(Time::new(YEAR_END - 86_400)..=Time::new(YEAR_END)),
+        "",
+        10,
+    ));
     println!("top 10 of the last day: {:.1} ms", began.elapsed().as_secs_f64() * 1e3);
 }
 

@@ -49,11 +49,18 @@ impl State {
         // Which of the users with the last time are named depends on their ids.
         let last = likers.get(names_max.saturating_sub(1)).map(|&(_, at)| at);
         likers.retain(|&(_, at)| Some(at) >= last);
-        let name =
-            |(user, at)| Some((Reverse(at), self.users.with_text(UserIndex(user), str::to_owned)?));
-        let mut users: Vec<_> = likers.into_iter().filter_map(name).collect();
-        users.sort_unstable();
-        users.truncate(names_max);
+        // Thousands can have the same time, so only the ids that are among the first so far are copied.
+        let mut users: Vec<(_, String)> = Vec::new();
+        for (user, at) in likers {
+            self.users.with_text(UserIndex(user), |name| {
+                let is_before =
+                    |(time, other): &(_, String)| (*time, other.as_str()) < (Reverse(at), name);
+                if users.len() < names_max || !users.last().is_none_or(is_before) {
+                    users.insert(users.partition_point(is_before), (Reverse(at), name.to_owned()));
+                    users.truncate(names_max);
+                }
+            });
+        }
         LikedBy { likes, users: users.into_iter().map(|(_, user)| user).collect() }
     }
 }

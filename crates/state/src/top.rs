@@ -3,20 +3,20 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+use crate::by_time::Times;
 use crate::id::Kind;
 use crate::short_id::TextBuffer;
 use crate::state::State;
-use crate::value::Time;
 
 impl State {
-    /// The `limit` posts with the most likes of a kind, or with the most that were given at `since` or later, whose ids
-    /// begin with `prefix`. Posts with equal counts are sorted by id. O(posts), or O(likes) with `since`, at a few
+    /// The `limit` posts with the most likes of a kind, or with the most that were given at these `times`, whose ids
+    /// begin with `prefix`. Posts with equal counts are sorted by id. O(posts), or O(likes) with `times`, at a few
     /// nanoseconds each.
     #[must_use]
     pub fn top(
         &self,
         kind: Kind<'_>,
-        since: Option<Time>,
+        times: Option<Times>,
         prefix: &str,
         limit: usize,
     ) -> Vec<(String, u64)> {
@@ -37,8 +37,8 @@ impl State {
                 if is_skipped(count) {
                     continue;
                 }
-                if let Some(since) = since {
-                    count = likers.count_at(|time| time >= Some(since));
+                if let Some(times) = &times {
+                    count = likers.count_at(|time| times.contains(&time));
                     if is_skipped(count) {
                         continue;
                     }

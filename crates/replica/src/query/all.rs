@@ -9,6 +9,7 @@ use likewise_state::state::State;
 use likewise_state::value::Time;
 use serde::{Deserialize, Serialize};
 
+use super::until::Until;
 use super::{GlobalQuery, Query};
 
 /// How many posts a user likes, and whether the user was erased.
@@ -105,7 +106,7 @@ impl Query for Top<'_> {
     }
 
     fn answer(&self, state: &State) -> Vec<(String, u64)> {
-        state.top(self.kind, self.since, self.prefix, self.limit)
+        Until { query: *self, now: u32::MAX }.answer(state)
     }
 }
 

@@ -1,6 +1,8 @@
 //! The query about the likes of many posts at once.
 
-use likewise_state::friends::{Friends, LikedBy};
+use std::collections::BTreeMap;
+
+use likewise_state::friends::LikedBy;
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
 use likewise_state::state::State;
@@ -9,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::Query;
 
 /// Looking up whether more users like the posts takes long: some milliseconds.
-const LOOKUPS_MAX: usize = 100_000;
+const LOOKUPS_MAX: usize = 30_000;
 
 /// Posts in a query with `among`. Those of one shard are divided at it, so that the answer fits a frame.
 pub const AMONG_POSTS_MAX: usize = 500;
@@ -56,9 +58,13 @@ impl Query for Feed<'_> {
     fn answer(&self, state: &State) -> Vec<FeedItem> {
         let Self { posts, kind, names_max, .. } = self;
         let friends = self.among.as_ref().map(|among| state.friends(among.iter().copied()));
-        let among = |post| {
-            let liked_by = |friends: &Friends| state.liked_by(post, *kind, friends, *names_max);
-            friends.as_ref().map(liked_by).map(|LikedBy { likes, users }| (likes, users))
+        // A post that is named many times is looked up once.
+        let mut known = BTreeMap::new();
+        let mut among = |post| {
+            let friends = friends.as_ref()?;
+            let liked_by = || state.liked_by(post, *kind, friends, *names_max);
+            let LikedBy { likes, users } = known.entry(post).or_insert_with(liked_by).clone();
+            Some((likes, users))
         };
         let Some(user) = self.user else {
             let item = |&post| FeedItem {

@@ -7,6 +7,7 @@ use likewise_state::state::{PostSummary, State};
 use likewise_state::value::{Time, Value};
 use serde::{Deserialize, Serialize};
 
+use super::until::Until;
 use super::{PostQuery, Query, SHORT_LIST_MAX};
 
 /// How many users like a post.
@@ -124,6 +125,26 @@ impl PostQuery for Reactions<'_> {
     }
 }
 
+/// How many kinds a user has used on a post, if the kind of this like is new to the post.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct KindsBefore<'a>(#[serde(borrow)] pub Like<'a>);
+
+impl Query for KindsBefore<'_> {
+    const TAG: u8 = 29;
+    type Read<'b> = KindsBefore<'b>;
+    type Answer = Option<usize>;
+
+    fn answer(&self, state: &State) -> Option<usize> {
+        state.kinds_before(self.0)
+    }
+}
+
+impl PostQuery for KindsBefore<'_> {
+    fn post(&self) -> PostId<'_> {
+        self.0.post
+    }
+}
+
 /// A page of the users who like a post, sorted by the bytes of their ids.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Likers<'a> {
@@ -195,9 +216,6 @@ impl PostQuery for NewestLikers<'_> {
     }
 }
 
-/// Steps of a [`History`]. Clients may ask for fewer, but another node for any number.
-const HISTORY_STEPS_MAX: usize = 10_000;
-
 /// How many likes a post got in each step of time.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct History<'a> {
@@ -225,8 +243,7 @@ impl Query for History<'_> {
     }
 
     fn answer(&self, state: &State) -> Vec<u64> {
-        let steps = self.steps.min(HISTORY_STEPS_MAX);
-        state.history(self.post, self.kind, self.since, self.step, steps)
+        Until { query: *self, now: u32::MAX }.answer(state)
     }
 }
 

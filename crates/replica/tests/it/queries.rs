@@ -4,9 +4,10 @@ use likewise_replica::query::all::{LikedPosts, LikesOfUser, Top};
 use likewise_replica::query::entries::{Entries, Wanted};
 use likewise_replica::query::feed::Feed;
 use likewise_replica::query::posts::{
-    Count, History, IsLiked, Likers, NewestLikers, Reactions, Summary, ValueOf,
+    Count, History, IsLiked, KindsBefore, Likers, NewestLikers, Reactions, Summary, ValueOf,
 };
 use likewise_replica::query::streams::{self, NextRound};
+use likewise_replica::query::until::Until;
 use likewise_replica::query::{GlobalQuery, Query, QueryError, answer, decode_answer, encode};
 use likewise_state::delta::Delta;
 use likewise_state::entries::Position;
@@ -64,6 +65,12 @@ fn an_encoded_query_has_the_same_answer() {
     check(&state, &LikesOfUser { user, kind });
     check(&state, &LikedPosts { user, kind, after: None, limit: 5 });
     check(&state, &Top { kind, since: None, prefix: "post-1", limit: 5 });
+    check(&state, &KindsBefore(Like { kind: Kind::new("new").unwrap(), ..like }));
+    check(&state, &Until { query: History { post, kind, since, step: 2, steps: 4 }, now: 1_003 });
+    check(
+        &state,
+        &Until { query: Top { kind, since: Some(since), prefix: "", limit: 5 }, now: 1_003 },
+    );
     let counts = [(("post-0".to_owned(), "like".to_owned()), (3, None))];
     let log = streams::Position::Log { log: 7, offset: 300 };
     for after in [log, streams::Position::Counts(counts.into())] {

@@ -291,7 +291,8 @@ pub(crate) fn check(state: &State, reference: &Reference) {
         for limit in [0, 1, 4, 1_000] {
             for since in [None, Time::new(1), Time::new(3), Time::new(800_000_000)] {
                 for prefix in ["", "p", "post-1", "\u{e9}"] {
-                    let top = state.top(Kind::new(kind).unwrap(), since, prefix, limit);
+                    let times = since.map(|since| Some(since)..=Time::new(u32::MAX));
+                    let top = state.top(Kind::new(kind).unwrap(), times, prefix, limit);
                     assert_eq!(top, reference.top(kind, since, prefix, limit));
                 }
             }

@@ -1,0 +1,66 @@
+//! Queries by time that leave out likes which are dated to the future.
+//!
+//! Nodes of older releases know only the plain queries, so these have tags of their own.
+
+use likewise_state::id::PostId;
+use likewise_state::state::State;
+use likewise_state::value::Time;
+use serde::{Deserialize, Serialize};
+
+use super::all::Top;
+use super::posts::History;
+use super::{GlobalQuery, PostQuery, Query};
+
+/// A query whose window of time ends now.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Until<Q> {
+    /// The query.
+    pub query: Q,
+    /// The last second of the window, since 1970.
+    pub now: u32,
+}
+
+impl Query for Until<Top<'_>> {
+    const TAG: u8 = 30;
+    type Read<'b> = Until<Top<'b>>;
+    type Answer = Vec<(String, u64)>;
+
+    fn is_long(&self, state: &State) -> bool {
+        self.query.is_long(state)
+    }
+
+    fn answer(&self, state: &State) -> Vec<(String, u64)> {
+        let Top { kind, since, prefix, limit } = self.query;
+        state.top(kind, since.map(|since| Some(since)..=Time::new(self.now)), prefix, limit)
+    }
+}
+
+impl GlobalQuery for Until<Top<'_>> {
+    fn combine(&self, answers: Vec<Vec<(String, u64)>>) -> Vec<(String, u64)> {
+        self.query.combine(answers)
+    }
+}
+
+/// Steps of a [`History`]. Clients may ask for fewer, but another node for any number.
+const HISTORY_STEPS_MAX: usize = 10_000;
+
+impl Query for Until<History<'_>> {
+    const TAG: u8 = 31;
+    type Read<'b> = Until<History<'b>>;
+    type Answer = Vec<u64>;
+
+    fn is_long(&self, state: &State) -> bool {
+        self.query.is_long(state)
+    }
+
+    fn answer(&self, state: &State) -> Vec<u64> {
+        let History { post, kind, since, step, steps } = self.query;
+        state.history(post, kind, since.seconds()..=self.now, step, steps.min(HISTORY_STEPS_MAX))
+    }
+}
+
+impl PostQuery for Until<History<'_>> {
+    fn post(&self) -> PostId<'_> {
+        self.query.post
+    }
+}
