@@ -15,6 +15,7 @@ use likewise_node::memory::MEMORY_MAX_MIN;
 use likewise_node::traces::config::TraceConfig;
 use likewise_replica::quorum::voters::Voters;
 use likewise_replica::shards::OwnShard;
+use likewise_server::budgets::VisitorLimits;
 use likewise_server::consistency::Consistency;
 use likewise_server::http::ServeLimits;
 use likewise_server::http::middleware::MiddlewareConfig;
@@ -28,6 +29,7 @@ pub mod error;
 mod home;
 mod size;
 mod access;
+mod budgets;
 pub mod edge;
 mod cluster;
 mod votes;
@@ -82,6 +84,10 @@ pub struct Config {
     pub access: AccessSettings,
     /// The maximum number of client connections.
     pub connections_max: usize,
+    /// The bytes for unfinished requests and unread responses.
+    pub buffer_bytes_max: usize,
+    /// What one user of a JWT may use.
+    pub visitor: VisitorLimits,
     /// How long a client connection may be idle.
     pub idle_timeout: Duration,
     /// The options of TLS and the HTTP middleware.
@@ -138,6 +144,9 @@ impl Config {
         let voters = votes::voters(&settings)?;
         let own_shard = shards::own_shard(&settings, voters.as_ref())?;
         let edge = edge::edge(&settings)?;
+        let buffer_bytes_max =
+            budgets::buffer_bytes_max(&settings, ServeLimits::default().buffer_bytes_max)?;
+        let visitor = budgets::visitor(&settings)?;
         let access = access::access(&settings)?;
         let traces = tracing::traces(&settings)?;
         let expect_nodes = cluster::expect_nodes(&settings)?;
@@ -169,6 +178,8 @@ impl Config {
             cluster_name: name("cluster-name", settings.cluster_name.expect(set))?,
             access,
             connections_max: connections_max as usize,
+            buffer_bytes_max,
+            visitor,
             idle_timeout: edge::idle_timeout(&settings.idle_timeout.expect(set))?,
             edge,
             log_format: log_format(&settings.log_format.expect(set))?,
@@ -218,8 +229,13 @@ impl Config {
     /// The limits of the HTTP server.
     #[must_use]
     pub fn serve_limits(&self) -> ServeLimits {
-        let (connections_max, idle_time) = (self.connections_max, self.idle_timeout);
-        ServeLimits { connections_max, idle_time, ..ServeLimits::default() }
+        ServeLimits {
+            connections_max: self.connections_max,
+            idle_time: self.idle_timeout,
+            buffer_bytes_max: self.buffer_bytes_max,
+            visitor: self.visitor,
+            ..ServeLimits::default()
+        }
     }
 }
 

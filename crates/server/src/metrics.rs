@@ -20,6 +20,7 @@ use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::{Registry, Unit};
 
+use crate::metrics::budgets::BudgetMetrics;
 use crate::metrics::collector::NodeCollector;
 use crate::metrics::process::ProcessCollector;
 use crate::metrics::redis::RedisMetrics;
@@ -32,6 +33,7 @@ mod shards;
 mod process;
 pub(crate) mod redis;
 pub(crate) mod streams;
+pub(crate) mod budgets;
 mod lines;
 pub(crate) mod open;
 pub(crate) mod text;
@@ -85,6 +87,8 @@ pub(crate) struct Metrics {
     pub(crate) rate_limited: Counter,
     /// The metrics of event streams.
     pub(crate) streams: StreamMetrics,
+    /// The metrics of budgets.
+    pub(crate) budgets: BudgetMetrics,
     /// The metrics of the Redis port.
     pub(crate) redis: RedisMetrics,
 }
@@ -128,6 +132,7 @@ impl Metrics {
         let mut registry = Registry::with_prefix("likewise");
         let mut metrics = Self {
             streams: StreamMetrics::new(&mut registry),
+            budgets: BudgetMetrics::new(&mut registry),
             redis: RedisMetrics::new(&mut registry),
             registry,
             process_registry: Registry::default(),

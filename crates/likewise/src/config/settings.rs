@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::BoolishValueParser;
 use likewise_node::traces::config::Ratio;
+use likewise_server::budgets::VisitorLimits;
 use likewise_server::consistency::Consistency;
 use serde::{Deserialize, Serialize};
 
@@ -152,9 +153,33 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_JWT_USER_CLAIM", value_name = "NAME")]
     pub jwt_user_claim: Option<String>,
 
+    /// Likes and unlikes that one user of a JWT can send to this node in a day, or at once
+    #[arg(long, env = "LIKEWISE_VISITOR_CHANGES_PER_DAY", value_name = "COUNT")]
+    pub visitor_changes_per_day: Option<u32>,
+
+    /// Time of this node that the lists, queries and streams of one user of a JWT can take in a minute, or at once
+    #[arg(long, env = "LIKEWISE_VISITOR_WORK_PER_MINUTE", value_name = "TIME")]
+    pub visitor_work_per_minute: Option<String>,
+
+    /// Kinds that one user of a JWT can add to a post
+    #[arg(long, env = "LIKEWISE_VISITOR_KINDS_MAX", value_name = "COUNT")]
+    pub visitor_kinds_max: Option<u32>,
+
+    /// Requests in progress of one user of a JWT, and as many Redis connections
+    #[arg(long, env = "LIKEWISE_VISITOR_REQUESTS_MAX", value_name = "COUNT")]
+    pub visitor_requests_max: Option<u32>,
+
+    /// Streams of changes of one user of a JWT, and as many streams of counts
+    #[arg(long, env = "LIKEWISE_VISITOR_STREAMS_MAX", value_name = "COUNT")]
+    pub visitor_streams_max: Option<u32>,
+
     /// Maximum number of client connections; further ones get status 503
     #[arg(long, env = "LIKEWISE_CONNECTIONS_MAX", value_name = "COUNT")]
     pub connections_max: Option<u32>,
+
+    /// Memory for unfinished requests and unread responses of all clients; up to 64MiB unless set
+    #[arg(long, env = "LIKEWISE_BUFFERS_MAX", value_name = "SIZE")]
+    pub buffers_max: Option<String>,
 
     /// How long a client connection may be idle; must be longer than load balancers keep theirs
     #[arg(long, env = "LIKEWISE_IDLE_TIMEOUT", value_name = "TIME")]
@@ -223,11 +248,12 @@ pub struct Settings {
 }
 
 /// The headings of the help, each with its first setting.
-pub(crate) const HEADINGS: [(&str, &str); 6] = [
+pub(crate) const HEADINGS: [(&str, &str); 7] = [
     ("name", "Node"),
     ("cluster-name", "Cluster"),
     ("voters", "Consistency"),
     ("tokens-file", "Access control"),
+    ("visitor-changes-per-day", "Budgets of visitors"),
     ("connections-max", "HTTP"),
     ("log-format", "Logs and traces"),
 ];
@@ -236,6 +262,7 @@ impl Settings {
     /// The default values.
     #[must_use]
     pub fn defaults() -> Self {
+        let visitor = VisitorLimits::default();
         Self {
             name: Some(host_name()),
             http: Some("127.0.0.1:8080".to_owned()),
@@ -265,7 +292,15 @@ impl Settings {
             jwt_audience: None,
             jwt_audience_claim: None,
             jwt_user_claim: None,
+            visitor_changes_per_day: Some(visitor.changes_per_day),
+            visitor_work_per_minute: Some(
+                humantime::format_duration(visitor.work_per_minute).to_string(),
+            ),
+            visitor_kinds_max: Some(visitor.kinds_max),
+            visitor_requests_max: Some(visitor.requests_max),
+            visitor_streams_max: Some(visitor.streams_max),
             connections_max: Some(10_000),
+            buffers_max: None,
             idle_timeout: Some("75s".to_owned()),
             tls_certificate_file: None,
             tls_key_file: None,

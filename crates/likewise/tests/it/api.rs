@@ -17,6 +17,7 @@ mod restore;
 mod shards;
 mod streams;
 mod times;
+mod visitors;
 
 use client::{Client, Served};
 
@@ -74,13 +75,48 @@ fn a_read_with_seen_never_returns_an_older_version() {
         let answer = client.get(&format!("/v1/posts/p/likes/ann?seen={seen}"));
         let body = answer.json();
         let version = body["version"].as_u64().unwrap();
-        assert_eq!(answer.header("etag"), Some(format!("\"{version}\"").as_str()));
+        assert!(answer.header("etag").unwrap().starts_with(&format!("\"{version}")));
         (version, body["liked"].as_bool().unwrap())
     };
     assert_eq!(seen(&mut client, 0), (1, true));
     assert_eq!(seen(&mut client, 1), (1, true));
     assert_eq!(seen(&mut client, 2), (2, false));
     assert_eq!(client.get("/v1/posts/p/likes/ann").json()["version"], 1);
+}
+
+#[test]
+fn a_write_refuses_a_body_that_it_would_ignore() {
+    let served = Served::start();
+    let mut client = served.client().without_delay();
+    for empty in ["{}", " { }\n", "null"] {
+        client.request("PUT", "/v1/posts/p/likes/ann", &[], empty.as_bytes()).json();
+    }
+    for (method, path) in [
+        ("PUT", "/v1/posts/p/likes/bob"),
+        ("DELETE", "/v1/posts/p/likes/ann"),
+        ("DELETE", "/v1/posts/p/likes"),
+        ("DELETE", "/v1/posts/p"),
+        ("DELETE", "/v1/users/ann/likes"),
+        ("DELETE", "/v1/users/ann"),
+    ] {
+        for body in [r#"{"kind":"down"}"#, "kind=down"] {
+            let answer = client.request(method, path, &[], body.as_bytes());
+            assert!(answer.problem(400, "invalid-body").contains("?kind=down"));
+        }
+    }
+    assert_eq!(client.get("/v1/posts/p/likes").json()["users"], json!(["ann"]));
+}
+
+#[test]
+fn a_corrected_time_changes_the_etag() {
+    let served = Served::start();
+    let mut client = served.client();
+    let path = "/v1/posts/p/likes/ann";
+    client.put(path);
+    let tag = client.get(path).header("etag").unwrap().to_owned();
+    client.post("/v1/likes", r#"{"post":"p","user":"ann","at":"2020-01-01T00:00:00Z"}"#).json();
+    let like = client.request("GET", path, &[("if-none-match", &tag)], b"").json();
+    assert_eq!((&like["version"], &like["at"]), (&json!(1), &json!("2020-01-01T00:00:00Z")));
 }
 
 #[test]

@@ -1,37 +1,96 @@
 //! Reading request bodies, within bounds of size and time, and writing response bodies.
 
 use axum::body::Body;
+use axum::extract::{FromRequest, Request};
 use axum::http::header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE, ETAG, IF_NONE_MATCH, VARY};
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use http_body_util::BodyExt;
 use hyper::body::Body as _;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
+use crate::budgets::pool::{Lease, Resource, SMALL_BYTES_MAX};
+use crate::budgets::visitor::{REQUEST_WORK, Visitor};
+use crate::http::Api;
 use crate::http::error::ApiError;
-use crate::http::limits::{JSON_BYTES_MAX, ServeLimits};
+use crate::http::limits::JSON_BYTES_MAX;
 
-/// Reads the whole body, up to [`JSON_BYTES_MAX`] bytes.
-pub(crate) async fn read(mut body: Body, limits: &ServeLimits) -> Result<Bytes, ApiError> {
-    if body.size_hint().lower() > JSON_BYTES_MAX as u64 {
-        return Err(ApiError::JsonTooLarge);
-    }
-    let mut frames = Frames::default();
+/// Reads the whole body, up to [`JSON_BYTES_MAX`] bytes. They count towards the budget of bytes until they are dropped.
+pub(crate) async fn read(
+    mut body: Body,
+    api: &Api,
+    visitor: Option<&Visitor>,
+) -> Result<Bytes, ApiError> {
+    let announced = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
+    let mut lease = Lease::empty(&api.budgets, Resource::Bytes, visitor);
+    let mut bytes = Vec::new();
+    reserve(&mut bytes, announced, &mut lease, visitor).await?;
     let read = async {
         while let Some(frame) = body.frame().await {
-            frames.push(frame.map_err(broken)?.into_data().unwrap_or_default())?;
+            let data = frame.map_err(broken)?.into_data().unwrap_or_default();
+            reserve(&mut bytes, data.len(), &mut lease, visitor).await?;
+            bytes.extend_from_slice(&data);
+            // A body can come in frames of one byte.
+            if let Some(visitor) = visitor.filter(|_| bytes.len() > SMALL_BYTES_MAX) {
+                visitor.take_work(REQUEST_WORK).await?;
+            }
         }
         Ok(())
     };
-    match timeout(limits.body_time, read).await {
-        Ok(result) => result.map(|()| frames.into_bytes()),
-        Err(_) => Err(ApiError::BodyTimeout {
-            bytes: frames.len() as u64,
-            seconds: limits.body_time.as_secs(),
-        }),
+    let time = api.limits.body_time;
+    match timeout(time, read).await {
+        Ok(result) => result.map(|()| lease.attach(bytes.into())),
+        Err(_) => Err(ApiError::BodyTimeout { bytes: bytes.len() as u64, seconds: time.as_secs() }),
+    }
+}
+
+/// Makes room for `more` bytes, if the limit and the budgets allow it.
+async fn reserve(
+    bytes: &mut Vec<u8>,
+    more: usize,
+    lease: &mut Lease,
+    visitor: Option<&Visitor>,
+) -> Result<(), ApiError> {
+    let needed = bytes.len().saturating_add(more);
+    if needed > JSON_BYTES_MAX {
+        return Err(ApiError::JsonTooLarge);
+    }
+    if needed > bytes.capacity() {
+        let capacity = (bytes.capacity() * 2).clamp(needed, JSON_BYTES_MAX);
+        lease.resize(capacity)?;
+        if let Some(visitor) = visitor.filter(|_| capacity > SMALL_BYTES_MAX) {
+            visitor.pace(capacity - bytes.capacity()).await?;
+        }
+        bytes.reserve_exact(capacity - bytes.len());
+    }
+    Ok(())
+}
+
+/// Refuses the body of a write that takes none. Ignoring `{"kind":"down"}` would write another like than the client
+/// meant. Some clients can't send a PUT without a body, so empty JSON values pass.
+pub(crate) struct NoBody;
+
+impl FromRequest<Api> for NoBody {
+    type Rejection = ApiError;
+
+    async fn from_request(request: Request, api: &Api) -> Result<Self, ApiError> {
+        if request.body().is_end_stream() {
+            return Ok(Self);
+        }
+        let visitor: Option<Visitor> = request.extensions().get().cloned();
+        // Boxed, so that the futures of requests without a body stay small.
+        let body = Box::pin(read(request.into_body(), api, visitor.as_ref())).await?;
+        let text = || body.iter().copied().filter(|byte| !byte.is_ascii_whitespace());
+        if ["", "{}", "[]", "null", "\"\""].iter().any(|empty| text().eq(empty.bytes())) {
+            return Ok(Self);
+        }
+        Err(ApiError::Body(format!(
+            "this route takes no body, and got {} bytes; send options as query parameters, such as ?kind=down",
+            body.len()
+        )))
     }
 }
 
@@ -55,42 +114,14 @@ pub(crate) fn broken(error: axum::Error) -> ApiError {
     ApiError::Body(format!("the body ended early ({error}); send it again"))
 }
 
-/// The frames of a body. Most bodies have one frame, which is not copied.
-#[derive(Default)]
-struct Frames {
-    first: Bytes,
-    more: BytesMut,
-}
-
-impl Frames {
-    fn push(&mut self, data: Bytes) -> Result<(), ApiError> {
-        if self.len() + data.len() > JSON_BYTES_MAX {
-            return Err(ApiError::JsonTooLarge);
-        }
-        if self.len() == 0 {
-            self.first = data;
-        } else {
-            if self.more.is_empty() {
-                self.more.extend_from_slice(&self.first);
-            }
-            self.more.extend_from_slice(&data);
-        }
-        Ok(())
-    }
-
-    fn len(&self) -> usize {
-        self.first.len().max(self.more.len())
-    }
-
-    fn into_bytes(self) -> Bytes {
-        if self.more.is_empty() { self.first } else { self.more.freeze() }
-    }
-}
-
 /// A 200 response with `value` as JSON. No cache may store it: it changes at any time, and may name users.
 pub(crate) fn json<T: Serialize>(value: &T) -> Response {
     let mut bytes = Vec::with_capacity(256);
     serde_json::to_writer(&mut bytes, value).expect("response types serialize to JSON");
+    if bytes.len() > SMALL_BYTES_MAX {
+        // The budget of bytes counts the length.
+        bytes.shrink_to_fit();
+    }
     let mut response = Response::new(Body::from(bytes));
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));

@@ -19,20 +19,27 @@ use bytes::Bytes;
 use http_body_util::BodyExt;
 use likewise_replica::limits::WRITES_MAX;
 use likewise_replica::write::{Outcome, Writes};
+use likewise_state::id::Like;
 use likewise_state::length::Action;
 
+use crate::budgets::pool::{Resource, SMALL_BYTES_MAX};
+use crate::budgets::visitor::Visitor;
 use crate::http::access::Requester;
 use crate::http::answers::{BulkAnswer, LineError};
 use crate::http::body::{broken, json};
+use crate::http::bulk::visitor::UncheckedLines;
 use crate::http::error::ApiError;
 use crate::http::items::Items;
 use crate::http::limits::{
-    BULK_BYTES_MAX, CHUNK_BYTES_MAX, CHUNKS_IN_FLIGHT_MAX, LINE_BYTES_MAX, LINE_ERRORS_MAX,
+    BULK_BYTES_MAX, CHUNK_BYTES_MAX, CHUNKS_IN_FLIGHT_MAX, LINE_BYTES_MAX, LINE_ERROR_BYTES_MAX,
+    LINE_ERRORS_MAX,
 };
 use crate::http::lines::{NumberedLine, WriteLine};
 use crate::http::pace::Pace;
 use crate::http::parameters::Parameters;
 use crate::http::{Api, write_within};
+
+mod visitor;
 
 /// Writes many likes.
 ///
@@ -43,7 +50,8 @@ use crate::http::{Api, write_within};
 /// Repeating the request is safe if each line has `seen`. A line without it means "like now" or "unlike now": repeated
 /// after an unlike, it likes the post again.
 ///
-/// With a JWT, lines for any user other than its `sub` are rejected.
+/// With a JWT, lines for any user other than its `sub` are rejected, and a future `at` becomes now. Each line counts
+/// towards the user's budget of changes; beyond it, the request ends with `over-budget` (429).
 #[utoipa::path(
     post, path = "/v1/likes", operation_id = "writeLikes", tag = "likes",
     request_body(content = WriteLine<'static>, content_type = "application/x-ndjson",
@@ -53,12 +61,17 @@ use crate::http::{Api, write_within};
 pub(crate) async fn write(
     State(api): State<Api>,
     requester: Requester,
+    visitor: Option<Visitor>,
     uri: Uri,
     body: Body,
 ) -> Result<Response, ApiError> {
     Parameters::parse(&uri, &[])?;
-    let _permit = api.bulk_permit(&body)?;
-    let mut bulk = Bulk::new(&api, &requester);
+    let visitor = visitor.as_ref();
+    let _permit = visitor.is_none().then(|| api.bulk_permit(&body)).transpose()?;
+    let lease =
+        |visitor| api.budgets.lease(Resource::Bytes, Some(visitor), visitor::bytes_of(&body));
+    let _lease = visitor.map(lease).transpose()?;
+    let mut bulk = Bulk::new(&api, &requester, visitor);
     let read = bulk.read(body).await;
     // Always wait for the chunks in flight, so that the response counts them.
     let persisted = bulk.wait_for_all().await;
@@ -75,6 +88,8 @@ pub(crate) async fn write(
 struct Bulk<'a> {
     api: &'a Api,
     requester: &'a Requester,
+    visitor: Option<&'a Visitor>,
+    unchecked: UncheckedLines,
     writes: Writes,
     sources: Vec<Source>,
     in_flight: VecDeque<PendingChunk>,
@@ -98,10 +113,12 @@ struct PendingChunk {
 }
 
 impl<'a> Bulk<'a> {
-    fn new(api: &'a Api, requester: &'a Requester) -> Self {
+    fn new(api: &'a Api, requester: &'a Requester, visitor: Option<&'a Visitor>) -> Self {
         Self {
             api,
             requester,
+            visitor,
+            unchecked: UncheckedLines::default(),
             writes: Writes::default(),
             sources: Vec::new(),
             in_flight: VecDeque::new(),
@@ -119,6 +136,9 @@ impl<'a> Bulk<'a> {
             pace.received(data.len());
             if bytes > BULK_BYTES_MAX {
                 return Err(ApiError::BulkTooLarge);
+            }
+            if let Some(visitor) = self.visitor.filter(|_| bytes > SMALL_BYTES_MAX as u64) {
+                visitor.pace(data.len()).await?;
             }
             let data = items.begin(data);
             let mut rest: &[u8] = &data;
@@ -154,14 +174,14 @@ impl<'a> Bulk<'a> {
 
     /// Adds a line to the chunk, or rejects it.
     fn add_line(&mut self, line: &NumberedLine<'_>) {
-        let result = match line.bytes {
-            Some(bytes) if bytes.trim_ascii().is_empty() => return,
-            Some(bytes) => WriteLine::parse(bytes),
-            None => Err(format!("the line is longer than {LINE_BYTES_MAX} bytes; shorten it")),
-        };
-        let pushed = result.and_then(|write| {
-            let like = write.like()?;
-            self.requester.may_like_as(like.user).map_err(|error| error.to_string())?;
+        if line.bytes.is_some_and(|bytes| bytes.trim_ascii().is_empty()) {
+            return;
+        }
+        if self.visitor.is_some() {
+            return self.unchecked.push(line);
+        }
+        let pushed = parse(line.bytes).and_then(|write| {
+            let like = self.permitted_like(&write)?;
             self.writes.push(like, write.action(), write.seen(), write.at());
             self.sources.push(Source { line: line.number, action: write.action() });
             Ok(())
@@ -171,12 +191,28 @@ impl<'a> Bulk<'a> {
         }
     }
 
+    /// The like of a line, if the requester may write it.
+    fn permitted_like<'l>(&self, write: &'l WriteLine<'_>) -> Result<Like<'l>, String> {
+        let like = write.like()?;
+        self.requester.may_like_as(like.user).map_err(|error| error.to_string())?;
+        Ok(like)
+    }
+
     fn chunk_is_full(&self) -> bool {
-        self.writes.len() >= WRITES_MAX || self.writes.bytes() + LINE_BYTES_MAX > CHUNK_BYTES_MAX
+        self.unchecked.is_full()
+            || self.writes.len() >= WRITES_MAX
+            || self.writes.bytes() + LINE_BYTES_MAX > CHUNK_BYTES_MAX
+    }
+
+    async fn send(&mut self) -> Result<(), ApiError> {
+        match self.visitor {
+            Some(visitor) => self.send_as(visitor).await,
+            None => self.submit().await,
+        }
     }
 
     /// Sends the chunk to the node. Waits while too many chunks are in flight.
-    async fn send(&mut self) -> Result<(), ApiError> {
+    async fn submit(&mut self) -> Result<(), ApiError> {
         if self.writes.is_empty() {
             return Ok(());
         }
@@ -229,6 +265,12 @@ impl<'a> Bulk<'a> {
     }
 }
 
+/// Parses a line, which is `None` if it is too long.
+fn parse(line: Option<&[u8]>) -> Result<WriteLine<'_>, String> {
+    let too_long = || format!("the line is longer than {LINE_BYTES_MAX} bytes; shorten it");
+    WriteLine::parse(line.ok_or_else(too_long)?)
+}
+
 /// The results of the lines so far.
 #[derive(Default)]
 struct Tally {
@@ -240,7 +282,9 @@ struct Tally {
 }
 
 impl Tally {
-    fn reject(&mut self, line: u64, detail: String) {
+    fn reject(&mut self, line: u64, mut detail: String) {
+        detail.truncate(detail.floor_char_boundary(LINE_ERROR_BYTES_MAX));
+        detail.shrink_to_fit();
         self.rejected += 1;
         self.errors.insert(line, detail);
         if self.errors.len() > LINE_ERRORS_MAX {

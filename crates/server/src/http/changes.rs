@@ -8,15 +8,18 @@
 //! [`filter`] is the filter of a stream, [`round`] builds the events of one round. Where there are shards, [`rounds`] writes
 //! those of this node's shard, and [`merged`] puts the rounds of all shards into one stream. [`id`] is the id of an event.
 
+use std::time::Duration;
+
 use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use likewise_node::changes::{Cursor, Subscription, Watcher};
 use serde::Serialize;
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, sleep_until};
 use utoipa::ToSchema;
 
+use crate::budgets::pool::Resource;
+use crate::budgets::visitor::Visitor;
 use crate::http::Api;
 use crate::http::access::Requester;
 use crate::http::changes::filter::Filter;
@@ -24,9 +27,7 @@ use crate::http::changes::id::EventId;
 use crate::http::changes::merged::MergedStream;
 use crate::http::changes::round::{Counts, Round};
 use crate::http::error::ApiError;
-use crate::http::limits::{
-    CHANGE_STREAMS_MAX, COUNT_STREAMS_MAX, EVENT_HEARTBEAT, ROUND, STREAM_TIME_MAX,
-};
+use crate::http::limits::{EVENT_HEARTBEAT, ROUND, STREAM_TIME_MAX};
 use crate::http::parameters::{Parameters, segment};
 use crate::http::sse::{self, EventSender};
 use crate::http::timestamp::At;
@@ -123,6 +124,7 @@ pub(crate) struct GapData<'a> {
 )]
 pub(crate) async fn of_post(
     State(api): State<Api>,
+    visitor: Option<Visitor>,
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
@@ -130,7 +132,7 @@ pub(crate) async fn of_post(
     let post = segment(&uri, 2, "post")?;
     let filter = Filter::of(&parameters, &[post], &api)?;
     let after = after(&api, &parameters, &headers)?;
-    open(api, filter, after).await
+    open(api, visitor, filter, after).await
 }
 
 /// Streams the changes and counts of several posts, or of all posts.
@@ -154,6 +156,7 @@ pub(crate) async fn of_post(
 pub(crate) async fn of_posts(
     State(api): State<Api>,
     requester: Requester,
+    visitor: Option<Visitor>,
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
@@ -164,7 +167,7 @@ pub(crate) async fn of_posts(
     }
     let filter = Filter::of(&parameters, &posts, &api)?;
     let after = after(&api, &parameters, &headers)?;
-    open(api, filter, after).await
+    open(api, visitor, filter, after).await
 }
 
 /// The data of an event; the event's name says which.
@@ -203,19 +206,20 @@ fn after<const N: usize>(
 }
 
 /// Starts a stream.
-async fn open(api: Api, filter: Filter, after: Option<EventId>) -> Result<Response, ApiError> {
+async fn open(
+    api: Api,
+    visitor: Option<Visitor>,
+    filter: Filter,
+    after: Option<EventId>,
+) -> Result<Response, ApiError> {
     let streams = &api.metrics.streams;
-    let (permit, gauge) = if filter.counts_only {
-        let permit =
-            api.stream_permit(&api.count_streams, "streams of counts", COUNT_STREAMS_MAX)?;
-        (permit, &streams.of_counts)
+    let (pool, gauge) = if filter.counts_only {
+        (Resource::CountStreams, &streams.of_counts)
     } else {
-        let permit =
-            api.stream_permit(&api.change_streams, "streams of changes", CHANGE_STREAMS_MAX)?;
-        (permit, &streams.of_changes)
+        (Resource::ChangeStreams, &streams.of_changes)
     };
-    let open = (permit, OpenGuard::new(gauge));
-    let (to, response) = sse::stream();
+    let (to, response) = sse::stream(&api, pool, visitor).await?;
+    let open = OpenGuard::new(gauge);
     if let Some(own) = api.node.own_shard().cloned() {
         tokio::spawn(MergedStream::open(api, own, filter, after).await.run(to, open));
         return Ok(response);
@@ -251,11 +255,12 @@ enum Source {
 
 impl Stream {
     /// Sends events until the client disconnects or the node shuts down: an open stream must not delay that.
-    async fn run(mut self, to: EventSender, _open: (OwnedSemaphorePermit, OpenGuard)) {
+    async fn run(mut self, to: EventSender, _open: OpenGuard) {
         let end = Instant::now() + STREAM_TIME_MAX;
         let mut sent = Instant::now();
         // The first text contains an id, so that a client that is disconnected early can resume.
         let mut text = RETRY.to_owned() + &self.round(true) + &self.heartbeat();
+        let mut work = sent.elapsed();
         while !self.api.node.is_draining() {
             let next = Instant::now() + ROUND;
             if !text.is_empty() {
@@ -265,6 +270,10 @@ impl Stream {
                 }
                 sent = Instant::now();
             }
+            if to.pace(work).await.is_err() {
+                return;
+            }
+            work = Duration::ZERO;
             sleep_until(next).await;
             text = tokio::select! {
                 biased;
@@ -272,7 +281,12 @@ impl Stream {
                 () = sleep_until(end) => return,
                 // The heartbeat must be sent even if other posts wake this stream all the time.
                 () = sleep_until(sent + EVENT_HEARTBEAT) => self.heartbeat(),
-                () = self.changed() => self.round(false),
+                () = self.changed() => {
+                    let began = Instant::now();
+                    let text = self.round(false);
+                    work = began.elapsed();
+                    text
+                }
             };
         }
     }

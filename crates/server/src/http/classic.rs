@@ -15,6 +15,7 @@ use likewise_state::length::Action;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::Api;
 use crate::http::access::Requester;
 use crate::http::answers::{ClassicAnswer, NodeAnswer, WrittenAnswer, non_default};
@@ -52,16 +53,17 @@ pub(crate) struct ClassicLike<'a> {
 pub(crate) async fn like(
     State(api): State<Api>,
     requester: Requester,
+    visitor: Option<Visitor>,
     uri: Uri,
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, ApiError> {
     let parameters = Parameters::parse(&uri, &["kind"])?;
-    let body = read(body, &api.limits).await?;
+    let body = read(body, &api, visitor.as_ref()).await?;
     let ids: ClassicLike<'_> = object(&body).map_err(ApiError::Body)?;
     let (post, user) = (PostId::new(&ids.post)?, UserId::new(&ids.user)?);
     let like = Like { post, kind: parameters.kind()?, user };
-    let written = write_one(&api, &requester, like, Action::Like, None).await?;
+    let written = write_one(&api, &requester, visitor.as_ref(), like, Action::Like, None).await?;
     Ok(varying(match wants_json(&headers) {
         true => json(&answer(like, &written)),
         false => text(format!("Successfully wrote to {}", api.node.name())),
@@ -83,6 +85,7 @@ pub(crate) async fn like(
 )]
 pub(crate) async fn likes(
     State(api): State<Api>,
+    visitor: Option<Visitor>,
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
@@ -94,7 +97,7 @@ pub(crate) async fn likes(
     let (post, kind) = (PostId::new(post)?, parameters.kind()?);
     let is_detailed = parameters.text("detail").is_some_and(|text| text != "false" && text != "0");
     let mut users = match is_detailed {
-        true => Some(first_users(&api, post, kind).await?),
+        true => Some(in_turn(visitor.as_ref(), first_users(&api, post, kind)).await?),
         false => None,
     };
     let is_truncated = users.as_ref().is_some_and(|users| users.len() > DETAIL_USERS_MAX);

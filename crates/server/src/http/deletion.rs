@@ -13,7 +13,7 @@ use likewise_state::id::{Kind, Like, PostId};
 
 use crate::http::Api;
 use crate::http::answers::{ClearedAnswer, DeletedAnswer, non_default};
-use crate::http::body::json;
+use crate::http::body::{NoBody, json};
 use crate::http::error::ApiError;
 use crate::http::parameters::{Parameters, segment};
 use crate::http::quorum::{QuorumOptions, Retry};
@@ -32,7 +32,11 @@ use crate::http::quorum::{QuorumOptions, Retry};
     ),
     responses((status = 200, description = "The removal is durable on this node", body = ClearedAnswer<'static>)),
 )]
-pub(crate) async fn clear(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+pub(crate) async fn clear(
+    State(api): State<Api>,
+    uri: Uri,
+    _: NoBody,
+) -> Result<Response, ApiError> {
     let parameters = Parameters::parse(&uri, &["kind", "consistency", "timeout"])?;
     let post = segment(&uri, 2, "post")?;
     let (post, kind) = (PostId::new(&post)?, parameters.kind()?);
@@ -54,7 +58,11 @@ pub(crate) async fn clear(State(api): State<Api>, uri: Uri) -> Result<Response, 
     ),
     responses((status = 200, description = "The deletion is durable on this node", body = DeletedAnswer<'static>)),
 )]
-pub(crate) async fn delete(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+pub(crate) async fn delete(
+    State(api): State<Api>,
+    uri: Uri,
+    _: NoBody,
+) -> Result<Response, ApiError> {
     open_or_close(&api, &uri, FloorChange::Close).await
 }
 
@@ -70,7 +78,11 @@ pub(crate) async fn delete(State(api): State<Api>, uri: Uri) -> Result<Response,
     ),
     responses((status = 200, description = "The post takes likes", body = DeletedAnswer<'static>)),
 )]
-pub(crate) async fn open(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+pub(crate) async fn open(
+    State(api): State<Api>,
+    uri: Uri,
+    _: NoBody,
+) -> Result<Response, ApiError> {
     open_or_close(&api, &uri, FloorChange::Open).await
 }
 

@@ -9,10 +9,11 @@ use likewise_replica::write::Written;
 use likewise_state::floor::{self, FloorChange};
 use likewise_state::id::UserId;
 
+use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::Api;
 use crate::http::access::Requester;
 use crate::http::answers::{ClearedUserAnswer, ErasedAnswer};
-use crate::http::body::json;
+use crate::http::body::{NoBody, json};
 use crate::http::deletion::change;
 use crate::http::error::ApiError;
 use crate::http::parameters::{Parameters, segment};
@@ -34,12 +35,18 @@ use crate::http::quorum::QuorumOptions;
 pub(crate) async fn clear(
     State(api): State<Api>,
     requester: Requester,
+    visitor: Option<Visitor>,
     uri: Uri,
+    _: NoBody,
 ) -> Result<Response, ApiError> {
     let (user, voters) = parse(&api, &uri)?;
     let user = UserId::new(&user)?;
     requester.may_like_as(user)?;
-    let written = change(&api, floor::of_user(user), FloorChange::Clear, voters).await?;
+    if let Some(visitor) = &visitor {
+        visitor.take_changes(1)?;
+    }
+    let clear = change(&api, floor::of_user(user), FloorChange::Clear, voters);
+    let written = in_turn(visitor.as_ref(), clear).await?;
     Ok(json(&ClearedUserAnswer { user: user.as_str(), removed: written.likes }))
 }
 
@@ -55,7 +62,11 @@ pub(crate) async fn clear(
     ),
     responses((status = 200, description = "The erasure is durable on this node", body = ErasedAnswer<'static>)),
 )]
-pub(crate) async fn erase(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+pub(crate) async fn erase(
+    State(api): State<Api>,
+    uri: Uri,
+    _: NoBody,
+) -> Result<Response, ApiError> {
     open_or_close(&api, &uri, FloorChange::Close).await
 }
 
@@ -71,7 +82,11 @@ pub(crate) async fn erase(State(api): State<Api>, uri: Uri) -> Result<Response, 
     ),
     responses((status = 200, description = "The user can like posts", body = ErasedAnswer<'static>)),
 )]
-pub(crate) async fn open(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+pub(crate) async fn open(
+    State(api): State<Api>,
+    uri: Uri,
+    _: NoBody,
+) -> Result<Response, ApiError> {
     open_or_close(&api, &uri, FloorChange::Open).await
 }
 

@@ -15,6 +15,7 @@ use likewise_state::id::IdError;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::budgets::Exceeded;
 use crate::http::access;
 use crate::http::answers::{BulkAnswer, LineError};
 use crate::http::limits::{
@@ -84,6 +85,8 @@ pub(crate) enum ApiError {
     #[error("the node is at its limit of {max} {what}; retry in a second, or use another node")]
     TooMany { what: &'static str, max: usize },
     #[error(transparent)]
+    Budget(#[from] Exceeded),
+    #[error(transparent)]
     Write(#[from] WriteError),
     #[error(transparent)]
     Read(#[from] ReadError),
@@ -137,7 +140,12 @@ impl ApiError {
             Self::UriTooLong(_) => &problem::URI_TOO_LONG,
             Self::MediaType(_) => &problem::UNSUPPORTED_MEDIA_TYPE,
             Self::RateLimited { .. } => &problem::RATE_LIMITED,
+            Self::Budget(Exceeded::Kinds { .. }) => &problem::TOO_MANY_KINDS,
+            Self::Budget(
+                Exceeded::ShareOfVisitor { .. } | Exceeded::Changes { .. } | Exceeded::Work { .. },
+            ) => &problem::OVER_BUDGET,
             Self::TooMany { .. }
+            | Self::Budget(Exceeded::Pool { .. } | Exceeded::ShareOfVisitors { .. })
             | Self::Write(WriteError::Overloaded)
             | Self::Read(ReadError::Overloaded { .. })
             | Self::Refused(Refusal::ShardOverloaded) => &problem::OVERLOADED,
@@ -153,6 +161,7 @@ impl ApiError {
             Self::Forget { error: ForgetError::Active, .. } => &problem::MEMBER_ACTIVE,
             Self::Denied(Denial::Missing) => &problem::MISSING_TOKEN,
             Self::Denied(Denial::Permission(_) | Denial::User { .. }) => &problem::FORBIDDEN,
+            Self::Denied(Denial::KeysUnavailable) => &problem::KEYS_UNAVAILABLE,
             Self::Denied(_) => &problem::INVALID_TOKEN,
             Self::Backup(_) => &problem::INVALID_BACKUP,
             Self::Partial { cause, .. } => cause.problem(),
@@ -193,7 +202,11 @@ impl ApiError {
     /// How many seconds to wait before a retry, if that can help.
     pub(crate) fn seconds_to_retry(&self) -> Option<u32> {
         match self {
-            Self::RateLimited { seconds } => Some(*seconds),
+            Self::RateLimited { seconds }
+            | Self::Budget(Exceeded::Changes { seconds, .. } | Exceeded::Work { seconds, .. }) => {
+                Some(*seconds)
+            }
+            Self::Partial { cause, .. } => cause.seconds_to_retry(),
             _ => self.problem().retry_after,
         }
     }
@@ -251,7 +264,9 @@ impl IntoResponse for ApiError {
         if let Some(seconds) = self.seconds_to_retry() {
             headers.insert(RETRY_AFTER, HeaderValue::from(seconds));
         }
-        if let Self::Denied(denial) = &self {
+        if let Self::Denied(denial) = &self
+            && self.status().is_client_error()
+        {
             headers.insert(WWW_AUTHENTICATE, access::challenge(denial));
         }
         response

@@ -7,14 +7,14 @@ use axum::http::Uri;
 use axum::response::Response;
 use likewise_node::cluster::MemberEvent;
 use serde::Serialize;
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::broadcast::{Receiver, error::RecvError};
 use tokio::time::timeout;
 use utoipa::ToSchema;
 
+use crate::budgets::pool::Resource;
 use crate::http::Api;
 use crate::http::error::ApiError;
-use crate::http::limits::{EVENT_HEARTBEAT, EVENT_STREAMS_MAX};
+use crate::http::limits::EVENT_HEARTBEAT;
 use crate::http::parameters::Parameters;
 use crate::http::sse::{self, EventSender};
 
@@ -50,20 +50,14 @@ pub(crate) struct EventData {
 )]
 pub(crate) async fn stream(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
     Parameters::parse(&uri, &[])?;
-    let permit = api.stream_permit(&api.event_streams, "event streams", EVENT_STREAMS_MAX)?;
+    let (sender, response) = sse::stream(&api, Resource::MemberStreams, None).await?;
     let events = api.cluster.events();
-    let (sender, response) = sse::stream();
-    tokio::spawn(send(api, events, sender, permit));
+    tokio::spawn(send(api, events, sender));
     Ok(response)
 }
 
 /// Sends events until the client disconnects or the node shuts down: an open stream must not delay that.
-async fn send(
-    api: Api,
-    mut events: Receiver<MemberEvent>,
-    to: EventSender,
-    _permit: OwnedSemaphorePermit,
-) {
+async fn send(api: Api, mut events: Receiver<MemberEvent>, to: EventSender) {
     let mut idle = EVENT_HEARTBEAT;
     while !api.node.is_draining() {
         let text = match timeout(STOPPING_INTERVAL, events.recv()).await {

@@ -3,10 +3,13 @@
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
+use likewise_node::node::ReadError;
 use likewise_replica::query::posts::History;
+use likewise_replica::query::until::Until;
 use likewise_state::id::PostId;
 use likewise_state::value::Time;
 
+use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::Api;
 use crate::http::answers::{HistoryAnswer, HistoryStep, non_default};
 use crate::http::body::json;
@@ -18,7 +21,7 @@ use crate::http::timestamp::{At, now};
 /// Returns the likes of a post by when they were given, as known to this node.
 ///
 /// Each step is as long as `step`, and begins at a multiple of it in UTC, so that steps of a day are whole days. Likes
-/// that were removed and likes whose time is unknown don't count.
+/// that were removed and likes whose time is unknown or in the future don't count.
 #[utoipa::path(
     get, path = "/v1/posts/{post}/history", operation_id = "getHistory", tag = "posts",
     params(
@@ -29,7 +32,11 @@ use crate::http::timestamp::{At, now};
     ),
     responses((status = 200, description = "The likes in each step, the oldest first", body = HistoryAnswer<'static>)),
 )]
-pub(crate) async fn read(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+pub(crate) async fn read(
+    State(api): State<Api>,
+    visitor: Option<Visitor>,
+    uri: Uri,
+) -> Result<Response, ApiError> {
     let parameters = Parameters::parse(&uri, &["since", "step", "kind"])?;
     let post = segment(&uri, 2, "post")?;
     let (post, kind) = (PostId::new(&post)?, parameters.kind()?);
@@ -46,9 +53,17 @@ pub(crate) async fn read(State(api): State<Api>, uri: Uri) -> Result<Response, A
     }
     let since = Time::new(first.max(1)).expect("it is not 0");
     let query = History { post, kind, since, step, steps: steps as usize };
-    let counts = api.node.read(&query).await?;
+    let counts = in_turn(visitor.as_ref(), counts(&api, query)).await?;
     let at = |number: u32| Time::new((first + number * step).max(1)).map(At);
     let steps = (0..).zip(counts).map(|(number, likes)| HistoryStep { at: at(number), likes });
     let (post, kind) = (post.as_str(), non_default(kind));
     Ok(json(&HistoryAnswer { post, kind, steps: steps.collect() }))
+}
+
+async fn counts(api: &Api, query: History<'_>) -> Result<Vec<u64>, ApiError> {
+    match api.node.read(&Until { query, now: now() }).await {
+        // The shard runs an older release.
+        Err(ReadError::Unanswerable { .. }) => Ok(api.node.read(&query).await?),
+        counts => Ok(counts?),
+    }
 }

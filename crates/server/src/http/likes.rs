@@ -10,10 +10,12 @@ use likewise_state::id::{Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::value::Value;
 
+use crate::budgets::kinds::CheckedKinds;
+use crate::budgets::visitor::Visitor;
 use crate::http::Api;
 use crate::http::access::Requester;
 use crate::http::answers::{LikeAnswer, WrittenAnswer, non_default};
-use crate::http::body::{json, tagged_json};
+use crate::http::body::{NoBody, json, tagged_json};
 use crate::http::error::{ApiError, ProblemDocument};
 use crate::http::parameters::{Parameters, segment};
 use crate::http::quorum::{QuorumOptions, Retry};
@@ -46,9 +48,11 @@ use crate::http::timestamp::At;
 pub(crate) async fn like(
     State(api): State<Api>,
     requester: Requester,
+    visitor: Option<Visitor>,
     uri: Uri,
+    _: NoBody,
 ) -> Result<Response, ApiError> {
-    write(&api, &requester, &uri, Action::Like).await
+    write(&api, &requester, visitor.as_ref(), &uri, Action::Like).await
 }
 
 /// Unlikes a post.
@@ -73,14 +77,17 @@ pub(crate) async fn like(
 pub(crate) async fn unlike(
     State(api): State<Api>,
     requester: Requester,
+    visitor: Option<Visitor>,
     uri: Uri,
+    _: NoBody,
 ) -> Result<Response, ApiError> {
-    write(&api, &requester, &uri, Action::Unlike).await
+    write(&api, &requester, visitor.as_ref(), &uri, Action::Unlike).await
 }
 
 async fn write(
     api: &Api,
     requester: &Requester,
+    visitor: Option<&Visitor>,
     uri: &Uri,
     action: Action,
 ) -> Result<Response, ApiError> {
@@ -90,12 +97,27 @@ async fn write(
         Like { post: PostId::new(&post)?, kind: parameters.kind()?, user: UserId::new(&user)? };
     let seen = parameters.seen()?;
     if let Some(options) = parameters.quorum_options(api.consistency)? {
-        requester.may_like_as(like.user)?;
+        let _checked = permit(api, requester, visitor, like).await?;
         let agreed = write_by_quorum(api, like, action, seen, options).await?;
         return Ok(json(&written_answer(like, value_of(api, like, &agreed))));
     }
-    let written = write_one(api, requester, like, action, seen).await?;
+    let written = write_one(api, requester, visitor, like, action, seen).await?;
     Ok(json(&answer(like, &written)))
+}
+
+/// Checks the permission for one write, and the budgets of a visitor. Keep the result until the like is written.
+async fn permit<'a>(
+    api: &Api,
+    requester: &Requester,
+    visitor: Option<&'a Visitor>,
+    like: Like<'_>,
+) -> Result<Option<CheckedKinds<'a>>, ApiError> {
+    requester.may_like_as(like.user)?;
+    let Some(visitor) = visitor else { return Ok(None) };
+    visitor.take_changes(1)?;
+    let checked = visitor.check_kinds(&api.node, &[like]).await?;
+    checked.verdicts[0]?;
+    Ok(Some(checked))
 }
 
 /// Performs one write on a majority of the voters.
@@ -117,11 +139,12 @@ async fn write_by_quorum(
 pub(crate) async fn write_one(
     api: &Api,
     requester: &Requester,
+    visitor: Option<&Visitor>,
     like: Like<'_>,
     action: Action,
     seen: Option<CausalLength>,
 ) -> Result<Written, ApiError> {
-    requester.may_like_as(like.user)?;
+    let _checked = permit(api, requester, visitor, like).await?;
     let outcomes = api.write(Writes::one(like, action, seen)).await?;
     let outcome = *outcomes.first().expect("one write has one outcome");
     let written = outcome?;
@@ -172,7 +195,7 @@ fn value_of(api: &Api, like: Like<'_>, agreed: &Agreed) -> Value {
     ),
     responses(
         (status = 200, description = "Whether the user likes it", body = LikeAnswer<'static>,
-            headers(("ETag" = String, description = "The version of the like"))),
+            headers(("ETag" = String, description = "Changes with the version and the time of the like"))),
         (status = 304, description = "Not modified"),
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
     ),
@@ -195,5 +218,10 @@ pub(crate) async fn read(
             value_of(&api, like, &api.agree(operation, timeout, Retry::ReadFirst).await?)
         }
     };
-    Ok(tagged_json(&headers, &format!("\"{}\"", value.length()), &LikeAnswer::new(like, value)))
+    // An earlier time replaces a later one without a new version.
+    let tag = match value.at() {
+        Some(at) => format!("\"{}-{}\"", value.length(), at.seconds()),
+        None => format!("\"{}\"", value.length()),
+    };
+    Ok(tagged_json(&headers, &tag, &LikeAnswer::new(like, value)))
 }

@@ -1,8 +1,10 @@
 //! Every bound of the HTTP server, and what happens when it is reached.
 //!
-//! Tests lower some of them. Only the number of connections is configurable.
+//! Tests lower some of them. Visitors get only a share of them: see [`crate::budgets`].
 
 use std::time::Duration;
+
+use crate::budgets::VisitorLimits;
 
 /// Open connections. Any more get a 503 and are closed.
 pub(crate) const CONNECTIONS_MAX: usize = 10_000;
@@ -89,6 +91,18 @@ pub(crate) const CHUNK_BYTES_MAX: usize = 64 << 10;
 /// Chunks of one bulk request that are being persisted. The server reads on when the oldest is durable.
 pub(crate) const CHUNKS_IN_FLIGHT_MAX: usize = 2;
 
+/// Lines of a chunk of a visitor. Checking and merging them delays other clients about as long as a request does.
+pub(crate) const VISITOR_CHUNK_LINES_MAX: usize = 32;
+
+/// Bytes of a chunk of a visitor.
+pub(crate) const VISITOR_CHUNK_BYTES_MAX: usize = 12 << 10;
+
+/// What a visitor's bulk request takes of the budget of bytes: a piece of the body, a chunk and the rejected lines.
+pub(crate) const VISITOR_BULK_BYTES: usize = 96 << 10;
+
+/// Bytes of the description of a rejected line, which may quote the line. The rest is cut off.
+pub(crate) const LINE_ERROR_BYTES_MAX: usize = 640;
+
 /// Rejected lines that a bulk response describes. Further ones are only counted.
 pub(crate) const LINE_ERRORS_MAX: usize = 100;
 
@@ -110,6 +124,9 @@ const HANDSHAKE_TIME: Duration = Duration::from_secs(10);
 
 /// Posts in one query. More get a 400.
 pub(crate) const QUERY_POSTS_MAX: usize = 1_000;
+
+/// Posts in a query that costs little more than any request. With more, a visitor's query waits for its turn.
+pub(crate) const CHEAP_QUERY_POSTS_MAX: usize = 100;
 
 /// Users of whom one query asks which like each post. More get a 400.
 pub(crate) const AMONG_MAX: usize = 5_000;
@@ -153,6 +170,10 @@ pub struct ServeLimits {
     pub requests_max: usize,
     /// Concurrent bulk requests. Any more get a 503.
     pub bulk_requests_max: usize,
+    /// Bytes of unfinished requests and unread responses, on both ports together. Beyond it, large ones get a 503.
+    pub buffer_bytes_max: usize,
+    /// What one user of a JWT may use.
+    pub visitor: VisitorLimits,
     /// How long a TLS handshake may take. Then the connection is closed.
     pub handshake_time: Duration,
     /// How long a client may stop reading a response. Then its connection is closed.
@@ -180,6 +201,8 @@ impl Default for ServeLimits {
             connections_max: CONNECTIONS_MAX,
             requests_max: REQUESTS_MAX,
             bulk_requests_max: BULK_REQUESTS_MAX,
+            buffer_bytes_max: 64 << 20,
+            visitor: VisitorLimits::default(),
             handshake_time: HANDSHAKE_TIME,
             stall_time: Duration::from_secs(30),
             idle_time: Duration::from_secs(75),

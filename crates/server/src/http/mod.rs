@@ -1,7 +1,7 @@
 //! The HTTP server of a node: its routes, and the loop that accepts connections.
 //!
 //! ```text
-//! connection ──> access log ──> CORS ──> metrics ──> rate limit ──> permission ──> handler
+//! connection ──> access log ──> CORS ──> metrics ──> rate limit ──> permission ──> budgets ──> handler
 //! ```
 //!
 //! [`connections`] accepts connections. The table of [`mod@route`]s in this file names every route
@@ -34,12 +34,10 @@ use tokio::net::TcpListener;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::timeout;
 
+use crate::budgets::Budgets;
 use crate::consistency::Consistency;
 use crate::http::error::ApiError;
-use crate::http::limits::{
-    BACKUPS_MAX, BULK_BYTES_MAX, CHANGE_STREAMS_MAX, COUNT_STREAMS_MAX, EVENT_STREAMS_MAX,
-    EXPORTS_MAX,
-};
+use crate::http::limits::{BACKUPS_MAX, BULK_BYTES_MAX, EXPORTS_MAX};
 use crate::http::middleware::{Middleware, wrap};
 use crate::http::observe::{Shedding, UNKNOWN};
 use crate::http::route::{Route, route};
@@ -50,7 +48,7 @@ mod problem;
 mod error;
 mod parameters;
 pub(crate) mod body;
-mod timestamp;
+pub(crate) mod timestamp;
 mod cursor;
 mod answers;
 mod quorum;
@@ -79,6 +77,7 @@ mod client_stream;
 mod unread_body;
 mod bearer;
 mod access;
+mod budgets;
 mod route;
 mod observe;
 pub mod connections;
@@ -161,9 +160,7 @@ pub struct Shared {
     bulk_requests: Semaphore,
     exports: Arc<Semaphore>,
     backups: Arc<Semaphore>,
-    event_streams: Arc<Semaphore>,
-    change_streams: Arc<Semaphore>,
-    count_streams: Arc<Semaphore>,
+    pub(crate) budgets: Budgets,
 }
 
 impl std::ops::Deref for Api {
@@ -182,16 +179,15 @@ impl Api {
         let node = cluster.node().clone();
         // A name may contain characters that a header can't.
         let name = utf8_percent_encode(node.name(), CONTROLS).to_string();
+        let metrics = Metrics::new(cluster.clone(), middleware.stale.clone());
         Self(Arc::new(Shared {
             node_header: HeaderValue::from_str(&name)
                 .expect("percent-encoding leaves printable ASCII"),
             bulk_requests: Semaphore::new(limits.bulk_requests_max),
             exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
             backups: Arc::new(Semaphore::new(BACKUPS_MAX)),
-            event_streams: Arc::new(Semaphore::new(EVENT_STREAMS_MAX)),
-            change_streams: Arc::new(Semaphore::new(CHANGE_STREAMS_MAX)),
-            count_streams: Arc::new(Semaphore::new(COUNT_STREAMS_MAX)),
-            metrics: Metrics::new(cluster.clone(), middleware.stale.clone()),
+            budgets: Budgets::new(&limits, metrics.budgets.clone()),
+            metrics,
             node,
             cluster,
             consistency,

@@ -15,6 +15,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use tower::{Layer, Service};
 
 use crate::http::Api;
+use crate::http::budgets;
 use crate::http::error::ApiError;
 use crate::http::limits::URI_BYTES_MAX;
 use crate::http::sse;
@@ -156,6 +157,11 @@ where
                 },
                 Err(error) => error.into_response(),
             };
+            if observe.shedding == Shedding::Sheds && budgets::is_large(&response) {
+                let is_read = method.is_safe() || observe.template == "/v1/query";
+                // Boxed, so that the futures of small responses stay small.
+                response = Box::pin(budgets::hold(&observe.api, response, is_read)).await;
+            }
             if response.status().as_u16() >= 400 {
                 unread.discard(&mut response).await;
             }

@@ -27,8 +27,8 @@ use crate::http::{
             (RFC 9457) with a stable type, except for malformed HTTP (400) and request heads over 16 KiB or \
             100 headers (431). If the node has a rate limit, responses carry RateLimit-Policy and RateLimit, except \
             those for operators, and requests beyond the limit get a 429 with Retry-After. If the node has a tokens \
-            file or the keys of a JWT issuer, each operation requires a permission: `read`, `write` (includes `read`) or `admin` \
-            (includes both). Otherwise all operations are public.",
+            file or the keys of a JWT issuer, each operation requires a permission: `read`, `like`, `write` or `admin`. \
+            Each includes those before it, but `like` can't export. Otherwise all operations are public.",
     ),
     servers((url = "/")),
     tags(
@@ -91,7 +91,7 @@ impl Modify for Permissions {
     fn modify(&self, document: &mut utoipa::openapi::OpenApi) {
         let scheme = HttpBuilder::new().scheme(HttpAuthScheme::Bearer).description(Some(
             "A token from the node's tokens file, or a JWT of an issuer that the node accepts. A JWT grants `read` for \
-             named posts, and `read` and `write` for the likes of the user in its `sub`.",
+             named posts, and `read` and `like` for the likes of the user in its `sub`.",
         ));
         let scheme = SecurityScheme::Http(scheme.build());
         document.components.get_or_insert_default().add_security_scheme(SCHEME, scheme);

@@ -4,15 +4,18 @@ use axum::extract::State;
 use axum::http::header::CACHE_CONTROL;
 use axum::http::{HeaderMap, HeaderValue, Uri};
 use axum::response::Response;
+use likewise_node::node::ReadError;
 use likewise_replica::query::SHORT_LIST_MAX;
 use likewise_replica::query::all::Top;
 use likewise_replica::query::posts::{Likers, NewestLikers, Reactions, Summary};
+use likewise_replica::query::until::Until;
 use likewise_replica::quorum::request::{Operation, PostKey};
 use likewise_state::id::{Kind, PostId};
 use likewise_state::listing::Listing;
 use likewise_state::state::State as Likes;
 use likewise_state::value::Time;
 
+use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::answers::{
     LikeOfPost, LikersAnswer, PostAnswer, ReactionsAnswer, TopAnswer, TopPost, non_default,
 };
@@ -21,7 +24,7 @@ use crate::http::error::{ApiError, ProblemDocument};
 use crate::http::limits::{PAGE_DEFAULT, TOP_DEFAULT};
 use crate::http::parameters::{Parameters, segment};
 use crate::http::quorum::Retry;
-use crate::http::timestamp::At;
+use crate::http::timestamp::{At, now};
 use crate::http::{Api, cursor};
 
 /// Counts the likes of a post.
@@ -112,16 +115,24 @@ pub(crate) async fn reactions(State(api): State<Api>, uri: Uri) -> Result<Respon
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
     ),
 )]
-pub(crate) async fn likers(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+pub(crate) async fn likers(
+    State(api): State<Api>,
+    visitor: Option<Visitor>,
+    uri: Uri,
+) -> Result<Response, ApiError> {
+    Ok(json(&in_turn(visitor.as_ref(), read_likers(&api, &uri)).await?))
+}
+
+async fn read_likers(api: &Api, uri: &Uri) -> Result<LikersAnswer, ApiError> {
     let parameters =
-        Parameters::parse(&uri, &["order", "kind", "limit", "cursor", "consistency", "timeout"])?;
-    let post = segment(&uri, 2, "post")?;
+        Parameters::parse(uri, &["order", "kind", "limit", "cursor", "consistency", "timeout"])?;
+    let post = segment(uri, 2, "post")?;
     let (post, kind) = (PostId::new(&post)?, parameters.kind()?);
     let limit = parameters.limit(PAGE_DEFAULT)?;
     let voters_timeout = parameters.quorum_timeout(api.consistency)?;
     if parameters.newest(voters_timeout.is_some())? {
         let after = parameters.text("cursor").map(cursor::time_and_id).transpose()?;
-        return Ok(json(&newest(&api, post, kind, after, limit).await?));
+        return newest(api, post, kind, after, limit).await;
     }
     let after = parameters.text("cursor").map(cursor::id).transpose()?;
     // Fetch one more to find out whether there is a next page.
@@ -134,11 +145,11 @@ pub(crate) async fn likers(State(api): State<Api>, uri: Uri) -> Result<Response,
             let operation = Operation::list(post, kind);
             let agreed = api.agree(operation, timeout, Retry::ReadFirst).await?;
             let listing = agreed.listing.expect("a list operation returns a listing");
-            page(&api, listing, after, limit + 1).await
+            page(api, listing, after, limit + 1).await
         }
     };
     let next = cursor::cut(&mut users, limit, |user| cursor::after_id(user));
-    Ok(json(&LikersAnswer { users, likes: None, next }))
+    Ok(LikersAnswer { users, likes: None, next })
 }
 
 /// A page of the users who like a post, the newest like first.
@@ -184,7 +195,7 @@ async fn page(api: &Api, listing: Listing, after: Option<String>, limit: usize) 
 
 /// Lists the most liked posts, as known to this node.
 ///
-/// With `since`, only likes count that were given since then.
+/// With `since`, only likes count that were given between then and now.
 #[utoipa::path(
     get, path = "/v1/top", operation_id = "listTopPosts", tag = "posts",
     params(
@@ -197,10 +208,15 @@ async fn page(api: &Api, listing: Listing, after: Option<String>, limit: usize) 
 )]
 pub(crate) async fn top(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
     let parameters = Parameters::parse(&uri, &["kind", "limit", "prefix", "since"])?;
-    let since = parameters.since()?.and_then(Time::new);
+    let since = parameters.since()?.and_then(|since| Time::new(since.max(1)));
     let (kind, limit) = (parameters.kind()?, parameters.limit(TOP_DEFAULT)?);
     let prefix = parameters.text("prefix").unwrap_or_default();
-    let top = api.node.read_all(&Top { kind, since, prefix, limit }).await?;
+    let query = Top { kind, since, prefix, limit };
+    let top = match api.node.read_all(&Until { query, now: now() }).await {
+        // A shard runs an older release.
+        Err(ReadError::Unanswerable { .. }) => api.node.read_all(&query).await?,
+        top => top?,
+    };
     let posts = top.into_iter().map(|(post, likes)| TopPost { post, likes }).collect();
     Ok(json(&TopAnswer { kind: non_default(kind), posts }))
 }

@@ -53,8 +53,10 @@ problems! {
         "This node requires a token. Send it in the header `Authorization: Bearer TOKEN`. Operators create tokens with `likewise token`, or accept the JWTs of an issuer. /openapi.json lists the permission that each route requires.";
     INVALID_TOKEN = "invalid-token", UNAUTHORIZED, "Invalid token", None,
         "The node does not know this token, or it is a JWT that has expired, has an invalid signature, or has the wrong issuer or audience. The detail says which, and what to do.";
+    KEYS_UNAVAILABLE = "keys-unavailable", SERVICE_UNAVAILABLE, "The keys of the JWT issuer are unavailable", Some(2),
+        "The node is fetching the keys of the JWT issuer, or can't reach it, so it can't verify this JWT yet. Retry with the same JWT. Operators find the cause in the node's log.";
     FORBIDDEN = "forbidden", FORBIDDEN, "Permission denied", None,
-        "The token is valid but lacks the permission that this request requires: read, write (includes read) or admin (includes both). A JWT grants read, and write for the likes of the user in its `sub`.";
+        "The token is valid but lacks the permission that this request requires: read, like, write or admin. like is write without deleting and exporting. A JWT allows reading named posts, and reading and writing the likes of its own user.";
     NOT_FOUND = "not-found", NOT_FOUND, "Not found", None,
         "There is nothing at this path. /openapi.json lists all routes. Ids in a path must not be empty, and a slash within an id must be written as %2F.";
     METHOD_NOT_ALLOWED = "method-not-allowed", METHOD_NOT_ALLOWED, "Method not allowed", None,
@@ -83,6 +85,10 @@ problems! {
         "Send the body as JSON, with the header `Content-Type: application/json`.";
     RATE_LIMITED = "rate-limited", TOO_MANY_REQUESTS, "Too many requests", Some(1),
         "The client exceeded its rate limit, and this request was not processed. Retry after the number of seconds in Retry-After. The RateLimit-Policy header says how many requests (q) are allowed in how many seconds (w), and RateLimit how many are left (r). A bulk request counts as one request.";
+    OVER_BUDGET = "over-budget", TOO_MANY_REQUESTS, "The user has exceeded a budget", Some(1),
+        "The user of a JWT has budgets of changes, of the node's time, of bytes, of requests and of streams. The detail says which one this request exceeds, and which setting raises it. Retry after the number of seconds in Retry-After. Of a bulk write, the first lines may have been written.";
+    TOO_MANY_KINDS = "too-many-kinds", CONFLICT, "The user has too many kinds on the post", None,
+        "The user of a JWT can add only a limited number of kinds to a post. Unliked kinds still count. Kinds that the post already has remain open to all users.";
     OVERLOADED = "overloaded", SERVICE_UNAVAILABLE, "The node is overloaded", Some(1),
         "The node has reached one of its limits, and this request was not processed. Retry after the number of seconds in Retry-After, or use another node.";
     READ_ONLY = "read-only", SERVICE_UNAVAILABLE, "The node is read-only", Some(5),

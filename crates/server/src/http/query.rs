@@ -15,11 +15,12 @@ use serde::Deserialize;
 use tokio::task::JoinSet;
 use utoipa::ToSchema;
 
+use crate::budgets::visitor::{REQUEST_WORK, Visitor, in_turn};
 use crate::http::Api;
 use crate::http::answers::{AmongAnswer, FeedAnswer, FeedPost, non_default};
 use crate::http::body::{check_json, json, object, read};
 use crate::http::error::{ApiError, ProblemDocument};
-use crate::http::limits::{AMONG_MAX, AMONG_NAMES_MAX, QUERY_POSTS_MAX};
+use crate::http::limits::{AMONG_MAX, AMONG_NAMES_MAX, CHEAP_QUERY_POSTS_MAX, QUERY_POSTS_MAX};
 use crate::http::parameters::Parameters;
 use crate::http::quorum::Retry;
 
@@ -72,13 +73,15 @@ pub(crate) struct Query<'a> {
 )]
 pub(crate) async fn query(
     State(api): State<Api>,
+    visitor: Option<Visitor>,
     uri: Uri,
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, ApiError> {
     let parameters = Parameters::parse(&uri, &["kind", "consistency", "timeout"])?;
     check_json(&headers)?;
-    let body = read(body, &api.limits).await?;
+    let visitor = visitor.as_ref();
+    let body = read(body, &api, visitor).await?;
     let query: Query<'_> = object(&body).map_err(ApiError::Body)?;
     if query.posts.len() > QUERY_POSTS_MAX {
         return Err(ApiError::TooManyPosts(query.posts.len()));
@@ -93,14 +96,22 @@ pub(crate) async fn query(
         None => {
             let posts = query.posts.iter().map(|post| Ok(PostId::new(&post.0)?));
             let posts = posts.collect::<Result<Vec<_>, ApiError>>()?;
-            look_up(&api, Feed { posts, kind, user, among, names_max: AMONG_NAMES_MAX }).await?
+            let is_costly = among.is_some() || posts.len() > CHEAP_QUERY_POSTS_MAX;
+            let feed = Feed { posts, kind, user, among, names_max: AMONG_NAMES_MAX };
+            in_turn(visitor.filter(|_| is_costly), look_up(&api, feed)).await?
         }
         Some(_) if among.is_some() => {
             let detail =
                 "`among` is not offered with consistency linearizable; add consistency=local";
             return Err(ApiError::Body(detail.to_owned()));
         }
-        Some(timeout) => agree_on_all(&api, &query.posts, kind, user, timeout).await?,
+        Some(timeout) => {
+            if let Some(visitor) = visitor {
+                // Each post is a request to the voters.
+                visitor.take_work(REQUEST_WORK * query.posts.len() as u32).await?;
+            }
+            agree_on_all(&api, &query.posts, kind, user, timeout).await?
+        }
     };
     Ok(json(&FeedAnswer { kind: non_default(kind), posts }))
 }

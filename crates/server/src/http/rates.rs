@@ -198,7 +198,7 @@ impl Verdict {
 }
 
 /// Rounds up to whole seconds, at least one, so that a client that waits this long succeeds.
-fn seconds(time: Duration) -> u32 {
+pub(crate) fn seconds(time: Duration) -> u32 {
     let seconds = time.as_secs() + u64::from(time.subsec_nanos() > 0);
     u32::try_from(seconds.max(1)).unwrap_or(u32::MAX)
 }

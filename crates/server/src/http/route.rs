@@ -9,7 +9,7 @@ use likewise_access::permission::RequiredPermission;
 use crate::audit;
 use crate::http::access::PermissionCheck;
 use crate::http::observe::Shedding;
-use crate::http::{Api, method_not_allowed};
+use crate::http::{Api, budgets, method_not_allowed};
 
 /// A row of the table of routes.
 pub(crate) struct Route {
@@ -92,7 +92,10 @@ impl Route {
         let methods =
             self.methods.into_iter().map(|it| match PermissionCheck::new(api, it.required) {
                 Some(check) => {
-                    it.handler.route_layer(from_fn_with_state(check, PermissionCheck::run))
+                    let admit = from_fn_with_state(api.clone(), budgets::admit);
+                    it.handler
+                        .route_layer(admit)
+                        .route_layer(from_fn_with_state(check, PermissionCheck::run))
                 }
                 None => it.handler,
             });

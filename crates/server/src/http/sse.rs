@@ -5,8 +5,8 @@
 use std::convert::Infallible;
 use std::fmt::{Display, Write};
 use std::pin::Pin;
-use std::sync::Arc;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use axum::body::{Body, HttpBody};
 use axum::extract::Request;
@@ -17,14 +17,29 @@ use bytes::Bytes;
 use hyper::body::Frame;
 use likewise_node::node::WriteError;
 use serde::Serialize;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout};
 
+use crate::budgets::pool::{Lease, Resource};
+use crate::budgets::visitor::{REQUEST_WORK, Visitor};
 use crate::http::Api;
 use crate::http::body::prefers;
 use crate::http::error::ApiError;
+use crate::http::limits::EVENT_HEARTBEAT;
 
-/// Sends text to a client. Sending waits while the client does not read, and fails once it has disconnected.
-pub(super) type EventSender = mpsc::Sender<String>;
+/// Sends text to the client of a stream, and holds the slot of the stream.
+pub(super) struct EventSender {
+    api: Api,
+    visitor: Option<Visitor>,
+    texts: mpsc::Sender<Bytes>,
+    _slot: Lease,
+}
+
+/// The stream must end: its client has gone, or a budget is used up. The client then resumes with its last id.
+pub(super) struct Ended;
+
+/// How often a paused stream checks the budget of its visitor, and whether the node is shutting down.
+const PAUSE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The media type of a stream.
 pub(crate) const EVENT_STREAM: &str = "text/event-stream";
@@ -38,19 +53,40 @@ pub(super) const HEARTBEAT: &str = ": live\n\n";
 /// Keeps proxies from buffering events.
 static NO_BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
 
-impl Api {
-    /// Takes a slot for a stream. Dropping the permit frees it.
-    pub(super) fn stream_permit(
-        &self,
-        permits: &Arc<Semaphore>,
-        what: &'static str,
-        max: usize,
-    ) -> Result<OwnedSemaphorePermit, ApiError> {
-        if self.node.is_draining() {
-            // Otherwise clients would keep reconnecting to a stream that ends at once.
-            return Err(WriteError::ShuttingDown.into());
+impl EventSender {
+    /// Sends text. Waits while the client does not read.
+    pub(super) async fn send(&self, mut text: String) -> Result<(), Ended> {
+        text.shrink_to_fit();
+        if let Some(visitor) = &self.visitor {
+            visitor.charge_bytes(text.len());
         }
-        permits.clone().try_acquire_owned().map_err(|_| ApiError::TooMany { what, max })
+        let lease = self.api.budgets.lease(Resource::Bytes, self.visitor.as_ref(), text.len());
+        let text = lease.map_err(|_| Ended)?.attach(text.into());
+        self.texts.send(text).await.map_err(|_| Ended)
+    }
+
+    /// Charges a visitor with the work of a round, and waits while the visitor's budget is overdrawn.
+    pub(super) async fn pace(&self, work: Duration) -> Result<(), Ended> {
+        let Some(visitor) = &self.visitor else { return Ok(()) };
+        visitor.charge(work);
+        let began = Instant::now();
+        while !visitor.debt().is_zero() && !self.api.node.is_draining() {
+            let is_closed = timeout(PAUSE_INTERVAL, self.closed()).await.is_ok();
+            // A longer pause would look like a lost connection.
+            if is_closed || began.elapsed() >= EVENT_HEARTBEAT {
+                return Err(Ended);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns when the client has gone.
+    pub(super) async fn closed(&self) {
+        self.texts.closed().await;
+    }
+
+    pub(super) fn is_closed(&self) -> bool {
+        self.texts.is_closed()
     }
 }
 
@@ -70,12 +106,24 @@ pub(crate) fn with_retry(response: Response) -> Response {
     response
 }
 
-/// Creates a streaming response and the sender for its text.
-pub(super) fn stream() -> (EventSender, Response) {
+/// Takes a slot of this pool, and creates a streaming response and the sender for its text.
+pub(super) async fn stream(
+    api: &Api,
+    pool: Resource,
+    visitor: Option<Visitor>,
+) -> Result<(EventSender, Response), ApiError> {
+    if api.node.is_draining() {
+        // Otherwise clients would keep reconnecting to a stream that ends at once.
+        return Err(WriteError::ShuttingDown.into());
+    }
+    let slot = api.budgets.lease(pool, visitor.as_ref(), 1)?;
+    if let Some(visitor) = &visitor {
+        visitor.take_work(REQUEST_WORK).await?;
+    }
     let (sender, texts) = mpsc::channel(1);
     let mut response = Response::new(Body::new(Texts(texts)));
     add_headers(&mut response);
-    (sender, response)
+    Ok((EventSender { api: api.clone(), visitor, texts: sender, _slot: slot }, response))
 }
 
 fn add_headers(response: &mut Response) {
@@ -86,7 +134,7 @@ fn add_headers(response: &mut Response) {
 }
 
 /// The body of a stream.
-struct Texts(mpsc::Receiver<String>);
+struct Texts(mpsc::Receiver<Bytes>);
 
 impl HttpBody for Texts {
     type Data = Bytes;
@@ -96,7 +144,7 @@ impl HttpBody for Texts {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
-        self.0.poll_recv(context).map(|text| text.map(|text| Ok(Frame::data(text.into()))))
+        self.0.poll_recv(context).map(|text| text.map(|text| Ok(Frame::data(text))))
     }
 }
 

@@ -6,6 +6,7 @@ use axum::response::Response;
 use likewise_replica::query::all::{LikedPosts, LikesOfUser};
 use likewise_state::id::UserId;
 
+use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::access::Requester;
 use crate::http::answers::{LikedPost, LikedPostsAnswer, UserAnswer, non_default};
 use crate::http::body::json;
@@ -27,13 +28,16 @@ use crate::http::{Api, cursor};
 pub(crate) async fn read(
     State(api): State<Api>,
     requester: Requester,
+    visitor: Option<Visitor>,
     uri: Uri,
 ) -> Result<Response, ApiError> {
     let parameters = Parameters::parse(&uri, &["kind"])?;
     let user = segment(&uri, 2, "user")?;
     let (user, kind) = (UserId::new(&user)?, parameters.kind()?);
     requester.may_read_user(user)?;
-    let (likes, erased) = api.node.read_all(&LikesOfUser { user, kind }).await?;
+    let read =
+        async { api.node.read_all(&LikesOfUser { user, kind }).await.map_err(ApiError::Read) };
+    let (likes, erased) = in_turn(visitor.as_ref(), read).await?;
     // With shards, this node may not have heard of the erasure yet.
     let on_disk = erased.then(|| !api.node.state().is_erased(user) || api.node.has_on_disk(user));
     Ok(json(&UserAnswer { user: user.as_str(), kind: non_default(kind), likes, erased, on_disk }))
@@ -56,6 +60,7 @@ pub(crate) async fn read(
 pub(crate) async fn likes(
     State(api): State<Api>,
     requester: Requester,
+    visitor: Option<Visitor>,
     uri: Uri,
 ) -> Result<Response, ApiError> {
     let parameters = Parameters::parse(&uri, &["kind", "limit", "cursor"])?;
@@ -66,7 +71,9 @@ pub(crate) async fn likes(
     let after = parameters.text("cursor").map(cursor::time_and_id).transpose()?;
     let after = after.as_ref().map(|(at, post)| (*at, post.as_str()));
     // Fetch one more to find out whether there is a next page.
-    let mut posts = api.node.read_all(&LikedPosts { user, kind, after, limit: limit + 1 }).await?;
+    let query = LikedPosts { user, kind, after, limit: limit + 1 };
+    let read = async { api.node.read_all(&query).await.map_err(ApiError::Read) };
+    let mut posts = in_turn(visitor.as_ref(), read).await?;
     let next = cursor::cut(&mut posts, limit, |(post, at)| cursor::after_time(*at, post));
     let likes = posts.into_iter().map(|(post, at)| LikedPost { post, at: at.map(At) });
     Ok(json(&LikedPostsAnswer { likes: likes.collect(), next }))

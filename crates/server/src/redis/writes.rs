@@ -16,6 +16,7 @@ use likewise_state::value::Time;
 use tokio::time::timeout;
 
 use crate::audit;
+use crate::budgets::Exceeded;
 use crate::http::deletion;
 use crate::redis::commands::Run;
 use crate::redis::request::Arguments;
@@ -209,6 +210,12 @@ fn push_timed(writes: &mut Writes, like: Like<'_>, at: Time, condition: Option<C
 /// The error if the node of another shard was lost before it answered. Redis clients can't send a version.
 const OUTCOME_UNKNOWN: &str = "TRYAGAIN the node that had the write did not answer, and the outcome is unknown; retry, or \
                                read who likes the post";
+
+impl From<Exceeded> for CommandError {
+    fn from(exceeded: Exceeded) -> Self {
+        format!("TRYAGAIN {exceeded}").into()
+    }
+}
 
 /// The error if one write was not done.
 fn refused(refusal: &Refusal) -> CommandError {

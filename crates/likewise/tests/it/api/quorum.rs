@@ -59,11 +59,12 @@ fn a_like_at_any_level_is_visible_at_all_levels() {
         for reading in ["local", "quorum", "linearizable"] {
             let read = client.get(&format!("/v1/posts/{level}/likes/ann?consistency={reading}"));
             assert_eq!(read.untimed_json(), written(true, 3));
-            assert_eq!(read.header("etag"), Some("\"3\""));
+            assert!(read.header("etag").unwrap().starts_with("\"3-"));
         }
         // `seen` is ignored, because it may come from a write that never took effect.
         let ahead = client.get(&format!("{path}&seen=4"));
-        assert_eq!((ahead.untimed_json(), ahead.header("etag")), (written(true, 3), Some("\"3\"")));
+        assert_eq!(ahead.untimed_json(), written(true, 3));
+        assert_eq!(ahead.header("etag"), client.get(&path).header("etag"));
         let far = client.put(&format!("{path}&seen=2000")).problem(409, "seen-too-far");
         assert!(far.contains("2000"), "{far}");
         let heart = client.put(&format!("{path}&kind=heart")).json();

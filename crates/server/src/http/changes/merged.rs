@@ -16,7 +16,6 @@ use likewise_node::node::ReadError;
 use likewise_replica::query::streams::{self, NextRound, Position};
 use likewise_replica::shards::{OwnShard, Shard, Shards};
 use likewise_state::id::{PostId, UserId};
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
@@ -24,6 +23,7 @@ use super::filter::{Filter, kind};
 use super::id::EventId;
 use super::round::CHANGES_UNAVAILABLE;
 use super::{GapData, RETRY, UNKNOWN_CURSOR};
+use crate::budgets::visitor::REQUEST_WORK;
 use crate::http::Api;
 use crate::http::limits::{EVENT_HEARTBEAT, ROUND, STREAM_TIME_MAX, SUBSCRIBE_TIMEOUT};
 use crate::http::sse::{self, EventSender};
@@ -120,7 +120,7 @@ impl MergedStream {
     }
 
     /// Sends events until the client disconnects or this node shuts down.
-    pub(super) async fn run(mut self, to: EventSender, _open: (OwnedSemaphorePermit, OpenGuard)) {
+    pub(super) async fn run(mut self, to: EventSender, _open: OpenGuard) {
         let end = Instant::now() + STREAM_TIME_MAX;
         let mut sent = Instant::now();
         let mut stopping = std::pin::pin!(stopping(self.api.clone()));
@@ -130,6 +130,9 @@ impl MergedStream {
                     return;
                 }
                 sent = Instant::now();
+            }
+            if to.pace(REQUEST_WORK).await.is_err() {
+                return;
             }
             tokio::select! {
                 biased;

@@ -1,0 +1,44 @@
+//! Validates the budget of bytes, and the budgets of visitors.
+
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use likewise_server::budgets::VisitorLimits;
+
+use crate::config::error::{ConfigError, invalid};
+use crate::config::settings::Settings;
+use crate::config::size::size;
+
+/// The smallest budget of bytes. A visitor gets an eighth, which is the largest JSON body.
+const BUFFER_BYTES_MIN: u64 = 8 << 20;
+
+/// The times that `visitor-work-per-minute` can have. An hour is 60 cores.
+const WORK: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_hours(1);
+
+/// The budget for unfinished requests and unread responses. `default` applies unless it is set.
+pub(super) fn buffer_bytes_max(settings: &Settings, default: usize) -> Result<usize, ConfigError> {
+    let Some(value) = &settings.buffers_max else { return Ok(default) };
+    let bytes = size("buffers-max", value, BUFFER_BYTES_MIN)?;
+    Ok(usize::try_from(bytes).unwrap_or(usize::MAX))
+}
+
+pub(super) fn visitor(settings: &Settings) -> Result<VisitorLimits, ConfigError> {
+    let set = "it has a default";
+    let count = |setting, value: Option<u32>| match value.expect(set) {
+        0 => Err(invalid(setting, 0, "use 1 or more")),
+        count => Ok(count),
+    };
+    Ok(VisitorLimits {
+        changes_per_day: count("visitor-changes-per-day", settings.visitor_changes_per_day)?,
+        work_per_minute: work(settings.visitor_work_per_minute.as_deref().expect(set))?,
+        kinds_max: count("visitor-kinds-max", settings.visitor_kinds_max)?,
+        requests_max: count("visitor-requests-max", settings.visitor_requests_max)?,
+        streams_max: count("visitor-streams-max", settings.visitor_streams_max)?,
+    })
+}
+
+fn work(value: &str) -> Result<Duration, ConfigError> {
+    let time = humantime::parse_duration(value).ok().filter(|time| WORK.contains(time));
+    let remedy = "use a time from 1ms to 1h, such as 300ms";
+    time.ok_or_else(|| invalid("visitor-work-per-minute", value, remedy))
+}

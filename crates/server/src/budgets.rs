@@ -1,0 +1,161 @@
+//! Budgets, which keep one client from using up what all clients need. Both ports share them.
+//!
+//! A *visitor* is the user of a JWT. Anyone can become one, so visitors get only a part of the node:
+//!
+//! | module | bounds |
+//! |---|---|
+//! | [`pool`] | what clients hold at a time: bytes of bodies and unread responses, requests, streams |
+//! | [`visitor`], with [`bucket`] | what one visitor uses over time: changes, and the node's working time |
+//! | [`kinds`] | the kinds that one visitor adds to a post |
+//!
+//! [`accounts`] finds the budgets of a visitor. Each node counts separately, and forgets the counts when it stops.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use likewise_access::permission::Caller;
+
+use crate::budgets::accounts::Accounts;
+use crate::budgets::pool::{Lease, Pools, Resource};
+use crate::budgets::visitor::Visitor;
+use crate::http::ServeLimits;
+use crate::metrics::budgets::BudgetMetrics;
+
+pub(crate) mod pool;
+pub(crate) mod visitor;
+mod bucket;
+pub(crate) mod kinds;
+mod accounts;
+
+/// What one visitor may use of a node. No value is zero.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct VisitorLimits {
+    /// Likes and unlikes in a day, or at once. Any more get a 429.
+    pub changes_per_day: u32,
+    /// The node's working time in a minute, or at once. Beyond it, costly requests wait, then get a 429.
+    pub work_per_minute: Duration,
+    /// Kinds on one post. Beyond it, a kind that is new to the post gets a 409.
+    pub kinds_max: u32,
+    /// Requests in flight, and as many Redis connections. Any more get a 429.
+    pub requests_max: u32,
+    /// Open streams of changes, and as many streams of counts. Any more get a 429.
+    pub streams_max: u32,
+}
+
+impl Default for VisitorLimits {
+    fn default() -> Self {
+        Self {
+            changes_per_day: 20_000,
+            // Half a percent of a core. With more than one percent, a visitor could set the p99 of other clients.
+            work_per_minute: Duration::from_millis(300),
+            kinds_max: 100,
+            requests_max: 256,
+            streams_max: 32,
+        }
+    }
+}
+
+/// The budgets of a node. Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct Budgets(Arc<Shared>);
+
+struct Shared {
+    limits: VisitorLimits,
+    pools: Pools,
+    accounts: Accounts,
+    metrics: BudgetMetrics,
+}
+
+impl Budgets {
+    pub(crate) fn new(limits: &ServeLimits, metrics: BudgetMetrics) -> Self {
+        let pools = Pools::new(limits);
+        Self(Arc::new(Shared {
+            limits: limits.visitor,
+            pools,
+            accounts: Accounts::default(),
+            metrics,
+        }))
+    }
+
+    /// The visitor that a caller is. `None` for a token, which the operator trusts.
+    pub(crate) fn visitor(&self, caller: &Caller) -> Option<Visitor> {
+        let Caller::User(user) = caller else { return None };
+        Some(Visitor { budgets: self.clone(), account: self.0.accounts.of(user) })
+    }
+
+    /// Takes an amount of a resource, for a visitor or for another client.
+    pub(crate) fn lease(
+        &self,
+        resource: Resource,
+        visitor: Option<&Visitor>,
+        amount: usize,
+    ) -> Result<Lease, Exceeded> {
+        let mut lease = Lease::empty(self, resource, visitor);
+        lease.resize(amount)?;
+        Ok(lease)
+    }
+
+    /// Counts a refusal.
+    fn refuse(&self, exceeded: Exceeded) -> Exceeded {
+        self.0.metrics.count_refusal(exceeded.budget());
+        exceeded
+    }
+}
+
+/// The budget that a request exceeds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Exceeded {
+    #[error("the node is at its limit of {max} {resource}; retry in a second, or use another node")]
+    Pool { resource: Resource, max: usize },
+    #[error(
+        "the node is at its limit of {max} {resource} for all users with JWTs; retry in a second, or use another node"
+    )]
+    ShareOfVisitors { resource: Resource, max: usize },
+    #[error(
+        "one user can have {max} {resource}; finish others first, ask for less, or ask the operator to raise --{}",
+        resource.setting()
+    )]
+    ShareOfVisitor { resource: Resource, max: usize },
+    #[error(
+        "one user can make {max} changes a day; send fewer in {seconds} s, or ask the operator to raise \
+         --visitor-changes-per-day"
+    )]
+    Changes { max: u32, seconds: u32 },
+    #[error(
+        "the requests of one user can take {max:?} of the node's time a minute; retry in {seconds} s, or ask the \
+         operator to raise --visitor-work-per-minute"
+    )]
+    Work { max: Duration, seconds: u32 },
+    #[error(
+        "a user with {max} kinds on a post can't add a new kind to it; use a kind that the post has, or ask the \
+         operator to raise --visitor-kinds-max"
+    )]
+    Kinds { max: u32 },
+}
+
+impl Exceeded {
+    /// All values of the metric's label `budget`, so that each starts at zero.
+    pub(crate) const BUDGETS: [&str; 7] =
+        ["bytes", "requests", "connections", "streams", "changes", "work", "kinds"];
+
+    const fn budget(self) -> &'static str {
+        match self {
+            Self::Pool { resource, .. }
+            | Self::ShareOfVisitors { resource, .. }
+            | Self::ShareOfVisitor { resource, .. } => match resource {
+                Resource::Bytes => "bytes",
+                Resource::Requests => "requests",
+                Resource::RedisConnections => "connections",
+                Resource::ChangeStreams | Resource::CountStreams | Resource::MemberStreams => {
+                    "streams"
+                }
+            },
+            Self::Changes { .. } => "changes",
+            Self::Work { .. } => "work",
+            Self::Kinds { .. } => "kinds",
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,94 @@
+//! What each visitor has used. Accounts are found by a keyed hash, so they keep no id of an erased user.
+
+use std::collections::HashMap;
+use std::hash::{BuildHasher, RandomState};
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+use crate::budgets::bucket::Bucket;
+use crate::budgets::pool::Resource;
+
+/// The period of the budget of changes.
+pub(super) const DAY: Duration = Duration::from_hours(24);
+
+/// The period of the budget of work.
+pub(super) const MINUTE: Duration = Duration::from_mins(1);
+
+/// Accounts without an open request that a sweep keeps: those that have used the most. The others start anew. A sweep
+/// runs whenever as many accounts were added, so idle accounts take at most 5 MB.
+pub(super) const IDLE_MAX: usize = 8_192;
+
+/// What one visitor has used.
+pub(super) struct Account {
+    /// The amount of each resource in leases.
+    pub(super) held: Mutex<[usize; Resource::ALL.len()]>,
+    pub(super) changes: Bucket,
+    pub(super) work: Bucket,
+    /// Held during a costly read.
+    pub(super) turn: tokio::sync::Mutex<()>,
+    /// Held from the check of new kinds until they are written.
+    pub(super) kinds: tokio::sync::Mutex<()>,
+}
+
+#[derive(Default)]
+pub(super) struct Accounts {
+    hasher: RandomState,
+    table: Mutex<Table>,
+}
+
+#[derive(Default)]
+struct Table {
+    accounts: HashMap<u64, Arc<Account>>,
+    /// The number of accounts after the last sweep.
+    kept: usize,
+}
+
+impl Accounts {
+    pub(super) fn of(&self, user: &str) -> Arc<Account> {
+        let key = self.hasher.hash_one(user);
+        let mut table = self.table.lock();
+        if table.accounts.len() >= table.kept + IDLE_MAX {
+            table.sweep();
+        }
+        table.accounts.entry(key).or_insert_with(|| Arc::new(Account::new())).clone()
+    }
+
+    #[cfg(test)]
+    pub(super) fn len(&self) -> usize {
+        self.table.lock().accounts.len()
+    }
+}
+
+impl Table {
+    fn sweep(&mut self) {
+        let idle = self.accounts.iter().filter(|(_, account)| Arc::strong_count(account) == 1);
+        let mut idle: Vec<_> = idle.map(|(&key, account)| (account.full_at(), key)).collect();
+        idle.sort_unstable();
+        let now = Instant::now();
+        let full = idle.partition_point(|&(full_at, _)| full_at <= now);
+        for (_, key) in &idle[..full.max(idle.len().saturating_sub(IDLE_MAX))] {
+            self.accounts.remove(key);
+        }
+        self.kept = self.accounts.len();
+    }
+}
+
+impl Account {
+    fn new() -> Self {
+        Self {
+            held: Mutex::default(),
+            changes: Bucket::new(DAY),
+            work: Bucket::new(MINUTE),
+            turn: tokio::sync::Mutex::default(),
+            kinds: tokio::sync::Mutex::default(),
+        }
+    }
+
+    /// From when on the account is as good as new.
+    fn full_at(&self) -> Instant {
+        self.changes.full_at().max(self.work.full_at())
+    }
+}

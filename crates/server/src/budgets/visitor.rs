@@ -1,0 +1,133 @@
+//! The budgets of one visitor over time: changes, and work.
+//!
+//! Work is the node's time. Most requests cost about as much as their bytes, so their work is computed, and is the same
+//! on a busy node. Reads that depend on the number of likes are timed instead, which includes blocking threads and
+//! other shards: see [`in_turn`].
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use likewise_state::value::Time;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::budgets::accounts::{Account, DAY, MINUTE};
+use crate::budgets::{Budgets, Exceeded};
+use crate::http::rates::seconds;
+use crate::http::timestamp::now;
+
+/// The work of a request or a command without its bytes.
+pub(crate) const REQUEST_WORK: Duration = Duration::from_micros(20);
+
+/// The work to receive and parse a byte, or to produce and send one.
+const BYTE_WORK: Duration = Duration::from_nanos(10);
+
+/// How long a request waits for its turn, and then for the budget of work. If that is not enough, it is refused.
+const WAIT_MAX: Duration = Duration::from_secs(3);
+
+/// How long such a refusal waits, so that a client that retries at once causes little work too.
+const REFUSAL_DELAY: Duration = Duration::from_secs(1);
+
+/// The most that a failed read is charged. It has probably waited for a node that is down.
+const FAILURE_WORK_MAX: Duration = Duration::from_millis(10);
+
+/// The user of a JWT. Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct Visitor {
+    pub(super) budgets: Budgets,
+    pub(super) account: Arc<Account>,
+}
+
+impl Visitor {
+    /// Takes all of these changes from the budget, or none.
+    pub(crate) fn take_changes(&self, changes: usize) -> Result<(), Exceeded> {
+        let max = self.budgets.0.limits.changes_per_day;
+        let amount = DAY / max * u32::try_from(changes).unwrap_or(u32::MAX);
+        let exceeded = |debt: Duration| Exceeded::Changes { max, seconds: seconds(debt.min(DAY)) };
+        let taken = self.account.changes.take(amount, Duration::ZERO);
+        taken.map(|_| ()).map_err(|debt| self.budgets.refuse(exceeded(debt)))
+    }
+
+    /// Waits until the budget has the work of a request of this size, and takes it.
+    pub(crate) async fn pace(&self, bytes: usize) -> Result<(), Exceeded> {
+        self.take_work(REQUEST_WORK + work_of(bytes)).await
+    }
+
+    /// Waits until the budget has this work, and takes it.
+    pub(crate) async fn take_work(&self, work: Duration) -> Result<(), Exceeded> {
+        // No request is too large for a full budget.
+        match self.account.work.take(self.refill_time(work).min(MINUTE), WAIT_MAX) {
+            Ok(Duration::ZERO) => Ok(()),
+            Ok(debt) => {
+                sleep(debt).await;
+                Ok(())
+            }
+            Err(debt) => {
+                sleep(REFUSAL_DELAY).await;
+                Err(self.overworked(debt))
+            }
+        }
+    }
+
+    /// Charges work that is done.
+    pub(crate) fn charge(&self, work: Duration) {
+        self.account.work.overdraw(self.refill_time(work));
+    }
+
+    /// Charges the bytes of a response.
+    pub(crate) fn charge_bytes(&self, bytes: usize) {
+        self.charge(work_of(bytes));
+    }
+
+    /// How long the budget of work is still overdrawn.
+    pub(crate) fn debt(&self) -> Duration {
+        self.account.work.debt()
+    }
+
+    fn refill_time(&self, work: Duration) -> Duration {
+        MINUTE.mul_f64(work.div_duration_f64(self.budgets.0.limits.work_per_minute))
+    }
+
+    fn overworked(&self, debt: Duration) -> Exceeded {
+        let max = self.budgets.0.limits.work_per_minute;
+        self.budgets.refuse(Exceeded::Work { max, seconds: seconds(debt) })
+    }
+}
+
+/// Runs a read that may be costly. Those of a visitor run one at a time, and are charged with their duration.
+pub(crate) async fn in_turn<T, E: From<Exceeded>>(
+    visitor: Option<&Visitor>,
+    read: impl Future<Output = Result<T, E>>,
+) -> Result<T, E> {
+    let Some(visitor) = visitor else { return read.await };
+    let turn = timeout(WAIT_MAX, visitor.account.turn.lock()).await;
+    let _turn = turn.map_err(|_| visitor.overworked(visitor.debt()))?;
+    visitor.take_work(REQUEST_WORK).await?;
+    let mut bill = Bill { visitor, work: visitor.budgets.0.limits.work_per_minute };
+    let began = Instant::now();
+    let result = read.await;
+    bill.work =
+        if result.is_ok() { began.elapsed() } else { began.elapsed().min(FAILURE_WORK_MAX) };
+    result
+}
+
+/// Charges a read even if its client disconnects. The read then goes on for an unknown time, on a blocking thread or in
+/// another shard, so it costs the budget of a minute.
+struct Bill<'a> {
+    visitor: &'a Visitor,
+    work: Duration,
+}
+
+impl Drop for Bill<'_> {
+    fn drop(&mut self) {
+        self.visitor.charge(self.work);
+    }
+}
+
+/// The time of a like that a visitor has dated. A future like would stay at the top of lists.
+pub(crate) fn at_latest_now(at: Time) -> Time {
+    Time::new(now()).map_or(at, |now| at.min(now))
+}
+
+fn work_of(bytes: usize) -> Duration {
+    BYTE_WORK * u32::try_from(bytes).unwrap_or(u32::MAX)
+}
