@@ -7,6 +7,7 @@
 //! The TLS handshake runs in the task of its connection, so a slow one delays no other. It counts towards the
 //! limit of open connections.
 
+use std::fmt::Display;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::pin::{Pin, pin};
@@ -210,7 +211,7 @@ pub(crate) async fn serve_stream(
 
 /// Serves a connection of either version of HTTP until it ends, or until it should close and the requests in flight are
 /// finished. Then it is dropped if it `is_overdue`.
-pub(crate) async fn serve_until_close<C: Future<Output = hyper::Result<()>>>(
+pub(crate) async fn serve_until_close<C: Future<Output = Result<(), impl Display>>>(
     connection: C,
     graceful_shutdown: fn(Pin<&mut C>),
     should_close: impl Future<Output = ()>,
@@ -235,8 +236,8 @@ pub(crate) async fn serve_until_close<C: Future<Output = hyper::Result<()>>>(
 }
 
 /// Notes the address of the client that sent a request, if the middleware needs it.
-pub(crate) fn note_client(
-    request: &mut hyper::Request<Incoming>,
+pub(crate) fn note_client<B>(
+    request: &mut hyper::Request<B>,
     proxies: Option<&TrustedProxies>,
     arrival: Arrival,
 ) {

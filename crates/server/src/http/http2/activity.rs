@@ -1,54 +1,60 @@
-//! What an HTTP/2 connection is used for. hyper has no idle time for HTTP/2, and doesn't say when a connection is idle.
+//! What an HTTP/2 connection is used for, which decides when it is pinged and when it is closed.
 
-use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use axum::body::{Body, HttpBody};
-use axum::response::Response;
-use bytes::Bytes;
-use hyper::body::{Frame, SizeHint};
-use hyper::rt::{Sleep, Timer};
 use parking_lot::Mutex;
+use tokio::sync::Notify;
 use tokio::time::{Instant, sleep_until};
+
+use crate::http::http2::EVENT_STREAMS_MAX;
 
 /// Bytes of a PING frame, the longest one that an idle connection sends: in answer to that of the client.
 const PING_BYTES: usize = 17;
 
-/// The requests of one connection. Cheap to clone.
-#[derive(Clone)]
-pub(super) struct Activity(Arc<Mutex<State>>);
+/// The requests of one connection.
+pub(super) struct Activity {
+    state: Mutex<State>,
+    crowded: Notify,
+}
 
 struct State {
     /// Requests whose response is not complete.
     open: usize,
-    /// When the first of them arrived; without any, when the last part of a response was sent.
+    /// How many of them are event streams.
+    event_streams: usize,
+    /// Without open requests: when the last part of a response was sent.
     since: Instant,
+    /// When the client last sent something.
+    received: Instant,
     /// Whether there was a request.
     is_used: bool,
 }
 
 impl Activity {
     /// A new connection.
-    pub(super) fn new() -> Self {
-        Self(Arc::new(Mutex::new(State { open: 0, since: Instant::now(), is_used: false })))
+    pub(super) fn new() -> Arc<Self> {
+        let now = Instant::now();
+        let state = State { open: 0, event_streams: 0, since: now, received: now, is_used: false };
+        Arc::new(Self { state: Mutex::new(state), crowded: Notify::new() })
     }
 
     /// Notes a request. It is open until the returned value is dropped.
-    pub(super) fn open(&self) -> OpenRequest {
-        let mut state = self.0.lock();
-        if state.open == 0 {
-            state.since = Instant::now();
-        }
+    pub(super) fn open(self: &Arc<Self>) -> OpenRequest {
+        let mut state = self.state.lock();
         state.open += 1;
         state.is_used = true;
-        OpenRequest(self.clone())
+        OpenRequest { activity: self.clone(), is_event_stream: false }
     }
 
-    /// Notes that this many bytes were sent. hyper buffers the end of a response, and a slow client may need long for it.
+    /// Notes that the client has sent something.
+    pub(super) fn received(&self) {
+        self.state.lock().received = Instant::now();
+    }
+
+    /// Notes that this many bytes were sent. h2 buffers the end of a response, and a slow client may need long for it.
     pub(super) fn sent(&self, bytes: usize) {
-        let mut state = self.0.lock();
+        let mut state = self.state.lock();
         if state.open == 0 && state.is_used && bytes > PING_BYTES {
             state.since = Instant::now();
         }
@@ -61,7 +67,7 @@ impl Activity {
         loop {
             let now = Instant::now();
             let end = {
-                let state = self.0.lock();
+                let state = self.state.lock();
                 match (state.open, state.is_used) {
                     (0, false) => state.since + unused,
                     (0, true) => state.since.max(begin) + used,
@@ -76,100 +82,52 @@ impl Activity {
         }
     }
 
-    /// Since when requests are open, if any are.
-    fn busy_since(&self) -> Option<Instant> {
-        let state = self.0.lock();
-        (state.open > 0).then_some(state.since)
+    /// Waits until a client with open requests has sent nothing for `time`.
+    pub(super) async fn silent(&self, time: Duration) {
+        loop {
+            let now = Instant::now();
+            let end = {
+                let state = self.state.lock();
+                if state.open > 0 { state.received + time } else { now + time }
+            };
+            if end <= now {
+                return;
+            }
+            sleep_until(end).await;
+        }
+    }
+
+    /// Waits until [`EVENT_STREAMS_MAX`] event streams are open.
+    pub(super) async fn crowded(&self) {
+        self.crowded.notified().await;
     }
 }
 
 /// A request whose response is not complete.
-pub(super) struct OpenRequest(Activity);
+pub(super) struct OpenRequest {
+    activity: Arc<Activity>,
+    is_event_stream: bool,
+}
 
 impl OpenRequest {
-    /// Keeps the request open until the end of this response.
-    pub(super) fn until_end_of(self, response: Response) -> hyper::Response<OpenBody> {
-        response.map(|body| OpenBody { body, _open: self })
+    /// Notes that the response is an event stream.
+    pub(super) fn note_event_stream(&mut self) {
+        self.is_event_stream = true;
+        let mut state = self.activity.state.lock();
+        state.event_streams += 1;
+        if state.event_streams == EVENT_STREAMS_MAX {
+            self.activity.crowded.notify_one();
+        }
     }
 }
 
 impl Drop for OpenRequest {
     fn drop(&mut self) {
-        let mut state = self.0.0.lock();
+        let mut state = self.activity.state.lock();
         state.open -= 1;
+        state.event_streams -= usize::from(self.is_event_stream);
         if state.open == 0 {
             state.since = Instant::now();
-        }
-    }
-}
-
-/// The body of a response, whose request is open until it is dropped.
-pub(super) struct OpenBody {
-    body: Body,
-    _open: OpenRequest,
-}
-
-impl HttpBody for OpenBody {
-    type Data = Bytes;
-    type Error = axum::Error;
-
-    fn poll_frame(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
-        Pin::new(&mut self.body).poll_frame(context)
-    }
-
-    fn is_end_stream(&self) -> bool {
-        self.body.is_end_stream()
-    }
-
-    fn size_hint(&self) -> SizeHint {
-        self.body.size_hint()
-    }
-}
-
-/// The clock for hyper's pings, which only runs while requests are open. hyper would also ping idle connections, and
-/// close those of clients that read nothing between two requests.
-pub(super) struct PingTimer(pub(super) Activity);
-
-impl Timer for PingTimer {
-    fn sleep(&self, duration: Duration) -> Pin<Box<dyn Sleep>> {
-        let sleep = Box::pin(tokio::time::sleep(duration));
-        Box::pin(BusySleep { sleep, duration, activity: self.0.clone() })
-    }
-
-    fn sleep_until(&self, deadline: std::time::Instant) -> Pin<Box<dyn Sleep>> {
-        self.sleep(deadline.saturating_duration_since(self.now()))
-    }
-
-    fn now(&self) -> std::time::Instant {
-        Instant::now().into()
-    }
-}
-
-/// Ends once requests have been open for the whole duration.
-struct BusySleep {
-    sleep: Pin<Box<tokio::time::Sleep>>,
-    duration: Duration,
-    activity: Activity,
-}
-
-impl Sleep for BusySleep {}
-
-impl Future for BusySleep {
-    type Output = ();
-
-    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
-        loop {
-            ready!(self.sleep.as_mut().poll(context));
-            // hyper polls again when a request arrives.
-            let Some(since) = self.activity.busy_since() else { return Poll::Pending };
-            let end = since + self.duration;
-            if end <= Instant::now() {
-                return Poll::Ready(());
-            }
-            self.sleep.as_mut().reset(end);
         }
     }
 }
