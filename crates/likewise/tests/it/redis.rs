@@ -2,6 +2,7 @@
 
 mod access;
 mod audit;
+mod budgets;
 mod client;
 mod clients;
 mod comparison;

@@ -15,6 +15,8 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::task::coop::consume_budget;
 use tokio::time::timeout;
 
+use crate::budgets::Exceeded;
+use crate::budgets::pool::Lease;
 use crate::metrics::redis::QueuedBytes;
 use crate::redis::limits::{
     CLOSE_TIME, IDLE_BUFFER_BYTES_MAX, QUEUE_BYTES_MAX, QUEUES_BYTES_MAX, READ_BYTES,
@@ -22,7 +24,7 @@ use crate::redis::limits::{
 };
 use crate::redis::lists::List;
 use crate::redis::request::{ProtocolError, Requests};
-use crate::redis::session::{Next, Session};
+use crate::redis::session::{CommandError, Next, Session};
 use crate::redis::transaction::Queue;
 
 struct Connection<S> {
@@ -38,6 +40,10 @@ struct Connection<S> {
     /// Whether all written replies have left the buffer of the stream. TLS has one.
     is_flushed: bool,
     queued: QueuedBytes,
+    /// The memory of an incomplete command.
+    input_lease: Option<Lease>,
+    /// The memory of a long queue of replies, unless the client is trusted.
+    reply_lease: Option<Lease>,
 }
 
 /// What a client has done.
@@ -65,6 +71,8 @@ pub(crate) async fn serve(
         has_ended: false,
         sends_ahead: false,
         is_flushed: true,
+        input_lease: None,
+        reply_lease: None,
     };
     loop {
         let is_open = tokio::select! {
@@ -89,6 +97,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
             if self.session.replies.queued().is_empty() {
                 self.session.replies.shrink_to(IDLE_BUFFER_BYTES_MAX);
                 self.queued.set(0);
+                self.reply_lease = None;
             }
         }
         Ok(!self.has_ended)
@@ -129,11 +138,31 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
             self.make_room().await?;
         }
         self.session.flush().await;
-        self.input.advance(self.requests.forget());
-        if self.input.is_empty() && self.input.capacity() > IDLE_BUFFER_BYTES_MAX {
+        if let Err(exceeded) = self.keep_incomplete_command() {
+            // The connection must close, because the start of the next command is unknown.
             self.input = BytesMut::new();
+            self.requests = Requests::default();
+            self.session.fail(&CommandError::from(exceeded)).await;
+            return Ok(false);
         }
         Ok(true)
+    }
+
+    /// Frees the memory of the commands that are done, and leases that of the rest.
+    fn keep_incomplete_command(&mut self) -> Result<(), Exceeded> {
+        let is_large = self.input.capacity() > IDLE_BUFFER_BYTES_MAX;
+        let done = self.requests.forget();
+        self.input.advance(done);
+        if is_large && done > 0 {
+            self.input = BytesMut::from(&self.input[..]);
+        }
+        // The lease is replaced and not resized, because `AUTH` may have changed its owner.
+        self.input_lease = None;
+        if !self.input.is_empty() {
+            let bytes = self.input.len() + self.requests.parsed_bytes();
+            self.input_lease = Some(self.session.lease(bytes)?);
+        }
+        Ok(())
     }
 
     /// Runs all commands of a transaction, even after one that closes the connection. Returns whether it stays open.
@@ -164,6 +193,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
     /// Pauses the commands while many replies are queued, unless the client is still sending.
     async fn make_room(&mut self) -> io::Result<()> {
         while self.session.replies.queued().len() >= REPLY_BYTES_MAX {
+            self.lease_replies().map_err(io::Error::other)?;
             if !self.sends_ahead || self.is_full() {
                 let may_read = !self.sends_ahead && !self.has_ended;
                 if self.wait(may_read).await? == Event::Sent {
@@ -172,6 +202,17 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
             } else if !self.has_taken().await? {
                 break;
             }
+        }
+        Ok(())
+    }
+
+    /// Leases the memory of the replies. They exist already, so only a disconnect can free it.
+    ///
+    /// Trusted clients have [`QUEUES_BYTES_MAX`] instead: their pipelines must not fail because others use the budget.
+    fn lease_replies(&mut self) -> Result<(), Exceeded> {
+        self.reply_lease = None;
+        if !self.session.is_trusted() {
+            self.reply_lease = Some(self.session.lease(self.session.replies.capacity())?);
         }
         Ok(())
     }
@@ -242,6 +283,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
                 return Poll::Ready(Err(io::ErrorKind::WriteZero.into()));
             }
             replies.forget(sent);
+            if let Some(visitor) = self.session.visitor() {
+                visitor.charge_bytes(sent);
+            }
             self.is_flushed = false;
             return Poll::Ready(Ok(true));
         }

@@ -7,6 +7,7 @@ use likewise_replica::query::scans::ScanLikers;
 use likewise_state::combined::Combination;
 use likewise_state::id::{Kind, PostId};
 
+use crate::budgets::pool::{Lease, Resource};
 use crate::metrics::redis::QueuedBytes;
 use crate::redis::limits::{FETCHED_BYTES_MAX, FETCHED_LISTS_BYTES_MAX};
 use crate::redis::reply::Replies;
@@ -19,12 +20,17 @@ pub(crate) struct Fetched {
     /// The memory that the command needs for them.
     bytes: usize,
     queued: QueuedBytes,
+    /// The same memory in the share of a visitor.
+    lease: Option<Lease>,
 }
 
 impl Fetched {
     pub(crate) fn new(session: &Session) -> Self {
         let queued = QueuedBytes::new(&session.api.metrics.redis);
-        Self { len: 0, pages: VecDeque::new(), bytes: 0, queued }
+        let lease = session
+            .visitor()
+            .map(|visitor| Lease::empty(&session.api.budgets, Resource::Bytes, Some(visitor)));
+        Self { len: 0, pages: VecDeque::new(), bytes: 0, queued, lease }
     }
 
     /// The number of members.
@@ -52,6 +58,9 @@ impl Fetched {
     pub(crate) fn grow(&mut self, bytes: usize) -> Result<(), CommandError> {
         self.bytes += bytes;
         self.queued.set(self.bytes);
+        if let Some(lease) = &mut self.lease {
+            lease.resize(self.bytes)?;
+        }
         if self.bytes > FETCHED_BYTES_MAX {
             return Err(format!(
                 "ERR the list is larger than {} MiB, the limit for posts of other shards; read it in parts with SSCAN or \

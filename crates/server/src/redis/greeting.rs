@@ -109,7 +109,7 @@ impl Session {
         }
         // A token that is not UTF-8 can't be valid.
         let token = std::str::from_utf8(token).unwrap_or_default();
-        self.authenticate(token).map_err(|denial| self.denied("WRONGPASS", &denial))
+        self.authenticate(token)
     }
 
     pub(crate) fn select(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {

@@ -11,8 +11,9 @@ pub(crate) const ARGUMENT_BYTES_MAX: usize = 1 << 20;
 /// Bytes of one command. More are a protocol error. A like as 300,000 users at once takes 16 MB.
 pub(crate) const COMMAND_BYTES_MAX: usize = 16 << 20;
 
-/// Bytes of the commands between `MULTI` and `EXEC`: a million likes. More are an error that aborts the transaction.
-pub(crate) const TRANSACTION_BYTES_MAX: usize = 64 << 20;
+/// The divisor of `--buffers-max` that gives the bytes of one transaction; the rest is for other requests. More are an
+/// error that aborts the transaction.
+pub(crate) const TRANSACTION_PART: usize = 2;
 
 /// Arguments of a command from an unauthenticated client. More are a protocol error.
 pub(crate) const UNAUTHENTICATED_ARGUMENTS_MAX: usize = 10;

@@ -10,7 +10,7 @@
 use std::ops::Range;
 
 use crate::redis::limits::{
-    ARGUMENT_BYTES_MAX, ARGUMENTS_MAX, COMMAND_BYTES_MAX, LINE_BYTES_MAX,
+    ARGUMENT_BYTES_MAX, ARGUMENTS_MAX, COMMAND_BYTES_MAX, IDLE_BUFFER_BYTES_MAX, LINE_BYTES_MAX,
     UNAUTHENTICATED_ARGUMENT_BYTES_MAX, UNAUTHENTICATED_ARGUMENTS_MAX,
 };
 
@@ -97,12 +97,21 @@ impl Requests {
             self.begin(self.at);
         }
         let gone = self.start;
+        if gone == 0 {
+            return 0;
+        }
+        self.arguments.shrink_to(IDLE_BUFFER_BYTES_MAX / size_of::<Range<usize>>());
         self.start = 0;
         self.at -= gone;
         for range in &mut self.arguments {
             *range = range.start - gone..range.end - gone;
         }
         gone
+    }
+
+    /// The memory that the parsed arguments of the current command take.
+    pub(crate) const fn parsed_bytes(&self) -> usize {
+        size_of_val(self.arguments.as_slice())
     }
 
     fn begin(&mut self, at: usize) {

@@ -8,6 +8,9 @@ use likewise_access::permission::{Caller, RequiredPermission};
 use rand::SeedableRng;
 use rand::rngs::SmallRng;
 
+use crate::budgets::Exceeded;
+use crate::budgets::pool::{Lease, Resource};
+use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::Api;
 use crate::redis::commands::{Acl, Command, Run};
 use crate::redis::connected::Connected;
@@ -49,6 +52,8 @@ struct Login {
     token: String,
     caller: Caller,
     checked: Instant,
+    /// For a JWT: the budgets of its user, and this connection in them.
+    visitor: Option<(Visitor, Lease)>,
 }
 
 /// The text of an error reply, starting with its code.
@@ -80,6 +85,27 @@ impl Session {
         self.login.is_none() && !self.api.access.is_open()
     }
 
+    /// The visitor that the client has authenticated as.
+    pub(crate) fn visitor(&self) -> Option<&Visitor> {
+        self.login.as_ref()?.visitor.as_ref().map(|(visitor, _)| visitor)
+    }
+
+    /// Whether the client has a token of the operator, or needs none.
+    pub(crate) fn is_trusted(&self) -> bool {
+        self.visitor().is_none() && !self.must_authenticate()
+    }
+
+    /// Takes bytes from the budget of the node.
+    pub(crate) fn lease(&self, bytes: usize) -> Result<Lease, Exceeded> {
+        let budgets = &self.api.budgets;
+        if self.must_authenticate() {
+            // All such clients share the part of one visitor. No user has the empty id.
+            let anonymous = budgets.visitor(&Caller::User(String::new()));
+            return budgets.lease(Resource::Bytes, anonymous.as_ref(), bytes);
+        }
+        budgets.lease(Resource::Bytes, self.visitor(), bytes)
+    }
+
     /// Runs or queues one command. Its reply may be pending until [`Self::flush`].
     pub(crate) async fn run(&mut self, arguments: Arguments<'_>) -> Next {
         if self.replies.wanted == Wanted::AllButThis {
@@ -90,7 +116,14 @@ impl Session {
         if self.replies.wanted == Wanted::AllButNext {
             self.replies.wanted = Wanted::AllButThis;
         }
-        let command = match self.find_command(arguments) {
+        let mut found = self.find_command(arguments);
+        if let Some(visitor) = self.visitor()
+            && let Err(exceeded) = visitor.pace(arguments.from(0).map(<[u8]>::len).sum()).await
+            && found.as_ref().is_ok_and(|command| !command.must_not_fail())
+        {
+            found = Err(exceeded.into());
+        }
+        let command = match found {
             Ok(command) => command,
             Err(error) => return self.reject(arguments, &error).await,
         };
@@ -118,7 +151,13 @@ impl Session {
             }
             _ => {
                 self.flush().await;
-                self.answer(command.run, arguments).await
+                match self.visitor().filter(|_| command.acl == Acl::Read).cloned() {
+                    None => self.answer(command.run, arguments).await,
+                    // Boxing keeps the future of each connection small.
+                    Some(visitor) => {
+                        Box::pin(in_turn(Some(&visitor), self.answer(command.run, arguments))).await
+                    }
+                }
             }
         };
         match done {
@@ -240,15 +279,21 @@ impl Session {
     /// Returns the authenticated caller. Checks the token again if the last check is too old.
     fn caller(&mut self) -> Result<&Caller, CommandError> {
         let now = Instant::now();
-        let is_stale = |login: &Login| now.duration_since(login.checked) >= TOKEN_TIME;
-        if let Some(token) = self.login.as_ref().filter(|it| is_stale(it)).map(|it| &it.token) {
-            let token = token.clone();
-            self.authenticate(&token).map_err(|denial| {
-                if denial != Denial::KeysUnavailable {
-                    self.login = None;
+        if let Some(login) = &mut self.login
+            && now.duration_since(login.checked) >= TOKEN_TIME
+        {
+            match self.api.access.caller(&login.token) {
+                Ok(caller) => {
+                    login.caller = caller;
+                    login.checked = now;
                 }
-                self.denied("NOAUTH", &denial)
-            })?;
+                Err(denial) => {
+                    if denial != Denial::KeysUnavailable {
+                        self.login = None;
+                    }
+                    return Err(self.denied("NOAUTH", &denial));
+                }
+            }
         }
         match &self.login {
             Some(login) => Ok(&login.caller),
@@ -260,10 +305,22 @@ impl Session {
     }
 
     /// Authenticates the client with a token.
-    pub(crate) fn authenticate(&mut self, token: &str) -> Result<(), Denial> {
-        let caller = self.api.access.caller(token)?;
+    pub(crate) fn authenticate(&mut self, token: &str) -> Result<(), CommandError> {
+        let caller =
+            self.api.access.caller(token).map_err(|denial| self.denied("WRONGPASS", &denial))?;
         debug_assert!(caller.has(RequiredPermission::Public));
-        self.login = Some(Login { token: token.to_owned(), caller, checked: Instant::now() });
+        let budgets = &self.api.budgets;
+        let visitor = if let Some(login) = self.login.take_if(|login| login.caller == caller) {
+            // A renewed JWT needs no second connection.
+            login.visitor
+        } else if let Some(visitor) = budgets.visitor(&caller) {
+            let connection = budgets.lease(Resource::RedisConnections, Some(&visitor), 1)?;
+            Some((visitor, connection))
+        } else {
+            None
+        };
+        self.login =
+            Some(Login { token: token.to_owned(), caller, checked: Instant::now(), visitor });
         Ok(())
     }
 

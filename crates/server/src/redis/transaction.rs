@@ -3,8 +3,9 @@
 //! Many clients wrap their pipelines in a transaction. As in Redis, no command runs unless all were accepted. Unlike in
 //! Redis, there is no isolation: other clients read and write while the commands run.
 
+use crate::budgets::pool::{Lease, Resource};
 use crate::redis::commands::{Command, Run};
-use crate::redis::limits::TRANSACTION_BYTES_MAX;
+use crate::redis::limits::TRANSACTION_PART;
 use crate::redis::reply::Replies;
 use crate::redis::request::{Arguments, Bounds, Requests};
 use crate::redis::session::{CommandError, Next, Session};
@@ -18,27 +19,32 @@ pub(crate) enum Transaction {
 }
 
 /// The commands of a transaction.
-#[derive(Default)]
 pub(crate) struct Queue {
     /// The commands as on the wire, where they take less memory than their parsed arguments.
     encoded: Replies,
     len: usize,
     parser: Requests,
+    lease: Lease,
 }
 
 impl Queue {
-    fn push(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {
+    fn new(lease: Lease) -> Self {
+        Self { encoded: Replies::default(), len: 0, parser: Requests::default(), lease }
+    }
+
+    fn push(&mut self, arguments: Arguments<'_>, bytes_max: usize) -> Result<(), CommandError> {
         self.encoded.list(arguments.len());
         arguments.from(0).for_each(|argument| self.encoded.text(argument));
         self.len += 1;
-        if self.encoded.queued().len() > TRANSACTION_BYTES_MAX {
+        let bytes = self.encoded.queued().len();
+        if bytes > bytes_max {
             return Err(format!(
-                "ERR the transaction is larger than {} MiB; split it, or use a pipeline without MULTI",
-                TRANSACTION_BYTES_MAX >> 20
+                "ERR the transaction is larger than {bytes_max} bytes; split it, use a pipeline without MULTI, or raise \
+                 --buffers-max"
             )
             .into());
         }
-        Ok(())
+        Ok(self.lease.resize(bytes)?)
     }
 
     /// Returns the commands one by one, in their order.
@@ -55,7 +61,8 @@ impl Session {
         if self.transaction.is_some() {
             return Err("ERR MULTI calls can not be nested".into());
         }
-        self.transaction = Some(Transaction::Open(Box::default()));
+        let lease = Lease::empty(&self.api.budgets, Resource::Bytes, self.visitor());
+        self.transaction = Some(Transaction::Open(Box::new(Queue::new(lease))));
         self.replies.word("OK");
         Ok(())
     }
@@ -105,7 +112,7 @@ impl Session {
             );
         }
         if let Some(Transaction::Open(queue)) = &mut self.transaction {
-            queue.push(arguments)?;
+            queue.push(arguments, self.api.limits.buffer_bytes_max / TRANSACTION_PART)?;
         }
         self.replies.word("QUEUED");
         Ok(())

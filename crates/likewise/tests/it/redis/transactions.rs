@@ -113,15 +113,18 @@ fn a_transaction_that_disconnects_its_client_runs_to_the_end() {
 
 #[test]
 fn a_transaction_beyond_the_limit_is_aborted() {
-    let node = node(&[]);
+    let node = node(&["--buffers-max", "8MiB"]);
     let mut client = Client::of(&node);
     assert_eq!(["MULTI", "SADD p ann"].map(|line| client.say(line)), ["+OK", "+QUEUED"]);
     let echo = command(&["ECHO", &"x".repeat(1 << 20)]);
-    for mebibytes in 1..=65 {
+    for mebibytes in 1..=5 {
         client.send(&echo);
         let reply = client.reply().to_string();
-        let expected =
-            if mebibytes == 64 { "-ERR the transaction is larger than 64 MiB" } else { "+QUEUED" };
+        let expected = if mebibytes == 4 {
+            "-ERR the transaction is larger than 4194304 bytes"
+        } else {
+            "+QUEUED"
+        };
         assert!(reply.starts_with(expected), "{mebibytes}: {reply}");
     }
     assert!(client.say("EXEC").starts_with("-EXECABORT "));
