@@ -72,7 +72,7 @@ async fn an_invalid_file_is_tried_once_per_change_and_changes_nothing() {
         reloader.check(false);
         reloader.check(false);
         assert_eq!((*number.now(), reloader.stale().get()), (1, 1), "{bad:?}");
-        let Source::Files { loaded, .. } = &reloader.watched[0].source else { unreachable!() };
+        let loaded = &reloader.watched[0].loaded;
         assert_eq!(*loaded, marks(std::slice::from_ref(&file)), "{bad:?}");
     }
     std::fs::remove_file(&file).unwrap();
