@@ -49,6 +49,18 @@ fn collect_points(folder: &Path, points: &mut BTreeSet<String>) {
 }
 
 #[test]
+fn shipped_crates_do_not_depend_on_the_mistakes() {
+    let is_in_tree_of = |package: &str| {
+        let tree = ["tree", "--edges", "no-dev", "--all-features", "--package", package];
+        let output = Command::new(env!("CARGO")).args(tree).output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        String::from_utf8_lossy(&output.stdout).contains("likewise-mistakes v")
+    };
+    assert!(is_in_tree_of("likewise-sim"));
+    assert!(!is_in_tree_of("likewise") && !is_in_tree_of("likewise-lab"));
+}
+
+#[test]
 fn an_unknown_mistake_is_refused() {
     let output =
         Command::new(SIMULATOR).args(["--runs", "1", "--mistake", "none"]).output().unwrap();
