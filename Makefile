@@ -37,7 +37,7 @@ image: ## Build the container image
 
 lab: ## Make the lab, a web page that runs the protocol in a browser. Once before: rustup target add wasm32-unknown-unknown
 	$(CARGO_FOR_WASM) build --profile lab --target wasm32-unknown-unknown --package likewise-lab --lib
-	cargo run --quiet --package likewise-lab --example page -- target/wasm32-unknown-unknown/lab/likewise_lab.wasm target/lab/likewise.html
+	cargo run --quiet --example page -- target/wasm32-unknown-unknown/lab/likewise_lab.wasm target/lab/likewise.html
 
 package: ## Make the files of a release: archive, Debian package, SBOM and checksums
 	deploy/package/build
@@ -52,9 +52,7 @@ verify: ## Run all tests, also the long ones: simulator, model checker, browser,
 	cargo test --workspace
 
 lint: ## Check format and lints
-	cargo fmt --all --check
-	cargo clippy --workspace --all-targets -- -D warnings
-	.ci/pages
+	.ci/run lint
 
 screenshots: lab ## Take the pictures of the documentation anew, in Chromium; needs img2webp
 	rm -f target/screenshots/split-*.png

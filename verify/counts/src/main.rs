@@ -79,6 +79,9 @@ fn compare(filters: &[String]) -> Result<bool, String> {
         return Ok(passed);
     }
     println!("\nThe baseline was measured with {}, but this is {here}.", baseline.toolchain);
+    if std::env::var_os("CI").is_some() {
+        return Err("CI must compare the counts; use that toolchain, or update the baseline".into());
+    }
     println!("Counts of different toolchains can't be compared, so this run passes.");
     Ok(true)
 }

@@ -1,0 +1,132 @@
+# shellcheck shell=bash disable=SC2034 # .ci/run reads the lists.
+# The stages of .ci/run: a function `stage_NAME` for each.
+#
+# Compiling takes most of the time. Cargo compiles a crate again for other features, and `-p` often changes those, so tests
+# are selected by their target. `cargo test` and `cargo test --workspace` share features: see verify/harness/Cargo.toml.
+
+# In the order in which they run: first those that need the least compiling.
+change=(hooks dependencies lint test smoke examples clusters drills pages verify benchmarks counts simulator)
+release=(manifests proxies clients redis-clients http2-clients package image kubernetes)
+# These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
+computing=(counts simulator)
+
+# Compiles for a stage while earlier ones run.
+build_ahead() {
+    case $1 in
+        smoke | examples | clusters | drills) use_optimized_binary ;;
+        pages) use_optimized_binary && .ci/lab ;;
+    esac
+}
+
+# The binary of the README's run command.
+use_optimized_binary() {
+    [ -n "${LIKEWISE_BINARY:-}" ] || cargo build --release --bin likewise
+    use_binary target/release/likewise
+}
+
+# The binary of a release, with link-time optimization.
+use_release_binary() {
+    [ -n "${LIKEWISE_BINARY:-}" ] || deploy/package/binary
+    use_binary target/dist/likewise
+}
+
+use_binary() {
+    LIKEWISE_BINARY=$(realpath -e "${LIKEWISE_BINARY:-$1}")
+    export LIKEWISE_BINARY
+}
+
+# The programs that tests of real nodes start.
+install_for_nodes() {
+    from_debian curl faketime ip:iproute2 mkfs.ext4:e2fsprogs redis-server strace top:procps
+}
+
+test_workspace() { cargo test --workspace --no-fail-fast "$@"; }
+
+stage_hooks() { .ci/hooks; }
+
+stage_dependencies() {
+    from_conda cargo-deny:cargo-deny=0.19
+    # Advisories change without a commit: .ci/nightly looks them up.
+    cargo deny check --hide-inclusion-graph bans licenses sources
+}
+
+stage_lint() {
+    local status=0
+    cargo fmt --all --check || status=1
+    .ci/scripts || status=1
+    .ci/pages || status=1
+    cargo clippy --workspace --all-targets --keep-going -- -D warnings || status=1
+    return "$status"
+}
+
+stage_test() {
+    install_for_nodes
+    env -u LIKEWISE_BINARY cargo test --no-fail-fast
+}
+
+stage_smoke() { .ci/smoke; }
+
+stage_examples() { use_optimized_binary; .ci/examples; }
+
+stage_clusters() {
+    install_for_nodes
+    use_optimized_binary
+    test_workspace --test processes
+}
+
+stage_drills() {
+    install_for_nodes
+    use_optimized_binary
+    test_workspace --test drills
+}
+
+stage_pages() {
+    install_for_nodes
+    from_debian chromium chromedriver:chromium-driver :fonts-dejavu-core
+    use_optimized_binary
+    .ci/lab
+    test_workspace --test pages
+}
+
+stage_verify() {
+    local status=0 programs program
+    from_debian jq
+    test_workspace --test verify || status=1
+    # The unit tests in verify/. `--lib` would also repeat those of the shipped crates.
+    programs=$(cargo test --workspace --no-run --message-format json-render-diagnostics | jq -r --arg folder "$(pwd -P)/verify/" \
+        'select(.profile.test and .target.kind != ["test"] and (.manifest_path | startswith($folder))).executable')
+    while read -r program; do "$program" --quiet || status=1; done <<<"$programs"
+    return "$status"
+}
+
+stage_benchmarks() {
+    install_for_nodes
+    use_optimized_binary
+    # Compiled like the tests, which have the same dependencies.
+    test_workspace --bench service --bench replication --bench repair --bench convergence --bench visitors -- --quick
+}
+
+stage_counts() {
+    from_debian valgrind
+    # With the features of the README's run command, but without linking its binary again.
+    cargo build --release -p likewise -p likewise-counts --bin likewise-counts
+    target/release/likewise-counts
+}
+
+stage_simulator() {
+    local status=0
+    test_workspace --test simulator --no-run
+    test_workspace --test simulator -- --nocapture || status=1
+    # The tests' simulator is optimized too.
+    target/debug/likewise-sim --runs 4000 || status=1
+    return "$status"
+}
+
+stage_manifests() { .ci/manifests; }
+stage_proxies() { use_release_binary; .ci/proxies; }
+stage_clients() { use_release_binary; .ci/clients; }
+stage_redis_clients() { use_release_binary; .ci/redis-clients; }
+stage_http2_clients() { use_release_binary; .ci/http2-clients; }
+stage_package() { .ci/package; }
+stage_image() { .ci/image; }
+stage_kubernetes() { use_release_binary; .ci/kubernetes; }

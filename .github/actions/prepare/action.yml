@@ -1,0 +1,18 @@
+name: Prepare
+description: Adds to Rust's container image what the checks don't install themselves.
+
+runs:
+  using: composite
+  steps:
+    - shell: bash
+      run: |
+        # The checkout belongs to the runner's user, and the job runs as root.
+        git config --global --add safe.directory '*'
+        rustup component add clippy rustfmt
+        rustup target add wasm32-unknown-unknown
+    - uses: actions/setup-node@v4
+      with:
+        node-version: 20
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none

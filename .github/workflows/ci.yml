@@ -1,0 +1,51 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  checks:
+    name: ${{ matrix.stages }}
+    runs-on: ubuntu-24.04
+    container:
+      # The compiler, C library and valgrind of verify/counts/baseline.txt.
+      image: rust:1.95.0-bookworm
+      # Tests make network namespaces, mount disks and start containers.
+      options: --privileged --init
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        # The stages of a job share most of what they compile.
+        include:
+          - stages: hooks dependencies lint manifests
+          - stages: test verify simulator
+          - stages: smoke examples clusters drills pages benchmarks counts
+          - stages: proxies clients redis-clients http2-clients package image
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/prepare
+      - run: .ci/run ${{ matrix.stages }}
+
+  kubernetes:
+    # It needs root and cgroup v1, which GitHub's runners lack. Pull requests must not run code on a runner of ours.
+    if: github.event_name == 'workflow_dispatch'
+    runs-on: [self-hosted, linux]
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: .ci/run kubernetes

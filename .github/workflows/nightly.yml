@@ -1,0 +1,35 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+    inputs:
+      seed:
+        description: The seed of a night to repeat
+        required: false
+
+permissions:
+  contents: read
+
+jobs:
+  search:
+    name: ${{ matrix.part }}
+    runs-on: ubuntu-24.04
+    container:
+      image: rust:1.95.0-bookworm
+      # Drills mount disks.
+      options: --privileged --init
+    timeout-minutes: 350
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [advisories, simulator, fuzzer, schedules, drills]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/prepare
+      - run: .ci/nightly "$SEED" ${{ matrix.part }}
+        env:
+          SEED: ${{ inputs.seed || github.run_id }}
