@@ -143,6 +143,7 @@ async fn send(
     mut notices: mpsc::Receiver<Vec<u8>>,
     mut faults: Option<PeerFaults>,
 ) -> Result<(), LinkError> {
+    // The first tick is at once. The accepter of a link waits for that frame before it uses the link.
     let mut keep_alive = interval(KEEP_ALIVE_INTERVAL);
     let mut batch = Vec::with_capacity(BATCH_MAX);
     loop {

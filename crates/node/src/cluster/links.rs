@@ -235,14 +235,18 @@ impl Links {
         let opening = async {
             let stream = self.metered(stream)?;
             let Inner { secret, versions, .. } = &*self.0;
-            let opened = handshake::accept(stream, secret, &self.hello(), *versions).await?;
+            let mut opened = handshake::accept(stream, secret, &self.hello(), *versions).await?;
             let peer = self.check_hello(&opened.hello)?;
-            Ok((LinkStream::new(opened), peer))
+            // The peer may have dialled a member that had this address before. Then it hangs up after the hellos, and
+            // its link to this node must stay. A peer that wants the new link sends a frame at once.
+            let is_wanted = opened.reader.has_more().await?;
+            Ok(is_wanted.then(|| (LinkStream::new(opened), peer)))
         };
         let opened = timeout(HANDSHAKE_TIMEOUT, opening).await.unwrap_or(Err(OpenError::Timeout));
         drop(permit);
         let (stream, peer) = match opened {
-            Ok(opened) => opened,
+            Ok(Some(opened)) => opened,
+            Ok(None) => return,
             Err(error) => return self.open_failed(Direction::Incoming, from, &error),
         };
         let (current, replaced) = oneshot::channel();

@@ -126,6 +126,12 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         }
     }
 
+    /// Waits until the peer sends more, or closes the connection. [`Self::next`] still returns what was sent.
+    pub(crate) async fn has_more(&mut self) -> Result<bool, LinkError> {
+        let is_buffered = !self.sealed.is_empty() || !self.plain.is_empty();
+        Ok(is_buffered || self.io.read_buf(&mut self.sealed).await? > 0)
+    }
+
     /// Takes the next complete frame from the decrypted bytes, if there is one.
     fn take_frame(&mut self) -> Result<Option<Vec<u8>>, LinkError> {
         let Some(length) = self.plain.first_chunk::<FRAME_LENGTH_BYTES>() else { return Ok(None) };
