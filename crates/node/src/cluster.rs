@@ -67,7 +67,7 @@ use crate::cluster::metrics::ClusterMetrics;
 use crate::cluster::secret::Secret;
 use crate::cluster::seeds::Seeds;
 use crate::cluster::verdict::SyncState;
-use crate::node::{ClusterView, Node};
+use crate::node::{ClusterView, Node, clock};
 
 pub mod secret;
 pub mod key_file;
@@ -299,7 +299,7 @@ impl Cluster {
             let NodeMetadata { version, uptime, shard } =
                 shared.peer_metadata.of(member.identity.node);
             let (since, link) =
-                (shared.started + member.since, peers.remove(&member.identity.node));
+                (shared.started() + member.since, peers.remove(&member.identity.node));
             let sync = SyncState::of(member.state, verdict::age(since), link.as_ref(), own);
             MemberView {
                 node: member.identity.node,
@@ -336,7 +336,7 @@ impl Cluster {
             address: shared.address,
             http: Some(shared.me.http.clone()),
             state: MemberState::Alive,
-            since: shared.started,
+            since: shared.started(),
             incarnation: shared.incarnation.load(Ordering::Relaxed),
             version,
             uptime,
@@ -437,6 +437,11 @@ impl Shared {
             leave_requested: watch::Sender::new(false),
             left: watch::Sender::new(false),
         }
+    }
+
+    /// When this node started, by the clock as it is set now.
+    fn started(&self) -> SystemTime {
+        clock::corrected(self.started, self.began.elapsed())
     }
 
     /// The metadata that this node sends to its peers.

@@ -53,7 +53,7 @@ use crate::changes::Changes;
 use crate::memory::MemoryLimit;
 use crate::traces::Traces;
 
-mod clock;
+pub(crate) mod clock;
 mod event_loop;
 mod other_shards;
 mod persisting;

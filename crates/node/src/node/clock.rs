@@ -1,33 +1,30 @@
 //! The wall clock, from which likes get their times.
 //!
-//! Only what users see depends on it: the order of lists, and counts by time. A clock that is plainly wrong is
-//! replaced by the last time that it gave. Some machines start in 1970, and are right a few seconds later.
+//! Only what users see depends on it: the order of lists, and counts by time. The node follows the clock in
+//! both directions, because it can't tell a correction from a mistake. Only a date at which no node ran is replaced by
+//! the last valid time: some machines start in 1970, and are right a few seconds later.
 
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use likewise_state::value::Time;
 
 /// 2005-01-01, in seconds since 1970. No node ran before.
 const EARLIEST: u32 = 1_104_537_600;
 
+/// If the wall clock and the monotonic clock differ by more than this, the wall clock was set.
+const STEP_MIN: Duration = Duration::from_secs(2);
+
 /// The wall clock of a node.
 pub(super) struct Clock {
-    /// The clock is wrong if it gives an earlier time than this one, at which the process was started.
-    started: u32,
     last: AtomicU32,
     is_wrong: AtomicBool,
 }
 
 impl Clock {
     /// The clock of a node that starts now.
-    pub(super) fn start() -> Self {
-        Self::new(read())
-    }
-
-    const fn new(now: u32) -> Self {
-        let started = if now > EARLIEST { now } else { EARLIEST };
-        Self { started, last: AtomicU32::new(0), is_wrong: AtomicBool::new(false) }
+    pub(super) const fn start() -> Self {
+        Self { last: AtomicU32::new(0), is_wrong: AtomicBool::new(false) }
     }
 
     /// The present time. `None` if the clock has been wrong since the start.
@@ -36,13 +33,13 @@ impl Clock {
     }
 
     fn check(&self, now: u32) -> Option<Time> {
-        let is_wrong = now < self.started;
+        let is_wrong = now < EARLIEST;
         if is_wrong != self.is_wrong.load(Ordering::Relaxed) {
             self.is_wrong.store(is_wrong, Ordering::Relaxed);
             if is_wrong {
                 tracing::warn!(
                     clock = now,
-                    "the clock is before the start of this node; new likes get the last valid time until it is set"
+                    "the clock is before 2005; new likes get the last valid time until it is set"
                 );
             }
         }
@@ -51,6 +48,13 @@ impl Clock {
         }
         Time::new(self.last.load(Ordering::Relaxed))
     }
+}
+
+/// The date of a moment that is `elapsed` ago, at which the clock showed `then`. It is `then` unless the clock was set.
+pub(crate) fn corrected(then: SystemTime, elapsed: Duration) -> SystemTime {
+    let by_now = (SystemTime::now() - elapsed).max(UNIX_EPOCH);
+    let step = by_now.duration_since(then).unwrap_or_else(|back| back.duration());
+    if step > STEP_MIN { by_now } else { then }
 }
 
 /// Seconds since 1970. 0 before that, and after 2106.
@@ -66,15 +70,30 @@ mod tests {
     #[test]
     fn a_clock_that_is_plainly_wrong_gives_the_last_valid_time() {
         let time = |seconds| Time::new(EARLIEST + seconds);
-        let clock = Clock::new(EARLIEST + 100);
-        assert_eq!(clock.check(EARLIEST + 99), None);
+        let clock = Clock::start();
+        assert_eq!(clock.check(31), None);
         assert_eq!(clock.check(EARLIEST + 200), time(200));
         assert_eq!(clock.check(7), time(200));
-        // Small corrections are followed.
-        assert_eq!(clock.check(EARLIEST + 150), time(150));
+        assert_eq!(clock.check(EARLIEST + 205), time(205));
+    }
 
-        let clock = Clock::new(30);
-        assert_eq!(clock.check(31), None);
-        assert_eq!(clock.check(EARLIEST + 5), time(5));
+    #[test]
+    fn a_clock_that_is_set_back_to_before_the_start_is_followed() {
+        for ahead in [2 * 3_600, 365 * 86_400] {
+            let clock = Clock::start();
+            let corrected = clock.now().unwrap().seconds() - ahead;
+            assert_eq!(clock.check(corrected), Time::new(corrected));
+            assert_eq!(Clock::start().check(corrected), Time::new(corrected));
+        }
+    }
+
+    #[test]
+    fn a_past_moment_moves_only_when_the_clock_is_set() {
+        let hour = Duration::from_hours(1);
+        let right = SystemTime::now() - hour;
+        assert_eq!(corrected(right, hour), right);
+        for wrong in [right + 2 * hour, right - 2 * hour] {
+            assert!((right..right + hour).contains(&corrected(wrong, hour)));
+        }
     }
 }
