@@ -4,10 +4,10 @@
 //! in the data folder, where the node saves the addresses of the other members. With that file, a restarted node
 //! finds the cluster even if the configured seeds are gone.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use tokio::time::timeout;
@@ -17,6 +17,9 @@ const ADDRESSES_MAX: usize = 64;
 
 /// Time limit for resolving a name. After that, the name is skipped until the next attempt.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Time between two warnings about the same name. A node that is alone tries its seeds far more often.
+const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The file in the data folder with the addresses of the other members, one in each line.
 const PEERS_NAME: &str = "peers";
@@ -34,6 +37,8 @@ pub(crate) struct Seeds {
     file: Option<PathBuf>,
     /// The number of the newest list that was written.
     written: Mutex<u64>,
+    /// When each of `names` was last warned about.
+    warned: Mutex<BTreeMap<String, Instant>>,
 }
 
 impl Seeds {
@@ -45,7 +50,7 @@ impl Seeds {
             is_small.then(|| std::fs::read_to_string(file).ok()).flatten()
         });
         let saved = parse_saved(text.as_deref().unwrap_or_default());
-        Self { names, saved, file, written: Mutex::new(0) }
+        Self { names, saved, file, written: Mutex::new(0), warned: Mutex::default() }
     }
 
     /// Whether there are no seeds at all.
@@ -59,11 +64,30 @@ impl Seeds {
         for name in &self.names {
             match timeout(LOOKUP_TIMEOUT, tokio::net::lookup_host(name.as_str())).await {
                 Ok(Ok(addresses)) => found.extend(addresses.map(canonical).take(ADDRESSES_MAX)),
-                Ok(Err(error)) => tracing::debug!(name, %error, "can't resolve a seed"),
-                Err(_) => tracing::debug!(name, "timed out resolving a seed"),
+                Ok(Err(error)) => self.warn(name, &error.to_string()),
+                Err(_) => self.warn(name, "timed out"),
             }
         }
         found.into_iter().take(ADDRESSES_MAX).collect()
+    }
+
+    fn warn(&self, name: &str, error: &str) {
+        if self.allows_warning(name, Instant::now()) {
+            tracing::warn!(
+                name,
+                error,
+                "can't resolve a seed; still trying: check --join and the name server"
+            );
+        }
+    }
+
+    fn allows_warning(&self, name: &str, now: Instant) -> bool {
+        let mut warned = self.warned.lock();
+        let is_due = warned.get(name).is_none_or(|&last| now >= last + WARNING_INTERVAL);
+        if is_due {
+            warned.insert(name.to_owned(), now);
+        }
+        is_due
     }
 
     /// Saves the addresses of the other members for the next start. Calls may arrive out of order, from different
@@ -110,6 +134,16 @@ mod tests {
         let found: Vec<String> =
             seeds.resolve().await.into_iter().map(|found| found.to_string()).collect();
         assert_eq!(found, ["127.0.0.1:1", "127.0.0.1:2"]);
+    }
+
+    #[test]
+    fn each_name_gets_one_warning_a_minute() {
+        let seeds = Seeds::new(Vec::new(), None);
+        let now = Instant::now();
+        assert!(seeds.allows_warning("a:1", now));
+        assert!(seeds.allows_warning("b:1", now));
+        assert!(!seeds.allows_warning("a:1", now + WARNING_INTERVAL / 2));
+        assert!(seeds.allows_warning("a:1", now + WARNING_INTERVAL));
     }
 
     #[test]
