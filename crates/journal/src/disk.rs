@@ -8,6 +8,7 @@
 use std::io;
 
 pub mod file;
+pub mod read_only;
 pub mod memory;
 
 /// A folder of files. Clones refer to the same folder.

@@ -9,6 +9,11 @@ use rustix::io::Errno;
 use crate::limits::NODE_BYTES_MAX;
 use crate::store::StoreId;
 
+/// What an operator can do about a folder that can't be recovered. An older copy of its files is no remedy: a voter
+/// would vote without writes that it has acknowledged.
+pub(crate) const START_EMPTY: &str = "start with an empty data folder and let the peers fill it; without peers, first \
+     make a backup of this folder with `likewise data salvage FOLDER FILE`, and run `likewise restore FILE` afterwards";
+
 /// Why an operation of the journal failed. Each message names the file and says what to do.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum JournalError {
@@ -77,9 +82,7 @@ pub enum JournalError {
         remedy: &'static str,
     },
     /// A segment that is still needed doesn't exist.
-    #[error(
-        "{file} is missing: restore it from a backup, or start with an empty data folder and let the peers fill it"
-    )]
+    #[error("{file} is missing: {START_EMPTY}")]
     MissingSegment {
         /// The file.
         file: String,
@@ -99,7 +102,7 @@ pub enum JournalError {
     /// A newer release has written the file.
     #[error(
         "{file} has format version {found}, this release reads up to {known}; run the release that wrote it, or a \
-         newer one"
+         newer one; if no such release has used the folder, run `likewise data check FOLDER`"
     )]
     NewerFormat {
         /// The file.
@@ -127,9 +130,7 @@ pub enum JournalError {
         node: String,
     },
     /// There are journal files, but no file `store`.
-    #[error(
-        "there is {file}, but no file `store`: restore that file from a backup, or start with an empty data folder"
-    )]
+    #[error("there is {file}, but no file `store`: {START_EMPTY}")]
     StoreMissing {
         /// One of the journal files.
         file: String,

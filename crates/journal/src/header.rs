@@ -74,11 +74,10 @@ impl Header {
             let (file, known) = (file.to_owned(), kind.version);
             return Err(JournalError::NewerFormat { file, found: version, known });
         }
-        if crc32c::crc32c(&bytes[..60]) != u32_at(bytes, 60) || version == 0 {
+        if !is_intact(bytes) || version == 0 {
             return Err(corrupt(0, Corruption::Checksum));
         }
-        let mut found = StoreId([0; 16]);
-        found.0.copy_from_slice(&bytes[16..32]);
+        let found = self::store(bytes);
         if found != store {
             return Err(JournalError::StoreMismatch { file: file.into(), found, expected: store });
         }
@@ -95,6 +94,18 @@ impl Header {
         }
         Ok(Self { version, store, number, first, second })
     }
+}
+
+/// Whether the checksum of a header matches.
+pub(crate) fn is_intact(bytes: &[u8; HEADER_BYTES]) -> bool {
+    crc32c::crc32c(&bytes[..60]) == u32_at(bytes, 60)
+}
+
+/// The store id in a header, without a check.
+pub(crate) fn store(bytes: &[u8; HEADER_BYTES]) -> StoreId {
+    let mut store = StoreId([0; 16]);
+    store.0.copy_from_slice(&bytes[16..32]);
+    store
 }
 
 /// The little-endian number at `at`. Panics if it is beyond the end.

@@ -45,7 +45,7 @@ pub(crate) fn advance<D: Disk>(disk: &D) -> Result<u64, JournalError> {
 }
 
 /// The greatest number in the file, or 0 if there is none.
-fn read<D: Disk>(disk: &D) -> Result<u64, JournalError> {
+pub(crate) fn read<D: Disk>(disk: &D) -> Result<u64, JournalError> {
     let bytes = FILE.read(disk)?.unwrap_or_default();
     let numbers = bytes.chunks(LINE_BYTES).filter_map(parse);
     // Number 1 is in the second line. If the first one is still empty, the write of number 1 was torn, and it was not

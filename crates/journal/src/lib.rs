@@ -13,6 +13,7 @@
 //! | `store` | store id, name of the node, format version |
 //! | `incarnation` | how often this node has been started from the folder |
 //! | `seats` | the voter state: the identities of all voters |
+//! | `peers`, `shards` | written by the node, not by this crate: addresses of peers, and the shard of the folder |
 //! | `journal-0000000007.log` | segments: records of deltas, in files of fixed size |
 //! | `snapshot-0000000002.snap` | the whole state. The newest two are kept, with all segments since the older one |
 //!
@@ -23,7 +24,7 @@
 //! The journal guarantees, and its tests verify:
 //! - A change that was acknowledged under [`journal::Durability::Always`] survives a power cut.
 //! - A damaged file is never ignored. The node refuses to start, and the error names the file, the offset, what is
-//!   wrong and what to do.
+//!   wrong and what to do. [`salvage`] reads what is left.
 //! - A failed fsync is never retried, because the kernel may have dropped the data.
 //! - A full disk damages nothing, because space is allocated before it is needed.
 //!
@@ -38,6 +39,7 @@ mod record;
 pub mod segment;
 pub mod snapshot;
 pub mod recovery;
+pub mod salvage;
 mod parallel;
 mod small_file;
 pub mod store;

@@ -5,7 +5,7 @@
 //! without a header has no records.
 
 use crate::disk::{Disk, DiskFile};
-use crate::error::{Corruption, JournalError};
+use crate::error::{Corruption, JournalError, START_EMPTY};
 use crate::header::{FileKind, HEADER_BYTES, Header, number_in};
 use crate::limits::{BLOCK_BYTES, SEGMENT_BYTES_MAX};
 use crate::record::{ALIGNMENT, RECORD_HEADER_BYTES, Record, Seed};
@@ -13,11 +13,8 @@ use crate::store::StoreId;
 
 /// In the header, `first` is the sequence number of the first record, and `second` the size of the file in bytes. The
 /// deltas of version 1 have no times.
-pub(crate) const SEGMENT: FileKind = FileKind {
-    magic: *b"LIKEJRNL",
-    version: 2,
-    remedy: "restore the data folder from a backup, or start with an empty one and let the peers fill it",
-};
+pub(crate) const SEGMENT: FileKind =
+    FileKind { magic: *b"LIKEJRNL", version: 2, remedy: START_EMPTY };
 
 pub(crate) fn name(number: u64) -> String {
     format!("journal-{number:010}.log")

@@ -30,14 +30,15 @@ const SNAPSHOT: FileKind = FileKind {
     magic: *b"LIKESNAP",
     version: 3,
     remedy: "if there is an older snapshot, move this one away: the older one and the journal have the same data; \
-             else restore the data folder from a backup, or start with an empty one and let the peers fill it",
+             else start with an empty data folder and let the peers fill it; without peers, first make a backup of \
+             this folder with `likewise data salvage FOLDER FILE`, and run `likewise restore FILE` afterwards",
 };
 
 /// The first version with a memory image.
-const IMAGE_VERSION: u32 = 3;
+pub(crate) const IMAGE_VERSION: u32 = 3;
 
-const CHUNK_HEADER_BYTES: usize = 8;
-const FOOTER_BYTES: usize = 24;
+pub(crate) const CHUNK_HEADER_BYTES: usize = 8;
+pub(crate) const FOOTER_BYTES: usize = 24;
 
 pub(crate) fn name(number: u64) -> String {
     format!("snapshot-{number:010}.snap")
@@ -160,7 +161,7 @@ impl<D: Disk> SnapshotJob<D> {
     }
 }
 
-fn checksum(number: u64, index: u64, chunk: &[u8]) -> u32 {
+pub(crate) fn checksum(number: u64, index: u64, chunk: &[u8]) -> u32 {
     let header = [number.to_le_bytes(), index.to_le_bytes(), (chunk.len() as u64).to_le_bytes()];
     crc32c::crc32c_append(crc32c::crc32c(header.as_flattened()), chunk)
 }
@@ -194,6 +195,13 @@ pub(crate) fn peek<D: Disk>(
     Input::open(disk, number, store).map(|input| input.snapshot)
 }
 
+/// Checks all checksums of a snapshot, without loading it.
+pub(crate) fn verify<D: Disk>(disk: &D, number: u64, store: StoreId) -> Result<(), JournalError> {
+    let mut input = Input::open(disk, number, store)?;
+    while input.chunk()?.is_some() {}
+    Ok(())
+}
+
 /// Merges a snapshot into `state` and returns the number of its entries.
 pub(crate) fn load<D: Disk>(
     disk: &D,
@@ -213,11 +221,21 @@ pub(crate) fn load<D: Disk>(
 
 /// The key of the hash tables in the newest snapshot. A state with this key is loaded fastest.
 pub fn table_key<D: Disk>(disk: &D) -> Option<TableKey> {
+    image::table_key(&keys(disk)?).ok()
+}
+
+/// Whether the newest snapshot was written with the key of digests that `state` has. `None` if no snapshot tells.
+pub fn has_digest_key_of<D: Disk>(disk: &D, state: &State) -> Option<bool> {
+    image::has_digest_key_of(&keys(disk)?, state).ok()
+}
+
+/// The part of the newest snapshot that describes its keys.
+fn keys<D: Disk>(disk: &D) -> Option<Vec<u8>> {
     let (store, _) = store::read(disk).ok()?;
     let newest = disk.list().ok()?.iter().filter_map(|name| number(name)).max()?;
     let mut input = Input::open(disk, newest, store).ok()?;
     let (_, first) = input.chunk().ok()??;
-    image::table_key(&first).ok().filter(|_| input.version >= IMAGE_VERSION)
+    (input.version >= IMAGE_VERSION).then_some(first)
 }
 
 fn load_image<F: DiskFile>(

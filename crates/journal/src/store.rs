@@ -5,18 +5,15 @@ use std::fmt;
 use std::io;
 
 use crate::disk::Disk;
-use crate::error::{Corruption, JournalError};
+use crate::error::{Corruption, JournalError, START_EMPTY};
 use crate::limits::{NODE_BYTES_MAX, STORE_BYTES_MAX};
 use crate::small_file::SmallFile;
 
 /// The name of the file.
 pub const STORE_NAME: &str = "store";
 
-const FILE: SmallFile = SmallFile {
-    name: STORE_NAME,
-    bytes_max: STORE_BYTES_MAX,
-    remedy: "restore the file from a backup of this data folder",
-};
+const FILE: SmallFile =
+    SmallFile { name: STORE_NAME, bytes_max: STORE_BYTES_MAX, remedy: START_EMPTY };
 
 /// Identifies a store: 128 random bits that are part of each of its files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

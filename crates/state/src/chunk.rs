@@ -28,6 +28,8 @@ use crate::slot::SLOTS;
 use crate::state::State;
 use crate::value::{Time, Value};
 
+mod salvage;
+
 /// A chunk ends when it has at least this many bytes.
 const CHUNK_BYTES: usize = 64 << 10;
 

@@ -32,6 +32,8 @@ use crate::state::{Keys, State, TableKey, Totals};
 use crate::user_posts::image::ChangedPosts;
 use crate::user_posts::{PostRef, UserPosts};
 
+mod salvage;
+
 /// A part of an image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Part {
@@ -143,6 +145,14 @@ impl Drop for Changes<'_> {
 /// If it is another part.
 pub fn table_key(part: &[u8]) -> Result<TableKey, DecodeError> {
     read_keys(part).map(|(table, _)| table)
+}
+
+/// Whether an image was written with the key of digests that `state` has, from its first part.
+///
+/// # Errors
+/// If it is another part.
+pub fn has_digest_key_of(part: &[u8], state: &State) -> Result<bool, DecodeError> {
+    read_keys(part).map(|(_, digest)| digest == state.keys.digest.fingerprint())
 }
 
 fn read_keys(part: &[u8]) -> Result<(TableKey, u64), DecodeError> {

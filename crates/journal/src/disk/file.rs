@@ -76,6 +76,21 @@ fn create_folder(path: &Path) -> io::Result<()> {
     File::open(parent.unwrap_or_else(|| Path::new(".")))?.sync_all()
 }
 
+/// The names of the files in a folder, sorted.
+pub(super) fn list(folder: &Path) -> io::Result<Vec<String>> {
+    let mut names = Vec::new();
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        // The journal's files have UTF-8 names. Folders such as `lost+found` are not part of it.
+        if let (true, Ok(name)) = (entry.file_type()?.is_file(), entry.file_name().into_string()) {
+            names.push(name);
+        }
+    }
+    names.retain(|name| name != LOCK_NAME);
+    names.sort();
+    Ok(names)
+}
+
 impl Disk for FileDisk {
     type File = File;
 
@@ -96,19 +111,7 @@ impl Disk for FileDisk {
     }
 
     fn list(&self) -> io::Result<Vec<String>> {
-        let mut names = Vec::new();
-        for entry in fs::read_dir(&self.folder.path)? {
-            let entry = entry?;
-            // The journal's files have UTF-8 names. Folders such as `lost+found` are not part of it.
-            if let (true, Ok(name)) =
-                (entry.file_type()?.is_file(), entry.file_name().into_string())
-            {
-                names.push(name);
-            }
-        }
-        names.retain(|name| name != LOCK_NAME);
-        names.sort();
-        Ok(names)
+        list(&self.folder.path)
     }
 
     fn sync_folder(&self) -> io::Result<()> {

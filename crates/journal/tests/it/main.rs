@@ -20,6 +20,7 @@ mod forged;
 mod fuzz;
 mod golden;
 mod incarnation;
+mod salvage;
 mod snapshots;
 mod threads;
 mod voter_state;

@@ -64,6 +64,15 @@ impl Users {
         users.all(|user| (user.local() as usize) < self.shard_len(user.shard()))
     }
 
+    /// Whether the id of a user is known. An incomplete image can lack the id or its prefix.
+    pub(crate) fn has_id(&self, user: UserIndex) -> bool {
+        if user == UserIndex::FLOOR {
+            return true;
+        }
+        let ids = &self.shard(user).read().ids;
+        user.local() < ids.len() && self.codec.prefixes.can_decode(ids.get(user.local()))
+    }
+
     /// Appends a shard to `bytes`, unless it is empty.
     pub(crate) fn write(&self, shard: usize, used: &mut PrefixSet, bytes: &mut Vec<u8>) {
         let shard = self.shards[shard].read();

@@ -2,7 +2,7 @@
 
 use super::{
     LABEL, LONG_TEXT, PREFIX, PREFIX_BYTES_MAX, PREFIXES_MAX, Prefixes, SHORT_BYTES_MAX, TEXT_MAX,
-    UUID, is_erased, text_head_len,
+    UUID, is_erased, label_and_id, text_head_len,
 };
 use crate::codec::{DecodeCause, DecodeError, Reader, put_varint};
 use crate::id::{Kind, PostId};
@@ -26,6 +26,12 @@ impl Prefixes {
             put_varint(bytes, prefix.map_or(0, |prefix| prefix.len() as u64 + 1));
             prefix.iter().for_each(|prefix| bytes.extend_from_slice(prefix.as_bytes()));
         }
+    }
+
+    /// Whether an encoded id needs no prefix, or one that is in the table.
+    pub(crate) fn can_decode(&self, encoded: &[u8]) -> bool {
+        let (_, id) = label_and_id(encoded);
+        id[0] < PREFIX || self.0[usize::from(id[0] - PREFIX)].get().is_some()
     }
 
     /// Reads all prefixes into a table without any, and returns which exist.
@@ -92,7 +98,7 @@ fn checked_len(bytes: &[u8], used: &mut PrefixSet) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::short_id::{TextBuffer, label_and_id};
+    use crate::short_id::TextBuffer;
 
     #[test]
     fn ids_and_prefixes_are_read_as_they_were_written() {
@@ -126,9 +132,7 @@ mod tests {
                 damaged[at] ^= flip;
                 let (mut reader, mut used) = (Reader::new(&damaged), 0);
                 while let Ok(id) = read_id(&mut reader, &mut used) {
-                    let is_known = |head: u8| copy.0[usize::from(head - PREFIX)].get().is_some();
-                    let (_, text) = label_and_id(id);
-                    if text[0] < PREFIX || is_known(text[0]) {
+                    if copy.can_decode(id) {
                         let _ = copy.bytes(id, &mut TextBuffer::default());
                     }
                 }

@@ -17,10 +17,18 @@ use super::{Posts, Slot};
 use crate::codec::{DecodeCause, DecodeError, Reader, put_varint};
 use crate::digest::{Digest, Digests};
 use crate::id_arena::IdArena;
+use crate::id_codec::IdCodec;
 use crate::index::{Index, NUMBERS_MAX};
 use crate::interner::image::HighestUsers;
 use crate::likers::SlotLikers;
 use crate::short_id::image::{PrefixSet, read_id};
+
+impl Posts {
+    /// Whether the id of a post is known. An incomplete image can lack its prefix.
+    pub(crate) fn has_id(&self, number: u32, codec: &IdCodec) -> bool {
+        codec.prefixes.can_decode(self.ids.get(number))
+    }
+}
 
 impl Slot {
     /// Appends the slot to `bytes`, unless it is empty.
