@@ -36,7 +36,6 @@ use likewise_server::http::Api;
 use likewise_server::http::connections::listen;
 use likewise_server::http::middleware::Middleware;
 use likewise_server::redis;
-use likewise_state::digest::Digest;
 use likewise_state::state::{Keys, State, TableKey};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -105,8 +104,7 @@ impl Server {
         let (journal, recovery) = opened.transpose()?.unzip();
         warn_of_torn_write(recovery.as_ref());
         if let Some(folder) = &config.data {
-            let has_entries = state.root_digest() != Digest::default();
-            let checked = shard_file::check(folder, config.own_shard.as_ref(), has_entries);
+            let checked = shard_file::check(folder, config.own_shard.as_ref(), &state);
             checked.map_err(StartError::Shards)?;
         }
         let me = me(&config, recovery.as_ref(), address)?;

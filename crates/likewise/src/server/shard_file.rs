@@ -1,24 +1,39 @@
 //! The file `shards` in the data folder: which posts the folder holds.
 //!
 //! A node that was started with another list would look for posts where they are not. So a folder keeps its first list
-//! and its shard, and the node refuses any other.
+//! and its shard, and the node refuses any other. The same holds for the key of digests, which assigns posts to slots.
+//!
+//! Version 1 has neither `version` nor `key_fingerprint`. Its readers ignore both, so a downgrade works.
 
 use std::fs;
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
+use likewise_journal::disk::read_only::ReadOnlyDisk;
+use likewise_journal::snapshot;
 use likewise_replica::shards::OwnShard;
+use likewise_state::codec::Format;
+use likewise_state::digest::Digest;
+use likewise_state::erasure::USER_FLOORS_SLOT;
+use likewise_state::slot::SLOTS;
+use likewise_state::state::State;
 use serde::{Deserialize, Serialize};
 
 const NAME: &str = "shards";
 
+/// The version that this release writes. It reads all up to this one.
+const VERSION: i64 = 2;
+
 /// The content of the file.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct ShardFile {
+    version: Option<i64>,
     /// All shards, sorted.
     shards: Vec<String>,
     /// That of the node.
     shard: String,
+    /// Identifies the key of digests, and reveals nothing else about it.
+    key_fingerprint: Option<String>,
 }
 
 /// Why the data folder does not fit the settings.
@@ -56,6 +71,30 @@ pub enum ShardFileError {
         /// The shard in the file.
         shard: String,
     },
+    /// A newer release has written the file.
+    #[error(
+        "{file} has format version {found}, this release reads up to {VERSION}; run the release that wrote it, or a \
+         newer one"
+    )]
+    Newer {
+        /// The file.
+        file: PathBuf,
+        /// Its version.
+        found: i64,
+    },
+    /// The posts were divided between the shards with another key of digests.
+    #[error(
+        "the data folder {folder} was written with another digest key than this node has (fingerprint {fingerprint}), \
+         so posts would be looked for in the wrong shard; start the node with the earlier --cluster-name and the \
+         earlier line `digests` in --cluster-key-file, or without a key file if it had none. If that key is lost, see \
+         docs/data.md"
+    )]
+    OtherKey {
+        /// The data folder.
+        folder: PathBuf,
+        /// The fingerprint of the key in the settings.
+        fingerprint: String,
+    },
     /// The settings name shards, and the folder has the posts of all.
     #[error(
         "the data folder {folder} is from a node without shards, so it can't be used with --shards; start with an empty \
@@ -67,39 +106,89 @@ pub enum ShardFileError {
     },
 }
 
-/// Checks that a data folder fits the settings, and writes the file into a new one. `has_entries` tells whether the
-/// folder has any data.
+/// Checks that a data folder fits the settings, and brings its file up to date. `state` has the data of the folder.
 pub(super) fn check(
     folder: &Path,
     own: Option<&OwnShard>,
-    has_entries: bool,
+    state: &State,
 ) -> Result<(), ShardFileError> {
     let file = folder.join(NAME);
-    let io = |source| ShardFileError::Io { file: file.clone(), source };
-    let wanted = own.map(|own| ShardFile {
+    let found = read(&file)?;
+    let other = |found: ShardFile| ShardFileError::Other {
+        folder: folder.to_owned(),
+        shards: found.shards.join(","),
+        shard: found.shard,
+    };
+    let Some(own) = own else { return found.map(other).map_or(Ok(()), Err) };
+    let fingerprint = state.tag(Digest::default());
+    let wanted = ShardFile {
+        version: Some(VERSION),
         shards: own.list.names().to_vec(),
         shard: own.list.name(own.shard).to_owned(),
-    });
-    let text = match fs::read_to_string(&file) {
-        Ok(text) => text,
-        Err(error) if error.kind() == ErrorKind::NotFound => {
-            return match wanted {
-                None => Ok(()),
-                Some(_) if has_entries => Err(ShardFileError::Whole { folder: folder.to_owned() }),
-                Some(wanted) => write(&file, &wanted).map_err(io),
-            };
-        }
-        Err(error) => return Err(io(error)),
+        key_fingerprint: Some(fingerprint.clone()),
     };
-    let found: ShardFile = toml::from_str(&text).map_err(|error| ShardFileError::Damaged {
-        file: file.clone(),
-        problem: error.message().replace('\n', ", "),
-    })?;
-    if wanted.as_ref() == Some(&found) {
-        return Ok(());
+    let has_entries = state.root_digest() != Digest::default();
+    match found {
+        Some(found) if found.shards != wanted.shards || found.shard != wanted.shard => {
+            Err(other(found))
+        }
+        Some(found) if found.key_fingerprint == wanted.key_fingerprint => Ok(()),
+        Some(ShardFile { key_fingerprint: None, .. })
+            if !has_entries || fits_key(folder, own, state) =>
+        {
+            // A node must start on a full disk. The next start checks the data again.
+            if let Err(error) = write(&file, &wanted) {
+                tracing::warn!(%error, file = %file.display(), "can't save the fingerprint of the digest key");
+            }
+            Ok(())
+        }
+        Some(_) if has_entries => {
+            Err(ShardFileError::OtherKey { folder: folder.to_owned(), fingerprint })
+        }
+        None if has_entries => Err(ShardFileError::Whole { folder: folder.to_owned() }),
+        // A folder without data takes any key, so that an operator can correct the key file of a new node.
+        _ => write(&file, &wanted).map_err(|source| ShardFileError::Io { file, source }),
     }
-    let (folder, shards) = (folder.to_owned(), found.shards.join(","));
-    Err(ShardFileError::Other { folder, shards, shard: found.shard })
+}
+
+/// The shard that a folder belongs to, if any.
+pub(crate) fn shard(folder: &Path) -> Result<Option<String>, ShardFileError> {
+    Ok(read(&folder.join(NAME))?.map(|found| found.shard))
+}
+
+/// Whether the data of a folder without a fingerprint can have been written with the key of `state`. A snapshot tells
+/// for certain. Without one the posts tell, because another key moves about half of them, or more, to other shards.
+fn fits_key(folder: &Path, own: &OwnShard, state: &State) -> bool {
+    snapshot::has_digest_key_of(&ReadOnlyDisk::new(folder), state).unwrap_or_else(|| {
+        let without_posts = |slot| match slot {
+            // Every shard has the floors of all users.
+            USER_FLOORS_SLOT => state.user_floors_digest(Format::V2),
+            _ => Digest::default(),
+        };
+        let mut of_others = (0..SLOTS).filter(|&slot| own.list.holder(slot) != own.shard);
+        of_others.all(|slot| state.slot_digest(slot) == without_posts(slot))
+    })
+}
+
+/// The content of the file, or `None` if it doesn't exist.
+fn read(file: &Path) -> Result<Option<ShardFile>, ShardFileError> {
+    let bytes = match fs::read(file) {
+        Ok(bytes) => bytes,
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+        Err(source) => return Err(ShardFileError::Io { file: file.to_owned(), source }),
+    };
+    let damaged = |error: toml::de::Error| ShardFileError::Damaged {
+        file: file.to_owned(),
+        problem: error.message().replace('\n', ", "),
+    };
+    let table: toml::Table = toml::from_slice(&bytes).map_err(damaged)?;
+    // The version comes first, so that a later format can change all other fields.
+    match table.get("version").and_then(toml::Value::as_integer) {
+        Some(found) if found > VERSION => {
+            Err(ShardFileError::Newer { file: file.to_owned(), found })
+        }
+        _ => table.try_into().map(Some).map_err(damaged),
+    }
 }
 
 /// Writes the file whole or not at all.
@@ -117,7 +206,14 @@ fn write(file: &Path, content: &ShardFile) -> io::Result<()> {
 mod tests {
     use std::sync::Arc;
 
+    use likewise_journal::disk::file::FileDisk;
+    use likewise_journal::journal::{Journal, Options};
+    use likewise_journal::store::StoreId;
     use likewise_replica::shards::Shards;
+    use likewise_state::digest::DigestKey;
+    use likewise_state::id::Like;
+    use likewise_state::length::CausalLength;
+    use likewise_state::state::Keys;
 
     use super::*;
 
@@ -126,22 +222,68 @@ mod tests {
         OwnShard { shard: list.find(shard).unwrap(), list: Arc::new(list) }
     }
 
+    /// A state with this key of digests, and posts that shard "a" holds under that key.
+    fn state(key: u8, posts: usize) -> State {
+        let state = State::new(Keys { digest: DigestKey::new([key; 16]), ..Keys::for_tests() });
+        let a = own(&["a", "b"], "a");
+        let names: Vec<String> = (0..100).map(|number| format!("p{number}")).collect();
+        let likes = names.iter().map(|post| Like::new(post, "like", "ann").unwrap());
+        for like in likes.filter(|like| a.list.holder(state.slot(like.post)) == a.shard).take(posts)
+        {
+            state.raise(like, |_| Some(CausalLength::LIKED_ONCE));
+        }
+        state
+    }
+
+    #[test]
+    fn only_a_folder_without_data_takes_another_key() {
+        let folder = tempfile::tempdir().unwrap();
+        let check = |state| check(folder.path(), Some(&own(&["a", "b"], "a")), &state);
+        check(state(2, 0)).unwrap();
+        check(state(1, 0)).unwrap();
+        assert!(matches!(check(state(2, 1)), Err(ShardFileError::OtherKey { .. })));
+        check(state(1, 1)).unwrap();
+        let file = folder.path().join(NAME);
+        assert_eq!(
+            fs::read_to_string(&file).unwrap(),
+            include_str!("../../tests/it/golden/shards-2.toml")
+        );
+        fs::write(file, "version = 3").unwrap();
+        assert!(matches!(check(state(1, 1)), Err(ShardFileError::Newer { found: 3, .. })));
+    }
+
+    #[test]
+    fn a_snapshot_tells_the_key_of_version_1_when_the_posts_fit_both_keys() {
+        let folder = tempfile::tempdir().unwrap();
+        let check = |state| check(folder.path(), Some(&own(&["a", "b"], "a")), &state);
+        let disk = FileDisk::open(folder.path()).unwrap();
+        let options = Options::new(StoreId([1; 16]), "a1");
+        let (mut journal, _) = Journal::open(disk, options, &state(1, 0)).unwrap();
+        journal.begin_snapshot().unwrap().run(&state(1, 1), || true).unwrap();
+        fs::write(folder.path().join(NAME), include_str!("../../tests/it/golden/shards-1.toml"))
+            .unwrap();
+        assert!(matches!(check(state(2, 1)), Err(ShardFileError::OtherKey { .. })));
+        // The node starts even if it can't write the new version.
+        fs::create_dir(folder.path().join("shards.tmp")).unwrap();
+        check(state(1, 1)).unwrap();
+    }
+
     #[test]
     fn a_folder_keeps_its_shard() {
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path();
         let (a, b) = (own(&["a", "b"], "a"), own(&["a", "b"], "b"));
-        assert!(check(folder, None, true).is_ok());
-        let whole = check(folder, Some(&a), true).unwrap_err();
+        assert!(check(folder, None, &state(1, 1)).is_ok());
+        let whole = check(folder, Some(&a), &state(1, 1)).unwrap_err();
         assert!(whole.to_string().contains("restore a backup"), "{whole}");
-        check(folder, Some(&a), false).unwrap();
-        check(folder, Some(&own(&["b", "a"], "a")), true).unwrap();
+        check(folder, Some(&a), &state(1, 0)).unwrap();
+        check(folder, Some(&own(&["b", "a"], "a")), &state(1, 1)).unwrap();
         for other in [None, Some(&b), Some(&own(&["a", "b", "c"], "a"))] {
-            let error = check(folder, other, true).unwrap_err().to_string();
+            let error = check(folder, other, &state(1, 1)).unwrap_err().to_string();
             assert!(error.contains("--shards a,b --shard a"), "{error}");
         }
         fs::write(folder.join(NAME), "shards = 7").unwrap();
-        let damaged = check(folder, Some(&a), true).unwrap_err();
+        let damaged = check(folder, Some(&a), &state(1, 1)).unwrap_err();
         assert!(damaged.to_string().contains("is damaged"), "{damaged}");
     }
 }
