@@ -186,7 +186,7 @@ impl Config {
             log: log(settings.log.expect(set))?,
             traces,
         };
-        config.check_voters(&config.name)?;
+        config.check_voters_early()?;
         config.check_redis()?;
         Ok(config)
     }

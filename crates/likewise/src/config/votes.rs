@@ -1,6 +1,7 @@
 //! Validates the settings for voters and consistency.
 
 use likewise_journal::journal::Durability;
+use likewise_journal::store::STORE_NAME;
 use likewise_replica::quorum::voters::Voters;
 use likewise_server::consistency::Consistency;
 
@@ -35,6 +36,13 @@ pub(super) fn consistency(
 }
 
 impl Config {
+    /// Checks the voters before a data folder is created with a name that can't work. An existing folder has the name
+    /// that the host had then, so the server checks that name once it has read the folder.
+    pub(super) fn check_voters_early(&self) -> Result<(), ConfigError> {
+        let has_store = self.data.as_ref().is_some_and(|data| data.join(STORE_NAME).exists());
+        if self.name_is_default && has_store { Ok(()) } else { self.check_voters(&self.name) }
+    }
+
     /// Checks that a node with this name can reach the voters, and can be one itself. The name can differ from the
     /// setting, because a data folder keeps the first name that its node had.
     ///
