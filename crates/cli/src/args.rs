@@ -411,7 +411,8 @@ pub struct KeygenArgs {
 /// `likewise token`
 #[derive(Debug, clap::Args)]
 pub struct TokenArgs {
-    /// What the token allows; write includes read, and admin includes both
+    /// What the token allows. like, for back ends, is write without deleting and exporting; write includes read; admin
+    /// includes all
     #[arg(value_name = "PERMISSION", value_parser = PossibleValuesParser::new(Permission::ALL.map(Permission::as_str)).map(named_permission))]
     pub permission: Permission,
     /// Name of the client in logs

@@ -1,7 +1,7 @@
 //! `likewise backup` and `likewise restore`.
 //!
-//! [`keep`] writes files atomically; [`take`] and [`restore`] are the commands. The format is in `likewise_backup`.
+//! [`keep`] writes files atomically; `take` and `restore` are the commands. The format is in `likewise_backup`.
 
-mod keep;
+pub mod keep;
 pub(crate) mod take;
 pub(crate) mod restore;

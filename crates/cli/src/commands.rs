@@ -73,7 +73,7 @@ pub fn print(text: impl AsRef<[u8]>) -> Result<(), ClientError> {
 
 /// Writes to standard output before the outcome of a command is known. If the reader has stopped, the command goes on,
 /// because its exit code still matters.
-pub(crate) fn print_and_go_on(text: impl AsRef<[u8]>) -> Result<(), ClientError> {
+pub fn print_and_go_on(text: impl AsRef<[u8]>) -> Result<(), ClientError> {
     is_printed(text.as_ref()).map(|_| ())
 }
 

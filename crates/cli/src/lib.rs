@@ -5,7 +5,7 @@ pub mod commands;
 pub mod client;
 mod import;
 mod transfer;
-mod backup;
+pub mod backup;
 pub mod load;
 mod top;
 mod demo;

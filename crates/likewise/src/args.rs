@@ -40,11 +40,42 @@ pub enum Command {
     /// The client commands.
     #[command(flatten)]
     Client(Box<likewise_cli::args::Command>),
+    /// Check the data folder of a stopped node, or save what is readable in it
+    #[command(subcommand)]
+    Data(DataCommand),
     /// Print the completions of this command line for a shell
     Completions {
         /// The shell.
         shell: Shell,
     },
+}
+
+/// `likewise data`
+#[derive(Debug, Subcommand)]
+pub enum DataCommand {
+    /// Read the whole folder, and report what is damaged and what is lost; the exit code is 1 if anything is
+    Check(FolderArgs),
+    /// Write a backup of all that is readable, and report what is lost
+    Salvage {
+        /// The folder.
+        #[command(flatten)]
+        from: FolderArgs,
+        /// The backup to write, outside the folder; - for standard output
+        file: PathBuf,
+        /// Replace the file if it exists
+        #[arg(long)]
+        force: bool,
+    },
+}
+
+/// The arguments that the commands of `likewise data` share.
+#[derive(Debug, clap::Args)]
+pub struct FolderArgs {
+    /// The data folder, which is never changed
+    pub folder: PathBuf,
+    /// Print the report as JSON
+    #[arg(long)]
+    pub json: bool,
 }
 
 /// `likewise serve`

@@ -7,6 +7,7 @@
 pub mod args;
 pub mod config;
 pub mod server;
+pub mod data;
 pub mod banner;
 pub mod logging;
 pub mod open_files;

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use likewise::args::{self, Args, Command, ServeArgs};
 use likewise::banner::Banner;
 use likewise::config::LogFormat;
-use likewise::{Config, Server, logging, open_files};
+use likewise::{Config, Server, data, logging, open_files};
 use likewise_cli::commands;
 use likewise_node::cluster::faults::Faults;
 use likewise_node::signals::{self, Reading};
@@ -23,6 +23,7 @@ fn main() -> ExitCode {
             Ok(config) => (1, serve(config, &args).err()),
             Err(error) => (2, Some(error.into())),
         },
+        Command::Data(command) => (1, data::run(&command).err().map(Into::into)),
         Command::Completions { shell } => {
             (1, commands::print(args::completions(shell)).err().map(Into::into))
         }

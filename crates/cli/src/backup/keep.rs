@@ -15,7 +15,7 @@ use crate::transfer::sync_folder;
 const MODE: u32 = 0o600;
 
 /// A file that is being written. Dropping it before [`Self::publish`] deletes it.
-pub(crate) struct PendingFile {
+pub struct PendingFile {
     file: File,
     partial: PathBuf,
     path: PathBuf,
@@ -25,7 +25,7 @@ pub(crate) struct PendingFile {
 
 impl PendingFile {
     /// Starts writing a file for `path`.
-    pub(crate) fn begin(path: &Path, replaces: bool) -> Result<Self, ClientError> {
+    pub fn begin(path: &Path, replaces: bool) -> Result<Self, ClientError> {
         let mut partial = path.as_os_str().to_owned();
         partial.push(".partial");
         let partial = PathBuf::from(partial);
@@ -36,18 +36,18 @@ impl PendingFile {
     }
 
     /// Appends bytes.
-    pub(crate) fn write(&mut self, bytes: &[u8]) -> Result<(), ClientError> {
+    pub fn write(&mut self, bytes: &[u8]) -> Result<(), ClientError> {
         self.file.write_all(bytes).map_err(self.failed())
     }
 
     /// Syncs the file to disk and opens it for reading.
-    pub(crate) fn written(&self) -> Result<File, ClientError> {
+    pub fn written(&self) -> Result<File, ClientError> {
         self.file.sync_all().map_err(self.failed())?;
         File::open(&self.partial).map_err(self.failed())
     }
 
     /// Renames the file to its final name.
-    pub(crate) fn publish(mut self) -> Result<(), ClientError> {
+    pub fn publish(mut self) -> Result<(), ClientError> {
         refuse_to_replace(&self.path, self.replaces)?;
         let failed = || ClientError::file(format!("write {}", self.path.display()));
         std::fs::rename(&self.partial, &self.path).map_err(failed())?;
