@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use likewise_harness::binary;
 use likewise_harness::client::{agent, fetch, get};
 use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::node::{Node, Setup};
@@ -124,5 +125,28 @@ fn a_new_node_copies_a_recorded_folder() {
         wait_until_formed(&[&node, &other]);
         assert_eq!(exported(&other), exported(&node));
         compare(&version, "data.txt", &describe(&other, &exported(&other)));
+    }
+}
+
+#[test]
+fn a_recorded_folder_with_a_damaged_snapshot_is_salvaged_whole() {
+    for version in Version::all() {
+        let (folder, setup) = unpacked(&version);
+        let data = setup.data.to_str().unwrap();
+        assert!(binary::run(&["data", "check", data]).status.success());
+        let snapshot = setup.data.join("snapshot-0000000003.snap");
+        let mut bytes = std::fs::read(&snapshot).unwrap();
+        bytes[1_000] ^= 1;
+        std::fs::write(snapshot, bytes).unwrap();
+        let saved = folder.path().join("saved");
+        let saved = saved.to_str().unwrap();
+        let report = binary::run(&["data", "salvage", data, saved]);
+        assert!(
+            String::from_utf8_lossy(&report.stdout).contains("lost      nothing"),
+            "{report:?}"
+        );
+        let node = member("d", folder.path(), &version.key_file()).start();
+        assert!(binary::run(&["restore", saved, "--url", &node.url]).status.success());
+        compare(&version, "data.txt", &describe(&node, &exported(&node)));
     }
 }

@@ -13,16 +13,23 @@ mod config;
 mod cli;
 mod import;
 mod watch;
+#[cfg(target_os = "linux")]
 mod top;
 mod backup;
 mod backup_commands;
 mod original;
 mod crash;
+mod data_commands;
+mod restarts;
+mod joining;
 mod disk;
 mod voter;
+#[cfg(target_os = "linux")]
 mod open_files;
+#[cfg(target_os = "linux")]
 mod name_server;
 mod promql;
+#[cfg(target_os = "linux")]
 mod dashboards;
 mod compose;
 mod tidy;

@@ -9,14 +9,19 @@ mod leaving;
 mod memory;
 mod rolling;
 mod shards;
+#[cfg(target_os = "linux")]
 mod partition;
 mod cut_links;
+#[cfg(target_os = "linux")]
 mod network;
 mod voters;
 mod backups;
 mod rejected_peers;
+#[cfg(target_os = "linux")]
 mod histories;
+#[cfg(target_os = "linux")]
 mod recorded_clients;
+#[cfg(target_os = "linux")]
 mod demo;
 mod events;
 mod playground;

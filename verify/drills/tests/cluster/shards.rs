@@ -11,8 +11,8 @@ use likewise_harness::node::{Node, Setup};
 use likewise_harness::record::{POSTS, Record};
 use likewise_harness::wait::{DETECTION_TIMEOUT, TIMEOUT, check, wait_until};
 
-use super::network::Network;
-use super::partition;
+#[cfg(target_os = "linux")]
+use super::{network::Network, partition};
 
 /// The number of acknowledged writes before, during and after each fault.
 const WRITES: usize = 300;
@@ -132,6 +132,7 @@ fn the_posts_of_other_shards_go_on_without_a_shard() {
     assert_exactly(&nodes, &load.stop());
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn both_sides_of_a_partition_with_all_shards_accept_likes() {
     if !partition::is_possible() {

@@ -22,8 +22,10 @@ mod full_disk;
 mod read_only;
 mod damage;
 mod slow_disk;
+#[cfg(target_os = "linux")]
 mod descriptors;
 mod slow_clients;
+#[cfg(target_os = "linux")]
 mod idle_connections;
 mod invalid_traffic;
 mod replay;
@@ -49,7 +51,7 @@ struct Drill {
 }
 
 /// All drills, in the order of the table.
-const DRILLS: [Drill; 15] = [
+const DRILLS: &[Drill] = &[
     kills::ONE,
     kills::THREE,
     full_disk::FULL,
@@ -58,8 +60,10 @@ const DRILLS: [Drill; 15] = [
     damage::SNAPSHOTS,
     damage::REJOIN,
     slow_disk::SLOW,
+    #[cfg(target_os = "linux")]
     descriptors::EXHAUSTED,
     slow_clients::SLOW,
+    #[cfg(target_os = "linux")]
     idle_connections::IDLE,
     invalid_traffic::MALFORMED,
     invalid_traffic::WRONG_KEY,

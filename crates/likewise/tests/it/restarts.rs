@@ -1,0 +1,69 @@
+//! Restarts after something around the data folder has changed: the cluster key, or the name of the host.
+
+use std::fs;
+
+use likewise_harness::binary::{self, keygen};
+use likewise_harness::client::get;
+use likewise_harness::log::Log;
+use likewise_harness::node::{ANY_PORT, Node};
+use likewise_harness::process::Process;
+use likewise_harness::wait::{TIMEOUT, wait_until};
+
+use crate::api::client::Client;
+use crate::sharded::{self, address};
+
+#[test]
+fn a_folder_with_shards_takes_a_rotated_key_but_no_other_digest_key() {
+    let keys = tempfile::tempdir().unwrap();
+    let files = ["first", "other"].map(|name| keygen(keys.path(), name));
+    let [first, other] = files.each_ref().map(|file| fs::read_to_string(file).unwrap());
+    let (mut nodes, _folder) = sharded::start(&["a1", "b1"], &["--cluster-key-file", &files[0]]);
+    let node = &mut nodes[0];
+    wait_until("both shards answer", TIMEOUT, || get(&format!("{}/v1/users/ann", node.url)));
+    let mut client = Client::connect(address(node));
+    for number in 0..50 {
+        assert_eq!(client.put(&format!("/v1/posts/p{number}/likes/ann")).status, 200);
+        assert_eq!(client.delete(&format!("/v1/posts/gone{number}")).status, 200);
+    }
+    assert_eq!(client.delete("/v1/users/eve").status, 200);
+    let line = |text: &str, name: &str| {
+        text.lines().find(|line| line.starts_with(name)).unwrap().to_owned()
+    };
+    let rotated = [line(&other, "key"), line(&first, "digests")].join("\n");
+    for node in &mut nodes {
+        let digest = node.view().unwrap().digest;
+        let file = node.setup.data.join("shards");
+        let version_2 = fs::read_to_string(&file).unwrap();
+        let version_1 = [line(&version_2, "shards "), line(&version_2, "shard ")].join("\n");
+        for content in [&version_2, &version_1] {
+            node.kill();
+            fs::write(&file, content).unwrap();
+            fs::write(&files[0], &other).unwrap();
+            let refusal = node.try_start().unwrap_err();
+            assert!(refusal.contains("another digest key"), "{refusal}");
+            fs::write(&files[0], &rotated).unwrap();
+            let renamed = node.setup.clone().with(&["--cluster-name", "other"]).node().try_start();
+            assert!(renamed.unwrap_err().contains("another digest key"));
+            node.restart();
+            assert_eq!(node.view().unwrap().digest, digest);
+            assert_eq!(fs::read_to_string(&file).unwrap(), version_2);
+        }
+    }
+}
+
+/// A node without `--name` has the name of its host. Here the host was "tested" at the first start.
+#[test]
+fn a_voter_starts_and_votes_on_a_renamed_host() {
+    let folder = tempfile::tempdir().unwrap();
+    Node::start(folder.path(), &["--voters", "tested"]).wait_for_log("standing=\"active\"");
+    let mut command = binary::command();
+    command.args(["serve", "--http", ANY_PORT, "--voters", "tested", "--data"]).arg(folder.path());
+    let log = Log::default();
+    let _process = Process::start(command.stderr(std::process::Stdio::piped()), &log).unwrap();
+    let url = log.wait_for(0, TIMEOUT, |lines| {
+        let line = lines.iter().find_map(|line| line.trim().strip_prefix("serving "))?;
+        line.split_whitespace().next().map(str::to_owned)
+    });
+    let url = url.unwrap_or_else(|| panic!("{:?}", log.from(0)));
+    wait_until("it votes", TIMEOUT, || get(&format!("{url}/v1/posts/p?consistency=linearizable")));
+}
