@@ -13,6 +13,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytesize::ByteSize;
 use likewise_replica::memory::Memory;
+use likewise_state::state::State;
 
 mod system;
 
@@ -29,6 +30,10 @@ const DEFAULT_PERCENT: u64 = 90;
 /// repair, batches and frames take about as much, however small the state is.
 const RESERVE_BYTES: u64 = 48 << 20;
 
+/// The least reserve for each like of the largest slot. Repair, exports and backups unpack a slot as a whole, and one
+/// popular post can make it a large part of the state.
+const RESERVE_BYTES_PER_LIKE: u64 = 160;
+
 /// A level ends this many percent of the limit below its beginning, so that a node does not flap between two.
 const HYSTERESIS_PERCENT: u64 = 1;
 
@@ -39,6 +44,7 @@ pub struct MemoryLimit {
     meter: Meter,
     /// The last measurement.
     used: AtomicU64,
+    largest_slot: AtomicU64,
 }
 
 /// How much of its limit a node uses.
@@ -48,6 +54,8 @@ pub struct MemoryUsage {
     pub used: u64,
     /// The limit in bytes.
     pub max: u64,
+    /// The likes of the largest slot.
+    largest_slot: u64,
 }
 
 impl MemoryLimit {
@@ -68,7 +76,7 @@ impl MemoryLimit {
                 ByteSize(allowed)
             );
         }
-        Some(Self { max, meter, used: AtomicU64::new(0) })
+        Some(Self { max, meter, used: AtomicU64::new(0), largest_slot: AtomicU64::new(0) })
     }
 
     /// Measures the process, which takes one system call.
@@ -76,7 +84,16 @@ impl MemoryLimit {
         if let Some(used) = self.meter.read() {
             self.used.store(used, Ordering::Relaxed);
         }
-        MemoryUsage { used: self.used.load(Ordering::Relaxed), max: self.max }
+        MemoryUsage {
+            used: self.used.load(Ordering::Relaxed),
+            max: self.max,
+            largest_slot: self.largest_slot.load(Ordering::Relaxed),
+        }
+    }
+
+    /// Adapts the reserve to the state. O(slots).
+    pub(crate) fn adapt_reserve(&self, state: &State) {
+        self.largest_slot.store(state.largest_slot(), Ordering::Relaxed);
     }
 }
 
@@ -87,7 +104,9 @@ impl MemoryUsage {
         let reserve = RESERVE_BYTES.clamp(self.max / 4, self.max / 2);
         match level {
             Memory::Available => 0,
-            Memory::Full => self.max - reserve,
+            Memory::Full => {
+                self.max.saturating_sub(reserve.max(self.largest_slot * RESERVE_BYTES_PER_LIKE))
+            }
             Memory::Critical => self.max - reserve / 5,
             Memory::Exhausted => self.max,
         }
@@ -108,7 +127,8 @@ impl MemoryUsage {
 
 impl fmt::Display for MemoryUsage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} of {}", ByteSize(self.used), ByteSize(self.max))
+        let reserve = ByteSize(self.max - self.threshold(Memory::Full));
+        write!(f, "{} of {} used, {reserve} reserved", ByteSize(self.used), ByteSize(self.max))
     }
 }
 
@@ -132,7 +152,7 @@ mod tests {
     use super::*;
 
     fn level(used: u64, max: u64, before: Memory) -> Memory {
-        MemoryUsage { used: used << 20, max: max << 20 }.level(before)
+        MemoryUsage { used: used << 20, max: max << 20, largest_slot: 0 }.level(before)
     }
 
     #[test]
@@ -141,6 +161,12 @@ mod tests {
         assert_eq!(rising, [Available, Full, Full, Critical, Critical, Exhausted]);
         let falling = [990, 989, 940, 939, 740, 739].map(|used| level(used, 1_000, Exhausted));
         assert_eq!(falling, [Exhausted, Critical, Critical, Full, Full, Available]);
+    }
+
+    #[test]
+    fn a_very_popular_post_needs_a_larger_reserve() {
+        let usage = MemoryUsage { used: 0, max: 256 << 20, largest_slot: 1 << 20 };
+        assert_eq!(usage.threshold(Full), 96 << 20);
     }
 
     #[test]

@@ -173,6 +173,12 @@ impl State {
         newest
     }
 
+    /// The likes in the slot that has the most. O(slots).
+    #[must_use]
+    pub fn largest_slot(&self) -> u64 {
+        self.slots.iter().map(|slot| slot.read().likes).max().unwrap_or(0)
+    }
+
     /// The number of entries of a slot, including removed likes. O(posts of the slot).
     #[must_use]
     pub fn entries_in(&self, slot: usize) -> usize {

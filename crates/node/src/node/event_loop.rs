@@ -44,6 +44,9 @@ const VIEW_INTERVAL: Duration = Duration::from_millis(250);
 /// The shortest time between two measurements of the memory. The fastest writers add about 1 MB in it.
 const MEMORY_INTERVAL: Duration = Duration::from_millis(2);
 
+/// The shortest time between two looks at all slots, for the reserve of memory.
+const RESERVE_INTERVAL: Duration = Duration::from_millis(50);
+
 /// The longest time between two turns, so that an idle node measures its memory too.
 const IDLE_TIME_MAX: Duration = Duration::from_secs(1);
 
@@ -65,6 +68,7 @@ pub(super) struct EventLoop {
     unpublished: Option<Delta>,
     next_view: Duration,
     next_measurement: Duration,
+    next_reserve: Duration,
     /// The counters of repair that were published last.
     repair: RepairMetrics,
     /// The voter status that was published last.
@@ -114,6 +118,7 @@ impl EventLoop {
             unpublished: None,
             next_view: Duration::ZERO,
             next_measurement: Duration::ZERO,
+            next_reserve: Duration::ZERO,
             repair: RepairMetrics::default(),
             stopping: false,
         }
@@ -140,8 +145,14 @@ impl EventLoop {
 
     /// Tells the replica and the operator when the memory has reached another level.
     fn measure_memory(&mut self, now: Duration) {
-        let Some((before, usage)) = self.node.memory() else { return };
+        let Some(limit) = self.node.0.memory_limit.get() else { return };
         self.next_measurement = now + MEMORY_INTERVAL;
+        if now >= self.next_reserve {
+            self.next_reserve = now + RESERVE_INTERVAL;
+            limit.adapt_reserve(self.node.state());
+        }
+        let usage = limit.measure();
+        let before = *self.node.0.memory.lock();
         let level = usage.level(before);
         if level == before {
             return;
