@@ -202,9 +202,13 @@ impl Api {
         write_within(&self.node, writes, self.limits.write_time).await
     }
 
-    /// Fails if this node may lack many likes: a copy of it would look complete.
+    /// Fails if this node may lack many likes: a copy of it would look complete. A node whose disk has failed is exempt,
+    /// because a copy may be the only way to rescue its likes.
     fn check_complete(&self) -> Result<(), ApiError> {
         let Some(why) = self.node.why_incomplete() else { return Ok(()) };
+        if !self.node.status().writable {
+            return Ok(());
+        }
         Err(ApiError::NotReady(format!(
             "this node may lack likes ({why}); retry when it is ready, or use another node"
         )))

@@ -99,7 +99,8 @@ pub(crate) fn start_sharded(folder: &Path, size: usize, shards: usize) -> Vec<No
     })
 }
 
-fn start_with(folder: &Path, size: usize, more: &[&str]) -> Vec<Node> {
+/// Starts a cluster whose nodes all have these arguments.
+pub(crate) fn start_with(folder: &Path, size: usize, more: &[&str]) -> Vec<Node> {
     start_each(folder, size, |_| more.to_vec())
 }
 

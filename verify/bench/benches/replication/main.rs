@@ -2,8 +2,8 @@
 //! consistency levels.
 //!
 //! `cargo bench -p likewise-bench --bench replication` prints Markdown tables. `-- --quick` only checks that everything
-//! works. `-- visibility`, `-- rate`, `-- bootstrap`, `-- idle`, `-- consistency` and `-- shards` run one part. The files need about
-//! 2 GB in the target folder, or in the folder that `LIKEWISE_BENCH_FOLDER` names.
+//! works. `-- visibility`, `-- rate`, `-- bootstrap`, `-- idle`, `-- consistency`, `-- shards` and `-- reserve` run one
+//! part. The files need about 2 GB in the target folder, or in the folder that `LIKEWISE_BENCH_FOLDER` names.
 //!
 //! The nodes and the load generator share the machine, unlike in production.
 #![expect(clippy::print_stdout, reason = "the tables are the output of this program")]
@@ -17,6 +17,7 @@ mod bootstrap;
 mod idle;
 mod consistency;
 mod shards;
+mod reserve;
 
 use std::path::Path;
 use std::time::Duration;
@@ -39,6 +40,9 @@ struct Scale {
     idle_time: Duration,
     /// Likes in each cluster with another number of shards.
     sharded_likes: u64,
+    /// The limits up to which nodes are filled, and with what.
+    memory_limits: &'static [&'static str],
+    shapes: &'static [reserve::Shape],
 }
 
 const FULL: Scale = Scale {
@@ -49,6 +53,8 @@ const FULL: Scale = Scale {
     likes: 10_000_000,
     idle_time: Duration::from_secs(20),
     sharded_likes: 2_000_000,
+    memory_limits: &["115MiB", "460MiB"],
+    shapes: &reserve::SHAPES,
 };
 
 const QUICK: Scale = Scale {
@@ -59,6 +65,8 @@ const QUICK: Scale = Scale {
     likes: 20_000,
     idle_time: Duration::from_secs(1),
     sharded_likes: 10_000,
+    memory_limits: &["115MiB"],
+    shapes: &[reserve::SHAPES[0]],
 };
 
 /// Measures in a folder and prints a table.
@@ -67,13 +75,14 @@ type Measure = fn(folder: &Path, scale: Scale);
 fn main() {
     let arguments = Arguments::from_command_line(env!("CARGO_TARGET_TMPDIR"));
     let scale = if arguments.quick { QUICK } else { FULL };
-    let measures: [(&str, Measure); 6] = [
+    let measures: [(&str, Measure); 7] = [
         ("visibility", visibility::run),
         ("rate", rate::run),
         ("bootstrap", bootstrap::run),
         ("idle", idle::run),
         ("consistency", consistency::run),
         ("shards", shards::run),
+        ("reserve", reserve::run),
     ];
     for (name, measure) in measures {
         if arguments.includes(name) {
