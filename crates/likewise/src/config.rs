@@ -11,7 +11,6 @@ use likewise_access::AccessSettings;
 use likewise_journal::journal::Durability;
 use likewise_journal::limits::NODE_BYTES_MAX;
 use likewise_node::cluster::handshake::Versions;
-use likewise_node::memory::MEMORY_MAX_MIN;
 use likewise_node::traces::config::TraceConfig;
 use likewise_replica::quorum::voters::Voters;
 use likewise_replica::shards::OwnShard;
@@ -66,8 +65,8 @@ pub struct Config {
     pub durability: Durability,
     /// The time until no file has the id of an erased user any more.
     pub erase_within: Duration,
-    /// The memory limit in bytes, or `None` for a share of what the system allows.
-    pub memory_max: Option<u64>,
+    /// The memory limit in bytes.
+    pub memory_max: u64,
     /// The nodes of its shard that a new node waits for, including itself.
     pub expect_nodes: usize,
     /// The name of the cluster.
@@ -144,14 +143,12 @@ impl Config {
         let voters = votes::voters(&settings)?;
         let own_shard = shards::own_shard(&settings, voters.as_ref())?;
         let edge = edge::edge(&settings)?;
-        let buffer_bytes_max =
-            budgets::buffer_bytes_max(&settings, ServeLimits::default().buffer_bytes_max)?;
+        let memory_max = budgets::memory_max(&settings)?;
+        let buffer_bytes_max = budgets::buffer_bytes_max(&settings, memory_max)?;
         let visitor = budgets::visitor(&settings)?;
         let access = access::access(&settings)?;
         let traces = tracing::traces(&settings)?;
         let expect_nodes = cluster::expect_nodes(&settings)?;
-        let memory_max =
-            settings.memory_max.map(|max| size::size("memory-max", &max, MEMORY_MAX_MIN));
         let in_memory = settings.in_memory.expect(set);
         let data = settings.data.expect(set);
         let connections_max = settings.connections_max.expect(set);
@@ -173,7 +170,7 @@ impl Config {
             data: (!in_memory).then_some(data),
             durability: durability(&settings.durability.expect(set))?,
             erase_within: erase_within(&settings.erase_within.expect(set))?,
-            memory_max: memory_max.transpose()?,
+            memory_max,
             expect_nodes,
             cluster_name: name("cluster-name", settings.cluster_name.expect(set))?,
             access,

@@ -59,16 +59,15 @@ pub struct MemoryUsage {
 }
 
 impl MemoryLimit {
-    /// A limit of `max` bytes, or the default one. `None` if this system does not tell how much memory a process uses.
+    /// A limit of `max` bytes. `None` if this system does not tell how much memory a process uses.
     #[must_use]
-    pub fn new(max: Option<u64>) -> Option<Self> {
+    pub fn new(max: u64) -> Option<Self> {
         let Some((meter, allowed)) = system::open() else {
             tracing::warn!(
                 "can't read /proc/self/statm, so memory-max has no effect; it needs Linux"
             );
             return None;
         };
-        let max = max.unwrap_or(allowed / 100 * DEFAULT_PERCENT);
         if max > allowed {
             tracing::warn!(
                 "memory-max is {}, but the system ends this process at {}; lower it, or leave it unset",
@@ -130,6 +129,12 @@ impl fmt::Display for MemoryUsage {
         let reserve = ByteSize(self.max - self.threshold(Memory::Full));
         write!(f, "{} of {} used, {reserve} reserved", ByteSize(self.used), ByteSize(self.max))
     }
+}
+
+/// The limit of a node that has no setting for it.
+#[must_use]
+pub fn default_max() -> u64 {
+    system::open().map_or(u64::MAX, |(_, allowed)| allowed / 100 * DEFAULT_PERCENT)
 }
 
 /// What a level means, and what to do. `None` if all is well.

@@ -1,9 +1,11 @@
-//! Validates the budget of bytes, and the budgets of visitors.
+//! Validates the limits of memory and buffers, and the budgets of visitors.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use likewise_node::memory::{self, MEMORY_MAX_MIN};
 use likewise_server::budgets::VisitorLimits;
+use likewise_server::http::ServeLimits;
 
 use crate::config::error::{ConfigError, invalid};
 use crate::config::settings::Settings;
@@ -15,10 +17,20 @@ const BUFFER_BYTES_MIN: u64 = 8 << 20;
 /// The times that `visitor-work-per-minute` can have. An hour is 60 cores.
 const WORK: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_hours(1);
 
-/// The budget for unfinished requests and unread responses. `default` applies unless it is set.
-pub(super) fn buffer_bytes_max(settings: &Settings, default: usize) -> Result<usize, ConfigError> {
-    let Some(value) = &settings.buffers_max else { return Ok(default) };
-    let bytes = size("buffers-max", value, BUFFER_BYTES_MIN)?;
+pub(super) fn memory_max(settings: &Settings) -> Result<u64, ConfigError> {
+    match &settings.memory_max {
+        Some(value) => size("memory-max", value, MEMORY_MAX_MIN),
+        None => Ok(memory::default_max()),
+    }
+}
+
+/// The budget for unfinished requests and unread responses. By default it takes a quarter of the memory's reserve at most.
+pub(super) fn buffer_bytes_max(settings: &Settings, memory_max: u64) -> Result<usize, ConfigError> {
+    let bytes = match &settings.buffers_max {
+        Some(value) => size("buffers-max", value, BUFFER_BYTES_MIN)?,
+        None => (memory_max / 16)
+            .clamp(BUFFER_BYTES_MIN, ServeLimits::default().buffer_bytes_max as u64),
+    };
     Ok(usize::try_from(bytes).unwrap_or(usize::MAX))
 }
 

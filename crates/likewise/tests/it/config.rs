@@ -61,6 +61,14 @@ fn flags_override_variables_and_variables_override_the_file() {
 }
 
 #[test]
+fn a_small_memory_limit_has_small_buffers() {
+    for (max, buffers) in [("64Mi", 8), ("256 MiB", 16), ("1.5gb", 64)] {
+        let settings = Settings { memory_max: Some(max.to_owned()), ..Settings::default() };
+        assert_eq!(Config::new(settings).unwrap().buffer_bytes_max, buffers << 20);
+    }
+}
+
+#[test]
 fn a_tilde_is_the_home_folder() {
     let file = file("data = '~/likes'\ntokens-file = '~/tokens'\nname = '~'");
     let config = Config::load(&Settings::default(), Some(file.path())).unwrap();
