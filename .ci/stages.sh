@@ -30,6 +30,9 @@ use_release_binary() {
     use_binary target/dist/likewise
 }
 
+# Builds a program of verify/ with the features of the README's run command, to share the dependencies.
+build_optimized() { cargo build --release -p likewise -p "$1" --bin "$1"; }
+
 use_binary() {
     LIKEWISE_BINARY=$(realpath -e "${LIKEWISE_BINARY:-$1}")
     export LIKEWISE_BINARY
@@ -108,17 +111,15 @@ stage_benchmarks() {
 
 stage_counts() {
     from_debian valgrind
-    # With the features of the README's run command, but without linking its binary again.
-    cargo build --release -p likewise -p likewise-counts --bin likewise-counts
+    build_optimized likewise-counts
     target/release/likewise-counts
 }
 
 stage_simulator() {
     local status=0
-    test_workspace --test simulator --no-run
     test_workspace --test simulator -- --nocapture || status=1
-    # The tests' simulator is optimized too.
-    target/debug/likewise-sim --runs 4000 || status=1
+    build_optimized likewise-sim
+    target/release/likewise-sim --runs 4000 || status=1
     return "$status"
 }
 

@@ -42,7 +42,7 @@ pub const MISTAKES: &[Mistake] = &[
     Mistake { name: "only roots are compared", seed: 2, found_by: &["all nodes converge"] },
     Mistake {
         name: "suspicion is not refuted",
-        seed: 7,
+        seed: 8,
         found_by: &["a live suspect", "all nodes converge"],
     },
     Mistake {
@@ -123,8 +123,8 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "an entry under the floor of a user is merged",
-        seed: 9,
-        found_by: &["nothing under a floor", "nothing panics"],
+        seed: 39,
+        found_by: &["nothing under a floor", "nothing panics", "no like after a deletion is lost"],
     },
     Mistake {
         name: "the floor of a user leaves earlier likes",
