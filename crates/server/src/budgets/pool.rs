@@ -83,7 +83,7 @@ impl Lease {
         self.change(amount, true).map_err(|exceeded| self.budgets.refuse(exceeded))
     }
 
-    /// Changes the amount even beyond the limits, for what can't be refused any more. Later leases are refused instead.
+    /// Changes the amount even beyond the limits, for what can't be refused any more. See [`Visitor::check_bytes`].
     pub(crate) fn force(&mut self, amount: usize) {
         self.change(amount, false).expect("no limit is checked");
     }
@@ -138,6 +138,18 @@ impl Lease {
 impl Drop for Lease {
     fn drop(&mut self) {
         self.force(0);
+    }
+}
+
+impl Visitor {
+    /// Returns an error while [forced](Lease::force) leases exceed the visitor's share, so that they stop growing.
+    pub(crate) fn check_bytes(&self) -> Result<(), Exceeded> {
+        let resource = Resource::Bytes;
+        let max = self.budgets.0.pools.0[resource as usize].visitor_max;
+        if self.account.held.lock()[resource as usize] > max {
+            return Err(self.budgets.refuse(Exceeded::ShareOfVisitor { resource, max }));
+        }
+        Ok(())
     }
 }
 

@@ -61,6 +61,16 @@ fn one_lease_of_a_token_may_exceed_the_pool_until_its_last_byte_is_gone() {
     assert_eq!(budgets.0.metrics.buffered.get(), 0);
 }
 
+#[test]
+fn a_visitor_must_read_forced_responses_before_the_next_request() {
+    let budgets = budgets();
+    let ann = visitor(&budgets, "ann");
+    let mut lease = budgets.lease(Resource::Bytes, Some(&ann), MIB).unwrap();
+    ann.check_bytes().unwrap();
+    lease.force(MIB + 1);
+    assert!(ann.check_bytes().is_err());
+}
+
 #[tokio::test(start_paused = true)]
 async fn changes_return_over_a_day_and_do_not_pile_up() {
     let ann = visitor(&budgets(), "ann");

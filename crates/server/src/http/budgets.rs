@@ -22,6 +22,7 @@ pub(crate) async fn admit(
 ) -> Result<Response, ApiError> {
     let visitor = request.extensions().get().and_then(|caller| api.budgets.visitor(caller));
     let Some(visitor) = visitor else { return Ok(next.run(request).await) };
+    visitor.check_bytes()?;
     let _lease = api.budgets.lease(Resource::Requests, Some(&visitor), 1)?;
     request.extensions_mut().insert(visitor.clone());
     let mut response = next.run(request).await;

@@ -273,6 +273,11 @@ impl IntoResponse for ApiError {
     }
 }
 
+/// The beginning of a client's text. Errors for clients without a token must be too small to count as buffers.
+pub(crate) fn excerpt(text: &str) -> String {
+    text.chars().take(200).collect()
+}
+
 /// The first rejected line, for the detail.
 fn first_line(answer: &BulkAnswer) -> String {
     let first = answer.errors.first();

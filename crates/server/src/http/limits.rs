@@ -91,7 +91,8 @@ pub(crate) const CHUNK_BYTES_MAX: usize = 64 << 10;
 /// Chunks of one bulk request that are being persisted. The server reads on when the oldest is durable.
 pub(crate) const CHUNKS_IN_FLIGHT_MAX: usize = 2;
 
-/// Lines of a chunk of a visitor. Checking and merging them delays other clients about as long as a request does.
+/// Lines of a chunk of a visitor, or likes of its Redis commands that are written together. So few that checking and
+/// merging them hardly delays other clients.
 pub(crate) const VISITOR_CHUNK_LINES_MAX: usize = 32;
 
 /// Bytes of a chunk of a visitor.

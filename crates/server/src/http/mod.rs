@@ -36,7 +36,7 @@ use tokio::time::timeout;
 
 use crate::budgets::Budgets;
 use crate::consistency::Consistency;
-use crate::http::error::ApiError;
+use crate::http::error::{ApiError, excerpt};
 use crate::http::limits::{BACKUPS_MAX, BULK_BYTES_MAX, EXPORTS_MAX};
 use crate::http::middleware::{Middleware, wrap};
 use crate::http::observe::{Shedding, UNKNOWN};
@@ -308,12 +308,11 @@ fn build(api: &Api) -> Router {
 }
 
 async fn method_not_allowed(method: Method, uri: Uri) -> ApiError {
-    ApiError::MethodNotAllowed { method, path: uri.path().to_owned() }
+    ApiError::MethodNotAllowed { method, path: excerpt(uri.path()) }
 }
 
 async fn not_found(uri: Uri) -> Response {
-    // Don't echo a long path in full.
-    let path: String = uri.path().chars().take(200).collect();
+    let path = excerpt(uri.path());
     let has_id = ["/v1/posts/", "/v1/users/"].iter().any(|start| path.starts_with(start));
     if has_id { ApiError::SplitId(path) } else { ApiError::NotFound(path) }.into_response()
 }

@@ -10,7 +10,7 @@ use likewise_state::id::Kind;
 use likewise_state::length::CausalLength;
 use percent_encoding::percent_decode_str;
 
-use crate::http::error::ApiError;
+use crate::http::error::{ApiError, excerpt};
 use crate::http::limits::PAGE_MAX;
 use crate::http::timestamp::{At, now};
 
@@ -59,7 +59,7 @@ impl<'a, const N: usize> Parameters<'a, N> {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
             let name = decode(name).unwrap_or(Cow::Borrowed(name));
             let Some(index) = names.iter().position(|&known| known == name) else {
-                return Err(ApiError::UnknownParameter { name: name.into_owned(), known: names });
+                return Err(ApiError::UnknownParameter { name: excerpt(&name), known: names });
             };
             let Some(decoded) = decode(value) else {
                 let problem = format!(

@@ -17,7 +17,9 @@ use tokio::time::timeout;
 
 use crate::audit;
 use crate::budgets::Exceeded;
+use crate::budgets::visitor::at_latest_now;
 use crate::http::deletion;
+use crate::http::limits::VISITOR_CHUNK_LINES_MAX;
 use crate::redis::commands::Run;
 use crate::redis::request::Arguments;
 use crate::redis::session::{CommandError, Next, Session};
@@ -65,6 +67,7 @@ impl Session {
         for argument in arguments.from(2) {
             self.may_like_as(user(argument)?.as_str())?;
         }
+        self.take_changes(arguments.len() - 2)?;
         let action = if run == Run::Sadd { Action::Like } else { Action::Unlike };
         self.pending.begin(action, Counted::Changed);
         for argument in arguments.from(2) {
@@ -82,8 +85,10 @@ impl Session {
         for (user, _) in &likes {
             self.may_like_as(user.as_str())?;
         }
+        self.take_changes(likes.len())?;
         self.pending.begin(Action::Like, counted);
         for (user, at) in likes {
+            let at = if self.visitor().is_some() { at_latest_now(at) } else { at };
             self.make_room().await;
             let like = Like { post, kind: Kind::LIKE, user };
             self.pending.push(|writes| push_timed(writes, like, at, condition));
@@ -107,9 +112,15 @@ impl Session {
         Ok(())
     }
 
+    /// Takes changes from the budget of a visitor.
+    fn take_changes(&self, changes: usize) -> Result<(), Exceeded> {
+        self.visitor().map_or(Ok(()), |visitor| visitor.take_changes(changes))
+    }
+
     /// Submits the pending writes if they fill a batch. The last command is incomplete.
     async fn make_room(&mut self) {
-        if self.pending.writes.len() == WRITES_MAX {
+        let max = if self.visitor().is_some() { VISITOR_CHUNK_LINES_MAX } else { WRITES_MAX };
+        if self.pending.writes.len() >= max {
             self.submit().await;
             self.reply_except(1);
         }

@@ -1,5 +1,6 @@
 //! The budgets of visitors: what one user of a JWT can take, and that other clients go on.
 
+use std::io::BufRead;
 use std::time::SystemTime;
 
 use likewise_harness::cluster::wait_until_formed;
@@ -116,6 +117,37 @@ fn every_write_counts_towards_the_changes_of_its_user() {
     }
     let metrics = connect(&node, "admin").send("GET /metrics", "");
     assert!(metrics.text().contains("likewise_budget_refusals_total{budget=\"changes\"} 6\n"));
+}
+
+#[test]
+fn the_redis_port_has_the_same_budget_of_changes_and_no_future() {
+    let (node, _folder) = start(&["--visitor-changes-per-day=102", ANY_WORK]);
+    let mut ann = connect(&node, "ann");
+    ann.send("PUT /v1/posts/p/likes/ann", "").json();
+    let (_, address) = node.redis.as_ref().unwrap().split_once("://").unwrap();
+    let mut redis = Client::connect(address.parse().unwrap());
+    let auth = format!("AUTH {}", signed(&claims("ann")));
+    let many = format!("SADD q{}", " ann".repeat(100));
+    let refused = "-TRYAGAIN one user can make 102 changes";
+    let conversation = [
+        (&*auth, "+OK"),
+        (&many, ":1"),
+        ("SREM q ann ann", refused),
+        ("ZADD r 4102444800 ann", ":1"),
+        ("ZADD s 1 ann", refused),
+        ("EXISTS q r s", ":2"),
+    ];
+    for (command, _) in conversation {
+        redis.send(format!("{command}\r\n").as_bytes());
+    }
+    let mut replies = redis.into_stream().lines();
+    for (command, expected) in conversation {
+        let reply = replies.next().unwrap().unwrap();
+        assert!(reply.starts_with(expected), "{command}: {reply}");
+    }
+    // `untimed_json` checks that the time is now.
+    assert_eq!(ann.send("GET /v1/posts/r/likes/ann", "").untimed_json()["liked"], true);
+    assert_refused(&ann.send("PUT /v1/posts/s/likes/ann", ""), 429, "102 changes");
 }
 
 #[test]

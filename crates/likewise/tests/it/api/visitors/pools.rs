@@ -20,7 +20,7 @@ fn hold(node: &Node, user: &str, path: &str, bytes: usize) -> Client {
     client
 }
 
-pub(super) fn wait_until_buffered(node: &Node, is_expected: impl Fn(usize) -> bool) {
+fn wait_until_buffered(node: &Node, is_expected: impl Fn(usize) -> bool) {
     wait_until("the expected bytes are buffered", TIMEOUT, || {
         let metrics = connect(node, "admin").send("GET /metrics", "");
         let bytes =
@@ -70,6 +70,19 @@ fn a_response_counts_until_it_is_read() {
     drop(slow);
     wait_until_buffered(&node, |bytes| bytes == 0);
     assert_eq!(list().status, 200);
+}
+
+#[test]
+fn errors_for_clients_without_a_token_take_no_buffers() {
+    let (node, _folder) = start(&[]);
+    let long = "x".repeat(8_000);
+    for (method, path, status) in
+        [("GET", "/?", 400), ("GET", "/", 404), ("POST", "/v1/posts/", 405)]
+    {
+        let mut client = Client::connect(sharded::address(&node));
+        let answer = client.request(method, &format!("{path}{long}"), &[], b"");
+        assert!(answer.status == status && answer.body.len() < 1_000, "{}", answer.text());
+    }
 }
 
 #[test]
