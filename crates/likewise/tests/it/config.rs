@@ -121,9 +121,6 @@ fn the_error_for_an_invalid_value_names_the_setting_and_says_what_to_do() {
         ("expect-nodes = 0", "expect-nodes is \"0\": use 1 to 256"),
         ("expect-nodes = 3", "expect-nodes is \"3\": set cluster too"),
         ("connections-max = 0", "connections-max is \"0\": use 1 or more"),
-        ("buffers-max = '64'", "buffers-max is \"64\": use a size of 8 MiB or more"),
-        ("visitor-changes-per-day = 0", "visitor-changes-per-day is \"0\": use 1 or more"),
-        ("visitor-work-per-minute = '0s'", "visitor-work-per-minute is \"0s\": use a time"),
         ("idle-timeout = '0s'", "idle-timeout is \"0s\": use a time from 1s to 1h"),
         ("log-format = 'xml'", "log-format is \"xml\": use human or json"),
         ("log = 'loud'", "log is \"loud\": use error, warn"),
@@ -180,6 +177,18 @@ fn the_error_for_an_invalid_value_names_the_setting_and_says_what_to_do() {
             "name = 'a'\nvoters = ['a', 'b']\ncluster = '127.0.0.1:1'\ndurability = 'never'",
             "durability is \"never\": this node, \"a\", is a voter, and a crash of the machine could",
         ),
+    ] {
+        let problem = problem(text);
+        assert!(problem.starts_with(expected), "{text}: {problem}");
+    }
+}
+
+#[test]
+fn a_budget_that_allows_nothing_is_refused() {
+    for (text, expected) in [
+        ("buffers-max = '64'", "buffers-max is \"64\": use a size of 8 MiB or more"),
+        ("visitor-changes-per-day = 0", "visitor-changes-per-day is \"0\": use 1 or more"),
+        ("visitor-work-per-minute = '0s'", "visitor-work-per-minute is \"0s\": use a time"),
     ] {
         let problem = problem(text);
         assert!(problem.starts_with(expected), "{text}: {problem}");
@@ -322,7 +331,7 @@ fn help_shows_every_setting_with_its_real_default_and_variable() {
     let help = String::from_utf8(output.stdout).unwrap();
     let help = help.split_whitespace().collect::<Vec<_>>().join(" ");
     let defaults = Settings::defaults().table();
-    assert_eq!(defaults.len(), 16, "the number of settings with a default");
+    assert_eq!(defaults.len(), 22, "the number of settings with a default");
     for (name, value) in defaults {
         let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         let variable = name.to_uppercase().replace('-', "_");

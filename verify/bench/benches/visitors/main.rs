@@ -171,4 +171,7 @@ fn print_latencies(phases: &[Vec<Vec<Duration>>; 3]) {
         let worst = tails[tails.len() - 1];
         println!("| {name} | {p50:.2} ms | {p99:.2} ms | {worst:.2} ms | {:.1} |", p99 / idle);
     }
+    if percentiles(&phases[0], 50)[middle] > LIKE_INTERVAL.as_secs_f64() * 1e3 {
+        println!("\nThese figures are invalid: even the idle node can't keep up with the likes.");
+    }
 }
