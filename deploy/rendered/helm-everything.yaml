@@ -108,6 +108,7 @@ metadata:
     helm.sh/chart: likewise-0.1.0
 data:
   LIKEWISE_ACCESS_LOG: "true"
+  LIKEWISE_BUFFERS_MAX: 128MiB
   LIKEWISE_CLUSTER: '[::]:9293'
   LIKEWISE_CLUSTER_KEY_FILE: /etc/likewise/cluster/secret.key
   LIKEWISE_CLUSTER_NAME: likes
@@ -130,6 +131,7 @@ data:
   LIKEWISE_JWT_USER_CLAIM: uid
   LIKEWISE_LOG: info,likewise::node=debug
   LIKEWISE_LOG_FORMAT: json
+  LIKEWISE_MEMORY_MAX: 900MiB
   LIKEWISE_RATE_LIMIT: "100"
   LIKEWISE_RATE_LIMIT_BURST: "200"
   LIKEWISE_TLS_CERTIFICATE_FILE: /etc/likewise/tls/tls.crt
@@ -138,6 +140,11 @@ data:
   LIKEWISE_TRACE_ENDPOINT: http://collector.observability:4318
   LIKEWISE_TRACE_RATIO: "0.1"
   LIKEWISE_TRUSTED_PROXIES: 10.0.0.0/8
+  LIKEWISE_VISITOR_CHANGES_PER_DAY: "20000"
+  LIKEWISE_VISITOR_KINDS_MAX: "100"
+  LIKEWISE_VISITOR_REQUESTS_MAX: "64"
+  LIKEWISE_VISITOR_STREAMS_MAX: "16"
+  LIKEWISE_VISITOR_WORK_PER_MINUTE: 2s
   LIKEWISE_VOTERS: likes-0,likes-1,likes-2,likes-3,likes-4
 
 ---
@@ -2235,15 +2242,21 @@ data:
           "id": 53,
           "type": "timeseries",
           "title": "Memory",
-          "description": "All likes are in memory, with 20 to 30 bytes each. Compare with the limit of the machine or the container.",
+          "description": "All likes are in memory. A node refuses new ones when it is full.",
           "datasource": {"type": "prometheus", "uid": "${datasource}"},
           "gridPos": {"h": 8, "w": 8, "x": 8, "y": 132},
           "targets": [
             {
               "refId": "A",
               "datasource": {"type": "prometheus", "uid": "${datasource}"},
-              "expr": "process_resident_memory_bytes{job=~\"$job\", instance=~\"$instance\"}",
+              "expr": "likewise_memory_used_bytes{job=~\"$job\", instance=~\"$instance\"}",
               "legendFormat": "{{instance}}"
+            },
+            {
+              "refId": "B",
+              "datasource": {"type": "prometheus", "uid": "${datasource}"},
+              "expr": "likewise_memory_capacity_bytes{job=~\"$job\", instance=~\"$instance\"}",
+              "legendFormat": "{{instance}} is full at"
             }
           ],
           "fieldConfig": {
@@ -2487,6 +2500,8 @@ spec:
           env:
             - name: LIKEWISE_ACCESS_LOG
               value: "true"
+            - name: LIKEWISE_BUFFERS_MAX
+              value: "128MiB"
             - name: LIKEWISE_CLUSTER
               value: "[::]:9293"
             - name: LIKEWISE_CLUSTER_KEY_FILE
@@ -2531,6 +2546,8 @@ spec:
               value: "info,likewise::node=debug"
             - name: LIKEWISE_LOG_FORMAT
               value: "json"
+            - name: LIKEWISE_MEMORY_MAX
+              value: "900MiB"
             - name: LIKEWISE_RATE_LIMIT
               value: "100"
             - name: LIKEWISE_RATE_LIMIT_BURST
@@ -2547,6 +2564,16 @@ spec:
               value: "0.1"
             - name: LIKEWISE_TRUSTED_PROXIES
               value: "10.0.0.0/8"
+            - name: LIKEWISE_VISITOR_CHANGES_PER_DAY
+              value: "20000"
+            - name: LIKEWISE_VISITOR_KINDS_MAX
+              value: "100"
+            - name: LIKEWISE_VISITOR_REQUESTS_MAX
+              value: "64"
+            - name: LIKEWISE_VISITOR_STREAMS_MAX
+              value: "16"
+            - name: LIKEWISE_VISITOR_WORK_PER_MINUTE
+              value: "2s"
             - name: LIKEWISE_VOTERS
               value: "likes-0,likes-1,likes-2,likes-3,likes-4"
             - name: LIKEWISE_NAME
@@ -2724,6 +2751,42 @@ spec:
               Its disk is full or has failed; `GET /readyz` says which. If it is full, free some space, and the node
               recovers by itself. If it has failed, replace the disk and start the node with an empty data folder; it
               copies all data from its peers.
+  
+        - alert: LikewiseMemoryHigh
+          expr: likewise_memory_used_bytes / likewise_memory_capacity_bytes > 0.8
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its memory for likes"
+            description: At 100% it refuses new likes. Give all nodes more memory, one after the other.
+  
+        - alert: LikewiseMemoryFillsUp
+          # A new node grows quickly, so the trend counts only from half of the capacity on.
+          expr: >-
+            predict_linear(likewise_memory_used_bytes[6h], 259200) > likewise_memory_capacity_bytes
+            and likewise_memory_used_bytes / likewise_memory_capacity_bytes > 0.5
+          for: 1h
+          labels: {severity: warning}
+          annotations:
+            summary: "The memory of {{ $labels.instance }} will be full within three days"
+            description: Check whether the growth is expected, and give all nodes more memory.
+  
+        - alert: LikewiseMemoryFull
+          expr: max_over_time(likewise_memory_full[5m]) == 1
+          labels: {severity: critical}
+          annotations:
+            summary: "{{ $labels.instance }} refuses new likes: its memory is full"
+            description: Reads go on. Give it more memory or raise memory-max, and restart it.
+  
+        - alert: LikewiseNodeBehind
+          expr: likewise_behind == 1
+          for: 1m
+          labels: {severity: critical}
+          annotations:
+            summary: "{{ $labels.instance }} has no room for the likes of its peers"
+            description: >-
+              New likes have one copy less, and it gets no reads. `GET /readyz` says whether its memory or its disk is
+              full. Give it as much as its peers have, and it catches up.
   
         - alert: LikewiseNodeRestarts
           expr: changes(process_start_time_seconds[15m]) >= 3 and on (job, instance) likewise_ready

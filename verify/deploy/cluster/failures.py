@@ -1,6 +1,7 @@
 """Scenarios in which memory runs out, or a node loses its data while DNS is down."""
 
 import contextlib
+import itertools
 import json
 import secrets
 import time
@@ -15,22 +16,31 @@ MEMORY_MIB = 128
 # Long ids fill the memory with few requests.
 ID_BYTES = 400
 BATCH_LIKES = 1000
-# A node that expects no others is ready after 10 s alone, and the kubelet asks it every 5 s.
-ALONE_SECONDS = 25
+# A node frees buffers after its first refusal, and a failing readiness probe takes effect after 10 s.
+FULL_SECONDS = 15
+# Without `expect-nodes`, the pod of a lone node is ready after about 20 s.
+ALONE_SECONDS = 35
 
 
-def fill(address: str) -> list[str]:
-    """Writes until the node refuses. Returns the posts whose likes were all acknowledged."""
+def fill(addresses: list[str]) -> list[str]:
+    """Writes to the nodes in turn until all keep refusing. Returns the posts whose likes were all acknowledged."""
     posts: list[str] = []
-    for number in range(2 * (MEMORY_MIB << 20) // (ID_BYTES * BATCH_LIKES)):
-        post = f"{address}-{number}"
+    refusals = 0
+    for address in itertools.cycle(addresses):
+        post = secrets.token_hex(8)
         lines = [json.dumps({"post": post, "user": secrets.token_hex(ID_BYTES // 2)}) for _ in range(BATCH_LIKES)]
         status, body = request(address, "POST", "/v1/likes", "\n".join(lines), TIMEOUT_SECONDS)
-        if status == 503 and "memory-full" in body:
-            return posts
-        assert status == 200, f"bulk write {number} to {address}: {status} {body}"
-        posts.append(post)
-    raise AssertionError(f"{address} accepts twice its memory")
+        if status == 200:
+            posts.append(post)
+            refusals = 0
+            assert len(posts) * BATCH_LIKES * ID_BYTES < MEMORY_MIB << 20, "the nodes accept more than their memory"
+            continue
+        assert status == 503 and "memory-full" in body, f"bulk write to {address}: {status} {body}"
+        refusals += 1
+        if refusals == FULL_SECONDS:
+            break
+        time.sleep(1)
+    return posts
 
 
 def memory(namespace: Namespace) -> None:
@@ -44,7 +54,7 @@ def memory(namespace: Namespace) -> None:
     size = f"memory={MEMORY_MIB}Mi"
     namespace.run(f"{INSTALL} --set resources.requests.{size},resources.limits.{size} --wait")
     with under_load(namespace, refusal="memory-full"):
-        posts = [post for address in namespace.addresses() for post in fill(address)]
+        posts = fill(namespace.addresses())
         namespace.say(f"all nodes are full after {len(posts) * BATCH_LIKES} likes")
         assert len(posts) * BATCH_LIKES * ID_BYTES > (MEMORY_MIB << 20) / 10, "the nodes refuse too early"
         assert_no_crash()

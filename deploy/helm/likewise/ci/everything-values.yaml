@@ -29,6 +29,13 @@ settings:
   jwt-audience: [likes, shop]
   jwt-audience-claim: client_id
   jwt-user-claim: uid
+  memory-max: 900MiB
+  buffers-max: 128MiB
+  visitor-changes-per-day: 20000
+  visitor-work-per-minute: 2s
+  visitor-kinds-max: 100
+  visitor-requests-max: 64
+  visitor-streams-max: 16
   trace-endpoint: http://collector.observability:4318
   trace-ratio: 0.1
 bindAddress: "[::]"
