@@ -83,7 +83,6 @@ fn an_invalid_backup_reports_its_position_and_what_was_merged() {
 fn a_restore_that_stalls_is_408() {
     let limits = ServeLimits { bulk_pace_time: Duration::from_millis(200), ..Default::default() };
     let served = Served::with_limits(limits);
-    let mut client = served.client();
     client.send(b"POST /v1/restore HTTP/1.1\r\nhost: test\r\ncontent-length: 5000\r\n\r\nLIKE");
     let detail = client.answer("POST").problem(408, "request-timeout");
     assert!(detail.contains("after 4 bytes in total"), "{detail}");
@@ -107,6 +106,7 @@ fn with_large_backup(limits: ServeLimits) -> Served {
         body.extend(writer.push(like, CausalLength::LIKED_ONCE).unwrap_or_default());
     }
     body.extend(writer.finish(0));
+    let mut client = served.client();
     assert_eq!(client.request("POST", "/v1/restore", &[], &body).json()["changed"], 40_000);
     served
 }

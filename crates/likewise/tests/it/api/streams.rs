@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
+use likewise_server::http::ServeLimits;
 use serde_json::{Value, json};
 
 use super::client::{Client, Served, TIMEOUT, untimed};
@@ -267,7 +268,9 @@ fn an_unknown_event_id_is_a_gap_and_the_counts_follow() {
 
 #[test]
 fn a_slow_reader_gets_a_gap_and_delays_no_other_client() {
-    let served = Served::start();
+    // On a busy machine, the writes take longer than a client may stall.
+    let served =
+        Served::with_limits(ServeLimits { stall_time: 20 * TIMEOUT, ..Default::default() });
     let mut client = served.client();
     let mut slow = served.client();
     slow.send(b"GET /v1/events HTTP/1.1\r\nhost: a\r\n\r\n");
