@@ -78,8 +78,8 @@ fn a_visitor_whose_replies_exceed_the_share_is_disconnected() {
     let (node, _folder) = node_for_visitors(&[]);
     let mut first = visitor(&node, "ann");
     assert_eq!(queue(&mut first), None);
-    // The request has 32 KB, and the reply more than 500 KB.
-    let request = format!("COMMAND INFO{}\nQUIT\n", " ttl".repeat(8_000));
+    // The request has 24 KB, and the reply takes half of the share.
+    let request = format!("COMMAND INFO{}\nQUIT\n", " ttl".repeat(6_000));
     let [ann, bob] = ["ann", "bob"].map(|user| {
         let mut client = visitor(&node, user);
         client.send(request.as_bytes());

@@ -89,6 +89,7 @@ impl Received {
             Some(last) if last.len() + frame.len() <= PIECE_BYTES_MAX => {
                 last.extend_from_slice(frame)
             }
+            _ if frame.is_empty() => {}
             _ => self.pieces.push_back(frame.to_vec()),
         }
     }
