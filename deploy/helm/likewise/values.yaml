@@ -137,7 +137,7 @@ minReadySeconds: 10
 probes:
   startup: {periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 300}
   liveness: {periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 12}
-  # With the path /readyz, a node that refuses writes gets no reads either.
+  # With the path /readyz, a node whose disk refuses writes gets no reads either.
   readiness: {path: /readyz/reads, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 2}
 
 # All likes are also in memory, so the limit must grow with them. Near the limit, nodes refuse new likes.

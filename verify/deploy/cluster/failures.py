@@ -16,7 +16,7 @@ MEMORY_MIB = 128
 # Long ids fill the memory with few requests.
 ID_BYTES = 400
 BATCH_LIKES = 1000
-# A node frees buffers after its first refusal, and a failing readiness probe takes effect after 10 s.
+# Longer than the 10 s after which a failing readiness probe would take the full nodes out of the Service.
 FULL_SECONDS = 15
 # Without `expect-nodes`, the pod of a lone node is ready after about 20 s.
 ALONE_SECONDS = 35
