@@ -83,6 +83,7 @@ fn an_invalid_backup_reports_its_position_and_what_was_merged() {
 fn a_restore_that_stalls_is_408() {
     let limits = ServeLimits { bulk_pace_time: Duration::from_millis(200), ..Default::default() };
     let served = Served::with_limits(limits);
+    let mut client = served.client();
     client.send(b"POST /v1/restore HTTP/1.1\r\nhost: test\r\ncontent-length: 5000\r\n\r\nLIKE");
     let detail = client.answer("POST").problem(408, "request-timeout");
     assert!(detail.contains("after 4 bytes in total"), "{detail}");
@@ -91,7 +92,6 @@ fn a_restore_that_stalls_is_408() {
 /// A node whose backup is larger than the socket buffers.
 fn with_large_backup(limits: ServeLimits) -> Served {
     let served = Served::with_limits(limits);
-    let mut client = served.client();
     let (mut writer, mut body) = Writer::begin(&Header::default());
     let mut noise = 0x9e37_79b9_7f4a_7c15_u64;
     for _ in 0..40_000 {
