@@ -40,6 +40,7 @@ x-settings: &settings
   LIKEWISE_CLUSTER: 0.0.0.0:9293
   LIKEWISE_CLUSTER_KEY_FILE: /keys/cluster.key
   LIKEWISE_JOIN: likes-1:9293,likes-2:9293,likes-3:9293
+  LIKEWISE_EXPECT_NODES: "3"
   LIKEWISE_VOTERS: likes-1,likes-2,likes-3
   LIKEWISE_LOG_FORMAT: json
 
