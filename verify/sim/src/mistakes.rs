@@ -160,7 +160,7 @@ pub const MISTAKES: &[Mistake] = &[
         found_by: &[POST, LIKE],
     },
     Mistake { name: "a list is not the agreed one", seed: 18, found_by: &[POST] },
-    Mistake { name: "the length of a like is not written back", seed: 126, found_by: &[LIKE] },
+    Mistake { name: "the length of a like is not written back", seed: 78, found_by: &[LIKE] },
     // Shards.
     Mistake {
         name: "a write without a version is sent again",
@@ -184,12 +184,12 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "the floor of a user stays in one shard",
-        seed: 417,
+        seed: 124,
         found_by: &["no like after a deletion is lost", "no acknowledged deletion is lost"],
     },
     Mistake {
         name: "the floors of a user differ between shards",
-        seed: 551,
+        seed: 8,
         found_by: &["no like after a deletion is lost"],
     },
     Mistake {
