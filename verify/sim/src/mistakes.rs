@@ -133,7 +133,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a chunk brings an erased user back",
-        seed: 1674,
+        seed: 2724,
         found_by: &["nothing under a floor"],
     },
     Mistake {
@@ -152,7 +152,7 @@ pub const MISTAKES: &[Mistake] = &[
         found_by: &[POST, LIKE],
     },
     Mistake { name: "voters reply before the sync", seed: 230, found_by: &[POST, LIKE] },
-    Mistake { name: "replies of replaced voters count", seed: 1275, found_by: &[POST, LIKE] },
+    Mistake { name: "replies of replaced voters count", seed: 973, found_by: &[POST, LIKE] },
     Mistake { name: "readers join a round that has started", seed: 37, found_by: &[POST] },
     Mistake {
         name: "a write without a target starts with a guess",
