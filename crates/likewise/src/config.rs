@@ -230,6 +230,7 @@ impl Config {
             connections_max: self.connections_max,
             idle_time: self.idle_timeout,
             buffer_bytes_max: self.buffer_bytes_max,
+            memory_max: self.memory_max,
             visitor: self.visitor,
             ..ServeLimits::default()
         }

@@ -88,8 +88,10 @@ fn a_read_with_seen_never_returns_an_older_version() {
 fn a_write_refuses_a_body_that_it_would_ignore() {
     let served = Served::start();
     let mut client = served.client().without_delay();
-    for empty in ["{}", " { }\n", "null"] {
-        client.request("PUT", "/v1/posts/p/likes/ann", &[], empty.as_bytes()).json();
+    for harmless in
+        ["{}", "null", "a=b", r#"{"user":"ann","kind":"like","liked":true,"seen":null}"#]
+    {
+        client.request("PUT", "/v1/posts/p/likes/ann", &[], harmless.as_bytes()).json();
     }
     for (method, path) in [
         ("PUT", "/v1/posts/p/likes/bob"),
@@ -99,7 +101,7 @@ fn a_write_refuses_a_body_that_it_would_ignore() {
         ("DELETE", "/v1/users/ann/likes"),
         ("DELETE", "/v1/users/ann"),
     ] {
-        for body in [r#"{"kind":"down"}"#, "kind=down"] {
+        for body in [r#"{"kind":"down"}"#, "a=b&kind=down", r#"{"seen": 0}"#] {
             let answer = client.request(method, path, &[], body.as_bytes());
             assert!(answer.problem(400, "invalid-body").contains("?kind=down"));
         }

@@ -1,15 +1,18 @@
 //! Reading request bodies, within bounds of size and time, and writing response bodies.
 
+use std::collections::BTreeMap;
+
 use axum::body::Body;
 use axum::extract::{FromRequest, Request};
 use axum::http::header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE, ETAG, IF_NONE_MATCH, VARY};
-use axum::http::{HeaderMap, HeaderValue, StatusCode};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::Response;
 use bytes::Bytes;
 use http_body_util::BodyExt;
 use hyper::body::Body as _;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 use tokio::time::timeout;
 
 use crate::budgets::pool::{Lease, Resource, SMALL_BYTES_MAX};
@@ -69,8 +72,8 @@ async fn reserve(
     Ok(())
 }
 
-/// Refuses the body of a write that takes none. Ignoring `{"kind":"down"}` would write another like than the client
-/// meant. Some clients can't send a PUT without a body, so empty JSON values pass.
+/// Refuses options in the body of a write. Ignoring `{"kind":"down"}` would write another like than the client
+/// meant. Other bodies pass, because some clients always send one.
 pub(crate) struct NoBody;
 
 impl FromRequest<Api> for NoBody {
@@ -81,17 +84,33 @@ impl FromRequest<Api> for NoBody {
             return Ok(Self);
         }
         let visitor: Option<Visitor> = request.extensions().get().cloned();
+        let is_put = request.method() == Method::PUT;
         // Boxed, so that the futures of requests without a body stay small.
         let body = Box::pin(read(request.into_body(), api, visitor.as_ref())).await?;
-        let text = || body.iter().copied().filter(|byte| !byte.is_ascii_whitespace());
-        if ["", "{}", "[]", "null", "\"\""].iter().any(|empty| text().eq(empty.bytes())) {
-            return Ok(Self);
-        }
+        let Some(option) = ignored_option(&body, is_put) else { return Ok(Self) };
         Err(ApiError::Body(format!(
-            "this route takes no body, and got {} bytes; send options as query parameters, such as ?kind=down",
-            body.len()
+            "this route reads no body, and would ignore {option:?}; use PUT to like and DELETE to unlike, with options \
+             as query parameters, such as ?kind=down"
         )))
     }
+}
+
+/// An option in a JSON object or a form that asks for something else than a write does by default.
+fn ignored_option(body: &[u8], is_put: bool) -> Option<&'static str> {
+    let text = String::from_utf8_lossy(body);
+    let text = text.trim_start_matches('\u{feff}').trim();
+    let object: BTreeMap<String, &RawValue> = serde_json::from_str(text).unwrap_or_default();
+    let value = |name: &str| match object.get(name) {
+        Some(value) => Some(value.get().trim_matches('"')),
+        None => text.split('&').find_map(|field| field.strip_prefix(name)?.strip_prefix('=')),
+    };
+    let liked = if is_put { "true" } else { "false" };
+    let defaults =
+        [("kind", "like"), ("liked", liked), ("seen", ""), ("at", ""), ("consistency", "local")];
+    let differs = |&(name, default): &(&str, &str)| {
+        value(name).is_some_and(|value| ![default, "null"].contains(&value))
+    };
+    defaults.into_iter().find(differs).map(|(name, _)| name)
 }
 
 /// Parses a JSON object. Without this check, serde would take an array for the fields of a struct in their order, so

@@ -173,6 +173,8 @@ pub struct ServeLimits {
     pub bulk_requests_max: usize,
     /// Bytes of unfinished requests and unread responses, on both ports together. Beyond it, large ones get a 503.
     pub buffer_bytes_max: usize,
+    /// The memory limit of the node. A small one lowers the limits for queued replies of the Redis port.
+    pub memory_max: u64,
     /// What one user of a JWT may use.
     pub visitor: VisitorLimits,
     /// How long a TLS handshake may take. Then the connection is closed.
@@ -203,6 +205,7 @@ impl Default for ServeLimits {
             requests_max: REQUESTS_MAX,
             bulk_requests_max: BULK_REQUESTS_MAX,
             buffer_bytes_max: 64 << 20,
+            memory_max: u64::MAX,
             visitor: VisitorLimits::default(),
             handshake_time: HANDSHAKE_TIME,
             stall_time: Duration::from_secs(30),

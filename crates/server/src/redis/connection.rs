@@ -19,8 +19,8 @@ use crate::budgets::Exceeded;
 use crate::budgets::pool::Lease;
 use crate::metrics::redis::QueuedBytes;
 use crate::redis::limits::{
-    CLOSE_TIME, IDLE_BUFFER_BYTES_MAX, QUEUE_BYTES_MAX, QUEUES_BYTES_MAX, READ_BYTES,
-    REPLY_BYTES_MAX,
+    CLOSE_TIME, IDLE_BUFFER_BYTES_MAX, QUEUE_BYTES_MAX, READ_BYTES, REPLY_BYTES_MAX,
+    queues_bytes_max,
 };
 use crate::redis::lists::List;
 use crate::redis::request::{ProtocolError, Requests};
@@ -208,7 +208,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
 
     /// Leases the memory of the replies. They exist already, so only a disconnect can free it.
     ///
-    /// Trusted clients have [`QUEUES_BYTES_MAX`] instead: their pipelines must not fail because others use the budget.
+    /// Trusted clients have [`queues_bytes_max`] instead: their pipelines must not fail because others use the budget.
     fn lease_replies(&mut self) -> Result<(), Exceeded> {
         self.reply_lease = None;
         if !self.session.is_trusted() {
@@ -224,7 +224,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         // Others must not fill the memory.
         self.session.must_authenticate()
             || replies.queued().len() >= QUEUE_BYTES_MAX
-            || self.queued.total() >= QUEUES_BYTES_MAX
+            || self.queued.total() >= queues_bytes_max(self.session.api.limits.memory_max)
     }
 
     /// Waits until the client takes replies, or, if `may_read`, sends something. If replies are queued and it does

@@ -9,13 +9,15 @@ use likewise_state::id::{Kind, PostId};
 
 use crate::budgets::pool::{Lease, Resource};
 use crate::metrics::redis::QueuedBytes;
-use crate::redis::limits::{FETCHED_BYTES_MAX, FETCHED_LISTS_BYTES_MAX};
+use crate::redis::limits::{FETCHED_BYTES_MAX, fetched_lists_bytes_max};
 use crate::redis::reply::Replies;
 use crate::redis::session::{CommandError, Session};
 
 /// The members of a list, encoded for the reply.
 pub(crate) struct Fetched {
     len: usize,
+    /// The limit for the lists of all clients.
+    total_max: i64,
     pages: VecDeque<Replies>,
     /// The memory that the command needs for them.
     bytes: usize,
@@ -30,7 +32,14 @@ impl Fetched {
         let lease = session
             .visitor()
             .map(|visitor| Lease::empty(&session.api.budgets, Resource::Bytes, Some(visitor)));
-        Self { len: 0, pages: VecDeque::new(), bytes: 0, queued, lease }
+        Self {
+            len: 0,
+            total_max: fetched_lists_bytes_max(session.api.limits.memory_max),
+            pages: VecDeque::new(),
+            bytes: 0,
+            queued,
+            lease,
+        }
     }
 
     /// The number of members.
@@ -69,8 +78,9 @@ impl Fetched {
             )
             .into());
         }
-        if self.queued.total() > FETCHED_LISTS_BYTES_MAX {
-            return Err("TRYAGAIN other clients are reading long lists; retry in a moment".into());
+        if self.queued.total() > self.total_max {
+            return Err("TRYAGAIN other clients are reading long lists, or this one is too long for memory-max; retry in a moment, or \
+                 use SSCAN".into());
         }
         Ok(())
     }

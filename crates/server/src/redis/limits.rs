@@ -37,7 +37,9 @@ pub(crate) const REPLY_BYTES_MAX: usize = 64 << 10;
 pub(crate) const QUEUE_BYTES_MAX: usize = 16 << 20;
 
 /// Bytes of such queues of all clients together. Beyond it, each client has only [`REPLY_BYTES_MAX`].
-pub(crate) const QUEUES_BYTES_MAX: i64 = 256 << 20;
+pub(crate) fn queues_bytes_max(memory_max: u64) -> i64 {
+    (memory_max / 16).min(256 << 20) as i64
+}
 
 /// Bytes of buffer that a connection keeps between commands, once for reading and once for writing.
 /// Larger buffers are freed.
@@ -73,7 +75,9 @@ pub(crate) const FETCHED_BYTES_MAX: usize = 256 << 20;
 
 /// Bytes of all queued replies, such lists among them, at which the next page of a list is an error: the client can
 /// retry later.
-pub(crate) const FETCHED_LISTS_BYTES_MAX: i64 = 512 << 20;
+pub(crate) fn fetched_lists_bytes_max(memory_max: u64) -> i64 {
+    2 * queues_bytes_max(memory_max)
+}
 
 /// How long a token is trusted before it is checked again: it may have been revoked or have expired.
 pub(crate) const TOKEN_TIME: Duration = Duration::from_secs(1);

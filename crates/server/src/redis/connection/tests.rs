@@ -34,7 +34,7 @@ async fn a_client_that_takes_no_replies_is_disconnected_at_the_limit() {
 
     let other = &mut QueuedBytes::new(metrics);
     assert_eq!(other.total(), 0, "the memory of the queue is still counted");
-    other.set(QUEUES_BYTES_MAX as usize);
+    other.set(queues_bytes_max(u64::MAX) as usize);
     let (sent, _) = send_only(&service).await;
     assert!((REPLY_BYTES_MAX..REPLY_BYTES_MAX + (1 << 18)).contains(&sent), "{sent}");
     service.stop();
