@@ -5,10 +5,10 @@
 # are selected by their target. `cargo test` and `cargo test --workspace` share features: see verify/harness/Cargo.toml.
 
 # In the order in which they run: first those that need the least compiling.
-change=(hooks dependencies lint test smoke examples clusters drills pages verify benchmarks counts simulator)
-release=(manifests proxies clients redis-clients http2-clients package image kubernetes)
+change=(hooks dependencies lint test smoke examples clusters drills pages verify counts simulator)
+release=(manifests proxies clients redis-clients http2-clients benchmarks package image kubernetes sweep)
 # These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
-computing=(counts simulator)
+computing=(counts simulator sweep)
 
 # Compiles for a stage while earlier ones run.
 build_ahead() {
@@ -104,7 +104,11 @@ stage_verify() {
 
 stage_benchmarks() {
     install_for_nodes
-    use_optimized_binary
+    from_debian :postgresql
+    from_conda valkey-server
+    use_release_binary
+    # PostgreSQL runs under an account of its own, which may have no access to the checkout.
+    export LIKEWISE_BENCH_FOLDER=${LIKEWISE_BENCH_FOLDER:-/var/tmp}
     # Compiled like the tests, which have the same dependencies.
     test_workspace --bench service --bench replication --bench repair --bench convergence --bench visitors -- --quick
 }
@@ -115,12 +119,12 @@ stage_counts() {
     target/release/likewise-counts
 }
 
-stage_simulator() {
-    local status=0
-    test_workspace --test simulator -- --nocapture || status=1
-    build_optimized likewise-sim
-    target/release/likewise-sim --runs 4000 || status=1
-    return "$status"
+stage_simulator() { test_workspace --test simulator -- --nocapture; }
+
+stage_sweep() {
+    # The tests' simulator is optimized too.
+    test_workspace --test simulator --no-run
+    target/debug/likewise-sim --runs 4000
 }
 
 stage_manifests() { .ci/manifests; }

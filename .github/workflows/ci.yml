@@ -29,9 +29,9 @@ jobs:
         # The stages of a job share most of what they compile.
         include:
           - stages: hooks dependencies lint manifests
-          - stages: test verify simulator
-          - stages: smoke examples clusters drills pages benchmarks counts
-          - stages: proxies clients redis-clients http2-clients package image
+          - stages: test verify simulator sweep
+          - stages: smoke examples clusters drills pages counts
+          - stages: proxies clients redis-clients http2-clients benchmarks package image
     steps:
       - uses: actions/checkout@v4
         with:

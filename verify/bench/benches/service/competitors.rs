@@ -33,6 +33,10 @@ impl Competitors {
             ));
             postgres = None;
         }
+        assert!(
+            skipped.is_empty() || std::env::var_os("CI").is_none(),
+            "CI must not skip {skipped:?}"
+        );
         Self { redis, valkey, postgres, skipped }
     }
 
