@@ -20,7 +20,7 @@
 //! Reads skip the queue: [`reads`] goes to the shared [`State`], which locks one of its slots.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, mpsc as std_mpsc};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
@@ -69,6 +69,7 @@ use clock::Clock;
 use event_loop::EventLoop;
 pub use other_shards::OtherShards;
 use persisting::Persisting;
+use readiness::Readiness;
 pub use readiness::Status;
 pub use reads::ShortAnswer;
 pub use requests::{QuorumError, WriteError};
@@ -96,11 +97,7 @@ struct Shared {
     persisting: Persisting,
     /// The disk error that made the node read-only, while it lasts.
     read_only: Mutex<Option<String>>,
-    draining: AtomicBool,
-    catching_up: AtomicBool,
-    behind: AtomicBool,
-    expected_peers: AtomicUsize,
-    has_met_peers: AtomicBool,
+    readiness: Readiness,
     memory_limit: OnceLock<MemoryLimit>,
     /// The level that the replica knows.
     memory: Mutex<Memory>,
@@ -236,11 +233,7 @@ impl Node {
             journal: writer.as_ref().map(Writer::stats),
             persisting: Persisting::default(),
             read_only: Mutex::new(None),
-            draining: AtomicBool::new(false),
-            catching_up: AtomicBool::new(true),
-            behind: AtomicBool::new(false),
-            expected_peers: AtomicUsize::new(0),
-            has_met_peers: AtomicBool::new(false),
+            readiness: Readiness::default(),
             memory_limit: OnceLock::new(),
             memory: Mutex::default(),
             next_link: AtomicU64::new(0),

@@ -168,12 +168,12 @@ impl EventLoop {
     /// Publishes the state of the replica to the [`Node`] handles, and wakes callers of [`Node::flushed`].
     fn publish_state(&mut self) {
         let shared = &self.node.0;
-        // Only ever cleared: a node that has caught up stays ready, and `skip_catch_up` may have cleared it before.
+        // Only ever set: a node that has caught up stays ready, and `skip_catch_up` may have set it before.
         if self.replica.has_caught_up() {
-            shared.catching_up.store(false, Ordering::Relaxed);
+            shared.readiness.caught_up.store(true, Ordering::Relaxed);
         }
         if self.replica.is_behind() != self.node.is_behind() {
-            shared.behind.fetch_not(Ordering::Relaxed);
+            shared.readiness.behind.fetch_not(Ordering::Relaxed);
         }
         if !self.flushes.is_empty() && self.replica.is_flushed() {
             for done in self.flushes.drain(..) {
@@ -237,7 +237,11 @@ impl EventLoop {
             Event::LinkOpened(OpenedLink { link, peer, direction, format, outgoing }) => {
                 self.links.insert(link, outgoing);
                 self.handle(Input::LinkOpened { link, peer, direction, format });
-                self.node.0.has_met_peers.store(self.replica.has_met_peers(), Ordering::Relaxed);
+                self.node
+                    .0
+                    .readiness
+                    .has_met_peers
+                    .store(self.replica.has_met_peers(), Ordering::Relaxed);
             }
             Event::Received { link, message, .. } => {
                 self.handle(Input::Received { link, message });

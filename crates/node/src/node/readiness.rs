@@ -1,6 +1,6 @@
 //! Whether the node is ready for reads and for writes, and why not.
 
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use likewise_replica::memory::Memory;
 
@@ -18,6 +18,16 @@ pub struct Status {
     pub writable: bool,
     /// The reason, for people.
     pub detail: String,
+}
+
+/// What all threads know of the readiness. The event loop publishes the part of the replica.
+#[derive(Default)]
+pub(super) struct Readiness {
+    draining: AtomicBool,
+    expected_peers: AtomicUsize,
+    pub(super) has_met_peers: AtomicBool,
+    pub(super) caught_up: AtomicBool,
+    pub(super) behind: AtomicBool,
 }
 
 impl Node {
@@ -54,7 +64,7 @@ impl Node {
             linked => format!("{linked} members linked"),
         };
         if !self.has_met_peers() {
-            let nodes = self.0.expected_peers.load(Ordering::Relaxed) + 1;
+            let nodes = self.0.readiness.expected_peers.load(Ordering::Relaxed) + 1;
             let scope = if self.own_shard().is_some() { " for this shard" } else { "" };
             why += &format!(", and expect-nodes is {nodes}{scope}");
         }
@@ -77,38 +87,38 @@ impl Node {
     /// Keeps the node from serving likes until it has met so many peers of its shard, and has caught up. Call it before the
     /// first link opens.
     pub(crate) fn expect_peers(&self, peers: usize) {
-        self.0.expected_peers.store(peers, Ordering::Relaxed);
+        self.0.readiness.expected_peers.store(peers, Ordering::Relaxed);
         self.0.turns.events.send(Event::Joining { peers });
     }
 
     /// Whether the node has met the peers that it expects.
     pub(crate) fn has_met_peers(&self) -> bool {
-        !self.is_joining() || self.0.has_met_peers.load(Ordering::Relaxed)
+        !self.is_joining() || self.0.readiness.has_met_peers.load(Ordering::Relaxed)
     }
 
     /// Whether the node is new, expects peers, and has not caught up with them. Its counts would be false zeros.
     #[must_use]
     pub fn is_joining(&self) -> bool {
-        self.is_catching_up() && self.0.expected_peers.load(Ordering::Relaxed) > 0
+        self.is_catching_up() && self.0.readiness.expected_peers.load(Ordering::Relaxed) > 0
     }
 
     /// Whether the node has no room for the changes of peers, while a peer goes on.
     #[must_use]
     pub fn is_behind(&self) -> bool {
-        self.0.behind.load(Ordering::Relaxed)
+        self.0.readiness.behind.load(Ordering::Relaxed)
     }
 
     /// Makes the node ready without a peer to catch up with: it runs standalone, or is the first of its cluster.
     pub fn skip_catch_up(&self) {
         // Not left to the node thread: a standalone node must be ready before its first request.
-        self.0.catching_up.store(false, Ordering::Relaxed);
+        self.0.readiness.caught_up.store(true, Ordering::Relaxed);
         // An error means that the node thread has ended, and then nothing becomes ready any more.
         self.0.turns.events.send(Event::Alone);
     }
 
     /// Reports "not ready" from now on, so that load balancers send new requests to other nodes.
     pub fn drain(&self) {
-        self.0.draining.store(true, Ordering::Relaxed);
+        self.0.readiness.draining.store(true, Ordering::Relaxed);
         // Open event streams check for this when they wake up, and end.
         self.0.changes.wake();
     }
@@ -116,12 +126,12 @@ impl Node {
     /// Whether the node is shutting down.
     #[must_use]
     pub fn is_draining(&self) -> bool {
-        self.0.draining.load(Ordering::Relaxed)
+        self.0.readiness.draining.load(Ordering::Relaxed)
     }
 
     /// Whether the node is still copying what its peers have.
     #[must_use]
     pub fn is_catching_up(&self) -> bool {
-        self.0.catching_up.load(Ordering::Relaxed)
+        !self.0.readiness.caught_up.load(Ordering::Relaxed)
     }
 }
