@@ -99,6 +99,13 @@ async fn concurrent_reads_get_the_work_of_the_budget() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn one_slow_read_does_not_lock_a_visitor_out() {
+    let ann = visitor(&budgets(), "ann");
+    read(&ann, 1_500).await.unwrap();
+    read(&ann, 1).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
 async fn disconnecting_does_not_make_reads_free() {
     let budgets = budgets();
     let ann = visitor(&budgets, "ann");

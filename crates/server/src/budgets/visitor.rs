@@ -105,8 +105,9 @@ pub(crate) async fn in_turn<T, E: From<Exceeded>>(
     let mut bill = Bill { visitor, work: visitor.budgets.0.limits.work_per_minute };
     let began = Instant::now();
     let result = read.await;
-    bill.work =
-        if result.is_ok() { began.elapsed() } else { began.elapsed().min(FAILURE_WORK_MAX) };
+    // A shard that hangs once must not lock the visitor out for minutes.
+    let work_max = if result.is_ok() { bill.work } else { FAILURE_WORK_MAX };
+    bill.work = began.elapsed().min(work_max);
     result
 }
 
