@@ -27,6 +27,7 @@ pub(crate) const VOTERS: &str = "a,b,c";
 
 /// The likes that a node exports.
 pub(crate) fn exported(node: &Node) -> Likes {
+    node.wait_until_ready();
     let (status, text) = fetch(&format!("{}/v1/export", node.url)).unwrap();
     assert_eq!(status, 200, "{text}");
     let mut likes = Likes::new();

@@ -61,6 +61,18 @@ fn flags_override_variables_and_variables_override_the_file() {
 }
 
 #[test]
+fn invalid_limits_of_memory_and_nodes_are_explained() {
+    for (text, expected) in [
+        ("memory-max = '512'", "memory-max is \"512\": use a size of 64 MiB or more"),
+        ("memory-max = 'lots'", "memory-max is \"lots\": use a size"),
+        ("expect-nodes = 0", "expect-nodes is \"0\": use 1 to 256"),
+        ("expect-nodes = 3", "expect-nodes is \"3\": set cluster too"),
+    ] {
+        assert!(problem(text).starts_with(expected), "{}", problem(text));
+    }
+}
+
+#[test]
 fn a_small_memory_limit_has_small_buffers() {
     for (max, buffers) in [("64Mi", 8), ("256 MiB", 16), ("1.5gb", 64)] {
         let settings = Settings { memory_max: Some(max.to_owned()), ..Settings::default() };
@@ -116,10 +128,6 @@ fn the_error_for_an_invalid_value_names_the_setting_and_says_what_to_do() {
         ("http = 'example.org:80'", "http is \"example.org:80\": use an IP address"),
         ("erase-within = '1ms'", "erase-within is \"1ms\": use a time from 1s to 365days"),
         ("durability = 'sometimes'", "durability is \"sometimes\": use always, interval or never"),
-        ("memory-max = '512'", "memory-max is \"512\": use a size of 64 MiB or more"),
-        ("memory-max = 'lots'", "memory-max is \"lots\": use a size"),
-        ("expect-nodes = 0", "expect-nodes is \"0\": use 1 to 256"),
-        ("expect-nodes = 3", "expect-nodes is \"3\": set cluster too"),
         ("connections-max = 0", "connections-max is \"0\": use 1 or more"),
         ("idle-timeout = '0s'", "idle-timeout is \"0s\": use a time from 1s to 1h"),
         ("log-format = 'xml'", "log-format is \"xml\": use human or json"),

@@ -232,7 +232,7 @@ fn check_denial(answer: &Answer, required: &str, outcome: &str, shown: &str, cas
     let (slug, error) = match (answer.status, outcome) {
         (401, "missing") => ("missing-token", String::new()),
         (401, _) => ("invalid-token", ", error=\"invalid_token\"".to_owned()),
-        (_, "bob") if required == "write" || case.contains(" /v1/users/") => {
+        (_, "bob") if required == "like" || case.contains(" /v1/users/") => {
             ("forbidden", ", error=\"insufficient_scope\"".to_owned())
         }
         _ => ("forbidden", format!(", error=\"insufficient_scope\", scope=\"{required}\"")),
@@ -352,7 +352,7 @@ fn denials_are_counted_by_reason() {
         metrics.text().lines().filter_map(of_reason).collect::<Vec<_>>()
     };
     let before = denied();
-    assert_eq!(before.len(), 13, "{before:?}");
+    assert_eq!(before.len(), 14, "{before:?}");
     assert!(before.iter().all(|(_, count)| *count == 0), "{before:?}");
     for (_, credentials, outcome) in callers() {
         let answer =
@@ -365,7 +365,9 @@ fn denials_are_counted_by_reason() {
         let counted = denied().into_iter().find(|(outcome, _)| outcome == reason);
         assert_eq!(counted.is_some_and(|(_, count)| count > 0), answer.status > 400, "{outcome}");
     }
-    assert!(denied().iter().all(|(_, count)| *count > 0), "a reason has no caller in this test");
+    // That reason needs an identity provider: see `access/jwks_url.rs`.
+    let uncounted: Vec<_> = denied().into_iter().filter(|(_, count)| *count == 0).collect();
+    assert_eq!(uncounted, [("keys-unavailable".to_owned(), 0)]);
 }
 
 #[test]

@@ -16,7 +16,7 @@ fn deletions_and_exports_are_logged_with_the_name_of_the_token() {
         (&["delete", "other", "--likes"], "/v1/posts/other/likes"),
         (&["erase", "secret-user"], "/v1/users/{user}"),
         (&["erase", "secret-user", "--likes"], "/v1/users/{user}/likes"),
-        (&["export"], "/v1/export"),
+        (&["export", "-"], "/v1/export"),
     ] {
         let mut command = binary::command();
         command.args(arguments).env("LIKEWISE_URL", &node.url).env("LIKEWISE_TOKEN", &token);
