@@ -56,6 +56,7 @@ mod sorted_sets;
 mod score;
 mod range;
 mod lists;
+mod list_memory;
 mod fetched;
 mod scans;
 mod pattern;

@@ -32,8 +32,9 @@ impl Session {
             _ => Combination::Intersection,
         };
         let members = self.combined(&posts(arguments.from(1))?, combination).await?;
-        self.replies.set(members.len());
-        Ok(Next::List(List::new(members)))
+        let list = List::new(self, members)?;
+        self.replies.set(list.len());
+        Ok(Next::List(list))
     }
 
     /// Counts the users who like all posts, up to a limit.

@@ -7,39 +7,23 @@ use likewise_replica::query::scans::ScanLikers;
 use likewise_state::combined::Combination;
 use likewise_state::id::{Kind, PostId};
 
-use crate::budgets::pool::{Lease, Resource};
-use crate::metrics::redis::QueuedBytes;
-use crate::redis::limits::{FETCHED_BYTES_MAX, fetched_lists_bytes_max};
+use crate::redis::limits::FETCHED_BYTES_MAX;
+use crate::redis::list_memory::ListMemory;
 use crate::redis::reply::Replies;
 use crate::redis::session::{CommandError, Session};
 
 /// The members of a list, encoded for the reply.
 pub(crate) struct Fetched {
     len: usize,
-    /// The limit for the lists of all clients.
-    total_max: i64,
     pages: VecDeque<Replies>,
     /// The memory that the command needs for them.
     bytes: usize,
-    queued: QueuedBytes,
-    /// The same memory in the share of a visitor.
-    lease: Option<Lease>,
+    memory: ListMemory,
 }
 
 impl Fetched {
     pub(crate) fn new(session: &Session) -> Self {
-        let queued = QueuedBytes::new(&session.api.metrics.redis);
-        let lease = session
-            .visitor()
-            .map(|visitor| Lease::empty(&session.api.budgets, Resource::Bytes, Some(visitor)));
-        Self {
-            len: 0,
-            total_max: fetched_lists_bytes_max(session.api.limits.memory_max),
-            pages: VecDeque::new(),
-            bytes: 0,
-            queued,
-            lease,
-        }
+        Self { len: 0, pages: VecDeque::new(), bytes: 0, memory: ListMemory::new(session) }
     }
 
     /// The number of members.
@@ -66,10 +50,6 @@ impl Fetched {
     /// Counts memory that the command needs. Returns an error if it is too much.
     pub(crate) fn grow(&mut self, bytes: usize) -> Result<(), CommandError> {
         self.bytes += bytes;
-        self.queued.set(self.bytes);
-        if let Some(lease) = &mut self.lease {
-            lease.resize(self.bytes)?;
-        }
         if self.bytes > FETCHED_BYTES_MAX {
             return Err(format!(
                 "ERR the list is larger than {} MiB, the limit for posts of other shards; read it in parts with SSCAN or \
@@ -78,11 +58,7 @@ impl Fetched {
             )
             .into());
         }
-        if self.queued.total() > self.total_max {
-            return Err("TRYAGAIN other clients are reading long lists, or this one is too long for memory-max; retry in a moment, or \
-                 use SSCAN".into());
-        }
-        Ok(())
+        self.memory.resize(self.bytes)
     }
 
     /// Writes the next page. Returns whether there was one.

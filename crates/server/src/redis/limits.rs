@@ -73,9 +73,9 @@ pub(crate) const PENDING_READS_MAX: usize = 256;
 /// is an error. Lists of this node's own shard have no such limit, because they are written from its memory.
 pub(crate) const FETCHED_BYTES_MAX: usize = 256 << 20;
 
-/// Bytes of all queued replies, such lists among them, at which the next page of a list is an error: the client can
+/// Bytes of all queued replies, long lists among them, at which another list or page is an error: the client can
 /// retry later.
-pub(crate) fn fetched_lists_bytes_max(memory_max: u64) -> i64 {
+pub(crate) fn lists_bytes_max(memory_max: u64) -> i64 {
     2 * queues_bytes_max(memory_max)
 }
 

@@ -6,14 +6,16 @@ use likewise_state::value::Time;
 
 use crate::redis::fetched::Fetched;
 use crate::redis::limits::LIST_PIECE;
+use crate::redis::list_memory::ListMemory;
 use crate::redis::reply::{Protocol, Replies};
 use crate::redis::score;
-use crate::redis::session::Session;
+use crate::redis::session::{CommandError, Session};
 
 /// A list that is written piece by piece.
 pub(crate) struct List {
     members: Members,
     done: usize,
+    _memory: Option<Box<ListMemory>>,
 }
 
 /// The members of a list.
@@ -33,8 +35,26 @@ pub(crate) enum Members {
 }
 
 impl List {
-    pub(crate) const fn new(members: Members) -> Self {
-        Self { members, done: 0 }
+    /// Returns an error if there is no room to keep the members until the client has read them.
+    pub(crate) fn new(session: &Session, members: Members) -> Result<Self, CommandError> {
+        let bytes = match &members {
+            // One piece is written at once, and then counts as a reply.
+            _ if members.len() <= LIST_PIECE => 0,
+            Members::All(listing) => 2 * listing.len(),
+            Members::Picked(listing, picked) => 2 * listing.len() + size_of_val(&**picked),
+            Members::ByTime { users, .. } => 8 * users.len(),
+            // These were counted page by page.
+            Members::Fetched(_) => 0,
+        };
+        let mut memory = None;
+        if bytes > 0 {
+            memory.insert(Box::new(ListMemory::new(session))).resize(bytes)?;
+        }
+        Ok(Self { members, done: 0, _memory: memory })
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.members.len()
     }
 }
 

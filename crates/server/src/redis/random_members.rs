@@ -32,12 +32,13 @@ impl Session {
         } else {
             self.random_elsewhere(post, many, is_distinct).await?
         };
+        let list = List::new(self, members)?;
         match requested {
-            None if members.len() == 0 => self.replies.nothing(),
+            None if list.len() == 0 => self.replies.nothing(),
             None => {}
-            Some(_) => self.replies.list(members.len()),
+            Some(_) => self.replies.list(list.len()),
         }
-        Ok(Next::List(List::new(members)))
+        Ok(Next::List(list))
     }
 
     async fn random_here(

@@ -122,8 +122,9 @@ impl Session {
     ) -> Result<Next, CommandError> {
         let posts = [post(arguments.at(1))?];
         let members = self.combined(&posts, Combination::Union).await?;
-        self.replies.set(members.len());
-        Ok(Next::List(List::new(members)))
+        let list = List::new(self, members)?;
+        self.replies.set(list.len());
+        Ok(Next::List(list))
     }
 }
 

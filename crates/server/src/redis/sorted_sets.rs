@@ -97,10 +97,11 @@ impl Session {
         } else {
             Members::Fetched(self.fetch_range(post, range).await?)
         };
+        let list = List::new(self, members)?;
         // RESP2 lists members and scores alternately, RESP3 in pairs.
         let is_flat = with_scores && self.replies.protocol == Protocol::Two;
-        self.replies.list(members.len() * if is_flat { 2 } else { 1 });
-        Ok(Next::List(List::new(members)))
+        self.replies.list(list.len() * if is_flat { 2 } else { 1 });
+        Ok(Next::List(list))
     }
 
     /// Fetches a range of the members of a post that another shard holds.

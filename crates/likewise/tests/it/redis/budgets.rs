@@ -57,6 +57,17 @@ fn transactions_and_incomplete_commands_of_a_visitor_have_one_share() {
 }
 
 #[test]
+fn a_long_list_counts_towards_the_share_before_it_is_written() {
+    let (node, _folder) = node_for_visitors(&["--visitor-work-per-minute", "1h"]);
+    let [mut first, mut second] = ["ann"; 2].map(|user| visitor(&node, user));
+    assert_eq!(second.say("SADD p ann"), "1");
+    assert_eq!(queue(&mut first), None);
+    assert!(second.say("SRANDMEMBER p -70000").starts_with(OVER_SHARE));
+    assert_eq!(first.say("DISCARD"), "+OK");
+    assert_eq!(second.say("SRANDMEMBER p -70000").matches("ann").count(), 70_000);
+}
+
+#[test]
 fn clients_before_auth_have_one_share_together() {
     let (node, _folder) = node_for_visitors(&[]);
     let long = command(&["x".repeat(16_000).as_str(); 10]);
