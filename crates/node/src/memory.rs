@@ -13,6 +13,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytesize::ByteSize;
 use likewise_replica::memory::Memory;
+use likewise_state::id::ID_BYTES_MAX;
 use likewise_state::state::State;
 
 mod system;
@@ -34,6 +35,9 @@ const RESERVE_BYTES: u64 = 48 << 20;
 /// popular post can make it a large part of the state.
 const RESERVE_BYTES_PER_LIKE: u64 = 160;
 
+/// The copies of its ids that come on top: one for a bulk transfer, and up to two for sorting its users.
+const ID_COPIES: u64 = 3;
+
 /// A level ends this many percent of the limit below its beginning, so that a node does not flap between two.
 const HYSTERESIS_PERCENT: u64 = 1;
 
@@ -44,7 +48,7 @@ pub struct MemoryLimit {
     meter: Meter,
     /// The last measurement.
     used: AtomicU64,
-    largest_slot: AtomicU64,
+    slot_reserve: AtomicU64,
 }
 
 /// How much of its limit a node uses.
@@ -54,8 +58,8 @@ pub struct MemoryUsage {
     pub used: u64,
     /// The limit in bytes.
     pub max: u64,
-    /// The likes of the largest slot.
-    largest_slot: u64,
+    /// The bytes that it takes to unpack the largest slot.
+    slot_reserve: u64,
 }
 
 impl MemoryLimit {
@@ -75,7 +79,7 @@ impl MemoryLimit {
                 ByteSize(allowed)
             );
         }
-        Some(Self { max, meter, used: AtomicU64::new(0), largest_slot: AtomicU64::new(0) })
+        Some(Self { max, meter, used: AtomicU64::new(0), slot_reserve: AtomicU64::new(0) })
     }
 
     /// Measures the process, which takes one system call.
@@ -86,13 +90,15 @@ impl MemoryLimit {
         MemoryUsage {
             used: self.used.load(Ordering::Relaxed),
             max: self.max,
-            largest_slot: self.largest_slot.load(Ordering::Relaxed),
+            slot_reserve: self.slot_reserve.load(Ordering::Relaxed),
         }
     }
 
     /// Adapts the reserve to the state. O(slots).
     pub(crate) fn adapt_reserve(&self, state: &State) {
-        self.largest_slot.store(state.largest_slot(), Ordering::Relaxed);
+        let used = self.used.load(Ordering::Relaxed);
+        let reserve = slot_reserve(state.largest_slot(), state.totals().likes, used);
+        self.slot_reserve.store(reserve, Ordering::Relaxed);
     }
 }
 
@@ -103,9 +109,7 @@ impl MemoryUsage {
         let reserve = RESERVE_BYTES.clamp(self.max / 4, self.max / 2);
         match level {
             Memory::Available => 0,
-            Memory::Full => {
-                self.max.saturating_sub(reserve.max(self.largest_slot * RESERVE_BYTES_PER_LIKE))
-            }
+            Memory::Full => self.max.saturating_sub(reserve.max(self.slot_reserve)),
             Memory::Critical => self.max - reserve / 5,
             Memory::Exhausted => self.max,
         }
@@ -129,6 +133,12 @@ impl fmt::Display for MemoryUsage {
         let reserve = ByteSize(self.max - self.threshold(Memory::Full));
         write!(f, "{} of {} used, {reserve} reserved", ByteSize(self.used), ByteSize(self.max))
     }
+}
+
+/// The reserve for a slot with so many of all likes. The memory of an average like stands for the length of its ids.
+fn slot_reserve(likes: u64, all_likes: u64, used: u64) -> u64 {
+    let id_bytes = (used / all_likes.max(1)).min(ID_BYTES_MAX as u64);
+    likes * (RESERVE_BYTES_PER_LIKE + ID_COPIES * id_bytes)
 }
 
 /// The limit of a node that has no setting for it.
@@ -157,7 +167,7 @@ mod tests {
     use super::*;
 
     fn level(used: u64, max: u64, before: Memory) -> Memory {
-        MemoryUsage { used: used << 20, max: max << 20, largest_slot: 0 }.level(before)
+        MemoryUsage { used: used << 20, max: max << 20, slot_reserve: 0 }.level(before)
     }
 
     #[test]
@@ -170,8 +180,10 @@ mod tests {
 
     #[test]
     fn a_very_popular_post_needs_a_larger_reserve() {
-        let usage = MemoryUsage { used: 0, max: 256 << 20, largest_slot: 1 << 20 };
+        let usage = MemoryUsage { used: 0, max: 256 << 20, slot_reserve: 160 << 20 };
         assert_eq!(usage.threshold(Full), 96 << 20);
+        assert_eq!(slot_reserve(1_000, 2_000, 200_000), 460_000);
+        assert_eq!(slot_reserve(1, 1, 50 << 20), 1_696, "buffers are no ids");
     }
 
     #[test]

@@ -7,13 +7,21 @@ use serde_json::Value;
 
 use crate::client::fetch;
 use crate::record::{Lengths, Record, post_of};
+use crate::wait::{TIMEOUT, wait_until};
 
 /// The version of each user's like, by post and user.
 pub type Versions = BTreeMap<String, BTreeMap<String, u32>>;
 
 /// Exports all likes of the node at `url`. Also returns the likes that were exported twice.
 pub fn export(url: &str) -> (Versions, Vec<String>) {
-    let (status, lines) = fetch(&format!("{url}/v1/export")).unwrap();
+    let (status, lines) = wait_until("the node has caught up", TIMEOUT, || {
+        let (status, lines) = fetch(&format!("{url}/v1/export")).unwrap();
+        if status == 503 && lines.contains("/problems/not-ready") {
+            Err(lines)
+        } else {
+            Ok((status, lines))
+        }
+    });
     assert_eq!(status, 200, "{lines}");
     let (mut versions, mut duplicates) = (Versions::new(), Vec::new());
     for line in lines.lines() {

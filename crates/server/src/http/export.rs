@@ -16,6 +16,7 @@ use likewise_state::id::Like;
 use likewise_state::slot::SLOTS;
 use likewise_state::value::Value;
 use serde::Serialize;
+use tokio::runtime::Handle;
 use tokio::sync::OwnedSemaphorePermit;
 use utoipa::ToSchema;
 
@@ -68,87 +69,81 @@ pub(crate) async fn export(State(api): State<Api>, uri: Uri) -> Result<Response,
     // If a shard is missing, this says so before anything is sent.
     api.node.read_all(&CountAll).await?;
     let (sender, body) = Channel::new(1);
-    tokio::spawn(send(api, sender, permit));
+    tokio::task::spawn_blocking(move || send(&api, sender, permit));
     let mut response = Response::new(Body::new(body));
     let ndjson = HeaderValue::from_static("application/x-ndjson");
     response.headers_mut().insert(CONTENT_TYPE, ndjson);
     Ok(response)
 }
 
-/// Sends one slot, or one page of another shard, at a time to limit memory use. Stops when the client disconnects.
-async fn send(api: Api, mut to: Sender<Bytes, io::Error>, _permit: OwnedSemaphorePermit) {
+/// Sends the lines piece by piece, and waits for the client in between: the text of one popular post can be larger than
+/// the whole state. Breaks when the client disconnects.
+fn send(
+    api: &Api,
+    mut to: Sender<Bytes, io::Error>,
+    _permit: OwnedSemaphorePermit,
+) -> ControlFlow<()> {
+    let runtime = Handle::current();
+    let mut pieces = Pieces::new(|piece| runtime.block_on(to.send_data(piece)).is_ok());
+    let state = api.node.state();
     for slot in 0..SLOTS {
-        let pieces = api.node.scan(move |state| {
-            let mut pieces = Pieces::default();
-            let _: ControlFlow<()> = state.try_for_each_entry(slot, |like, value| {
-                if let Some(value) = exported(state, like, value) {
-                    pieces.push(like, value);
-                }
-                ControlFlow::Continue(())
-            });
-            pieces.finish()
-        });
-        if send_pieces(&mut to, pieces.await).await.is_err() {
-            return;
-        }
+        state.try_for_each_entry(slot, |like, value| match exported(state, like, value) {
+            Some(value) => pieces.push(like, value),
+            None => ControlFlow::Continue(()),
+        })?;
     }
     let mut others = api.node.other_shards(Wanted::Exported);
     loop {
-        let page = match others.next().await {
-            Ok(Some(page)) => page,
-            Ok(None) => return,
+        pieces.flush()?;
+        match runtime.block_on(others.next()) {
+            Ok(Some(page)) => {
+                page.entries().try_for_each(|(like, value)| pieces.push(like, value))?
+            }
+            Ok(None) => return ControlFlow::Continue(()),
             Err(error) => {
                 tracing::warn!("export aborted: {error}");
-                return to.abort(io::Error::other(error));
+                to.abort(io::Error::other(error));
+                return ControlFlow::Break(());
             }
-        };
-        let mut pieces = Pieces::default();
-        page.entries().for_each(|(like, value)| pieces.push(like, value));
-        if send_pieces(&mut to, pieces.finish()).await.is_err() {
-            return;
         }
     }
 }
 
-async fn send_pieces(to: &mut Sender<Bytes, io::Error>, pieces: Vec<Bytes>) -> Result<(), ()> {
-    for piece in pieces {
-        to.send_data(piece).await.map_err(drop)?;
+/// Groups lines into pieces of a suitable size for the network.
+struct Pieces<F> {
+    /// Sends a piece. Returns false if the client has disconnected.
+    send: F,
+    lines: Vec<u8>,
+}
+
+impl<F: FnMut(Bytes) -> bool> Pieces<F> {
+    const fn new(send: F) -> Self {
+        Self { send, lines: Vec::new() }
     }
-    Ok(())
-}
 
-/// Lines, grouped into pieces of a suitable size for the network.
-#[derive(Default)]
-struct Pieces {
-    whole: Vec<Bytes>,
-    last: Vec<u8>,
-}
-
-impl Pieces {
     /// Adds a like.
     ///
     /// A node rejects a `seen` that is too far ahead of its own version. So a high version is
     /// reached in steps, each of which raises the like to its own `seen`.
-    fn push(&mut self, like: Like<'_>, value: Value) {
+    fn push(&mut self, like: Like<'_>, value: Value) -> ControlFlow<()> {
         let length = value.length().value();
         let (post, kind, user) = (like.post.as_str(), non_default(like.kind), like.user.as_str());
         let steps = (1..).map(|step| SEEN_AHEAD_MAX * step).take_while(|&step| step < length);
         for seen in steps.chain([length]) {
             let at = value.at().filter(|_| seen == length).map(At);
             let line = ExportLine { post, kind, user, liked: seen % 2 == 1, seen, at };
-            serde_json::to_writer(&mut self.last, &line).expect("lines serialize to JSON");
-            self.last.push(b'\n');
+            serde_json::to_writer(&mut self.lines, &line).expect("lines serialize to JSON");
+            self.lines.push(b'\n');
+            if self.lines.len() >= EXPORT_PIECE_BYTES {
+                self.flush()?;
+            }
         }
-        if self.last.len() >= EXPORT_PIECE_BYTES {
-            self.whole.push(Bytes::from(std::mem::take(&mut self.last)));
-        }
+        ControlFlow::Continue(())
     }
 
-    fn finish(mut self) -> Vec<Bytes> {
-        if !self.last.is_empty() {
-            self.whole.push(Bytes::from(self.last));
-        }
-        self.whole
+    fn flush(&mut self) -> ControlFlow<()> {
+        let is_sent = self.lines.is_empty() || (self.send)(std::mem::take(&mut self.lines).into());
+        if is_sent { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
     }
 }
 
@@ -161,10 +156,14 @@ mod tests {
 
     /// The causal length of a like after its export is imported.
     fn imported(length: u64) -> (usize, CausalLength) {
-        let mut pieces = Pieces::default();
-        pieces
-            .push(Like::new("p", "heart", "u").unwrap(), CausalLength::new(length).unwrap().into());
-        let text = pieces.finish().concat();
+        let mut text = Vec::new();
+        let mut pieces = Pieces::new(|piece| {
+            text.extend(piece);
+            true
+        });
+        let like = Like::new("p", "heart", "u").unwrap();
+        assert!(pieces.push(like, CausalLength::new(length).unwrap().into()).is_continue());
+        assert!(pieces.flush().is_continue());
         let mut length = CausalLength::UNTOUCHED;
         let mut lines = 0;
         for line in text.split(|&byte| byte == b'\n').filter(|line| !line.is_empty()) {

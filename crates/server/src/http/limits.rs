@@ -20,7 +20,7 @@ pub(crate) const REQUESTS_MAX: usize = 4_096;
 /// Concurrent bulk requests, each of which keeps several chunks in memory. Any more get a 503.
 pub(crate) const BULK_REQUESTS_MAX: usize = 8;
 
-/// Concurrent exports, each of which keeps a slot as text in memory. Any more get a 503.
+/// Concurrent exports, each of which takes a thread and keeps a copy of a slot in memory. Any more get a 503.
 pub(crate) const EXPORTS_MAX: usize = 2;
 
 /// Concurrent backups, each of which takes a thread and keeps a copy of a slot in memory. Any more get a 503.

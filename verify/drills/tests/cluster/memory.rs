@@ -16,13 +16,14 @@ const REQUESTS_MAX: usize = 50;
 /// Runs a node under a data limit of 160 MiB. The stacks of threads count towards it, so their number is fixed.
 const LIMITED: [&str; 4] = ["env", "TOKIO_WORKER_THREADS=2", "prlimit", "--data=167772160"];
 
-/// Likes new posts with long ids until the node refuses, and returns how many likes it has acknowledged.
-fn fill(node: &Node) -> f64 {
+/// Lets users with long ids like a post, or new ones, until the node refuses. Returns how many likes it has acknowledged.
+fn fill(node: &Node, post: Option<&str>) -> f64 {
     let agent = agent(TIMEOUT);
     for request in 0..REQUESTS_MAX {
         let line = |number| {
             let id = format!("{request}.{number:x<500}");
-            format!("{{\"post\":\"{id}\",\"user\":\"{id}\"}}\n")
+            let post = post.unwrap_or(&id);
+            format!("{{\"post\":\"{post}\",\"user\":\"{id}\"}}\n")
         };
         let lines: String = (0..LIKES_PER_REQUEST).map(line).collect();
         let mut response = agent.post(format!("{}/v1/likes", node.url)).send(lines).unwrap();
@@ -52,7 +53,7 @@ fn a_full_node_serves_reads_removals_and_backups_and_starts_again() {
     let mut node =
         Setup::single(folder.path()).with(&["--redis", ANY_PORT]).under(&LIMITED).start();
     assert_eq!(redis(&node, "SADD first ann bob"), ":2");
-    let acknowledged = fill(&node);
+    let acknowledged = fill(&node, None);
     assert!(acknowledged > 20_000.0, "full after {acknowledged} likes");
     node.kill();
     node.restart();
@@ -76,12 +77,26 @@ fn a_full_node_serves_reads_removals_and_backups_and_starts_again() {
 }
 
 #[test]
+fn a_node_that_is_full_of_one_post_can_export_sort_and_transfer_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Setup::new("full", folder.path()).under(&LIMITED).start();
+    fill(&node, Some("popular"));
+    let (_, exported) = fetch(&format!("{}/v1/export", node.url)).unwrap();
+    assert_eq!(exported.lines().count() as f64, likes(&node));
+    get(&format!("{}/v1/posts/popular/likes", node.url)).unwrap();
+    let peer = Setup::new("peer", folder.path()).join(&node.address).under(&LIMITED).start();
+    wait_until("the peer has all likes", TIMEOUT, || {
+        check(likes(&peer) == likes(&node), String::new)
+    });
+}
+
+#[test]
 fn a_node_smaller_than_its_peer_says_that_it_is_behind() {
     let folder = tempfile::tempdir().unwrap();
     let large = Setup::new("large", folder.path()).with(&["--memory-max", "256MiB"]).start();
     let mut small = Setup::new("small", folder.path()).join(&large.address).under(&LIMITED).start();
     small.wait_until_ready();
-    let acknowledged = fill(&large);
+    let acknowledged = fill(&large, None);
     for node in [&large, &small] {
         wait_until("the verdict names the small node", TIMEOUT, || {
             let verdict = get(&format!("{}/v1/cluster", node.url))?["verdict"].to_string();
