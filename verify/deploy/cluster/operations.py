@@ -146,6 +146,6 @@ def released(namespace: Namespace) -> None:
     with under_load(namespace) as client:
         # With this flag, the templates get the defaults of the old chart, which lack all newer values.
         upgrade_badly(namespace, client, f"{FORGETFUL_UPGRADE} --reuse-values")
-        namespace.run(f"{FORGETFUL_UPGRADE} --reset-values --wait")
+        namespace.run(f"{FORGETFUL_UPGRADE} --reset-values; kubectl rollout status statefulset")
         namespace.run(f"kubectl delete configmap/likes-likewise; {UPGRADE} --wait")
     assert not any("envFrom" in pod["spec"]["containers"][0] for pod in namespace.pods()), "old pods are left"
