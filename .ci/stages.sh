@@ -5,10 +5,10 @@
 # are selected by their target. `cargo test` and `cargo test --workspace` share features: see verify/harness/Cargo.toml.
 
 # In the order in which they run: first those that need the least compiling.
-change=(hooks dependencies lint test smoke examples clusters drills pages verify counts simulator)
+change=(hooks dependencies lint test smoke examples clusters drills pages verify counts simulator searches)
 release=(manifests proxies clients redis-clients http2-clients benchmarks package image kubernetes sweep)
 # These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
-computing=(counts simulator sweep)
+computing=(counts simulator searches sweep)
 
 # Compiles for a stage while earlier ones run.
 build_ahead() {
@@ -120,6 +120,8 @@ stage_counts() {
 }
 
 stage_simulator() { test_workspace --test simulator -- --nocapture; }
+
+stage_searches() { test_workspace --test searches; }
 
 stage_sweep() {
     # The tests' simulator is optimized too.

@@ -29,7 +29,7 @@ jobs:
         # The stages of a job share most of what they compile.
         include:
           - stages: hooks dependencies lint manifests
-          - stages: test verify simulator sweep
+          - stages: test verify simulator searches sweep
           - stages: smoke examples clusters drills pages counts
           - stages: proxies clients redis-clients http2-clients benchmarks package image
     steps:
