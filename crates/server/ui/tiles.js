@@ -90,8 +90,8 @@ export function tiles(place) {
       const shown = (n, format, unit) => (n === null ? ["–", ""] : [format(n), unit]);
       likes.show([now.likes], [count(now.likes), ""], `${shard ? `shard ${shard}:` : "on"} ${counted(now.posts, "post")}`);
       for (const [tile, name, format, unit, total] of /** @type {const} */ ([
-        [written, "written", rate, "changes/s", count],
-        [replicated, "replicated", rate, "changes/s", count],
+        [written, "written", rate, "/s", count],
+        [replicated, "replicated", rate, "/s", count],
       ])) {
         const value = rateOf(name);
         tile.show([value], shown(value, format, unit), `${total(now[name])} total`);

@@ -1,13 +1,19 @@
 //! Reading request bodies, within bounds of size and time, and writing response bodies.
 
 use std::collections::BTreeMap;
+use std::io::Write;
 
 use axum::body::Body;
 use axum::extract::{FromRequest, Request};
-use axum::http::header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE, ETAG, IF_NONE_MATCH, VARY};
-use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
+use axum::http::header::{
+    ACCEPT, ACCEPT_ENCODING, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_TYPE, ETAG, IF_NONE_MATCH,
+    VARY,
+};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::Response;
 use bytes::Bytes;
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use http_body_util::BodyExt;
 use hyper::body::Body as _;
 use serde::de::IgnoredAny;
@@ -187,16 +193,16 @@ pub(crate) fn text(text: String) -> Response {
 /// Whether the `Accept` header names this media type, and `other` with no higher quality. Ranges such as `*/*` don't
 /// count.
 pub(crate) fn prefers(headers: &HeaderMap, media: &str, other: &str) -> bool {
-    let quality = quality_of(headers, media);
-    quality > 0.0 && quality >= quality_of(headers, other)
+    let quality = quality_of(headers, ACCEPT, media);
+    quality > 0.0 && quality >= quality_of(headers, ACCEPT, other)
 }
 
-/// The quality of a media type in the `Accept` header (RFC 9110, section 12.5.1), or 0 if it is not named.
-fn quality_of(headers: &HeaderMap, media: &str) -> f32 {
-    let accept = headers.get_all(ACCEPT).iter().filter_map(|accept| accept.to_str().ok());
+/// The quality of a choice in a header such as `Accept` (RFC 9110, section 12.5), or 0 if it is not named.
+fn quality_of(headers: &HeaderMap, header: HeaderName, choice: &str) -> f32 {
+    let accept = headers.get_all(header).iter().filter_map(|accept| accept.to_str().ok());
     let qualities = accept.flat_map(|accept| accept.split(',')).filter_map(|range| {
         let mut parts = range.split(';').map(str::trim);
-        parts.next().filter(|name| name.eq_ignore_ascii_case(media))?;
+        parts.next().filter(|name| name.eq_ignore_ascii_case(choice))?;
         let quality = parts.find_map(|part| {
             let (name, value) = part.split_once('=')?;
             name.trim_end().eq_ignore_ascii_case("q").then(|| value.trim().parse().unwrap_or(0.0))
@@ -204,6 +210,19 @@ fn quality_of(headers: &HeaderMap, media: &str) -> f32 {
         Some(quality.unwrap_or(1.0))
     });
     qualities.fold(0.0, f32::max)
+}
+
+/// Like [`text`], and compressed if the client accepts that. No cache stores it, so it needs no `Vary`.
+pub(crate) fn compressed_text(headers: &HeaderMap, content: String) -> Response {
+    if quality_of(headers, ACCEPT_ENCODING, "gzip") <= 0.0 {
+        return text(content);
+    }
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+    let bytes = encoder.write_all(content.as_bytes()).and_then(|()| encoder.finish());
+    let mut response = text(String::new());
+    *response.body_mut() = bytes.expect("writing to memory can't fail").into();
+    response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+    response
 }
 
 /// Tells caches that the response depends on the `Accept` header.

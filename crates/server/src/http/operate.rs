@@ -8,7 +8,7 @@ use likewise_node::node::Status;
 
 use crate::http::Api;
 use crate::http::answers::StatusAnswer;
-use crate::http::body::{json, prefers, text, varying};
+use crate::http::body::{compressed_text, json, prefers, text, varying};
 use crate::http::error::ApiError;
 use crate::http::parameters::{Parameters, segment};
 use crate::http::problem;
@@ -81,7 +81,7 @@ pub(crate) async fn metrics(
             true => (openmetrics, OPENMETRICS),
             false => (prometheus(&openmetrics), PROMETHEUS),
         };
-    let mut response = text(metrics);
+    let mut response = compressed_text(&headers, metrics);
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
     Ok(varying(response))
 }

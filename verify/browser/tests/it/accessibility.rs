@@ -10,8 +10,7 @@ use crate::screenshots::PHONE;
 /// The size of a small phone.
 const SMALL: (u32, u32) = (320, 640);
 
-/// The highest number of bytes that a page may load initially, with the first answers of the API. The metrics are a
-/// quarter of what the dashboard loads.
+/// The highest number of bytes that a page may load initially, with the first answers of the API.
 const TRANSFER_MAX: u64 = 110_000;
 
 /// The highest number of presses of the tab key. A page must have fewer controls.

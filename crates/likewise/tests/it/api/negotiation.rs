@@ -70,6 +70,20 @@ fn metrics_are_in_the_older_format_unless_a_client_asks_for_openmetrics() {
 }
 
 #[test]
+fn metrics_are_compressed_for_clients_that_accept_it() {
+    let served = Served::start();
+    let get = |accepted| {
+        served.client().request("GET", "/metrics", &[("accept-encoding", accepted)], b"")
+    };
+    assert_eq!(get("gzip;q=0, br").header("content-encoding"), None);
+    let answer = get("br, gzip");
+    assert_eq!(answer.header("content-encoding"), Some("gzip"));
+    let after_header = &answer.body[10..];
+    let text = miniz_oxide::inflate::decompress_to_vec(after_header).unwrap();
+    assert!(String::from_utf8(text).unwrap().contains("\nlikewise_ready 1\n"));
+}
+
+#[test]
 fn a_condition_that_would_be_ignored_is_refused() {
     let served = Served::start();
     let mut client = served.client();
