@@ -29,7 +29,7 @@ const DEFAULT_PERCENT: u64 = 90;
 
 /// The bytes that clients can't fill, if that is more than a quarter of the limit and less than half of it. Two sketches of
 /// repair, batches and frames take about as much, however small the state is.
-const RESERVE_BYTES: u64 = 48 << 20;
+const RESERVE_BYTES: u64 = 64 << 20;
 
 /// The least reserve for each like of the largest slot. Repair, exports and backups unpack a slot as a whole, and one
 /// popular post can make it a large part of the state.
@@ -188,7 +188,7 @@ mod tests {
 
     #[test]
     fn a_small_limit_has_a_larger_share_in_reserve() {
-        assert_eq!([79, 80].map(|used| level(used, 128, Available)), [Available, Full]);
+        assert_eq!([127, 128].map(|used| level(used, 192, Available)), [Available, Full]);
         assert_eq!([31, 32].map(|used| level(used, 64, Available)), [Available, Full]);
     }
 }

@@ -13,8 +13,8 @@ const LIKES_PER_REQUEST: usize = 8_000;
 /// Requests after which a node of these tests must be full: they have 400 MB of ids.
 const REQUESTS_MAX: usize = 50;
 
-/// Runs a node under a data limit of 160 MiB. The stacks of threads count towards it, so their number is fixed.
-const LIMITED: [&str; 4] = ["env", "TOKIO_WORKER_THREADS=2", "prlimit", "--data=167772160"];
+/// Runs a node under a data limit of 176 MiB. The stacks of threads count towards it, so their number is fixed.
+const LIMITED: [&str; 4] = ["env", "TOKIO_WORKER_THREADS=2", "prlimit", "--data=184549376"];
 
 /// Lets users with long ids like a post, or new ones, until the node refuses. Returns how many likes it has acknowledged.
 fn fill(node: &Node, post: Option<&str>) -> f64 {
