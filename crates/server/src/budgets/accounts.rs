@@ -17,6 +17,9 @@ pub(super) const DAY: Duration = Duration::from_hours(24);
 /// The period of the budget of work.
 pub(super) const MINUTE: Duration = Duration::from_mins(1);
 
+/// The period of the bucket that spreads work: by default, 2 ms of work pass without a pause.
+const SPREAD_PERIOD: Duration = Duration::from_millis(40);
+
 /// Accounts without an open request that a sweep keeps: those that have used the most. The others start anew. A sweep
 /// runs whenever as many accounts were added, so idle accounts take at most 5 MB.
 pub(super) const IDLE_MAX: usize = 8_192;
@@ -27,6 +30,8 @@ pub(super) struct Account {
     pub(super) held: Mutex<[usize; Resource::ALL.len()]>,
     pub(super) changes: Bucket,
     pub(super) work: Bucket,
+    /// The same work over moments. It only delays, and refuses nothing.
+    pub(super) spread: Bucket,
     /// Held during a costly read.
     pub(super) turn: tokio::sync::Mutex<()>,
     /// Held from the check of new kinds until they are written.
@@ -82,6 +87,7 @@ impl Account {
             held: Mutex::default(),
             changes: Bucket::new(DAY),
             work: Bucket::new(MINUTE),
+            spread: Bucket::new(SPREAD_PERIOD),
             turn: tokio::sync::Mutex::default(),
             kinds: tokio::sync::Mutex::default(),
         }

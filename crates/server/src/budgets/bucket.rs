@@ -33,9 +33,9 @@ impl Bucket {
         Ok(debt)
     }
 
-    /// Takes an amount, however far that overdraws the bucket.
-    pub(super) fn overdraw(&self, amount: Duration) {
-        self.take(amount, Duration::MAX).expect("no debt is longer");
+    /// Takes an amount, however far that overdraws the bucket, and returns how long it is overdrawn.
+    pub(super) fn overdraw(&self, amount: Duration) -> Duration {
+        self.take(amount, Duration::MAX).expect("no debt is longer")
     }
 
     /// How long the bucket is still overdrawn.

@@ -99,6 +99,17 @@ async fn concurrent_reads_get_the_work_of_the_budget() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_full_budget_of_work_is_spent_over_seconds() {
+    let ann = visitor(&budgets(), "ann");
+    let began = Instant::now();
+    for millis in 1..=100 {
+        ann.take_work(Duration::from_millis(1)).await.unwrap();
+        assert!(millis > 1 || began.elapsed().is_zero());
+    }
+    assert!((1_900..=2_000).contains(&began.elapsed().as_millis()), "{:?}", began.elapsed());
+}
+
+#[tokio::test(start_paused = true)]
 async fn one_slow_read_does_not_lock_a_visitor_out() {
     let ann = visitor(&budgets(), "ann");
     read(&ann, 1_500).await.unwrap();
@@ -111,7 +122,7 @@ async fn disconnecting_does_not_make_reads_free() {
     let ann = visitor(&budgets, "ann");
     for _ in 0..2 {
         let read = in_turn(Some(&ann), pending::<Result<(), Exceeded>>());
-        assert!(timeout(Duration::from_millis(20), read).await.is_err());
+        assert!(timeout(Duration::from_secs(2), read).await.is_err());
     }
     assert!(matches!(read(&ann, 1).await, Err(Exceeded::Work { .. })));
     read(&visitor(&budgets, "bob"), 1).await.unwrap();

@@ -18,6 +18,9 @@ use crate::http::timestamp::now;
 /// The work of a request or a command without its bytes.
 pub(crate) const REQUEST_WORK: Duration = Duration::from_micros(20);
 
+/// The work to check and write a line of a bulk request.
+pub(crate) const LINE_WORK: Duration = Duration::from_micros(5);
+
 /// The work to receive and parse a byte, or to produce and send one.
 const BYTE_WORK: Duration = Duration::from_nanos(10);
 
@@ -26,6 +29,13 @@ const WAIT_MAX: Duration = Duration::from_secs(3);
 
 /// How long such a refusal waits, so that a client that retries at once causes little work too.
 const REFUSAL_DELAY: Duration = Duration::from_secs(1);
+
+/// How much faster than it refills a visitor may spend the budget of work: by default, at 5% of a core. Spent at once, it
+/// would take the cores from other users for a noticeable time.
+const SPEND_FACTOR: u32 = 10;
+
+/// The longest pause that one piece of work causes by that.
+const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// The most that a failed read is charged. It has probably waited for a node that is down.
 const FAILURE_WORK_MAX: Duration = Duration::from_millis(10);
@@ -56,9 +66,11 @@ impl Visitor {
     pub(crate) async fn take_work(&self, work: Duration) -> Result<(), Exceeded> {
         // No request is too large for a full budget.
         match self.account.work.take(self.refill_time(work).min(MINUTE), WAIT_MAX) {
-            Ok(Duration::ZERO) => Ok(()),
             Ok(debt) => {
-                sleep(debt).await;
+                let pause = debt.max(self.spread(work));
+                if !pause.is_zero() {
+                    sleep(pause).await;
+                }
                 Ok(())
             }
             Err(debt) => {
@@ -71,6 +83,12 @@ impl Visitor {
     /// Charges work that is done.
     pub(crate) fn charge(&self, work: Duration) {
         self.account.work.overdraw(self.refill_time(work));
+        self.spread(work);
+    }
+
+    /// Returns the pause that keeps this work apart from earlier work.
+    fn spread(&self, work: Duration) -> Duration {
+        self.account.spread.overdraw((self.refill_time(work) / SPEND_FACTOR).min(PAUSE_MAX))
     }
 
     /// Charges the bytes of a response.

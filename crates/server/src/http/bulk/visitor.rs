@@ -7,7 +7,7 @@ use likewise_state::id::Like;
 
 use super::{Bulk, Source};
 use crate::budgets::pool::SMALL_BYTES_MAX;
-use crate::budgets::visitor::{Visitor, at_latest_now};
+use crate::budgets::visitor::{LINE_WORK, Visitor, at_latest_now};
 use crate::http::error::ApiError;
 use crate::http::limits::{
     LINE_BYTES_MAX, VISITOR_BULK_BYTES, VISITOR_CHUNK_BYTES_MAX, VISITOR_CHUNK_LINES_MAX,
@@ -42,6 +42,9 @@ impl UncheckedLines {
 impl Bulk<'_> {
     /// Checks the lines, writes those that pass, and waits until they are durable.
     pub(super) async fn send_as(&mut self, visitor: &Visitor) -> Result<(), ApiError> {
+        if self.unchecked.is_full() {
+            visitor.take_work(LINE_WORK * self.unchecked.lines.len() as u32).await?;
+        }
         let UncheckedLines { lines, .. } = std::mem::take(&mut self.unchecked);
         // Invalid lines count too: rejecting them is work.
         visitor.take_changes(lines.len())?;
