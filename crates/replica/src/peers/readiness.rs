@@ -19,7 +19,7 @@ use crate::message::Message;
 pub(super) const STALLED: Digest = Digest::from_bytes([0xff; 16]);
 
 /// The status of a node that has not caught up.
-const CATCHING_UP: Digest = Digest::from_bytes([0xfe; 16]);
+pub(super) const CATCHING_UP: Digest = Digest::from_bytes([0xfe; 16]);
 
 impl Peers {
     /// This node has never caught up, whatever it holds, and must meet so many peers first.

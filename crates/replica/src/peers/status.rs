@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::readiness::STALLED;
+use super::readiness::{CATCHING_UP, STALLED};
 use super::scope::Scope;
 use super::{Peers, root_digests};
 use crate::limits::{LAG_IN_SYNC_MAX, SETTLING_TIME};
@@ -93,6 +93,9 @@ impl Peers {
             let status = statuses.entry(link.peer.node).or_insert_with(unknown);
             status.incoming |= link.direction == Direction::Incoming;
             status.is_stalled |= link.root == Some(STALLED);
+            if matches!(link.root, Some(STALLED | CATCHING_UP)) {
+                status.in_sync = Some(false);
+            }
             if link.view.scope == Scope::Everything {
                 let is_equal = link.root.map(|theirs| theirs == root(link.view));
                 status.equal = status.equal.or(is_equal);
@@ -109,9 +112,8 @@ impl Peers {
             status.bootstrapped = self.can_catch_up_with(*node);
         }
         let is_settling = self.now < self.last_change + SETTLING_TIME;
-        for status in statuses.values_mut() {
-            let follows =
-                !status.is_stalled && !status.repair_pending && status.lag < LAG_IN_SYNC_MAX;
+        for status in statuses.values_mut().filter(|status| status.in_sync.is_none()) {
+            let follows = !status.repair_pending && status.lag < LAG_IN_SYNC_MAX;
             status.in_sync = status.equal.map(|is_equal| is_equal || is_settling && follows);
         }
         statuses.into_values().collect()

@@ -21,3 +21,13 @@ fn only_peers_of_the_same_shard_count_and_only_once() {
     cluster.disconnect(0, 2);
     assert!(cluster.nodes[0].replica.has_caught_up());
 }
+
+#[test]
+fn a_peer_that_has_not_caught_up_is_not_in_sync() {
+    let mut cluster = Cluster::new(2);
+    cluster.handle(0, Input::Alone);
+    cluster.handle(1, Input::Joining { peers: 2 });
+    cluster.connect(0, 1);
+    cluster.run_for(Duration::from_secs(2));
+    assert_eq!(cluster.nodes[0].replica.peers()[0].in_sync, Some(false));
+}
