@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -65,9 +65,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 spec:
   maxUnavailable: 1
   # A node that is not ready serves no requests, so it must not block a drain.
@@ -86,9 +86,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
   annotations:
     example.org/team: likes
 automountServiceAccountToken: false
@@ -103,9 +103,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 data:
   LIKEWISE_ACCESS_LOG: "true"
   LIKEWISE_BUFFERS_MAX: 128MiB
@@ -156,9 +156,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
     grafana_dashboard: "1"
   annotations:
     grafana_folder: Likewise
@@ -2334,9 +2334,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
     app.kubernetes.io/component: api
   annotations:
     example.org/scheme: internal
@@ -2361,9 +2361,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
     app.kubernetes.io/component: nodes
 spec:
   clusterIP: None
@@ -2393,9 +2393,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 spec:
   replicas: 6
   serviceName: likes-nodes
@@ -2677,9 +2677,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
   annotations:
     nginx.ingress.kubernetes.io/backend-protocol: HTTPS
 spec:
@@ -2709,9 +2709,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
     release: prometheus
 spec:
   # Alerts for Prometheus. `critical` needs action now, `warning` today.
@@ -3055,9 +3055,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
     release: prometheus
 spec:
   # The Service for nodes also includes those that are not ready, which are the most important ones to monitor.
@@ -3090,9 +3090,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise-test
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation

@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -54,9 +54,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 spec:
   maxUnavailable: 1
   # A node that is not ready serves no requests, so it must not block a drain.
@@ -75,9 +75,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 automountServiceAccountToken: false
 
 ---
@@ -90,9 +90,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 data:
   LIKEWISE_CLUSTER: 0.0.0.0:9293
   LIKEWISE_CLUSTER_KEY_FILE: /etc/likewise/cluster/cluster.key
@@ -113,9 +113,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
     app.kubernetes.io/component: api
 spec:
   type: ClusterIP
@@ -138,9 +138,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
     app.kubernetes.io/component: nodes
 spec:
   clusterIP: None
@@ -170,9 +170,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 spec:
   replicas: 4
   serviceName: likewise-nodes
@@ -218,7 +218,7 @@ spec:
               app.kubernetes.io/instance: likewise
       containers:
         - name: likewise
-          image: "likewise:0.1.0"
+          image: "likewise:0.3.0"
           imagePullPolicy: IfNotPresent
           args: [serve]
           ports:
@@ -322,9 +322,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise-test
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
@@ -346,7 +346,7 @@ spec:
   initContainers:
     - name: like
       args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -358,7 +358,7 @@ spec:
           drop: [ALL]
     - name: read-0
       args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -370,7 +370,7 @@ spec:
           drop: [ALL]
     - name: read-1
       args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-1.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -382,7 +382,7 @@ spec:
           drop: [ALL]
     - name: read-2
       args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-2.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -394,7 +394,7 @@ spec:
           drop: [ALL]
     - name: read-3
       args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-3.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -406,7 +406,7 @@ spec:
           drop: [ALL]
     - name: unlike
       args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-3.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -418,7 +418,7 @@ spec:
           drop: [ALL]
     - name: read-again-0
       args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -430,7 +430,7 @@ spec:
           drop: [ALL]
     - name: read-again-1
       args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-1.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -442,7 +442,7 @@ spec:
           drop: [ALL]
     - name: read-again-2
       args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-2.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -455,7 +455,7 @@ spec:
   containers:
     - name: read-again-3
       args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-3.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}

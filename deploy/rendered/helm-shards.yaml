@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -54,9 +54,9 @@ metadata:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
     likewise/shard: "c"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 spec:
   maxUnavailable: 1
   # A node that is not ready serves no requests, so it must not block a drain.
@@ -76,9 +76,9 @@ metadata:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
     likewise/shard: "a"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 spec:
   maxUnavailable: 1
   # A node that is not ready serves no requests, so it must not block a drain.
@@ -98,9 +98,9 @@ metadata:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
     likewise/shard: "b2"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 spec:
   maxUnavailable: 1
   # A node that is not ready serves no requests, so it must not block a drain.
@@ -120,9 +120,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 automountServiceAccountToken: false
 
 ---
@@ -135,9 +135,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 data:
   LIKEWISE_CLUSTER: 0.0.0.0:9293
   LIKEWISE_CLUSTER_KEY_FILE: /etc/likewise/cluster/cluster.key
@@ -158,9 +158,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
     app.kubernetes.io/component: api
 spec:
   type: ClusterIP
@@ -180,9 +180,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
     app.kubernetes.io/component: nodes
 spec:
   clusterIP: None
@@ -213,9 +213,9 @@ metadata:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
     likewise/shard: "c"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 spec:
   replicas: 2
   serviceName: likewise-nodes
@@ -282,7 +282,7 @@ spec:
               likewise/shard: "c"
       containers:
         - name: likewise
-          image: "likewise:0.1.0"
+          image: "likewise:0.3.0"
           imagePullPolicy: IfNotPresent
           args: [serve]
           ports:
@@ -386,9 +386,9 @@ metadata:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
     likewise/shard: "a"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 spec:
   replicas: 2
   serviceName: likewise-nodes
@@ -455,7 +455,7 @@ spec:
               likewise/shard: "a"
       containers:
         - name: likewise
-          image: "likewise:0.1.0"
+          image: "likewise:0.3.0"
           imagePullPolicy: IfNotPresent
           args: [serve]
           ports:
@@ -559,9 +559,9 @@ metadata:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
     likewise/shard: "b2"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 spec:
   replicas: 2
   serviceName: likewise-nodes
@@ -628,7 +628,7 @@ spec:
               likewise/shard: "b2"
       containers:
         - name: likewise
-          image: "likewise:0.1.0"
+          image: "likewise:0.3.0"
           imagePullPolicy: IfNotPresent
           args: [serve]
           ports:
@@ -735,9 +735,9 @@ metadata:
     app.kubernetes.io/name: likewise-test
     app.kubernetes.io/instance: likewise
     likewise/shard: "c"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
@@ -759,7 +759,7 @@ spec:
   initContainers:
     - name: like
       args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-c-0.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -771,7 +771,7 @@ spec:
           drop: [ALL]
     - name: read-0
       args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-c-0.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -783,7 +783,7 @@ spec:
           drop: [ALL]
     - name: read-1
       args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-c-1.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -795,7 +795,7 @@ spec:
           drop: [ALL]
     - name: unlike
       args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-c-1.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -807,7 +807,7 @@ spec:
           drop: [ALL]
     - name: read-again-0
       args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-c-0.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -820,7 +820,7 @@ spec:
   containers:
     - name: read-again-1
       args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-c-1.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -843,9 +843,9 @@ metadata:
     app.kubernetes.io/name: likewise-test
     app.kubernetes.io/instance: likewise
     likewise/shard: "a"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
@@ -867,7 +867,7 @@ spec:
   initContainers:
     - name: like
       args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-a-0.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -879,7 +879,7 @@ spec:
           drop: [ALL]
     - name: read-0
       args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-a-0.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -891,7 +891,7 @@ spec:
           drop: [ALL]
     - name: read-1
       args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-a-1.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -903,7 +903,7 @@ spec:
           drop: [ALL]
     - name: unlike
       args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-a-1.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -915,7 +915,7 @@ spec:
           drop: [ALL]
     - name: read-again-0
       args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-a-0.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -928,7 +928,7 @@ spec:
   containers:
     - name: read-again-1
       args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-a-1.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -951,9 +951,9 @@ metadata:
     app.kubernetes.io/name: likewise-test
     app.kubernetes.io/instance: likewise
     likewise/shard: "b2"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
@@ -975,7 +975,7 @@ spec:
   initContainers:
     - name: like
       args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-b2-0.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -987,7 +987,7 @@ spec:
           drop: [ALL]
     - name: read-0
       args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-b2-0.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -999,7 +999,7 @@ spec:
           drop: [ALL]
     - name: read-1
       args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-b2-1.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -1011,7 +1011,7 @@ spec:
           drop: [ALL]
     - name: unlike
       args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-b2-1.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -1023,7 +1023,7 @@ spec:
           drop: [ALL]
     - name: read-again-0
       args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-b2-0.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -1036,7 +1036,7 @@ spec:
   containers:
     - name: read-again-1
       args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-b2-1.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}

@@ -9,9 +9,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 data:
   LIKEWISE_CLUSTER: 0.0.0.0:9293
   LIKEWISE_CLUSTER_KEY_FILE: /etc/likewise/cluster/cluster.key
@@ -32,9 +32,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
     app.kubernetes.io/component: api
 spec:
   type: ClusterIP
@@ -54,9 +54,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
     app.kubernetes.io/component: nodes
 spec:
   clusterIP: None
@@ -86,9 +86,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
 spec:
   replicas: 1
   serviceName: likewise-nodes
@@ -150,7 +150,7 @@ spec:
               app.kubernetes.io/instance: likewise
       containers:
         - name: likewise
-          image: "likewise:0.1.0"
+          image: "likewise:0.3.0"
           imagePullPolicy: IfNotPresent
           args: [serve]
           ports:
@@ -254,9 +254,9 @@ metadata:
   labels:
     app.kubernetes.io/name: likewise-test
     app.kubernetes.io/instance: likewise
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: likewise-0.1.0
+    helm.sh/chart: likewise-0.3.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
@@ -278,7 +278,7 @@ spec:
   initContainers:
     - name: like
       args: [like, helm-test, "likewise", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -290,7 +290,7 @@ spec:
           drop: [ALL]
     - name: read-0
       args: [count, helm-test, --expect, "1", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -302,7 +302,7 @@ spec:
           drop: [ALL]
     - name: unlike
       args: [unlike, helm-test, "likewise", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}
@@ -315,7 +315,7 @@ spec:
   containers:
     - name: read-again-0
       args: [count, helm-test, --expect, "0", --consistency, local, --url, "http://likewise-0.likewise-nodes.likes.svc:8080"]
-      image: "likewise:0.1.0"
+      image: "likewise:0.3.0"
       imagePullPolicy: IfNotPresent
       resources:
         requests: {cpu: 10m, memory: 16Mi}

@@ -112,7 +112,7 @@ spec:
         envFrom:
         - configMapRef:
             name: likewise-cfd7gkbf82
-        image: likewise:0.1.0
+        image: likewise:0.3.0
         lifecycle:
           preStop:
             sleep:

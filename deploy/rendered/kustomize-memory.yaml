@@ -108,7 +108,7 @@ spec:
         envFrom:
         - configMapRef:
             name: likewise-c4b24967hc
-        image: likewise:0.1.0
+        image: likewise:0.3.0
         lifecycle:
           preStop:
             sleep:

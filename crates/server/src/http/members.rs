@@ -122,7 +122,7 @@ pub(crate) struct MemberAnswer {
     #[schema(nullable = false, example = "a")]
     shard: Option<String>,
     /// The version of Likewise that it runs. Null if unknown.
-    #[schema(example = "0.1.0")]
+    #[schema(example = "0.3.0")]
     version: Option<String>,
     /// Its uptime in seconds. Null if it is not alive, or if unknown.
     uptime_s: Option<u64>,
