@@ -1,4 +1,4 @@
-# What people do with this project, a line each. `make` lists them.
+# Common tasks. `make` lists them.
 
 KUBECTL ?= kubectl --context=minikube
 MINIKUBE ?= minikube
@@ -42,7 +42,7 @@ lab: ## Make the lab, a web page that runs the protocol in a browser. Once befor
 package: ## Make the files of a release: archive, Debian package, SBOM and checksums
 	deploy/package/build
 
-manifests: ## Check what Kubernetes would be told; BLESS=1 writes deploy/rendered anew
+manifests: ## Render the Kubernetes files and the chart into target/rendered, and validate them
 	.ci/manifests
 
 test: ## Run the tests

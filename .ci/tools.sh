@@ -70,3 +70,17 @@ require_installer() {
     printf 'error: this check needs %s; put the programs on PATH, or install %s\n' "${*:2}" "$1" >&2
     exit 1
 }
+
+install_for_manifests() {
+    from_conda kubectl:kubernetes-client=1.34.3
+    # Helm 3 has other messages.
+    if [[ $(helm version --short 2>/dev/null) != v4.* ]]; then
+        install_once conda_environment kubernetes-helm=4.2.0
+        PATH=$installed/bin:$PATH
+    fi
+}
+
+# Keeps helm and kubectl away from the user's cluster and plugins. $1 is a temporary folder.
+isolate_helm() {
+    export KUBECONFIG=$1/no-cluster HELM_CONFIG_HOME=$1/helm HELM_CACHE_HOME=$1/helm HELM_DATA_HOME=$1/helm
+}

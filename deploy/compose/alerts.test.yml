@@ -1,6 +1,6 @@
 # promtool test rules deploy/compose/alerts.test.yml
 
-rule_files: [alerts.yml]
+rule_files: [../helm/likewise/files/alerts.yml]
 evaluation_interval: 15s
 
 tests:

@@ -98,7 +98,8 @@ services:
     ports: ["127.0.0.1:9090:9090"]
     volumes:
       - ./prometheus.yml:/etc/prometheus/prometheus.yml:ro
-      - ./alerts.yml:/etc/prometheus/alerts.yml:ro
+      # A chart can't read files outside its folder, so the alerts and the dashboard are there.
+      - ../helm/likewise/files/alerts.yml:/etc/prometheus/alerts.yml:ro
       - prometheus:/prometheus
 
   # Anonymous read-only access. There are no accounts, and so no default password.
@@ -122,7 +123,7 @@ services:
     ports: ["127.0.0.1:3000:3000"]
     volumes:
       - ./grafana/provisioning:/etc/grafana/provisioning:ro
-      - ./grafana/dashboards:/etc/grafana/dashboards:ro
+      - ../helm/likewise/files/likewise.json:/etc/grafana/dashboards/likewise.json:ro
       - grafana:/var/lib/grafana
 
 volumes:

@@ -25,7 +25,7 @@ fn text(name: &str) -> String {
 /// All queries of the dashboard.
 fn of_dashboard() -> Vec<Query> {
     let dashboard: Value =
-        serde_json::from_str(&text("deploy/compose/grafana/dashboards/likewise.json")).unwrap();
+        serde_json::from_str(&text("deploy/helm/likewise/files/likewise.json")).unwrap();
     let mut queries = Vec::new();
     for panel in dashboard["panels"].as_array().unwrap() {
         let title = panel["title"].as_str().unwrap();
@@ -53,7 +53,7 @@ fn of_dashboard() -> Vec<Query> {
 
 /// All queries of the alerts. Checks that each alert has a severity, a summary and a description.
 fn of_alerts() -> Vec<Query> {
-    let alerts = text("deploy/compose/alerts.yml");
+    let alerts = text("deploy/helm/likewise/files/alerts.yml");
     let alerts: Value = serde_saphyr::from_str(&alerts).unwrap();
     let groups = alerts["groups"].as_array().unwrap();
     let rules = groups.iter().flat_map(|group| group["rules"].as_array().unwrap());

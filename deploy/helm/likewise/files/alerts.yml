@@ -1,5 +1,5 @@
 # Alerts for Prometheus. `critical` needs action now, `warning` today.
-# docs/operations.md explains the metrics, and alerts.test.yml tests some of the rules.
+# docs/monitoring.md explains the metrics, and deploy/compose/alerts.test.yml tests some of the rules.
 
 groups:
   - name: likewise-nodes

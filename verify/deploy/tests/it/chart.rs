@@ -6,7 +6,7 @@ use likewise::args::command;
 use likewise_replica::limits::{PEERS_MAX, SHARDS_MAX};
 use serde_json::Value;
 
-use super::rendering::{documents, name, read, rendering};
+use super::rendering::{documents, name, read, rendering, root};
 
 /// Settings that the chart derives from other values, or that differ between nodes.
 const EXCLUDED_SETTINGS: [&str; 23] = [
@@ -101,17 +101,14 @@ fn chart_and_manifests_have_the_version_of_the_program() {
 }
 
 #[test]
-fn copied_files_are_up_to_date() {
-    for (original, copy) in [
-        ("compose/alerts.yml", "alerts.yml"),
-        ("compose/grafana/dashboards/likewise.json", "likewise.json"),
-    ] {
-        let (original, copy) =
-            (format!("deploy/{original}"), format!("deploy/helm/likewise/files/{copy}"));
-        assert!(
-            read(&original) == read(&copy),
-            "run `BLESS=1 .ci/manifests`: {copy} is out of date"
-        );
+fn the_files_that_compose_mounts_exist() {
+    let compose = documents("deploy/compose/compose.yaml").remove(0);
+    for service in ["prometheus", "grafana"] {
+        for volume in compose["services"][service]["volumes"].as_array().unwrap() {
+            let (source, _) = volume.as_str().unwrap().split_once(':').unwrap();
+            let exists = root().join("deploy/compose").join(source).exists();
+            assert!(exists || compose["volumes"].get(source).is_some(), "{source}");
+        }
     }
 }
 

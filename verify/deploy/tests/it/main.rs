@@ -1,9 +1,7 @@
 //! Tests of the Kubernetes objects that schemas can't check: whether they match each other, the image, and the settings
 //! and routes of a node.
 //!
-//! `.ci/manifests` renders `deploy/kubernetes` and `deploy/helm` into `deploy/rendered`, and validates each object
-//! against the schemas of several versions, where an unknown key is an error. These tests read the results, and need
-//! neither Helm nor a network.
+//! The tests run `.ci/render`, which needs Helm 4 and kubectl, or `micromamba` to install them into `target/tools`.
 
 #![expect(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 

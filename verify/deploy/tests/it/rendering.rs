@@ -2,8 +2,16 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::LazyLock;
 
 use serde_json::Value;
+
+/// The folder of the renderings, which each run of the tests makes anew.
+static RENDERED: LazyLock<&str> = LazyLock::new(|| {
+    assert!(Command::new(root().join(".ci/render")).status().unwrap().success());
+    "target/rendered"
+});
 
 /// All objects of one rendering.
 pub(crate) struct Rendering {
@@ -65,7 +73,7 @@ impl Rendering {
 }
 
 /// The root of the project.
-fn root() -> PathBuf {
+pub(crate) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
@@ -83,7 +91,7 @@ pub(crate) fn documents(path: &str) -> Vec<Value> {
 
 /// The names of all renderings, sorted.
 pub(crate) fn rendering_names() -> Vec<String> {
-    let folder = std::fs::read_dir(root().join("deploy/rendered")).expect("run `.ci/manifests`");
+    let folder = std::fs::read_dir(root().join(*RENDERED)).unwrap();
     let files = folder.map(|entry| entry.unwrap().file_name().into_string().unwrap());
     let mut names: Vec<String> =
         files.map(|file| file.trim_end_matches(".yaml").to_owned()).collect();
@@ -98,7 +106,7 @@ pub(crate) fn renderings() -> Vec<Rendering> {
 
 /// The rendering with this name.
 pub(crate) fn rendering(name: &str) -> Rendering {
-    let objects = documents(&format!("deploy/rendered/{name}.yaml"));
+    let objects = documents(&format!("{}/{name}.yaml", *RENDERED));
     Rendering { name: name.to_owned(), objects }
 }
 
