@@ -16,8 +16,8 @@ use likewise_replica::quorum::voters::Voters;
 use likewise_replica::shards::OwnShard;
 use likewise_server::budgets::VisitorLimits;
 use likewise_server::consistency::Consistency;
-use likewise_server::http::ServeLimits;
 use likewise_server::http::middleware::MiddlewareConfig;
+use likewise_server::limits::ServeLimits;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 
 use crate::config::error::{ConfigError, invalid};

@@ -31,11 +31,9 @@ use likewise_replica::member::{NodeId, Peer};
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::quorum::identities::PersistedIdentities;
 use likewise_replica::shards::Shard;
-use likewise_server::http;
-use likewise_server::http::Api;
-use likewise_server::http::connections::listen;
-use likewise_server::http::middleware::Middleware;
-use likewise_server::redis;
+use likewise_server::api::{Api, ApiConfig};
+use likewise_server::listener::listen;
+use likewise_server::{http, redis, tls};
 use likewise_state::state::{Keys, State, TableKey};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -58,8 +56,7 @@ pub struct Server {
     recovery: Option<Recovery>,
     cluster: Cluster,
     thread: NodeThread,
-    edge: Middleware,
-    access: Access,
+    api: ApiConfig,
     reloader: Reloader,
 }
 
@@ -79,7 +76,8 @@ impl Server {
     /// As [`Self::bind`].
     pub async fn bind_with(config: Config, faults: Option<Faults>) -> Result<Self, StartError> {
         let mut reloader = Reloader::new().map_err(StartError::Signal)?;
-        let edge = Middleware::new(&config.edge, &mut reloader).map_err(StartError::Tls)?;
+        let tls = config.edge.tls.clone().map(|files| tls::watch(files, &mut reloader));
+        let tls = tls.transpose().map_err(StartError::Tls)?;
         let bind = |address| move |source| StartError::Bind { address, source };
         let listener = listen(config.http).map_err(bind(config.http))?;
         let address = listener.local_addr().map_err(bind(config.http))?;
@@ -131,18 +129,14 @@ impl Server {
             }
             None => Cluster::standalone(name, me, node),
         };
-        Ok(Self {
-            config,
-            listener,
-            redis,
-            address,
-            recovery,
-            cluster,
-            thread,
-            edge,
+        let api = ApiConfig {
+            consistency: config.consistency,
+            limits: config.serve_limits(),
             access,
-            reloader,
-        })
+            tls,
+            stale_files: reloader.stale(),
+        };
+        Ok(Self { config, listener, redis, address, recovery, cluster, thread, api, reloader })
     }
 
     /// The HTTP address. If the settings have port 0, this is the port that the system chose.
@@ -187,7 +181,7 @@ impl Server {
     /// # Errors
     /// If the journal can't write everything at the end.
     pub async fn run(self, shutdown: impl Future<Output = ()> + Send) -> Result<(), StartError> {
-        let Self { config, listener, redis, cluster, thread, edge, access, reloader, .. } = self;
+        let Self { config, listener, redis, cluster, thread, api, reloader, .. } = self;
         let reloading = tokio::spawn(reloader.run());
         let ticking = tokio::spawn(early_timer::tick());
         let leaving = cluster.clone();
@@ -201,16 +195,14 @@ impl Server {
             leaving.node().drain();
             keep_serving(config.edge.drain_delay).await;
         };
-        let limits = config.serve_limits();
-        let routes = http::router(cluster.clone(), config.consistency);
-        let api = Api::new(routes.with_middleware(edge).with_access(access), limits);
+        let api = Api::new(cluster.clone(), api);
         let (stop, stopped) = watch::channel(());
         let redis = serve_redis(redis, api.clone(), stopped);
         let shutdown = async move {
             shutdown.await;
             drop(stop);
         };
-        tokio::join!(http::serve_with(listener, api, shutdown), redis);
+        tokio::join!(http::serve(listener, api, &config.edge, shutdown), redis);
         cluster.leave().await;
         reloading.abort();
         ticking.abort();

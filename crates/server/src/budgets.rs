@@ -18,7 +18,7 @@ use likewise_access::permission::Caller;
 use crate::budgets::accounts::Accounts;
 use crate::budgets::pool::{Lease, Pools, Resource};
 use crate::budgets::visitor::Visitor;
-use crate::http::ServeLimits;
+use crate::limits::ServeLimits;
 use crate::metrics::budgets::BudgetMetrics;
 
 pub(crate) mod pool;

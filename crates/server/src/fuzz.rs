@@ -5,10 +5,12 @@
 //! calls these functions, so the linker removes them. They are not a stable API.
 
 mod access;
+mod service;
 
 pub use crate::http::fuzz::{
-    BulkWrite, Parameter, Service, bulk_line, bulk_lines, certificates, client_address,
-    cursor_after, network_holds, parameters, user_of_cursor,
+    BulkWrite, Parameter, bulk_line, bulk_lines, certificates, client_address, cursor_after,
+    network_holds, parameters, user_of_cursor,
 };
 pub use crate::redis::fuzz::{redis_commands, redis_pattern};
 pub use access::{Authenticator, jwks_file, tokens_file};
+pub use service::Service;

@@ -1,16 +1,19 @@
 //! The server of a node: the HTTP API, the Redis port, and what both need.
 //!
-//! [`http`] has the table of routes, [`redis`] the Redis commands. Both check permissions with `likewise_access`, count
-//! in [`metrics`], and read and write through `likewise_node::node::Node`. [`assets`] contains the web pages.
-//! [`budgets`] keep one client from using up what all need.
+//! [`http`] and [`redis`] don't know each other. Both serve an [`api::Api`], which has the node, access control,
+//! [`metrics`], and the [`budgets`] that keep one client from using up what all need.
 
 pub mod http;
 pub mod redis;
-mod audit;
+pub mod api;
+pub mod listener;
+pub mod tls;
+pub mod limits;
 pub mod budgets;
-pub mod consistency;
+mod audit;
 pub mod metrics;
-pub mod assets;
+pub mod consistency;
+mod timestamp;
 
 #[doc(hidden)]
 pub mod fuzz;

@@ -6,102 +6,55 @@
 //!                           └── reads of the state that the node shares
 //! ```
 //!
-//! In reading order: [`limits`] (every bound), [`request`] and [`reply`] (the protocol, RESP2 and
-//! RESP3), [`commands`] (the table of commands) and [`unsupported`] (why the others are missing),
-//! [`connected`] (all clients), [`connection`] (reading and writing), [`session`] (the state of a client), then the
-//! commands themselves: [`transaction`], [`writes`] with [`timed_likes`], [`short_reads`], [`sets`], [`random_members`], [`combined_sets`], [`sorted_sets`]
-//! with [`score`] and [`range`], [`lists`] (long replies) and [`fetched`] (those of other shards), [`scans`] with
-//! [`pattern`], [`greeting`], [`client`] and [`info`] with [`subcommands`].
+//! Start with the table in [`commands`].
 //!
 //! All commands have consistency `local` and use the default kind of like. The protocol:
 //! <https://redis.io/docs/latest/develop/reference/protocol-spec/>.
 
 use std::io;
-use std::pin::pin;
 
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
-use tokio::task::JoinSet;
-use tokio::time::timeout;
 
-use crate::http::Api;
-use crate::http::connections::pause_after;
-use crate::http::tls;
+use crate::api::Api;
+use crate::listener::{accept, close};
 use crate::metrics::open::OpenGuard;
 use crate::redis::connected::Connected;
-use crate::redis::limits::{KEEPALIVE_TIME, REJECTED_MAX};
+use crate::redis::limits::KEEPALIVE_TIME;
 use crate::redis::session::Session;
+use crate::tls;
 
 pub(crate) use commands::{COMMANDS, Command};
 pub(crate) use connected::Clients;
 
-mod limits;
-mod request;
-mod reply;
 mod commands;
-mod unsupported;
-mod connected;
-mod connection;
-mod session;
-mod transaction;
-mod writes;
-mod timed_likes;
-mod short_reads;
-mod sets;
-mod random_members;
-mod combined_sets;
-mod sorted_sets;
-mod score;
-mod range;
+mod arguments;
 mod lists;
-mod list_memory;
-mod fetched;
-mod scans;
-mod pattern;
-mod greeting;
-mod subcommands;
-mod client;
-mod info;
+mod session;
+mod connection;
+mod connected;
+mod protocol;
+mod limits;
 pub(crate) mod fuzz;
 
 /// Serves Redis clients on `listener` until the sender of `stopped` is dropped, then finishes their
 /// current commands within a time limit. Uses TLS if HTTP does.
 pub async fn serve(listener: TcpListener, api: Api, stopped: watch::Receiver<()>) {
-    let mut connections = JoinSet::new();
-    let mut rejected = JoinSet::new();
     let clients = Clients::default();
     let mut number = 0;
-    let mut stop = pin!(gone(stopped.clone()));
-    loop {
-        let stream = tokio::select! {
-            () = &mut stop => break,
-            Some(_) = connections.join_next() => continue,
-            Some(_) = rejected.join_next() => continue,
-            accepted = listener.accept() => match accepted {
-                Ok((stream, _)) => stream,
-                Err(error) => {
-                    pause_after(&error).await;
-                    continue;
-                }
-            },
-        };
+    let admit = |stream, _| {
         number += 1;
-        if connections.len() < api.limits.connections_max {
-            let client = prepare(&stream, &clients, number);
-            connections.spawn(serve_client(stream, api.clone(), client, stopped.clone()));
-            continue;
-        }
+        let client = prepare(&stream, &clients, number);
+        serve_client(stream, api.clone(), client, stopped.clone())
+    };
+    let turn_away = |stream| {
         api.metrics.redis.rejected.inc();
-        if rejected.len() < REJECTED_MAX {
-            rejected.spawn(reject(stream, api.clone()));
-        }
-    }
-    drop(listener);
-    let all_done = async { while connections.join_next().await.is_some() {} };
-    if timeout(api.limits.drain_time, all_done).await.is_err() {
-        let left = connections.len();
+        reject(stream, api.clone())
+    };
+    let left = accept(listener, &api.limits, admit, turn_away, gone(stopped.clone())).await;
+    if left > 0 {
         tracing::warn!(
             left,
             "disconnected Redis clients that did not finish before the shutdown timeout"
@@ -125,18 +78,11 @@ fn prepare(stream: &TcpStream, clients: &Clients, number: u64) -> io::Result<Con
 }
 
 /// Sends the reason to a client over the limit, after the TLS handshake if there is one.
-async fn reject(stream: TcpStream, api: Api) {
+async fn reject(stream: TcpStream, api: Api) -> io::Result<()> {
     let reason = b"-ERR max number of clients reached\r\n";
-    let sent = match api.middleware.tls.clone() {
-        None => connection::close(stream, reason).await,
-        Some(tls) => match tls::handshake(stream, tls.now(), api.limits.handshake_time).await {
-            Ok(stream) => Box::pin(connection::close(stream, reason)).await,
-            Err(error) => Err(error),
-        },
-    };
-    if let Err(error) = sent {
-        tracing::debug!(%error, "a rejected Redis client closed before it read the reason");
-    }
+    let Some(tls) = &api.tls else { return close(stream, reason).await };
+    let stream = tls::handshake(stream, tls.now(), api.limits.handshake_time).await?;
+    Box::pin(close(stream, reason)).await
 }
 
 /// Serves one client until it disconnects, or until the server stops and the current commands are done.
@@ -147,7 +93,7 @@ async fn serve_client(
     stopped: watch::Receiver<()>,
 ) {
     let _open = OpenGuard::new(&api.metrics.redis.connections);
-    let served = match (client, api.middleware.tls.clone()) {
+    let served = match (client, api.tls.clone()) {
         (Err(error), _) => Err(error),
         (Ok(client), None) => serve_stream(stream, api, client, stopped).await,
         (Ok(client), Some(tls)) => {

@@ -4,5 +4,5 @@
 #[path = "../../../crates/server/src/redis/limits.rs"]
 pub(crate) mod limits;
 
-#[path = "../../../crates/server/src/redis/request.rs"]
+#[path = "../../../crates/server/src/redis/protocol/request.rs"]
 pub(crate) mod request;

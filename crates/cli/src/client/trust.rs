@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use likewise_access::reload;
-use likewise_server::http::tls::certificates_of;
+use likewise_server::tls::certificates_of;
 use rustls::crypto::ring;
 use rustls::pki_types::CertificateDer;
 use rustls::{ClientConfig, RootCertStore};

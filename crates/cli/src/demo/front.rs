@@ -28,8 +28,8 @@ use axum::routing::{any, get, post};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
-use likewise_server::assets;
-use likewise_server::http::connections;
+use likewise_server::http::assets;
+use likewise_server::listener;
 use serde_json::{Value, json};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
@@ -83,7 +83,7 @@ pub(super) async fn listen(address: SocketAddr) -> Result<Front, ClientError> {
             "serve the playground on {address} (choose another address with --http)"
         ))
     };
-    let listener = connections::listen(address).map_err(failed())?;
+    let listener = listener::listen(address).map_err(failed())?;
     let address = listener.local_addr().map_err(failed())?;
     Ok(Front { listener, address })
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use likewise_node::memory::{self, MEMORY_MAX_MIN};
 use likewise_server::budgets::VisitorLimits;
-use likewise_server::http::ServeLimits;
+use likewise_server::limits::ServeLimits;
 
 use crate::config::error::{ConfigError, invalid};
 use crate::config::settings::Settings;

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use axum::http::HeaderValue;
 use ipnet::IpNet;
-use likewise_server::http::client_address::network;
-use likewise_server::http::cors::CorsOrigins;
 use likewise_server::http::middleware::MiddlewareConfig;
-use likewise_server::http::rates::Rate;
-use likewise_server::http::tls::TlsFiles;
+use likewise_server::http::middleware::client_address::network;
+use likewise_server::http::middleware::cors::CorsOrigins;
+use likewise_server::http::middleware::rates::Rate;
+use likewise_server::tls::TlsFiles;
 
 use crate::config::error::{ConfigError, invalid};
 use crate::config::settings::Settings;

@@ -3,7 +3,7 @@
 use std::io::Read;
 use std::time::{Duration, Instant};
 
-use likewise_server::http::ServeLimits;
+use likewise_server::limits::ServeLimits;
 
 use crate::api::client::{Client, Served, TIMEOUT};
 

@@ -9,8 +9,7 @@ use parking_lot::Mutex;
 use crate::budgets::accounts::Account;
 use crate::budgets::visitor::Visitor;
 use crate::budgets::{Budgets, Exceeded};
-use crate::http::ServeLimits;
-use crate::http::limits::{CHANGE_STREAMS_MAX, COUNT_STREAMS_MAX, EVENT_STREAMS_MAX};
+use crate::limits::{CHANGE_STREAMS_MAX, COUNT_STREAMS_MAX, EVENT_STREAMS_MAX, ServeLimits};
 
 /// Bodies and responses up to this size are not counted, so that likes and counts go on when the pool is used up. The
 /// limits of requests and connections bound their sum.

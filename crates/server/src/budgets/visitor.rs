@@ -12,8 +12,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::budgets::accounts::{Account, DAY, MINUTE};
 use crate::budgets::{Budgets, Exceeded};
-use crate::http::rates::seconds;
-use crate::http::timestamp::now;
+use crate::timestamp::{now, seconds};
 
 /// The work of a request or a command without its bytes.
 pub(crate) const REQUEST_WORK: Duration = Duration::from_micros(20);

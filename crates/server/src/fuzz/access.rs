@@ -2,9 +2,8 @@
 
 use std::path::Path;
 
-use axum::http::HeaderMap;
-use axum::http::HeaderValue;
 use axum::http::header::AUTHORIZATION;
+use axum::http::{HeaderMap, HeaderValue};
 use likewise_access::caller;
 use likewise_access::file_error::AccessFileError;
 use likewise_access::jwks::Keys;
@@ -12,7 +11,7 @@ use likewise_access::jwt::Verifier;
 use likewise_access::permission::Caller;
 use likewise_access::tokens::Tokens;
 
-use crate::http::token_of;
+use crate::http::middleware::bearer;
 
 /// Parses a tokens file, and returns whether it has this token.
 ///
@@ -56,7 +55,7 @@ impl Authenticator {
         for value in values {
             headers.append(AUTHORIZATION, value.clone());
         }
-        let known = token_of(&headers)
+        let known = bearer::token(&headers)
             .and_then(|token| caller(Some(&self.tokens), Some(&self.jwts), token));
         match known {
             Ok(Caller::Token { name, .. }) => Ok(name),

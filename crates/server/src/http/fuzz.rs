@@ -1,109 +1,17 @@
 //! Entry points for the fuzz targets: see [`crate::fuzz`].
 
-use std::net::{IpAddr, Ipv4Addr};
-use std::sync::Arc;
+use std::net::IpAddr;
 use std::time::Duration;
 
 use axum::http::{HeaderMap, HeaderValue, Uri};
-use likewise_journal::disk::memory::MemoryDisk;
-use likewise_node::cluster::Cluster;
-use likewise_node::node::{Node, NodeThread};
-use likewise_replica::member::{NodeId, Peer};
-use likewise_replica::quorum::QuorumConfig;
-use likewise_replica::quorum::voters::Voters;
-use likewise_state::state::{Keys, State};
-use tokio::sync::watch;
 
 use crate::consistency::Consistency;
-use crate::http::client_address::{TrustedProxies, network};
-use crate::http::connections::Arrival;
-use crate::http::limits::{LINE_BYTES_MAX, ServeLimits};
-use crate::http::lines::{Lines, WriteLine};
-use crate::http::parameters::{self, Parameters};
-use crate::http::tls::certificates_of;
-use crate::http::{Api, build, connections, cursor, router};
-use crate::redis::Clients;
-
-/// A node that stores nothing on disk and serves one connection at a time.
-pub struct Service {
-    api: Api,
-    router: axum::Router,
-    thread: NodeThread,
-}
-
-impl Service {
-    /// An empty node.
-    #[must_use]
-    pub fn new() -> Self {
-        let name = "fuzz".to_owned();
-        let state = Arc::new(State::new(Keys::for_tests()));
-        // The node is the only voter, so it can answer at every consistency.
-        let voters = Voters::new([name.clone()]).expect("one name is a valid list of voters");
-        let quorum =
-            Some(QuorumConfig { voters, name: name.clone(), restarts: 1, persisted: None });
-        let (node, thread) =
-            Node::start::<MemoryDisk>(NodeId(1), name.clone(), state, None, quorum, None);
-        let me = Peer {
-            node: NodeId(1),
-            name,
-            http: String::new(),
-            incarnation: 1,
-            takes_contexts: false,
-            shard: Default::default(),
-        };
-        let cluster = Cluster::standalone("fuzz".to_owned(), me, node);
-        let api = Api::new(router(cluster, Consistency::Local), ServeLimits::default());
-        let router = build(&api);
-        Self { api, router, thread }
-    }
-
-    #[cfg(test)]
-    pub(crate) const fn api(&self) -> &Api {
-        &self.api
-    }
-
-    /// Returns the responses to a client that sends these bytes and then closes its side.
-    pub async fn answer(&self, requests: &[u8]) -> Vec<u8> {
-        let mut stream = tokio::io::join(requests, Vec::new());
-        let (_stop, stopped) = watch::channel(());
-        let arrival = Arrival { address: Ipv4Addr::LOCALHOST.into(), number: 0 };
-        connections::serve_stream(
-            &mut stream,
-            arrival,
-            self.router.clone(),
-            self.api.clone(),
-            stopped,
-        )
-        .await;
-        stream.into_inner().1
-    }
-
-    /// Serves a Redis client that sends these bytes and then closes its side.
-    ///
-    /// # Errors
-    /// Never: reads and writes in memory don't fail.
-    pub async fn answer_redis(&self, commands: &[u8]) -> std::io::Result<()> {
-        let mut stream = tokio::io::join(commands, tokio::io::sink());
-        let (_stop, stopped) = watch::channel(());
-        let address = (Ipv4Addr::LOCALHOST, 0).into();
-        let client = Clients::default().connect(1, address, address);
-        crate::redis::serve_stream(&mut stream, self.api.clone(), client, stopped).await
-    }
-
-    /// Stops the node.
-    ///
-    /// # Panics
-    /// If its thread panicked.
-    pub fn stop(self) {
-        self.thread.stop().expect("a node without a journal has nothing to lose");
-    }
-}
-
-impl Default for Service {
-    fn default() -> Self {
-        Self::new()
-    }
-}
+use crate::http::handlers::bulk::lines::{Lines, WriteLine};
+use crate::http::limits::LINE_BYTES_MAX;
+use crate::http::middleware::client_address::{TrustedProxies, network};
+use crate::http::request::cursor;
+use crate::http::request::parameters::{self, Parameters};
+use crate::tls::certificates_of;
 
 /// A parsed line of a bulk write.
 #[derive(Debug, PartialEq, Eq)]
@@ -216,7 +124,7 @@ pub fn parameters(uri: &Uri) -> Result<Vec<Parameter>, String> {
             ),
         ])
     };
-    read().map_err(|error: crate::http::error::ApiError| error.to_string())
+    read().map_err(|error: crate::http::response::error::ApiError| error.to_string())
 }
 
 /// The cursor for the page after `user`.

@@ -1,36 +1,6 @@
-//! Every bound of the HTTP server, and what happens when it is reached.
-//!
-//! Tests lower some of them. Visitors get only a share of them: see [`crate::budgets`].
+//! The bounds of HTTP requests, and what happens at each bound. [`crate::limits`] has the bounds of the whole server.
 
 use std::time::Duration;
-
-use crate::budgets::VisitorLimits;
-
-/// Open connections. Any more get a 503 and are closed.
-pub(crate) const CONNECTIONS_MAX: usize = 10_000;
-
-/// Connections that wait to be accepted, if the operating system allows that many. Beyond it, the
-/// system drops the first packet and the client retries after a second: with the usual 128, crowds
-/// that connect at once waited for minutes.
-pub(crate) const CONNECTIONS_WAITING_MAX: u32 = 4_096;
-
-/// Requests in flight. Any more get a 503.
-pub(crate) const REQUESTS_MAX: usize = 4_096;
-
-/// Concurrent bulk requests, each of which keeps several chunks in memory. Any more get a 503.
-pub(crate) const BULK_REQUESTS_MAX: usize = 8;
-
-/// Concurrent exports, each of which takes a thread and keeps a copy of a slot in memory. Any more get a 503.
-pub(crate) const EXPORTS_MAX: usize = 2;
-
-/// Concurrent backups, each of which takes a thread and keeps a copy of a slot in memory. Any more get a 503.
-pub(crate) const BACKUPS_MAX: usize = 2;
-
-/// Open streams of membership events, each of which holds a connection. Any more get a 503.
-pub(crate) const EVENT_STREAMS_MAX: usize = 256;
-
-/// Open streams of changes, each of which filters every change. Any more get a 503.
-pub(crate) const CHANGE_STREAMS_MAX: usize = 256;
 
 /// How long a stream of likes may last. Clients reconnect with the last id and miss nothing. This
 /// makes revoked tokens useless and lets clients find new nodes.
@@ -39,9 +9,6 @@ pub(crate) const STREAM_TIME_MAX: Duration = Duration::from_secs(3_600);
 /// How long the response to a new stream of changes waits for other shards. Only a node that hangs takes so long.
 /// Then the stream starts, with a gap for each shard that has not answered.
 pub(crate) const SUBSCRIBE_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Open streams of counts, which are cheap but hold a connection. Any more get a 503.
-pub(crate) const COUNT_STREAMS_MAX: usize = 4_096;
 
 /// Posts that one stream can select. More get a 400; clients can open several streams.
 pub(crate) const STREAM_POSTS_MAX: usize = 100;
@@ -74,7 +41,7 @@ pub(crate) const HEAD_BYTES_MAX: usize = 16 << 10;
 /// Bytes of a JSON body. Longer ones get a 413.
 pub(crate) const JSON_BYTES_MAX: usize = 1 << 20;
 
-/// Bytes of a bulk body that must arrive within [`ServeLimits::bulk_pace_time`], unless the body
+/// Bytes of a bulk body that must arrive within `ServeLimits::bulk_pace_time`, unless the body
 /// ends. Slower clients get a 408. Low enough for slow streams of a few lines, and high enough that
 /// a client can't keep its slot with a byte now and then.
 pub(crate) const PACE_BYTES_MIN: usize = 1 << 10;
@@ -90,10 +57,6 @@ pub(crate) const CHUNK_BYTES_MAX: usize = 64 << 10;
 
 /// Chunks of one bulk request that are being persisted. The server reads on when the oldest is durable.
 pub(crate) const CHUNKS_IN_FLIGHT_MAX: usize = 2;
-
-/// Lines of a chunk of a visitor, or likes of its Redis commands that are written together. So few that checking and
-/// merging them hardly delays other clients.
-pub(crate) const VISITOR_CHUNK_LINES_MAX: usize = 32;
 
 /// Bytes of a chunk of a visitor.
 pub(crate) const VISITOR_CHUNK_BYTES_MAX: usize = 12 << 10;
@@ -119,9 +82,6 @@ pub(crate) const REFUSED_BYTES_MAX: u64 = 16 << 20;
 
 /// How long discarding these may take.
 pub(crate) const REFUSED_TIME: Duration = Duration::from_secs(2);
-
-/// How long a TLS handshake may take. Then the connection is closed.
-const HANDSHAKE_TIME: Duration = Duration::from_secs(10);
 
 /// Posts in one query. More get a 400.
 pub(crate) const QUERY_POSTS_MAX: usize = 1_000;
@@ -161,61 +121,3 @@ pub(crate) const QUORUM_TIMEOUT_MIN: Duration = Duration::from_millis(1);
 
 /// The maximum `timeout`. More gets a 400.
 pub(crate) const QUORUM_TIMEOUT_MAX: Duration = Duration::from_secs(30);
-
-/// Limits of the server.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ServeLimits {
-    /// Open connections. Any more get a 503 and are closed.
-    pub connections_max: usize,
-    /// Requests in flight. Any more get a 503.
-    pub requests_max: usize,
-    /// Concurrent bulk requests. Any more get a 503.
-    pub bulk_requests_max: usize,
-    /// Bytes of unfinished requests and unread responses, on both ports together. Beyond it, large ones get a 503.
-    pub buffer_bytes_max: usize,
-    /// The memory limit of the node. A small one lowers the limits for queued replies of the Redis port.
-    pub memory_max: u64,
-    /// What one user of a JWT may use.
-    pub visitor: VisitorLimits,
-    /// How long a TLS handshake may take. Then the connection is closed.
-    pub handshake_time: Duration,
-    /// How long a client may stop reading a response. Then its connection is closed.
-    pub stall_time: Duration,
-    /// How long a connection may be idle between requests. Then it is closed without a response.
-    pub idle_time: Duration,
-    /// How long a request head may take to arrive: on a new connection, or from its first byte on. Then the connection
-    /// is closed.
-    pub head_time: Duration,
-    /// How long a JSON body may take to arrive. Then 408.
-    pub body_time: Duration,
-    /// How long [`PACE_BYTES_MIN`] of a bulk body may take to arrive. Then 408.
-    pub bulk_pace_time: Duration,
-    /// How long a client may take to read one block of a backup, about 100 KB. Then the connection is closed.
-    pub backup_block_time: Duration,
-    /// How long a write may take to become durable. Then 503, and the outcome is unknown.
-    pub write_time: Duration,
-    /// How long requests in flight may take to finish during shutdown. Then they are dropped.
-    pub drain_time: Duration,
-}
-
-impl Default for ServeLimits {
-    fn default() -> Self {
-        Self {
-            connections_max: CONNECTIONS_MAX,
-            requests_max: REQUESTS_MAX,
-            bulk_requests_max: BULK_REQUESTS_MAX,
-            buffer_bytes_max: 64 << 20,
-            memory_max: u64::MAX,
-            visitor: VisitorLimits::default(),
-            handshake_time: HANDSHAKE_TIME,
-            stall_time: Duration::from_secs(30),
-            idle_time: Duration::from_secs(75),
-            head_time: Duration::from_secs(10),
-            body_time: Duration::from_secs(30),
-            bulk_pace_time: Duration::from_secs(30),
-            backup_block_time: Duration::from_secs(30),
-            write_time: Duration::from_secs(30),
-            drain_time: Duration::from_secs(10),
-        }
-    }
-}

@@ -1,4 +1,8 @@
-//! The configured middleware and TLS. What is not configured is not installed.
+//! What a request passes on the way to its handler. Middleware that is not configured is not installed.
+//!
+//! ```text
+//! access log ──> CORS ──> limits and metrics ──> rate limit ──> permission ──> budgets ──> handler
+//! ```
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,16 +10,24 @@ use std::time::Duration;
 use axum::middleware::from_fn_with_state;
 use axum::routing::MethodRouter;
 use ipnet::IpNet;
-use likewise_access::reload::{Reloaded, Reloader};
-use prometheus_client::metrics::gauge::Gauge;
-use rustls::ServerConfig;
 
-use crate::http::client_address::TrustedProxies;
-use crate::http::cors::{self, Cors, CorsOrigins, Preflights};
-use crate::http::observe::{Observe, Shedding};
-use crate::http::rates::{self, Rate, Rates};
-use crate::http::tls::{self, TlsError, TlsFiles};
-use crate::http::{Api, access_log, openapi};
+use crate::api::Api;
+use crate::http::middleware::client_address::TrustedProxies;
+use crate::http::middleware::cors::{Cors, CorsOrigins, Preflights};
+use crate::http::middleware::observe::{Observe, Shedding};
+use crate::http::middleware::rates::{Rate, Rates};
+use crate::http::openapi;
+use crate::tls::TlsFiles;
+
+mod access_log;
+pub mod cors;
+pub(crate) mod observe;
+mod unread_body;
+pub mod rates;
+pub mod client_address;
+pub(crate) mod access;
+pub(crate) mod bearer;
+pub(crate) mod budgets;
 
 /// The configuration of everything between clients and handlers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -38,9 +50,7 @@ pub struct MiddlewareConfig {
 
 /// Everything that can be configured between clients and handlers. By default all of it is off.
 #[derive(Clone, Default)]
-pub struct Middleware {
-    /// TLS settings with the current certificate.
-    pub(crate) tls: Option<Reloaded<ServerConfig>>,
+pub(crate) struct Middleware {
     /// The origins that CORS allows.
     pub(crate) cors: Option<Cors>,
     /// The rate limit of each client.
@@ -51,31 +61,19 @@ pub struct Middleware {
     pub(crate) access_log: bool,
     /// The maximum age of a connection.
     pub(crate) connection_age_max: Option<Duration>,
-    /// How many files could not be reloaded after their last change.
-    pub(crate) stale: Gauge,
 }
 
 impl Middleware {
-    /// Loads the configured files. `reloader` reloads them when they change.
-    ///
-    /// # Errors
-    /// If a file can't be loaded.
-    pub fn new(config: &MiddlewareConfig, reloader: &mut Reloader) -> Result<Self, TlsError> {
-        let tls = config.tls.clone().map(|files| {
-            let paths = vec![files.certificate.clone(), files.key.clone()];
-            reloader.add("the certificate", paths, move || tls::load(&files))
-        });
+    pub(crate) fn new(config: &MiddlewareConfig) -> Self {
         let needs_address = config.rate.is_some() || config.access_log;
         let proxies = || Arc::new(TrustedProxies(config.trusted_proxies.clone()));
-        Ok(Self {
-            tls: tls.transpose()?,
+        Self {
             cors: config.cors.clone().map(Cors::new),
             rates: config.rate.map(Rates::new),
             proxies: needs_address.then(proxies),
             access_log: config.access_log,
             connection_age_max: config.connection_age_max,
-            stale: reloader.stale(),
-        })
+        }
     }
 }
 
@@ -83,11 +81,11 @@ impl Middleware {
 /// shedding: pages must be able to read a 503, and operators want to see it in the log.
 pub(crate) fn wrap(
     api: &Api,
+    middleware: &Middleware,
     template: &'static str,
     shedding: Shedding,
     mut methods: MethodRouter<Api>,
 ) -> MethodRouter<Api> {
-    let middleware = &api.middleware;
     if let Some(rates) = middleware.rates.as_ref().filter(|_| shedding != Shedding::AlwaysServed) {
         let state = (rates.clone(), api.metrics.rate_limited.clone());
         methods = methods.layer(from_fn_with_state(state, rates::limit));

@@ -11,12 +11,14 @@ use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement
 use utoipa::openapi::{ContentBuilder, Ref, RefOr, Schema};
 use utoipa::{Modify, OpenApi};
 
-use crate::http::error::{ApiError, PROBLEM_JSON, ProblemDocument};
-use crate::http::parameters::Parameters;
-use crate::http::{
-    answers, backup, bulk, changes, classic, deletion, erasure, events, export, history, likes,
-    lines, members, operate, posts, query, restore, routes, ui, users,
+use crate::http::handlers::bulk::{self, lines};
+use crate::http::handlers::{
+    backup, cluster, cluster_events, deletion, erasure, events, export, feed, history, likes,
+    monitoring, original, pages, posts, restore, routes, users,
 };
+use crate::http::request::parameters::Parameters;
+use crate::http::response::answers;
+use crate::http::response::error::{ApiError, PROBLEM_JSON, ProblemDocument};
 
 #[derive(OpenApi)]
 #[openapi(
@@ -41,13 +43,13 @@ use crate::http::{
     ),
     paths(
         likes::like, likes::unlike, likes::read, bulk::write,
-        posts::read, posts::reactions, posts::likers, posts::top, history::read, query::query,
+        posts::read, posts::reactions, posts::likers, posts::top, history::read, feed::query,
         deletion::clear, deletion::delete, deletion::open, erasure::clear, erasure::erase, erasure::open,
         users::read, users::likes,
-        changes::of_post, changes::of_posts,
-        classic::like, classic::likes, classic::node, ui::folder, ui::index, ui::file, ui::like_button,
-        export::export, backup::read, restore::write, members::read, events::stream, members::leave, members::forget,
-        operate::livez, operate::readyz, operate::ready_for_reads, operate::metrics, operate::problem, serve,
+        events::of_post, events::of_posts,
+        original::like, original::likes, original::node, pages::folder, pages::index, pages::file, pages::like_button,
+        export::export, backup::read, restore::write, cluster::read, cluster_events::stream, cluster::leave, cluster::forget,
+        monitoring::livez, monitoring::readyz, monitoring::ready_for_reads, monitoring::metrics, monitoring::problem, serve,
     ),
     components(schemas(
         ProblemDocument, answers::LineError, answers::TopPost, answers::FeedPost<'static>,

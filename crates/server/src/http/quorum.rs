@@ -13,12 +13,12 @@ use std::time::Duration;
 use likewise_node::node::QuorumError;
 use likewise_replica::quorum::request::{Agreed, Level, NoMajority, Operation, ReplyStatus};
 
+use crate::api::Api;
 use crate::consistency::Consistency;
-use crate::http::Api;
-use crate::http::error::ApiError;
 use crate::http::limits::{QUORUM_TIMEOUT_DEFAULT, QUORUM_TIMEOUT_MAX, QUORUM_TIMEOUT_MIN};
-use crate::http::parameters::Parameters;
-use crate::http::problem::{self, Problem};
+use crate::http::request::parameters::Parameters;
+use crate::http::response::error::ApiError;
+use crate::http::response::problem::{self, Problem};
 
 /// The consistency and the timeout of a request to the voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,15 +1,17 @@
 //! A route: its path, its methods, and the permission that each requires. A method can't be added without one.
 
 use axum::handler::Handler;
-use axum::http::Method;
+use axum::http::{Method, Uri};
 use axum::middleware::{from_fn_with_state, map_request};
 use axum::routing::{MethodFilter, MethodRouter, on};
 use likewise_access::permission::RequiredPermission;
 
+use crate::api::Api;
 use crate::audit;
-use crate::http::access::PermissionCheck;
-use crate::http::observe::Shedding;
-use crate::http::{Api, budgets, method_not_allowed};
+use crate::http::middleware::access::PermissionCheck;
+use crate::http::middleware::budgets;
+use crate::http::middleware::observe::Shedding;
+use crate::http::response::error::{ApiError, excerpt};
 
 /// A row of the table of routes.
 pub(crate) struct Route {
@@ -101,4 +103,8 @@ impl Route {
             });
         methods.fold(MethodRouter::new(), MethodRouter::merge).fallback(method_not_allowed)
     }
+}
+
+async fn method_not_allowed(method: Method, uri: Uri) -> ApiError {
+    ApiError::MethodNotAllowed { method, path: excerpt(uri.path()) }
 }

@@ -1,6 +1,19 @@
-//! The table of commands.
+//! The table of commands, and their implementations.
 
 use likewise_access::permission::RequiredPermission;
+
+pub(crate) mod writes;
+pub(crate) mod short_reads;
+pub(crate) mod sets;
+pub(crate) mod combined_sets;
+pub(crate) mod random_members;
+pub(crate) mod sorted_sets;
+pub(crate) mod scans;
+pub(crate) mod transaction;
+pub(crate) mod greeting;
+pub(crate) mod client;
+pub(crate) mod info;
+pub(crate) mod unsupported;
 
 /// A supported command.
 #[derive(Debug)]

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::redis::commands::{COMMANDS, Command};
-use crate::redis::reply::Protocol;
+use crate::redis::protocol::reply::Protocol;
 
 /// All connected clients, by number.
 #[derive(Clone, Default)]

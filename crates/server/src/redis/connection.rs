@@ -17,15 +17,15 @@ use tokio::time::timeout;
 
 use crate::budgets::Exceeded;
 use crate::budgets::pool::Lease;
+use crate::listener::close;
 use crate::metrics::redis::QueuedBytes;
+use crate::redis::commands::transaction::Queue;
 use crate::redis::limits::{
-    CLOSE_TIME, IDLE_BUFFER_BYTES_MAX, QUEUE_BYTES_MAX, READ_BYTES, REPLY_BYTES_MAX,
-    queues_bytes_max,
+    IDLE_BUFFER_BYTES_MAX, QUEUE_BYTES_MAX, READ_BYTES, REPLY_BYTES_MAX, queues_bytes_max,
 };
 use crate::redis::lists::List;
-use crate::redis::request::{ProtocolError, Requests};
+use crate::redis::protocol::request::{ProtocolError, Requests};
 use crate::redis::session::{CommandError, Next, Session};
-use crate::redis::transaction::Queue;
 
 struct Connection<S> {
     stream: S,
@@ -296,23 +296,6 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         self.is_flushed = true;
         Poll::Ready(Ok(true))
     }
-}
-
-/// Sends a last reply, and closes a connection from this side. If unread bytes were left, the operating system would
-/// discard the reply.
-pub(crate) async fn close(
-    mut stream: impl AsyncRead + AsyncWrite + Unpin,
-    last: &[u8],
-) -> io::Result<()> {
-    let closed = async {
-        stream.write_all(last).await?;
-        stream.shutdown().await?;
-        let mut unread = [0; 1_024];
-        while stream.read(&mut unread).await? > 0 {}
-        Ok(())
-    };
-    // A client that does not close in time is disconnected.
-    timeout(CLOSE_TIME, closed).await.unwrap_or(Ok(()))
 }
 
 #[cfg(test)]

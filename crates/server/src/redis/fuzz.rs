@@ -1,7 +1,7 @@
 //! Entry points for the fuzz targets: see [`crate::fuzz`].
 
-use crate::redis::pattern;
-use crate::redis::request::{Bounds, Requests};
+use crate::redis::arguments::pattern;
+use crate::redis::protocol::request::{Bounds, Requests};
 
 /// The arguments of each command, starting with its name.
 type Commands = Vec<Vec<Vec<u8>>>;

@@ -84,9 +84,3 @@ pub(crate) const TOKEN_TIME: Duration = Duration::from_secs(1);
 
 /// How long a connection may be idle before the system checks whether the client still exists. Redis has the same time.
 pub(crate) const KEEPALIVE_TIME: Duration = Duration::from_secs(300);
-
-/// Connections beyond the limit that are told the reason at the same time. Any more are closed without one.
-pub(crate) const REJECTED_MAX: usize = 64;
-
-/// How long a disconnected client may take to read the reason.
-pub(crate) const CLOSE_TIME: Duration = Duration::from_secs(1);

@@ -4,12 +4,15 @@ use likewise_state::by_time::UsersByTime;
 use likewise_state::listing::Listing;
 use likewise_state::value::Time;
 
-use crate::redis::fetched::Fetched;
+use crate::redis::arguments::score;
 use crate::redis::limits::LIST_PIECE;
-use crate::redis::list_memory::ListMemory;
-use crate::redis::reply::{Protocol, Replies};
-use crate::redis::score;
+use crate::redis::lists::fetched::Fetched;
+use crate::redis::lists::memory::ListMemory;
+use crate::redis::protocol::reply::{Protocol, Replies};
 use crate::redis::session::{CommandError, Session};
+
+pub(crate) mod fetched;
+mod memory;
 
 /// A list that is written piece by piece.
 pub(crate) struct List {

@@ -8,20 +8,19 @@ use likewise_access::permission::{Caller, RequiredPermission};
 use rand::SeedableRng;
 use rand::rngs::SmallRng;
 
+use crate::api::Api;
 use crate::budgets::Exceeded;
 use crate::budgets::pool::{Lease, Resource};
 use crate::budgets::visitor::{Visitor, in_turn};
-use crate::http::Api;
-use crate::redis::commands::{Acl, Command, Run};
+use crate::redis::commands::short_reads::PendingReads;
+use crate::redis::commands::transaction::{Queue, Transaction};
+use crate::redis::commands::writes::Pending;
+use crate::redis::commands::{Acl, Command, Run, unsupported};
 use crate::redis::connected::Connected;
 use crate::redis::limits::TOKEN_TIME;
 use crate::redis::lists::List;
-use crate::redis::reply::{Replies, Wanted};
-use crate::redis::request::{Arguments, Bounds};
-use crate::redis::short_reads::PendingReads;
-use crate::redis::transaction::{Queue, Transaction};
-use crate::redis::unsupported;
-use crate::redis::writes::Pending;
+use crate::redis::protocol::reply::{Replies, Wanted};
+use crate::redis::protocol::request::{Arguments, Bounds};
 
 /// What the connection does after a command.
 pub(crate) enum Next {

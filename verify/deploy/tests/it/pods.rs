@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use likewise_node::cluster::FLUSH_TIME;
-use likewise_server::http::{ServeLimits, openapi_json};
+use likewise_server::http::openapi_json;
+use likewise_server::limits::ServeLimits;
 use serde_json::{Value, json};
 
 use super::rendering::{Rendering, list, name, renderings, text};

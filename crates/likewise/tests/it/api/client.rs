@@ -14,8 +14,10 @@ use likewise_node::node::{Node, NodeThread};
 use likewise_replica::member::{NodeId, Peer};
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::quorum::voters::Voters;
-use likewise_server::consistency::Consistency;
-use likewise_server::http::{self, ServeLimits};
+use likewise_server::api::{Api, ApiConfig};
+use likewise_server::http;
+use likewise_server::http::middleware::MiddlewareConfig;
+use likewise_server::limits::ServeLimits;
 use likewise_state::state::{Keys, State};
 use serde_json::Value;
 use tokio::sync::oneshot;
@@ -63,7 +65,8 @@ impl Served {
             let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
             bound.send(listener.local_addr().unwrap()).unwrap();
             let (cluster, thread) = cluster(quorum);
-            http::serve(listener, http::router(cluster, Consistency::Local), limits, stopped).await;
+            let api = Api::new(cluster, ApiConfig { limits, ..ApiConfig::default() });
+            http::serve(listener, api, &MiddlewareConfig::default(), stopped).await;
             tokio::task::spawn_blocking(|| thread.stop()).await.unwrap().unwrap();
         })
     }

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use likewise::Config;
 use likewise::config::settings::Settings;
-use likewise_server::http::ServeLimits;
+use likewise_server::limits::ServeLimits;
 use serde_json::{Value, json};
 
 use super::client::{Answer, Client, Served};

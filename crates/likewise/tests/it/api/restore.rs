@@ -5,7 +5,7 @@ use std::time::Duration;
 use likewise_backup::format::{Header, PREAMBLE_BYTES};
 use likewise_backup::reader::{Content, Part, Reader};
 use likewise_backup::writer::Writer;
-use likewise_server::http::ServeLimits;
+use likewise_server::limits::ServeLimits;
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
 use serde_json::json;

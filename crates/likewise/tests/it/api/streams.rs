@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
-use likewise_server::http::ServeLimits;
+use likewise_server::limits::ServeLimits;
 use serde_json::{Value, json};
 
 use super::client::{Client, Served, TIMEOUT, untimed};

@@ -2,7 +2,7 @@
 
 use likewise::Config;
 use likewise::config::settings::Settings;
-use likewise_server::http::cors::CorsOrigins;
+use likewise_server::http::middleware::cors::CorsOrigins;
 
 use super::config;
 

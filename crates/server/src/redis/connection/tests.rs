@@ -4,7 +4,7 @@ use std::future::pending;
 use std::net::Ipv4Addr;
 
 use super::*;
-use crate::http::fuzz::Service;
+use crate::fuzz::Service;
 use crate::redis::Clients;
 
 /// Sends commands and never reads. Returns how many bytes the node took before it closed the connection, and its error.

@@ -1,0 +1,107 @@
+//! What the HTTP handlers and the Redis commands share: the node, access control, limits and metrics.
+
+use std::sync::Arc;
+
+use axum::http::HeaderValue;
+use likewise_access::Access;
+use likewise_access::reload::Reloaded;
+use likewise_node::cluster::Cluster;
+use likewise_node::node::Node;
+use likewise_replica::query::SHORT_LIST_MAX;
+use likewise_replica::quorum::request::PostKey;
+use likewise_state::id::{Kind, PostId};
+use likewise_state::state::State;
+use percent_encoding::{CONTROLS, utf8_percent_encode};
+use prometheus_client::metrics::gauge::Gauge;
+use rustls::ServerConfig;
+use tokio::sync::Semaphore;
+
+use crate::budgets::Budgets;
+use crate::consistency::Consistency;
+use crate::limits::{BACKUPS_MAX, EXPORTS_MAX, ServeLimits};
+use crate::metrics::Metrics;
+
+/// How a node serves its clients. The default has no access control and no TLS.
+#[derive(Default)]
+pub struct ApiConfig {
+    /// The consistency of requests that don't specify one.
+    pub consistency: Consistency,
+    /// The limits.
+    pub limits: ServeLimits,
+    /// Checks tokens.
+    pub access: Access,
+    /// TLS settings with the current certificate.
+    pub tls: Option<Reloaded<ServerConfig>>,
+    /// How many files could not be reloaded after their last change.
+    pub stale_files: Gauge,
+}
+
+/// The state that all connections share. Cheap to clone.
+#[derive(Clone)]
+pub struct Api(pub(crate) Arc<Shared>);
+
+/// The inside of [`Api`].
+pub struct Shared {
+    pub(crate) node: Node,
+    pub(crate) cluster: Cluster,
+    pub(crate) consistency: Consistency,
+    pub(crate) tls: Option<Reloaded<ServerConfig>>,
+    pub(crate) access: Access,
+    pub(crate) limits: ServeLimits,
+    pub(crate) metrics: Metrics,
+    pub(crate) node_header: HeaderValue,
+    pub(crate) bulk_requests: Semaphore,
+    pub(crate) exports: Arc<Semaphore>,
+    pub(crate) backups: Arc<Semaphore>,
+    pub(crate) budgets: Budgets,
+}
+
+impl std::ops::Deref for Api {
+    type Target = Shared;
+
+    fn deref(&self) -> &Shared {
+        &self.0
+    }
+}
+
+impl Api {
+    /// The API of a node of `cluster`.
+    #[must_use]
+    pub fn new(cluster: Cluster, config: ApiConfig) -> Self {
+        let ApiConfig { consistency, limits, access, tls, stale_files } = config;
+        let node = cluster.node().clone();
+        // A name may contain characters that a header can't.
+        let name = utf8_percent_encode(node.name(), CONTROLS).to_string();
+        let metrics = Metrics::new(cluster.clone(), stale_files);
+        Self(Arc::new(Shared {
+            node_header: HeaderValue::from_str(&name)
+                .expect("percent-encoding leaves printable ASCII"),
+            bulk_requests: Semaphore::new(limits.bulk_requests_max),
+            exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
+            backups: Arc::new(Semaphore::new(BACKUPS_MAX)),
+            budgets: Budgets::new(&limits, metrics.budgets.clone()),
+            metrics,
+            node,
+            cluster,
+            consistency,
+            tls,
+            access,
+            limits,
+        }))
+    }
+
+    /// Reads the users who like a post. If there are many, it does so on a blocking thread.
+    pub(crate) async fn read_list<T: Send + 'static>(
+        &self,
+        post: PostId<'_>,
+        kind: Kind<'_>,
+        read: impl FnOnce(&State, PostId<'_>, Kind<'_>) -> T + Send + 'static,
+    ) -> T {
+        let state = self.node.state();
+        if state.count(post, kind) <= SHORT_LIST_MAX {
+            return read(state, post, kind);
+        }
+        let key = PostKey::new(post, kind);
+        self.node.scan(move |state| read(state, key.id(), key.kind())).await
+    }
+}

@@ -1,0 +1,64 @@
+//! The HTTP server of a node.
+//!
+//! ```text
+//! transport ──> middleware ──> handlers ──> node
+//!                                 ├── request:  parameters and bodies
+//!                                 └── response: JSON, errors and event streams
+//! ```
+//!
+//! Start with the table of routes in [`handlers`].
+
+use axum::Router;
+use axum::http::Uri;
+use axum::response::{IntoResponse, Response};
+use axum::routing::any;
+use tokio::net::TcpListener;
+
+use crate::api::Api;
+use crate::http::middleware::observe::{Shedding, UNKNOWN};
+use crate::http::middleware::{Middleware, MiddlewareConfig, wrap};
+use crate::http::response::error::{ApiError, excerpt};
+
+mod handlers;
+mod route;
+mod request;
+mod response;
+mod writes;
+mod quorum;
+pub mod middleware;
+pub(crate) mod transport;
+mod limits;
+mod openapi;
+pub mod assets;
+pub(crate) mod fuzz;
+
+pub use openapi::openapi_json;
+
+/// Serves HTTP on `listener` until `shutdown` completes, then finishes the requests in flight within a time limit.
+pub async fn serve(
+    listener: TcpListener,
+    api: Api,
+    config: &MiddlewareConfig,
+    shutdown: impl Future<Output = ()>,
+) {
+    handlers::events::serve(&api);
+    let middleware = Middleware::new(config);
+    transport::accept(listener, router(&api, &middleware), &api, &middleware, shutdown).await;
+}
+
+/// The routes, wrapped in their middleware.
+pub(crate) fn router(api: &Api, middleware: &Middleware) -> Router {
+    let router = handlers::routes().into_iter().fold(Router::new(), |router, route| {
+        let (template, shedding) = (route.template, route.shedding);
+        let methods = wrap(api, middleware, template, shedding, route.into_method_router(api));
+        router.route(template, methods)
+    });
+    let unknown = wrap(api, middleware, UNKNOWN, Shedding::ShedsOverload, any(not_found));
+    router.fallback_service(unknown.with_state(api.clone())).with_state(api.clone())
+}
+
+async fn not_found(uri: Uri) -> Response {
+    let path = excerpt(uri.path());
+    let has_id = ["/v1/posts/", "/v1/users/"].iter().any(|start| path.starts_with(start));
+    if has_id { ApiError::SplitId(path) } else { ApiError::NotFound(path) }.into_response()
+}

@@ -1,0 +1,258 @@
+//! The web pages: the files of the folder `ui`, compiled into the binary as they are.
+//!
+//! Nodes and the playground of `likewise demo` serve them. The files refer to each other by relative paths only, so
+//! they also work behind a proxy that adds a path prefix. This module does not depend on the node.
+
+use std::sync::LazyLock;
+
+use axum::body::Body;
+use axum::http::header::{
+    CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, HeaderName, REFERRER_POLICY,
+    X_CONTENT_TYPE_OPTIONS,
+};
+use axum::http::{HeaderMap, HeaderValue, StatusCode};
+use axum::response::Response;
+use sha2::{Digest, Sha256};
+
+use crate::http::response::has_tag;
+
+/// The content security policy: pages load files from their own node only, have no inline scripts or styles, and can't
+/// be framed by other sites. Forms can't be submitted without a script, so that a token never ends up in a URL.
+const POLICY: &str =
+    "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+/// The file that is served for the folder itself.
+pub(crate) const INDEX: &str = "index.html";
+
+/// One file.
+struct Asset {
+    name: &'static str,
+    text: &'static str,
+    /// The entity tag, a hash of the text.
+    tag: String,
+}
+
+macro_rules! assets {
+    ($($name:literal)*) => {
+        /// The names and texts of all files.
+        const TEXTS: &[(&str, &str)] = &[$(($name, include_str!(concat!("../../ui/", $name)))),*];
+    };
+}
+
+// Sorted.
+assets! {
+    "api.js"
+    "base.css"
+    "button.css"
+    "button.html"
+    "button.js"
+    "choice.js"
+    "connection.js"
+    "dashboard.css"
+    "dashboard.js"
+    "details.js"
+    "dom.js"
+    "experiment.js"
+    "feed.js"
+    "format.js"
+    "history.js"
+    "icon.svg"
+    "index.html"
+    "like-button.js"
+    "likes.css"
+    "likes.js"
+    "member.js"
+    "metrics.js"
+    "playground.css"
+    "playground.html"
+    "playground.js"
+    "plot.js"
+    "poll.js"
+    "post.html"
+    "post.js"
+    "processes.js"
+    "removal.js"
+    "ring.js"
+    "stage.js"
+    "stories.js"
+    "stream.js"
+    "subject.js"
+    "theme.js"
+    "tiles.js"
+    "top.js"
+    "user.html"
+    "user.js"
+}
+
+static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
+    let asset = |&(name, text): &(&'static str, &'static str)| {
+        let digest = Sha256::digest(text);
+        let tag =
+            digest[..16].iter().fold(String::from("\""), |tag, byte| format!("{tag}{byte:02x}"));
+        Asset { name, text, tag: tag + "\"" }
+    };
+    TEXTS.iter().map(asset).collect()
+});
+
+/// The media type of a file, by its extension.
+fn media_type(name: &str) -> &'static str {
+    match name.rsplit_once('.').map(|(_, extension)| extension) {
+        Some("html") => "text/html; charset=utf-8",
+        Some("css") => "text/css; charset=utf-8",
+        Some("js") => "text/javascript; charset=utf-8",
+        Some("svg") => "image/svg+xml",
+        // A test checks that no file gets here.
+        _ => "text/plain; charset=utf-8",
+    }
+}
+
+/// The response with this file, or a 304 if the headers of the request show that the browser has it. `None` if there is
+/// no such file.
+pub fn answer(name: &str, request: &HeaderMap) -> Option<Response> {
+    let asset = ASSETS.iter().find(|asset| asset.name == name)?;
+    let mut response = if has_tag(request, &asset.tag) {
+        let mut response = Response::new(Body::empty());
+        *response.status_mut() = StatusCode::NOT_MODIFIED;
+        response
+    } else {
+        Response::new(Body::from(asset.text))
+    };
+    let headers = response.headers_mut();
+    let tag = HeaderValue::from_str(&asset.tag).expect("a tag is hexadecimal");
+    headers.insert(ETAG, tag);
+    let fixed: [(HeaderName, &'static str); 5] = [
+        (CONTENT_TYPE, media_type(name)),
+        // Browsers revalidate each file, so that after an upgrade no page runs with an old script.
+        (CACHE_CONTROL, "no-cache"),
+        (CONTENT_SECURITY_POLICY, POLICY),
+        (X_CONTENT_TYPE_OPTIONS, "nosniff"),
+        // The URL of a page contains the name of a post.
+        (REFERRER_POLICY, "no-referrer"),
+    ];
+    for (name, value) in fixed {
+        headers.insert(name, HeaderValue::from_static(value));
+    }
+    Some(response)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+    use std::path::Path;
+
+    use super::*;
+
+    /// The size of a page with all files that it loads, in bytes. Larger pages load slowly on phones.
+    const PAGE_BYTES_MAX: usize = 100_000;
+
+    /// The size of all files, which are part of every binary, in bytes.
+    const BYTES_MAX: usize = 200_000;
+
+    /// The page and all files that it loads, directly or through other files; links to other pages don't count.
+    fn loads(page: &str) -> BTreeSet<&'static str> {
+        let mut loaded = BTreeSet::new();
+        let mut found: Vec<_> = TEXTS.iter().filter(|(name, _)| *name == page).collect();
+        while let Some((name, text)) = found.pop() {
+            if loaded.insert(*name) {
+                let names = |name: &str| {
+                    let quoted = [format!("\"{name}\""), format!("\"./{name}\"")];
+                    !name.ends_with(".html") && quoted.iter().any(|quoted| text.contains(quoted))
+                };
+                found.extend(TEXTS.iter().filter(|(name, _)| names(name)));
+            }
+        }
+        loaded
+    }
+
+    #[test]
+    fn the_table_lists_exactly_the_files_of_the_folder() {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("ui");
+        let names = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name());
+        let files: BTreeSet<String> = names.map(|name| name.into_string().unwrap()).collect();
+        let table: BTreeSet<String> = TEXTS.iter().map(|(name, _)| (*name).to_owned()).collect();
+        assert_eq!(files, table, "add the file to the table in src/http/assets.rs");
+        assert!(TEXTS.is_sorted(), "keep the table sorted");
+        let known = |name: &&str| media_type(name) != media_type("x.txt");
+        assert!(TEXTS.iter().map(|(name, _)| name).all(known), "add its extension to `media_type`");
+    }
+
+    #[test]
+    fn every_page_is_small_including_the_files_that_it_loads() {
+        let size = |is_counted: &dyn Fn(&str) -> bool| -> usize {
+            TEXTS.iter().filter(|(name, _)| is_counted(name)).map(|(_, text)| text.len()).sum()
+        };
+        let dashboard = loads(INDEX);
+        for name in ["base.css", "dashboard.js", "member.js", "api.js", "icon.svg"] {
+            assert!(dashboard.contains(name), "{dashboard:?}");
+        }
+        for (page, _) in TEXTS.iter().filter(|(name, _)| name.ends_with(".html")) {
+            let loaded = loads(page);
+            let bytes = size(&|name| loaded.contains(name));
+            assert!(bytes < PAGE_BYTES_MAX, "{page} loads {bytes} bytes: {loaded:?}");
+        }
+        let bytes = size(&|_| true);
+        assert!(bytes < BYTES_MAX, "{bytes} bytes");
+    }
+
+    /// Other hosts are unreachable in a cluster without internet access, and the policy blocks inline code.
+    #[test]
+    fn no_file_refers_to_another_host_or_has_inline_code_or_style() {
+        let mut offences = Vec::new();
+        for (name, text) in TEXTS {
+            // An XML namespace, which browsers don't load.
+            let text = text.replace("http://www.w3.org/2000/svg", "");
+            for mark in [
+                "://",
+                "eval(",
+                "new Function",
+                "setTimeout(\"",
+                "innerHTML",
+                "src=\"//",
+                "@import",
+            ] {
+                if text.contains(mark) {
+                    offences.push(format!("{name}: {mark}"));
+                }
+            }
+            if !name.ends_with(".html") {
+                continue;
+            }
+            for mark in
+                ["<style", " style=", "<base", "javascript:", " onclick", " onload", " onsubmit"]
+            {
+                if text.contains(mark) {
+                    offences.push(format!("{name}: {mark}"));
+                }
+            }
+            for script in text.split("<script").skip(1) {
+                let (attributes, rest) = script.split_once('>').unwrap();
+                if !attributes.contains("src=\"") || !rest.starts_with("</script>") {
+                    offences.push(format!("{name}: an inline script"));
+                }
+            }
+        }
+        assert!(offences.is_empty(), "{offences:#?}");
+    }
+
+    /// So the same paths work under `/ui/` and behind a proxy that adds a prefix.
+    #[test]
+    fn files_refer_to_existing_files_by_relative_paths() {
+        let mut wrong = Vec::new();
+        for (name, text) in
+            TEXTS.iter().filter(|(name, _)| name.ends_with(".html") || name.ends_with(".js"))
+        {
+            for mark in ["src=\"", "href=\"", "from \"./", "from '/", "from \"/"] {
+                for rest in text.split(mark).skip(1) {
+                    let target = rest.split(['"', '\'', '?', '#']).next().unwrap();
+                    let is_api = target.starts_with("../") && !target.starts_with("../ui");
+                    let is_file = TEXTS.iter().any(|(name, _)| *name == target);
+                    let is_template = target.contains("${");
+                    if !(target.is_empty() || target == "./" || is_api || is_file || is_template) {
+                        wrong.push(format!("{name}: {mark}{target}"));
+                    }
+                }
+            }
+        }
+        assert!(wrong.is_empty(), "{wrong:#?}");
+    }
+}

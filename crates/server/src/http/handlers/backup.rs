@@ -1,0 +1,156 @@
+//! `GET /v1/backup`: a blocking thread produces the backup as fast as the client reads it.
+
+use std::io;
+use std::ops::ControlFlow;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::header::CONTENT_TYPE;
+use axum::http::{HeaderValue, Uri};
+use axum::response::Response;
+use bytes::Bytes;
+use http_body_util::channel::{Channel, Sender};
+use likewise_backup::format::{Header, MEDIA_TYPE};
+use likewise_backup::writer::Writer;
+use likewise_node::node::ReadError;
+use likewise_replica::query::entries::{CountAll, Wanted};
+use likewise_state::id::Like;
+use likewise_state::slot::SLOTS;
+use likewise_state::state::Totals;
+use likewise_state::value::Value;
+use tokio::runtime::Handle;
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::time::timeout;
+
+use crate::api::Api;
+use crate::http::request::parameters::Parameters;
+use crate::http::response::error::ApiError;
+use crate::limits::BACKUPS_MAX;
+
+/// Downloads a backup of all likes and unlikes.
+///
+/// The backup is a compressed and checksummed file for `likewise restore` and `POST /v1/restore`.
+/// It contains every like that this node had acknowledged or received before the request. Likes
+/// that arrive during the download may be missing. If the download is interrupted, the file has no
+/// footer and is incomplete: check it with `likewise restore --check`. With shards, it contains the
+/// likes of all of them, and breaks off if one can't be reached.
+#[utoipa::path(
+    get, path = "/v1/backup", operation_id = "createBackup", tag = "operation",
+    responses((status = 200, description = "The backup", body = [u8], content_type = "application/vnd.likewise.backup")),
+)]
+pub(crate) async fn read(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+    Parameters::parse(&uri, &[])?;
+    check_complete(&api)?;
+    let Ok(permit) = api.backups.clone().try_acquire_owned() else {
+        return Err(ApiError::TooMany { what: "backups", max: BACKUPS_MAX });
+    };
+    let totals = api.node.read_all(&CountAll).await?;
+    let (sender, body) = Channel::new(1);
+    let (writer, blocks) = mpsc::channel(1);
+    tokio::spawn(send(blocks, sender, api.limits.backup_block_time));
+    tokio::task::spawn_blocking(move || {
+        if let Err(Stopped::Missing(error)) = produce(&api, totals, &writer, permit) {
+            tracing::warn!("backup aborted: {error}");
+            let _ = writer.blocking_send(Err(io::Error::other(error)));
+        }
+    });
+    let mut response = Response::new(Body::new(body));
+    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(MEDIA_TYPE));
+    Ok(response)
+}
+
+/// Fails if this node may lack many likes: a copy of it would look complete. A node whose disk has failed is exempt,
+/// because a copy may be the only way to rescue its likes.
+pub(super) fn check_complete(api: &Api) -> Result<(), ApiError> {
+    let Some(why) = api.node.why_incomplete() else { return Ok(()) };
+    if !api.node.status().writable {
+        return Ok(());
+    }
+    Err(ApiError::NotReady(format!(
+        "this node may lack likes ({why}); retry when it is ready, or use another node"
+    )))
+}
+
+/// Why a backup ends early.
+enum Stopped {
+    /// The client has disconnected.
+    Disconnected,
+    /// A shard does not answer.
+    Missing(ReadError),
+}
+
+/// Produces the backup. Holds one slot, or one page of another shard, and one block in memory.
+fn produce(
+    api: &Api,
+    totals: Totals,
+    to: &mpsc::Sender<io::Result<Bytes>>,
+    _permit: OwnedSemaphorePermit,
+) -> Result<(), Stopped> {
+    let state = api.node.state();
+    let header = Header {
+        cluster: api.cluster.name().to_owned(),
+        node: api.node.name().to_owned(),
+        begun: now(),
+        posts: totals.posts,
+        likes: totals.likes,
+        users: totals.users,
+    };
+    let send =
+        |bytes: Vec<u8>| to.blocking_send(Ok(bytes.into())).map_err(|_| Stopped::Disconnected);
+    let (mut writer, first) = Writer::begin(&header);
+    send(first)?;
+    let mut push = |like: Like<'_>, value| writer.push(like, value).map_or(Ok(()), send);
+    for slot in 0..SLOTS {
+        let written = state.try_for_each_entry(slot, |like, value| match push(like, value) {
+            Ok(()) => ControlFlow::Continue(()),
+            Err(stopped) => ControlFlow::Break(stopped),
+        });
+        written.break_value().map_or(Ok(()), Err)?;
+    }
+    push_others(api, Wanted::Everything, &mut push)?;
+    // Again, and last: a post may have been deleted after its likes were written.
+    for (post, kind, floor) in (0..SLOTS).flat_map(|slot| state.floors(slot)) {
+        push(Like::of_entry(&post, &kind, "").expect("a state has only valid ids"), floor)?;
+    }
+    push_others(api, Wanted::Floors, &mut push)?;
+    send(writer.finish(now()))
+}
+
+/// Adds what other shards hold.
+fn push_others(
+    api: &Api,
+    wanted: Wanted,
+    push: &mut impl FnMut(Like<'_>, Value) -> Result<(), Stopped>,
+) -> Result<(), Stopped> {
+    let mut others = api.node.other_shards(wanted);
+    while let Some(page) = Handle::current().block_on(others.next()).map_err(Stopped::Missing)? {
+        page.entries().try_for_each(|(like, value)| push(like, value))?;
+    }
+    Ok(())
+}
+
+/// Sends blocks to the client. If the client takes too long to read one, this closes the
+/// connection, and the backup lacks its footer.
+async fn send(
+    mut blocks: mpsc::Receiver<io::Result<Bytes>>,
+    mut to: Sender<Bytes, io::Error>,
+    time: Duration,
+) {
+    while let Some(block) = blocks.recv().await {
+        let block = match block {
+            Ok(block) => block,
+            Err(error) => return to.abort(error),
+        };
+        match timeout(time, to.send_data(block)).await {
+            Ok(Ok(())) => {}
+            Ok(Err(_)) => return,
+            Err(_) => return to.abort(io::ErrorKind::TimedOut.into()),
+        }
+    }
+}
+
+fn now() -> u64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
+}

@@ -1,0 +1,308 @@
+//! `POST /v1/likes`: reads, parses and persists likes concurrently, so that one request can write millions.
+//!
+//! ```text
+//! body ──> lines ──> chunk 1 ──> node: being persisted
+//!                    chunk 2 ──> node: queued
+//!                    chunk 3     being filled; reading pauses while two chunks are in flight
+//! ```
+
+use std::collections::{BTreeMap, VecDeque};
+use std::future::{poll_fn, ready};
+use std::pin::Pin;
+use std::task::Poll;
+
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::Uri;
+use axum::response::Response;
+use bytes::Bytes;
+use http_body_util::BodyExt;
+use likewise_replica::limits::WRITES_MAX;
+use likewise_replica::write::{Outcome, Writes};
+use likewise_state::id::Like;
+use likewise_state::length::Action;
+
+use crate::api::Api;
+use crate::budgets::pool::{Resource, SMALL_BYTES_MAX};
+use crate::budgets::visitor::Visitor;
+use crate::http::handlers::bulk::items::Items;
+use crate::http::handlers::bulk::lines::{NumberedLine, WriteLine};
+use crate::http::handlers::bulk::visitor::UncheckedLines;
+use crate::http::limits::{
+    BULK_BYTES_MAX, CHUNK_BYTES_MAX, CHUNKS_IN_FLIGHT_MAX, LINE_BYTES_MAX, LINE_ERROR_BYTES_MAX,
+    LINE_ERRORS_MAX,
+};
+use crate::http::middleware::access::Requester;
+use crate::http::request::body::broken;
+use crate::http::request::pace::Pace;
+use crate::http::request::parameters::Parameters;
+use crate::http::response::answers::{BulkAnswer, LineError};
+use crate::http::response::error::ApiError;
+use crate::http::response::json;
+use crate::http::writes::write_within;
+
+pub(crate) mod lines;
+mod items;
+mod visitor;
+
+/// Writes many likes.
+///
+/// The body is NDJSON with one like per line, or a JSON array of the same objects. The response arrives once all likes
+/// are durable. An invalid line is rejected without affecting the others; if all are, the response is a 400 that also
+/// describes them.
+///
+/// Repeating the request is safe if each line has `seen`. A line without it means "like now" or "unlike now": repeated
+/// after an unlike, it likes the post again.
+///
+/// With a JWT, lines for any user other than its `sub` are rejected, and a future `at` becomes now. Each line counts
+/// towards the user's budget of changes; beyond it, the request ends with `over-budget` (429).
+#[utoipa::path(
+    post, path = "/v1/likes", operation_id = "writeLikes", tag = "likes",
+    request_body(content = WriteLine<'static>, content_type = "application/x-ndjson",
+        description = "One object per line, or an array of them; at most 4 KiB each and 1 GiB in total. Send at least 1 KiB every 30 seconds"),
+    responses((status = 200, description = "All valid lines are durable", body = BulkAnswer)),
+)]
+pub(crate) async fn write(
+    State(api): State<Api>,
+    requester: Requester,
+    visitor: Option<Visitor>,
+    uri: Uri,
+    body: Body,
+) -> Result<Response, ApiError> {
+    Parameters::parse(&uri, &[])?;
+    let visitor = visitor.as_ref();
+    let _permit = visitor.is_none().then(|| api.bulk_permit(&body)).transpose()?;
+    let lease =
+        |visitor| api.budgets.lease(Resource::Bytes, Some(visitor), visitor::bytes_of(&body));
+    let _lease = visitor.map(lease).transpose()?;
+    let mut bulk = Bulk::new(&api, &requester, visitor);
+    let read = bulk.read(body).await;
+    // Always wait for the chunks in flight, so that the response counts them.
+    let persisted = bulk.wait_for_all().await;
+    match read.and(persisted) {
+        Ok(()) if bulk.tally.accepted == 0 && bulk.tally.rejected > 0 => {
+            Err(ApiError::NothingAccepted(bulk.tally.answer()))
+        }
+        Ok(()) => Ok(json(&bulk.tally.answer())),
+        Err(error) => Err(error.after_accepting("lines", bulk.tally.accepted)),
+    }
+}
+
+/// The state of one bulk request.
+struct Bulk<'a> {
+    api: &'a Api,
+    requester: &'a Requester,
+    visitor: Option<&'a Visitor>,
+    unchecked: UncheckedLines,
+    writes: Writes,
+    sources: Vec<Source>,
+    in_flight: VecDeque<PendingChunk>,
+    tally: Tally,
+}
+
+/// The line that a write came from.
+#[derive(Clone, Copy)]
+struct Source {
+    line: u64,
+    action: Action,
+}
+
+/// The pending outcome of a chunk.
+type PendingOutcome = Pin<Box<dyn Future<Output = Result<Vec<Outcome>, ApiError>> + Send>>;
+
+/// A chunk in flight.
+struct PendingChunk {
+    outcome: PendingOutcome,
+    sources: Vec<Source>,
+}
+
+impl<'a> Bulk<'a> {
+    fn new(api: &'a Api, requester: &'a Requester, visitor: Option<&'a Visitor>) -> Self {
+        Self {
+            api,
+            requester,
+            visitor,
+            unchecked: UncheckedLines::default(),
+            writes: Writes::default(),
+            sources: Vec::new(),
+            in_flight: VecDeque::new(),
+            tally: Tally::default(),
+        }
+    }
+
+    /// Reads the whole body and sends its lines to the node in chunks.
+    async fn read(&mut self, mut body: Body) -> Result<(), ApiError> {
+        let mut items = Items::default();
+        let mut pace = Pace::new(self.api.limits.bulk_pace_time);
+        let mut bytes = 0;
+        while let Some(data) = self.next_data(&mut body, &mut pace, bytes).await? {
+            bytes += data.len() as u64;
+            pace.received(data.len());
+            if bytes > BULK_BYTES_MAX {
+                return Err(ApiError::BulkTooLarge);
+            }
+            if let Some(visitor) = self.visitor.filter(|_| bytes > SMALL_BYTES_MAX as u64) {
+                visitor.pace(data.len()).await?;
+            }
+            let data = items.begin(data);
+            let mut rest: &[u8] = &data;
+            while let Some(line) = items.next(&mut rest) {
+                self.add_line(&line);
+                if self.chunk_is_full() {
+                    self.send().await?;
+                }
+            }
+        }
+        if let Some(line) = items.last() {
+            self.add_line(&line);
+        }
+        if let Some((number, problem)) = items.problem() {
+            self.tally.reject(number, problem.to_owned());
+        }
+        self.send().await
+    }
+
+    async fn next_data(
+        &mut self,
+        body: &mut Body,
+        pace: &mut Pace,
+        bytes: u64,
+    ) -> Result<Option<Bytes>, ApiError> {
+        let seconds = self.api.limits.bulk_pace_time.as_secs();
+        match pace.wait_for(body.frame()).await {
+            Some(None) => Ok(None),
+            Some(Some(frame)) => Ok(Some(frame.map_err(broken)?.into_data().unwrap_or_default())),
+            None => Err(ApiError::BulkTooSlow { bytes, seconds }),
+        }
+    }
+
+    /// Adds a line to the chunk, or rejects it.
+    fn add_line(&mut self, line: &NumberedLine<'_>) {
+        if line.bytes.is_some_and(|bytes| bytes.trim_ascii().is_empty()) {
+            return;
+        }
+        if self.visitor.is_some() {
+            return self.unchecked.push(line);
+        }
+        let pushed = parse(line.bytes).and_then(|write| {
+            let like = self.permitted_like(&write)?;
+            self.writes.push(like, write.action(), write.seen(), write.at());
+            self.sources.push(Source { line: line.number, action: write.action() });
+            Ok(())
+        });
+        if let Err(detail) = pushed {
+            self.tally.reject(line.number, detail);
+        }
+    }
+
+    /// The like of a line, if the requester may write it.
+    fn permitted_like<'l>(&self, write: &'l WriteLine<'_>) -> Result<Like<'l>, String> {
+        let like = write.like()?;
+        self.requester.may_like_as(like.user).map_err(|error| error.to_string())?;
+        Ok(like)
+    }
+
+    fn chunk_is_full(&self) -> bool {
+        self.unchecked.is_full()
+            || self.writes.len() >= WRITES_MAX
+            || self.writes.bytes() + LINE_BYTES_MAX > CHUNK_BYTES_MAX
+    }
+
+    async fn send(&mut self) -> Result<(), ApiError> {
+        match self.visitor {
+            Some(visitor) => self.send_as(visitor).await,
+            None => self.submit().await,
+        }
+    }
+
+    /// Sends the chunk to the node. Waits while too many chunks are in flight.
+    async fn submit(&mut self) -> Result<(), ApiError> {
+        if self.writes.is_empty() {
+            return Ok(());
+        }
+        while self.in_flight.len() >= CHUNKS_IN_FLIGHT_MAX {
+            self.wait_for_oldest().await?;
+        }
+        let writes = std::mem::take(&mut self.writes);
+        let (node, time) = (self.api.node.clone(), self.api.limits.write_time);
+        let mut outcome: PendingOutcome =
+            Box::pin(async move { write_within(&node, writes, time).await });
+        // The first poll puts the chunk into the node's queue. Polling here rather than in a task
+        // of its own keeps the chunks in the order of their lines.
+        let outcome = match poll_fn(|context| Poll::Ready(outcome.as_mut().poll(context))).await {
+            Poll::Ready(outcomes) => Box::pin(ready(outcomes)),
+            Poll::Pending => outcome,
+        };
+        let sources = std::mem::take(&mut self.sources);
+        self.in_flight.push_back(PendingChunk { outcome, sources });
+        Ok(())
+    }
+
+    /// Waits for the oldest chunk in flight.
+    async fn wait_for_oldest(&mut self) -> Result<(), ApiError> {
+        let Some(chunk) = self.in_flight.pop_front() else { return Ok(()) };
+        let mut result = Ok(());
+        for (outcome, source) in chunk.outcome.await?.iter().zip(&chunk.sources) {
+            match outcome {
+                Ok(written) => {
+                    self.tally.accepted += 1;
+                    self.tally.changed += u64::from(written.changed);
+                    self.api.metrics.count_operation(source.action, Some(written.changed));
+                }
+                Err(refusal) if refusal.is_temporary() => {
+                    result = result.and(Err(ApiError::Refused(*refusal)));
+                }
+                Err(refusal) => self.tally.reject(source.line, refusal.to_string()),
+            }
+        }
+        result
+    }
+
+    /// Waits for all chunks in flight, and returns the first error.
+    async fn wait_for_all(&mut self) -> Result<(), ApiError> {
+        let mut result = Ok(());
+        while !self.in_flight.is_empty() {
+            let persisted = self.wait_for_oldest().await;
+            result = result.and(persisted);
+        }
+        result
+    }
+}
+
+/// Parses a line, which is `None` if it is too long.
+fn parse(line: Option<&[u8]>) -> Result<WriteLine<'_>, String> {
+    let too_long = || format!("the line is longer than {LINE_BYTES_MAX} bytes; shorten it");
+    WriteLine::parse(line.ok_or_else(too_long)?)
+}
+
+/// The results of the lines so far.
+#[derive(Default)]
+struct Tally {
+    accepted: u64,
+    changed: u64,
+    rejected: u64,
+    /// Sorted by line, because the node can refuse a line after a later one failed to parse.
+    errors: BTreeMap<u64, String>,
+}
+
+impl Tally {
+    fn reject(&mut self, line: u64, mut detail: String) {
+        detail.truncate(detail.floor_char_boundary(LINE_ERROR_BYTES_MAX));
+        detail.shrink_to_fit();
+        self.rejected += 1;
+        self.errors.insert(line, detail);
+        if self.errors.len() > LINE_ERRORS_MAX {
+            self.errors.pop_last();
+        }
+    }
+
+    fn answer(self) -> BulkAnswer {
+        let errors = self.errors.into_iter();
+        BulkAnswer {
+            accepted: self.accepted,
+            changed: self.changed,
+            rejected: self.rejected,
+            errors: errors.map(|(line, detail)| LineError { line, detail }).collect(),
+        }
+    }
+}

@@ -1,0 +1,79 @@
+//! The bulk write of a visitor: small chunks, one at a time, each checked against the visitor's budgets.
+//!
+//! It takes none of the few slots for bulk requests, but a part of the visitor's bytes.
+
+use axum::body::{Body, HttpBody};
+use likewise_state::id::Like;
+
+use super::{Bulk, Source};
+use crate::budgets::pool::SMALL_BYTES_MAX;
+use crate::budgets::visitor::{LINE_WORK, Visitor, at_latest_now};
+use crate::http::handlers::bulk::lines::NumberedLine;
+use crate::http::limits::{LINE_BYTES_MAX, VISITOR_BULK_BYTES, VISITOR_CHUNK_BYTES_MAX};
+use crate::http::response::error::ApiError;
+use crate::limits::VISITOR_CHUNK_LINES_MAX;
+
+/// The bytes that a request with this body holds at a time. A click that switches between two kinds is a small request.
+pub(super) fn bytes_of(body: &Body) -> usize {
+    let is_small = body.size_hint().exact().is_some_and(|bytes| bytes <= SMALL_BYTES_MAX as u64);
+    if is_small { SMALL_BYTES_MAX } else { VISITOR_BULK_BYTES }
+}
+
+/// Lines that are not parsed yet, with their numbers.
+#[derive(Default)]
+pub(super) struct UncheckedLines {
+    lines: Vec<(u64, Option<Vec<u8>>)>,
+    bytes: usize,
+}
+
+impl UncheckedLines {
+    pub(super) fn push(&mut self, line: &NumberedLine<'_>) {
+        self.bytes += line.bytes.map_or(0, <[u8]>::len);
+        self.lines.push((line.number, line.bytes.map(<[u8]>::to_vec)));
+    }
+
+    pub(super) const fn is_full(&self) -> bool {
+        self.lines.len() >= VISITOR_CHUNK_LINES_MAX
+            || self.bytes + LINE_BYTES_MAX > VISITOR_CHUNK_BYTES_MAX
+    }
+}
+
+impl Bulk<'_> {
+    /// Checks the lines, writes those that pass, and waits until they are durable.
+    pub(super) async fn send_as(&mut self, visitor: &Visitor) -> Result<(), ApiError> {
+        if self.unchecked.is_full() {
+            visitor.take_work(LINE_WORK * self.unchecked.lines.len() as u32).await?;
+        }
+        let UncheckedLines { lines, .. } = std::mem::take(&mut self.unchecked);
+        // Invalid lines count too: rejecting them is work.
+        visitor.take_changes(lines.len())?;
+        let parsed: Vec<_> =
+            lines.iter().map(|(_, bytes)| super::parse(bytes.as_deref())).collect();
+        let mut likes: Vec<Like<'_>> = Vec::new();
+        let mut writes = Vec::new();
+        for (&(line, _), write) in lines.iter().zip(&parsed) {
+            let write = write.as_ref().map_err(String::clone);
+            match write.and_then(|write| Ok((self.permitted_like(write)?, write))) {
+                Ok((like, write)) => {
+                    likes.push(like);
+                    writes.push((line, write));
+                }
+                Err(detail) => self.tally.reject(line, detail),
+            }
+        }
+        let checked = visitor.check_kinds(&self.api.node, &likes).await?;
+        for ((like, (line, write)), verdict) in likes.into_iter().zip(writes).zip(&checked.verdicts)
+        {
+            if let Err(exceeded) = verdict {
+                self.tally.reject(line, exceeded.to_string());
+                continue;
+            }
+            self.writes.push(like, write.action(), write.seen(), write.at().map(at_latest_now));
+            self.sources.push(Source { line, action: write.action() });
+        }
+        self.submit().await?;
+        // If no line passed, nothing else would let other clients use this thread.
+        tokio::task::yield_now().await;
+        self.wait_for_all().await
+    }
+}

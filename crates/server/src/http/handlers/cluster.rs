@@ -1,0 +1,266 @@
+//! Membership: the cluster as this node sees it, and requests to leave or to forget a member.
+
+use axum::extract::State;
+use axum::http::{StatusCode, Uri};
+use axum::response::Response;
+use likewise_node::cluster::MemberView;
+use likewise_node::cluster::shards::ShardView;
+use likewise_node::cluster::verdict::{SyncState, Verdict};
+use likewise_replica::quorum::request::ReplyStatus;
+use likewise_replica::quorum::status::VoterStatus;
+use likewise_state::codec::Format;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::api::Api;
+use crate::http::middleware::access::Requester;
+use crate::http::request::parameters::{Parameters, segment};
+use crate::http::response::error::ApiError;
+use crate::http::response::json;
+
+/// The cluster as one node sees it.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Cluster)]
+pub(crate) struct ClusterAnswer {
+    /// The name of the cluster.
+    cluster: String,
+    /// The name of the node that responds.
+    node: String,
+    /// The id of this node, which belongs to its data folder.
+    id: String,
+    /// Two nodes of a cluster have the same digest exactly if they have the same likes, at any times.
+    digest: String,
+    /// Whether all live members are known to have the same likes as this node. Under constant load it is often false.
+    /// With shards, only the members of the same shard count.
+    equal: bool,
+    /// `in-sync` (all members have the same likes, except for those of the last moments), `waiting` (some have not
+    /// reported yet), `catching-up` or `unreachable`. The worst state of a member counts. With shards, `in-sync` is about
+    /// the members of the same shard, and says that those of other shards can be reached.
+    #[schema(example = "in-sync")]
+    sync: &'static str,
+    /// The same in a sentence or two, with names and numbers.
+    #[schema(example = "All 3 nodes are in sync.")]
+    verdict: String,
+    /// Whether the token of this request permits to write, and to delete posts and users.
+    may_write: bool,
+    /// All members that this node knows, itself first. With shards, they are grouped by shard, beginning with the shard of
+    /// this node.
+    members: Vec<MemberAnswer>,
+    /// All shards, sorted by name. Left out without `--shards`: then each node has all likes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    shards: Vec<ShardAnswer>,
+    /// The voters, sorted by name. Empty if none are configured.
+    voters: Vec<VoterAnswer>,
+    /// How many voters must answer a request with consistency `quorum` or `linearizable`.
+    majority: Option<usize>,
+    /// The status of this node as a voter: `resuming` or `fresh` (it syncs from the other voters), `settling` (it
+    /// persists what it has synced) or `active` (it votes). Null if it is not a voter.
+    #[schema(example = "active")]
+    standing: Option<&'static str>,
+}
+
+/// A shard as one node sees it.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Shard)]
+pub(crate) struct ShardAnswer {
+    /// Its name.
+    name: String,
+    /// Whether this node can reach a node of it. If not, its posts can't be read or liked here.
+    reachable: bool,
+}
+
+/// A voter as one node sees it.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Voter)]
+pub(crate) struct VoterAnswer {
+    /// Its name.
+    name: String,
+    /// `active` (it can vote), `fresh` (it is still syncing), `unreachable` (there is no link to it), `other-list` (it
+    /// is configured with different voters) or `replaced` (another node has taken over its name).
+    #[schema(example = "active")]
+    state: &'static str,
+}
+
+impl VoterAnswer {
+    fn new((name, part): (String, ReplyStatus)) -> Self {
+        let state = match part {
+            ReplyStatus::Replied => "active",
+            ReplyStatus::Syncing => "fresh",
+            ReplyStatus::Unreachable => "unreachable",
+            ReplyStatus::OtherVoters => "other-list",
+            ReplyStatus::NoReply => "replaced",
+        };
+        Self { name, state }
+    }
+}
+
+/// A member as one node sees it.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Member)]
+pub(crate) struct MemberAnswer {
+    /// Its name. Null until this node has had a link to it.
+    name: Option<String>,
+    /// Its id, which belongs to its data folder and identifies it.
+    id: String,
+    /// Whether it is the node that responds.
+    #[serde(rename = "self")]
+    is_self: bool,
+    /// Its cluster address. Null for a node without a cluster.
+    address: Option<String>,
+    /// Its HTTP address. Null until this node has had a link to it.
+    http: Option<String>,
+    /// `alive`, `suspect` (it does not respond), `down` (marked as down) or `left` (it has stopped cleanly).
+    #[schema(example = "alive")]
+    state: &'static str,
+    /// When it entered this state, in RFC 3339 format.
+    since: String,
+    /// Its incarnation, which grows with each start.
+    incarnation: u64,
+    /// Its shard. Left out without `--shards`, and until this node has had a link to it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = "a")]
+    shard: Option<String>,
+    /// The version of Likewise that it runs. Null if unknown.
+    #[schema(example = "0.3.0")]
+    version: Option<String>,
+    /// Its uptime in seconds. Null if it is not alive, or if unknown.
+    uptime_s: Option<u64>,
+    /// Whether there are links in both directions.
+    linked: bool,
+    /// Entries that wait to be sent to it.
+    outbox: u64,
+    /// How long the oldest unacknowledged entry has been waiting, in milliseconds.
+    lag_ms: f64,
+    /// Entries that it has not acknowledged.
+    lag_entries: u64,
+    /// How often its outbox overflowed. Repair then transfers the entries.
+    overflows: u64,
+    /// Whether it has the same likes as this node, according to its last report, about a second old
+    /// at most. Null if unknown, and for a member of another shard.
+    equal: Option<bool>,
+    /// Whether repair is pending: it may lack entries that are not in its outbox.
+    owed: bool,
+    /// Whether it is in sync with this node, with the same words as for the cluster. A member of another shard is
+    /// `reachable` instead, whatever its likes. Null if it has left.
+    #[schema(example = "in-sync")]
+    sync: Option<&'static str>,
+    /// About how many changes of this node it is missing. Null if unknown.
+    missing: Option<u64>,
+}
+
+/// A node that is leaving.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Leave)]
+pub(crate) struct LeaveAnswer {
+    /// Its name.
+    leaving: String,
+}
+
+/// A member that was removed.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Forget)]
+pub(crate) struct ForgetAnswer {
+    /// Its name or id, as in the request.
+    forgotten: String,
+}
+
+impl From<ShardView> for ShardAnswer {
+    fn from(shard: ShardView) -> Self {
+        Self { name: shard.name, reachable: shard.is_reachable }
+    }
+}
+
+impl MemberAnswer {
+    fn new(member: MemberView) -> Self {
+        let link = member.link.as_ref();
+        Self {
+            id: member.node.to_string(),
+            is_self: member.is_self,
+            address: member.address.map(|address| address.to_string()),
+            state: member.state.name(),
+            since: humantime::format_rfc3339_millis(member.since).to_string(),
+            incarnation: member.incarnation,
+            shard: member.shard,
+            version: member.version,
+            uptime_s: member.uptime.map(|uptime| uptime.as_secs()),
+            linked: member.is_self || link.is_some_and(|link| link.outgoing && link.incoming),
+            outbox: link.map_or(0, |link| link.outbox as u64),
+            lag_ms: link.map_or(0.0, |link| link.lag.as_secs_f64() * 1e3),
+            lag_entries: link.map_or(0, |link| link.unacknowledged as u64),
+            overflows: link.map_or(0, |link| link.overflows),
+            equal: if member.is_self { Some(true) } else { link.and_then(|link| link.equal) },
+            owed: link.is_some_and(|link| link.repair_pending),
+            sync: member.sync.map(SyncState::name),
+            missing: member.missing,
+            name: member.name,
+            http: member.http,
+        }
+    }
+}
+
+/// Returns the cluster as this node sees it.
+#[utoipa::path(
+    get, path = "/v1/cluster", operation_id = "getCluster", tag = "operation",
+    responses((status = 200, description = "The members", body = ClusterAnswer)),
+)]
+pub(crate) async fn read(
+    State(api): State<Api>,
+    requester: Requester,
+    uri: Uri,
+) -> Result<Response, ApiError> {
+    Parameters::parse(&uri, &[])?;
+    let state = api.node.state();
+    let members = api.cluster.members();
+    let shards = api.cluster.shards();
+    let verdict = Verdict::of(&members, &shards);
+    let members: Vec<MemberAnswer> = members.into_iter().map(MemberAnswer::new).collect();
+    let quorum = api.node.quorum();
+    let is_of_other = |it: &MemberAnswer| it.shard.is_some() && it.shard != members[0].shard;
+    let mut alive = members.iter().filter(|it| it.state == "alive" && !is_of_other(it));
+    Ok(json(&ClusterAnswer {
+        cluster: api.cluster.name().to_owned(),
+        node: api.node.name().to_owned(),
+        id: members[0].id.clone(),
+        digest: state.tag(state.root_digest_in(Format::V1)),
+        equal: alive.all(|member| member.equal == Some(true)),
+        sync: verdict.sync.name(),
+        verdict: verdict.sentence,
+        may_write: requester.may_write(),
+        members,
+        shards: shards.into_iter().map(ShardAnswer::from).collect(),
+        majority: quorum.as_ref().map(|quorum| quorum.majority),
+        standing: quorum.as_ref().and_then(|quorum| quorum.status).map(VoterStatus::as_str),
+        voters: quorum.into_iter().flat_map(|it| it.voters).map(VoterAnswer::new).collect(),
+    }))
+}
+
+/// Makes the node leave the cluster and stop, like SIGTERM.
+///
+/// The response arrives first. Then the node finishes its requests, replicates what its peers lack, and stops.
+#[utoipa::path(
+    post, path = "/v1/cluster/leave", operation_id = "stopNode", tag = "operation",
+    responses((status = 202, description = "The node is leaving", body = LeaveAnswer)),
+)]
+pub(crate) async fn leave(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+    Parameters::parse(&uri, &[])?;
+    api.cluster.request_leave();
+    let mut response = json(&LeaveAnswer { leaving: api.node.name().to_owned() });
+    *response.status_mut() = StatusCode::ACCEPTED;
+    Ok(response)
+}
+
+/// Removes a member that is down or has left for good, on all nodes.
+#[utoipa::path(
+    delete, path = "/v1/cluster/members/{name}", operation_id = "forgetMember", tag = "operation",
+    params(("name" = String, Path, description = "The member's name, or its id")),
+    responses((status = 200, description = "The member is removed", body = ForgetAnswer)),
+)]
+pub(crate) async fn forget(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+    Parameters::parse(&uri, &[])?;
+    let name = segment(&uri, 3, "name")?;
+    match api.cluster.forget(&name).await {
+        Ok(()) => Ok(json(&ForgetAnswer { forgotten: name.into_owned() })),
+        Err(error) => Err(ApiError::Forget { name: name.into_owned(), error }),
+    }
+}

@@ -1,0 +1,105 @@
+//! Clears, erases and opens users: what [`deletion`](super::deletion) does for posts.
+
+use std::borrow::Cow;
+
+use axum::extract::State;
+use axum::http::Uri;
+use axum::response::Response;
+use likewise_replica::write::Written;
+use likewise_state::floor::{self, FloorChange};
+use likewise_state::id::UserId;
+
+use crate::api::Api;
+use crate::budgets::visitor::{Visitor, in_turn};
+use crate::http::handlers::deletion::change;
+use crate::http::middleware::access::Requester;
+use crate::http::quorum::QuorumOptions;
+use crate::http::request::body::NoBody;
+use crate::http::request::parameters::{Parameters, segment};
+use crate::http::response::answers::{ClearedUserAnswer, ErasedAnswer};
+use crate::http::response::error::ApiError;
+use crate::http::response::json;
+
+/// Removes all likes of a user, of all kinds.
+///
+/// The user can like posts again at once. The likes from before stay gone on all nodes, whatever lagging node, late
+/// request or old backup brings them again. Retrying is safe, but also removes the likes that were given in between.
+#[utoipa::path(
+    delete, path = "/v1/users/{user}/likes", operation_id = "clearUser", tag = "users",
+    params(
+        ("user" = String, Path, description = "The user: 1 to 512 bytes of UTF-8, percent-encoded"),
+        ("consistency" = Option<String>, Query, pattern = "^(local|quorum|linearizable)$", description = "`local` asks this node only, and `quorum` or `linearizable` also a majority of the voters. Defaults to the node's setting"),
+        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
+    ),
+    responses((status = 200, description = "The removal is durable on this node", body = ClearedUserAnswer<'static>)),
+)]
+pub(crate) async fn clear(
+    State(api): State<Api>,
+    requester: Requester,
+    visitor: Option<Visitor>,
+    uri: Uri,
+    _: NoBody,
+) -> Result<Response, ApiError> {
+    let (user, voters) = parse(&api, &uri)?;
+    let user = UserId::new(&user)?;
+    requester.may_like_as(user)?;
+    if let Some(visitor) = &visitor {
+        visitor.take_changes(1)?;
+    }
+    let clear = change(&api, floor::of_user(user), FloorChange::Clear, voters);
+    let written = in_turn(visitor.as_ref(), clear).await?;
+    Ok(json(&ClearedUserAnswer { user: user.as_str(), removed: written.likes }))
+}
+
+/// Erases a user: removes all likes, and the id.
+///
+/// Later likes of the user are refused with `user-erased` (410) until the user is opened again. Retrying is safe.
+#[utoipa::path(
+    delete, path = "/v1/users/{user}", operation_id = "eraseUser", tag = "users",
+    params(
+        ("user" = String, Path, description = "The user: 1 to 512 bytes of UTF-8, percent-encoded"),
+        ("consistency" = Option<String>, Query, pattern = "^(local|quorum|linearizable)$", description = "`local` asks this node only, and `quorum` or `linearizable` also a majority of the voters. Defaults to the node's setting"),
+        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
+    ),
+    responses((status = 200, description = "The erasure is durable on this node", body = ErasedAnswer<'static>)),
+)]
+pub(crate) async fn erase(
+    State(api): State<Api>,
+    uri: Uri,
+    _: NoBody,
+) -> Result<Response, ApiError> {
+    open_or_close(&api, &uri, FloorChange::Close).await
+}
+
+/// Lets an erased user like posts again.
+///
+/// The user begins without likes. One who is not erased stays as is.
+#[utoipa::path(
+    put, path = "/v1/users/{user}", operation_id = "reopenUser", tag = "users",
+    params(
+        ("user" = String, Path, description = "The user: 1 to 512 bytes of UTF-8, percent-encoded"),
+        ("consistency" = Option<String>, Query, pattern = "^(local|quorum|linearizable)$", description = "`local` asks this node only, and `quorum` or `linearizable` also a majority of the voters. Defaults to the node's setting"),
+        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
+    ),
+    responses((status = 200, description = "The user can like posts", body = ErasedAnswer<'static>)),
+)]
+pub(crate) async fn open(
+    State(api): State<Api>,
+    uri: Uri,
+    _: NoBody,
+) -> Result<Response, ApiError> {
+    open_or_close(&api, &uri, FloorChange::Open).await
+}
+
+async fn open_or_close(api: &Api, uri: &Uri, to: FloorChange) -> Result<Response, ApiError> {
+    let (user, voters) = parse(api, uri)?;
+    let user = UserId::new(&user)?;
+    let Written { changed, likes, .. } = change(api, floor::of_user(user), to, voters).await?;
+    let erased = to == FloorChange::Close;
+    Ok(json(&ErasedAnswer { user: user.as_str(), erased, changed, removed: likes }))
+}
+
+fn parse<'a>(api: &Api, uri: &'a Uri) -> Result<(Cow<'a, str>, Option<QuorumOptions>), ApiError> {
+    let parameters = Parameters::parse(uri, &["consistency", "timeout"])?;
+    Ok((segment(uri, 2, "user")?, parameters.quorum_options(api.consistency)?))
+}

@@ -1,0 +1,127 @@
+//! The filter of a stream: some posts or all, one kind of like or all.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+use likewise_node::changes::slots::Slots;
+use likewise_replica::query::streams::{NextRound, Position};
+use likewise_state::id::{Kind, Like, PostId, UserId};
+
+use crate::api::Api;
+use crate::http::limits::STREAM_POSTS_MAX;
+use crate::http::request::parameters::Parameters;
+use crate::http::response::error::ApiError;
+
+/// Selects all kinds. Not a valid kind itself.
+const ALL_KINDS: &str = "*";
+
+/// The filter of a stream.
+pub(super) struct Filter {
+    /// The selected posts with their slots; `None` for all posts.
+    pub(super) posts: Option<BTreeMap<String, usize>>,
+    /// The slots of these posts.
+    pub(super) slots: Slots,
+    /// The selected kind; `None` for all kinds.
+    pub(super) kind: Option<String>,
+    /// The user whose like each count includes.
+    pub(super) user: Option<String>,
+    /// Whether the stream has counts only.
+    pub(super) counts_only: bool,
+}
+
+impl Filter {
+    /// Builds the filter of a request. An empty `named` selects all posts.
+    pub(super) fn of<const N: usize>(
+        parameters: &Parameters<'_, N>,
+        named: &[Cow<'_, str>],
+        api: &Api,
+    ) -> Result<Self, ApiError> {
+        let mut filter = Self {
+            posts: None,
+            slots: Slots::default(),
+            kind: match parameters.text("kind") {
+                Some(ALL_KINDS) => None,
+                _ => Some(parameters.kind()?.as_str().to_owned()),
+            },
+            user: match parameters.text("user") {
+                None => None,
+                Some(text) => Some(UserId::new(text)?.as_str().to_owned()),
+            },
+            counts_only: counts_only(parameters)?,
+        };
+        for post in named {
+            filter.select(PostId::new(post)?, api);
+        }
+        let (name, problem) = match named.len() {
+            0 if filter.counts_only => {
+                let problem = "can only be \"false\" if posts are named; add post=ID";
+                ("changes", problem.to_owned())
+            }
+            many if many > STREAM_POSTS_MAX => {
+                let problem = format!(
+                    "is given {many} times; name at most {STREAM_POSTS_MAX} posts, and open another stream for the rest"
+                );
+                ("post", problem)
+            }
+            _ => return Ok(filter),
+        };
+        Err(ApiError::Parameter { name, problem })
+    }
+
+    /// The filter of a stream whose client is at another node.
+    pub(super) fn of_query(query: &NextRound<'_>, api: &Api) -> Self {
+        let mut filter = Self {
+            posts: None,
+            slots: Slots::default(),
+            kind: query.kind.map(|kind| kind.as_str().to_owned()),
+            user: query.user.map(|user| user.as_str().to_owned()),
+            counts_only: matches!(query.after, Position::Counts(_)),
+        };
+        query.posts.iter().for_each(|&post| filter.select(post, api));
+        filter
+    }
+
+    fn select(&mut self, post: PostId<'_>, api: &Api) {
+        let slot = api.node.state().slot(post);
+        self.slots.insert(slot);
+        self.posts.get_or_insert_default().insert(post.as_str().to_owned(), slot);
+    }
+
+    /// Whether the filter selects a change.
+    pub(super) fn includes(&self, like: Like<'_>) -> bool {
+        self.kind.as_ref().is_none_or(|kind| kind == like.kind.as_str())
+            && self.posts.as_ref().is_none_or(|posts| posts.contains_key(like.post.as_str()))
+    }
+
+    /// Whether the filter may select changes in these slots.
+    pub(super) fn may_select(&self, slots: &Slots) -> bool {
+        self.posts.is_none() || self.slots.intersects(slots)
+    }
+
+    /// The kinds of a post that the stream counts.
+    pub(super) fn kinds(&self, post: PostId<'_>, api: &Api) -> Vec<String> {
+        match &self.kind {
+            Some(kind) => vec![kind.clone()],
+            None => {
+                let kinds = api.node.state().reactions(post);
+                kinds.into_iter().map(|(kind, _)| kind).collect()
+            }
+        }
+    }
+}
+
+/// Converts a kind that was validated before.
+pub(super) fn kind(text: &str) -> Kind<'_> {
+    Kind::new(text).expect("the kind was validated before")
+}
+
+fn counts_only<const N: usize>(parameters: &Parameters<'_, N>) -> Result<bool, ApiError> {
+    match parameters.text("changes") {
+        None | Some("true") => Ok(false),
+        Some("false") => Ok(true),
+        Some(other) => Err(ApiError::Parameter {
+            name: "changes",
+            problem: format!("must be true or false, not {other:?}"),
+        }),
+    }
+}

@@ -1,0 +1,262 @@
+//! A stream where there are shards: a node of each shard writes the events of its posts, and this node sends them all.
+//!
+//! ```text
+//! client <── a1 <── rounds ── a1   for the posts of its own shard
+//!               <── rounds ── b2   for those of the other shard
+//! ```
+//!
+//! Each shard is asked for its next round when the last one is on its way to the client. So a slow client makes this
+//! node keep one round of each shard, and no more.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use likewise_node::changes::Cursor;
+use likewise_node::node::ReadError;
+use likewise_replica::query::streams::{self, NextRound, Position};
+use likewise_replica::shards::{OwnShard, Shard, Shards};
+use likewise_state::id::{PostId, UserId};
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, sleep_until, timeout_at};
+
+use super::filter::{Filter, kind};
+use super::id::EventId;
+use super::round::CHANGES_UNAVAILABLE;
+use super::{GapData, RETRY, UNKNOWN_CURSOR};
+use crate::api::Api;
+use crate::budgets::visitor::REQUEST_WORK;
+use crate::http::limits::{EVENT_HEARTBEAT, ROUND, STREAM_TIME_MAX, SUBSCRIBE_TIMEOUT};
+use crate::http::response::sse::{self, EventSender};
+use crate::metrics::open::OpenGuard;
+
+/// How long a stream waits before it asks a shard again that did not answer, or whose node is shutting down.
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+
+/// One stream.
+pub(super) struct MergedStream {
+    api: Api,
+    own: OwnShard,
+    filter: Filter,
+    /// What the client has received.
+    id: EventId,
+    /// The shards that hold selected posts.
+    parts: BTreeMap<Shard, Part>,
+    /// The next round of each of them.
+    rounds: JoinSet<(Shard, Result<streams::Round, ReadError>)>,
+    /// Text for the client.
+    text: String,
+}
+
+/// What one shard contributes.
+struct Part {
+    /// The selected posts that it holds. Empty for all posts.
+    posts: Vec<String>,
+    /// The end of its last round.
+    position: Position,
+    /// Whether the client still needs the current counts.
+    is_first: bool,
+    /// Whether the client knows that the shard does not answer.
+    is_lost: bool,
+}
+
+impl MergedStream {
+    /// Opens a stream of the events after this id, or from now on.
+    pub(super) async fn open(
+        api: Api,
+        own: OwnShard,
+        filter: Filter,
+        after: Option<EventId>,
+    ) -> Self {
+        let shards = own.list.names().len();
+        let is_unknown = after.as_ref().is_some_and(|id| id.0.len() != shards);
+        let after = after.filter(|_| !is_unknown);
+        let part = |(shard, posts): (Shard, _)| {
+            let cursor = after.as_ref().map(|id| id.0[usize::from(shard.0)]);
+            let position = match cursor.map(|cursor| cursor.unwrap_or(UNKNOWN_CURSOR)) {
+                _ if filter.counts_only => Position::Counts(BTreeMap::new()),
+                Some(Cursor { log, offset }) => Position::Log { log, offset },
+                None => Position::Now,
+            };
+            (shard, Part { posts, position, is_first: true, is_lost: false })
+        };
+        let mut stream = Self {
+            parts: divide(filter.posts.as_ref(), &own.list).into_iter().map(part).collect(),
+            id: after.unwrap_or_else(|| EventId(vec![None; shards])),
+            api,
+            own,
+            filter,
+            rounds: JoinSet::new(),
+            text: RETRY.to_owned(),
+        };
+        if is_unknown && !stream.filter.counts_only {
+            stream.write_gap(CHANGES_UNAVAILABLE);
+        }
+        stream.subscribe().await;
+        stream
+    }
+
+    /// Asks each shard for its first round.
+    ///
+    /// A stream of new changes begins in a shard only when the question arrives there. So this waits for those rounds:
+    /// otherwise a client could write after it has received the headers, and miss that change without a gap.
+    async fn subscribe(&mut self) {
+        let shards: Vec<Shard> = self.parts.keys().copied().collect();
+        shards.iter().for_each(|&shard| self.ask(shard, Duration::ZERO));
+        if !self.parts.values().any(|part| matches!(part.position, Position::Now)) {
+            return;
+        }
+        let end = Instant::now() + SUBSCRIBE_TIMEOUT;
+        let mut first = BTreeMap::new();
+        while let Ok(Some(asked)) = timeout_at(end, self.rounds.join_next()).await {
+            let (shard, round) = asked.expect("a panic ends the process");
+            first.insert(shard, round);
+        }
+        for shard in shards {
+            match first.remove(&shard) {
+                Some(round) => self.receive(shard, round),
+                None => self.report_lost(shard),
+            }
+        }
+    }
+
+    /// Sends events until the client disconnects or this node shuts down.
+    pub(super) async fn run(mut self, to: EventSender, _open: OpenGuard) {
+        let end = Instant::now() + STREAM_TIME_MAX;
+        let mut sent = Instant::now();
+        let mut stopping = std::pin::pin!(stopping(self.api.clone()));
+        loop {
+            if !self.text.is_empty() {
+                if to.send(std::mem::take(&mut self.text)).await.is_err() {
+                    return;
+                }
+                sent = Instant::now();
+            }
+            if to.pace(REQUEST_WORK).await.is_err() {
+                return;
+            }
+            tokio::select! {
+                biased;
+                () = to.closed() => return,
+                () = sleep_until(end) => return,
+                () = &mut stopping => return,
+                Some(asked) = self.rounds.join_next() => {
+                    let (shard, round) = asked.expect("a panic ends the process");
+                    self.receive(shard, round);
+                }
+                () = sleep_until(sent + EVENT_HEARTBEAT) => self.write_heartbeat(),
+            }
+        }
+    }
+
+    /// Asks a shard for its next round after a delay.
+    fn ask(&mut self, shard: Shard, delay: Duration) {
+        let Part { posts, position, is_first, .. } = &self.parts[&shard];
+        let post = |post| PostId::new(post).expect("the id was validated before");
+        let user = |user| UserId::new(user).expect("the id was validated before");
+        let query = NextRound {
+            posts: posts.iter().map(|text| post(text)).collect(),
+            kind: self.filter.kind.as_deref().map(kind),
+            user: self.filter.user.as_deref().map(user),
+            is_first: *is_first,
+            after: position.clone(),
+        };
+        let round = self.api.node.next_round(&self.own, shard, &query);
+        self.rounds.spawn(async move {
+            sleep(delay).await;
+            (shard, round.await)
+        });
+    }
+
+    /// Passes on a round, and asks for the next one.
+    fn receive(&mut self, shard: Shard, round: Result<streams::Round, ReadError>) {
+        let part = self.parts.get_mut(&shard).expect("only these shards are asked");
+        let delay = match round {
+            Ok(streams::Round { text, position, is_leaving }) => {
+                let number = usize::from(shard.0);
+                self.text += &self.id.pass_on(number, &text);
+                if let Position::Log { log, offset } = position {
+                    self.id.0[number] = Some(Cursor { log, offset });
+                }
+                let is_first = std::mem::take(&mut part.is_first);
+                (part.position, part.is_lost) = (position, false);
+                if is_first {
+                    // It has an id, so that a client that is disconnected early can resume.
+                    self.write_heartbeat();
+                }
+                if is_leaving { RETRY_INTERVAL } else { ROUND }
+            }
+            Err(_) => {
+                part.is_first = true;
+                if let Position::Counts(sent) = &mut part.position {
+                    sent.clear();
+                }
+                self.report_lost(shard);
+                RETRY_INTERVAL
+            }
+        };
+        self.ask(shard, delay);
+    }
+
+    /// Tells the client that a shard does not answer, unless it knows.
+    fn report_lost(&mut self, shard: Shard) {
+        let part = self.parts.get_mut(&shard).expect("only these shards are asked");
+        if !std::mem::replace(&mut part.is_lost, true) {
+            let name = self.own.list.name(shard);
+            self.write_gap(&format!(
+                "shard {name:?} can't be reached, so its events are paused; when it is back, the current counts of the \
+                 selected posts follow"
+            ));
+        }
+    }
+
+    fn write_gap(&mut self, reason: &str) {
+        self.api.metrics.streams.gaps.inc();
+        sse::event(&mut self.text, "gap", &GapData { missed: None, reason }, None);
+    }
+
+    /// A comment that keeps the connection alive.
+    fn write_heartbeat(&mut self) {
+        self.text += &match self.filter.counts_only {
+            true => sse::HEARTBEAT.to_owned(),
+            false => format!(": live\nid: {}\n\n", self.id),
+        };
+    }
+}
+
+/// Returns when this node shuts down.
+async fn stopping(api: Api) {
+    let mut watcher = api.node.changes().watch();
+    while !api.node.is_draining() {
+        watcher.changed().await;
+        sleep(ROUND).await;
+    }
+}
+
+/// The selected posts of each shard that holds some. Without a selection, all shards.
+fn divide(posts: Option<&BTreeMap<String, usize>>, list: &Shards) -> BTreeMap<Shard, Vec<String>> {
+    let Some(posts) = posts else { return list.all().map(|shard| (shard, Vec::new())).collect() };
+    let mut parts: BTreeMap<Shard, Vec<String>> = BTreeMap::new();
+    for (post, &slot) in posts {
+        parts.entry(list.holder(slot)).or_default().push(post.clone());
+    }
+    parts
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn posts_are_divided_between_the_shards_that_hold_them() {
+        let list = Shards::new(["a", "b", "c"].map(str::to_owned)).unwrap();
+        // The first slots belong to b, b, a, b, a, a, a and c.
+        let posts: BTreeMap<String, usize> =
+            [("p", 0), ("q", 2), ("r", 1)].map(|(post, slot)| (post.to_owned(), slot)).into();
+        let expected = BTreeMap::from([
+            (Shard(0), vec!["q".to_owned()]),
+            (Shard(1), vec!["p".to_owned(), "r".to_owned()]),
+        ]);
+        assert_eq!(divide(Some(&posts), &list), expected);
+        assert_eq!(divide(None, &list), list.all().map(|shard| (shard, Vec::new())).collect());
+    }
+}

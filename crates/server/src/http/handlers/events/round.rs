@@ -1,0 +1,308 @@
+//! One round of a stream: the events since the previous round.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use likewise_node::changes::{Cursor, Gap, Unread};
+use likewise_replica::query::streams;
+use likewise_state::digest::Digest;
+use likewise_state::floor;
+use likewise_state::id::{Kind, Like, PostId, UserId};
+use likewise_state::length::CausalLength;
+use likewise_state::value::Value;
+
+use super::filter::{Filter, kind};
+use super::{ChangeData, CountData, GapData};
+use crate::api::Api;
+use crate::http::limits::{ROUND_CHANGES_MAX, ROUND_POSTS_MAX};
+use crate::http::response::answers::non_default;
+use crate::http::response::sse;
+use crate::timestamp::At;
+
+const SLOW_CLIENT: &str =
+    "the client reads more slowly than likes arrive; read faster, or select fewer posts";
+
+pub(super) const CHANGES_UNAVAILABLE: &str = "the node no longer has the changes since the last event id, or the id is from another node; the counts that follow are current";
+
+const TOO_MANY_POSTS: &str =
+    "more than 1,000 posts changed at once; select posts, or stream counts only";
+
+/// One round.
+pub(super) struct Round<'a> {
+    api: &'a Api,
+    filter: &'a Filter,
+    text: String,
+    changes: Vec<Change>,
+    /// The number of changes, including those that are not sent one by one.
+    changes_total: usize,
+    /// The number of changes by post and kind.
+    changes_by_post: BTreeMap<String, BTreeMap<String, u64>>,
+    posts: usize,
+    /// The number of changes to posts beyond [`ROUND_POSTS_MAX`].
+    uncounted: u64,
+}
+
+/// A change that may be sent as an event of its own.
+struct Change {
+    post: String,
+    kind: String,
+    user: String,
+    value: Value,
+    /// The position in the change log after it.
+    offset: u64,
+}
+
+/// The counts that a stream has sent.
+#[derive(Default)]
+pub(super) struct Counts {
+    /// The last count sent, by post and kind.
+    pub(super) sent: streams::Counts,
+    /// The digest of each slot when it was last read: while it is unchanged, so are the counts.
+    digests: BTreeMap<usize, Digest>,
+}
+
+/// The count of a post, and the like of the requested user.
+type Count = (u64, Option<CausalLength>);
+
+impl Counts {
+    /// Continues a stream that another node may have begun.
+    pub(super) fn sent_before(mut sent: streams::Counts) -> Self {
+        sent.retain(|(_, kind), _| Kind::new(kind).is_ok());
+        Self { sent, digests: BTreeMap::new() }
+    }
+}
+
+impl<'a> Round<'a> {
+    pub(super) const fn new(api: &'a Api, filter: &'a Filter) -> Self {
+        Self {
+            api,
+            filter,
+            text: String::new(),
+            changes: Vec::new(),
+            changes_total: 0,
+            changes_by_post: BTreeMap::new(),
+            posts: 0,
+            uncounted: 0,
+        }
+    }
+
+    /// The text to send; empty if nothing happened.
+    pub(super) fn into_text(self) -> String {
+        self.text
+    }
+
+    /// Includes the counts of the named posts even if they did not change.
+    pub(super) fn include_named(&mut self) {
+        for name in self.filter.posts.iter().flat_map(BTreeMap::keys) {
+            let post = PostId::new(name).expect("the id was validated before");
+            let mut kinds = self.filter.kinds(post, self.api);
+            if kinds.is_empty() {
+                kinds.push(Kind::LIKE.as_str().to_owned());
+            }
+            kinds.truncate(ROUND_POSTS_MAX.saturating_sub(self.posts));
+            self.posts += kinds.len();
+            let of_post = self.changes_by_post.entry(name.clone()).or_default();
+            of_post.extend(kinds.into_iter().map(|kind| (kind, 0)));
+        }
+    }
+
+    /// Adds changes to the round.
+    pub(super) fn add_changes(&mut self, missed: Option<Gap>, batches: &[Unread]) {
+        match missed {
+            None => {}
+            Some(Gap::Changes(missed)) => self.write_gap(Some(missed), SLOW_CLIENT, None),
+            Some(Gap::Unknown) => self.write_gap(None, CHANGES_UNAVAILABLE, None),
+        }
+        for Unread { batch, skipped } in batches {
+            if !self.filter.may_select(&batch.slots) {
+                continue;
+            }
+            let entries = (batch.offset + 1..).zip(batch.delta.entries()).skip(*skipped);
+            for (offset, (like, value)) in entries {
+                if floor::is_of_user(like) {
+                    // It may have removed likes of any post.
+                    self.include_named();
+                } else if like.user == UserId::FLOOR {
+                    self.add_deletion(like);
+                } else if self.filter.includes(like) {
+                    self.add_change(like, value, offset);
+                }
+            }
+        }
+    }
+
+    /// The likes of a post were removed: only the new counts say so.
+    fn add_deletion(&mut self, floor: Like<'_>) {
+        let post = floor.post;
+        for name in self.api.node.state().kinds(post) {
+            let is_covered =
+                floor == floor::of_post(post) || floor == floor::of_kind(post, kind(&name));
+            let like = Like { kind: kind(&name), ..floor };
+            if is_covered && self.filter.includes(like) && self.posts < ROUND_POSTS_MAX {
+                self.posts += 1;
+                let of_post = self.changes_by_post.entry(post.as_str().to_owned()).or_default();
+                of_post.entry(name).or_insert(0);
+            }
+        }
+    }
+
+    fn add_change(&mut self, like: Like<'_>, value: Value, offset: u64) {
+        let Like { post, kind, user } = like;
+        let [post, kind, user] = [post.as_str(), kind.as_str(), user.as_str()];
+        self.changes_total += 1;
+        let counted = self.changes_by_post.get_mut(post).and_then(|kinds| kinds.get_mut(kind));
+        match counted {
+            Some(changes) => *changes += 1,
+            None if self.posts >= ROUND_POSTS_MAX => self.uncounted += 1,
+            None => {
+                self.posts += 1;
+                self.changes_by_post.entry(post.to_owned()).or_default().insert(kind.to_owned(), 1);
+            }
+        }
+        if self.changes_total <= ROUND_CHANGES_MAX {
+            let [post, kind, user] = [post, kind, user].map(str::to_owned);
+            self.changes.push(Change { post, kind, user, value, offset });
+        }
+    }
+
+    /// Writes the events of the round: changes, unless there are too many, then counts. `cursor` is
+    /// the cursor of the last event.
+    pub(super) fn write_events(&mut self, cursor: Cursor) {
+        if self.changes_total <= ROUND_CHANGES_MAX {
+            for change in std::mem::take(&mut self.changes) {
+                self.write_change(&change, Cursor { offset: change.offset, ..cursor });
+            }
+        }
+        let changes_by_post = std::mem::take(&mut self.changes_by_post);
+        let counts = changes_by_post.iter().flat_map(|(post, kinds)| {
+            kinds.iter().map(move |(kind, &changes)| (post.as_str(), kind.as_str(), changes))
+        });
+        let mut counts = counts.peekable();
+        while let Some((post, kind_name, changes)) = counts.next() {
+            let is_last = counts.peek().is_none() && self.uncounted == 0;
+            let count = self.read_count(post, kind_name);
+            let changes = Some(changes).filter(|&changes| changes > 0);
+            self.write_count(post, kind(kind_name), count, changes, is_last.then_some(cursor));
+        }
+        if self.uncounted > 0 {
+            self.write_gap(Some(self.uncounted), TOO_MANY_POSTS, Some(cursor));
+        }
+    }
+
+    /// Writes the counts that differ from those already sent.
+    pub(super) fn recount(&mut self, counts: &mut Counts) {
+        let state = self.api.node.state();
+        let slots = self.filter.posts.iter().flatten();
+        let digests: BTreeMap<usize, Digest> =
+            slots.map(|(_, &slot)| (slot, state.slot_digest(slot))).collect();
+        for (name, slot) in self.filter.posts.iter().flatten() {
+            if counts.digests.get(slot) != digests.get(slot) {
+                self.recount_post(name, &mut counts.sent);
+            }
+        }
+        counts.digests = digests;
+    }
+
+    fn recount_post(&mut self, name: &str, sent: &mut streams::Counts) {
+        let post = PostId::new(name).expect("the id was validated before");
+        let mut kinds: BTreeSet<String> = self.filter.kinds(post, self.api).into_iter().collect();
+        // Include kinds whose count dropped to 0.
+        let known = sent.range((name.to_owned(), String::new())..);
+        let known = known.take_while(|((post, _), _)| post == name);
+        kinds.extend(known.map(|((_, kind), _)| kind.clone()));
+        if kinds.is_empty() {
+            kinds.insert(Kind::LIKE.as_str().to_owned());
+        }
+        for kind_name in kinds {
+            let key = (name.to_owned(), kind_name.clone());
+            if sent.len() >= ROUND_POSTS_MAX && !sent.contains_key(&key) {
+                continue;
+            }
+            let count = self.read_count(name, &kind_name);
+            let last = sent.insert(key, count);
+            if last != Some(count) {
+                self.write_count(name, kind(&kind_name), count, None, None);
+            }
+        }
+    }
+
+    /// Reads the current count.
+    fn read_count(&self, post: &str, kind_name: &str) -> Count {
+        let state = self.api.node.state();
+        let post = PostId::new(post).expect("the id was validated before");
+        let kind = kind(kind_name);
+        let length = self.filter.user.as_ref().map(|user| {
+            let user = UserId::new(user).expect("the id was validated before");
+            state.length(Like { post, kind, user })
+        });
+        (state.count(post, kind), length)
+    }
+
+    fn write_change(&mut self, change: &Change, cursor: Cursor) {
+        let Change { post, user, value, .. } = change;
+        let data = ChangeData {
+            post,
+            kind: non_default(kind(&change.kind)),
+            user,
+            liked: value.liked(),
+            version: value.length().value(),
+            at: value.at().map(At),
+        };
+        self.api.metrics.streams.changes.inc();
+        sse::event(&mut self.text, "change", &data, Some(&cursor));
+    }
+
+    fn write_count(
+        &mut self,
+        post: &str,
+        kind: Kind<'_>,
+        (likes, length): Count,
+        changes: Option<u64>,
+        cursor: Option<Cursor>,
+    ) {
+        let data = CountData {
+            post,
+            kind: non_default(kind),
+            likes,
+            changes,
+            liked: length.map(CausalLength::liked),
+            version: length.map(CausalLength::value),
+        };
+        self.api.metrics.streams.counts.inc();
+        let cursor = cursor.as_ref().map(|cursor| cursor as &dyn std::fmt::Display);
+        sse::event(&mut self.text, "count", &data, cursor);
+    }
+
+    fn write_gap(&mut self, missed: Option<u64>, reason: &'static str, cursor: Option<Cursor>) {
+        self.api.metrics.streams.gaps.inc();
+        let cursor = cursor.as_ref().map(|cursor| cursor as &dyn std::fmt::Display);
+        sse::event(&mut self.text, "gap", &GapData { missed, reason }, cursor);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use likewise_node::cluster::stream::FRAME_BYTES_MAX;
+    use likewise_replica::limits::FORWARDED_MESSAGE_BYTES;
+    use likewise_state::id::{ID_BYTES_MAX, KIND_BYTES_MAX};
+    use likewise_state::value::Time;
+
+    use super::*;
+
+    /// Nodes of other shards get a round as one message, which may have other replies before it.
+    #[test]
+    fn the_longest_round_fits_a_frame() {
+        // JSON escapes this character with six.
+        let (id, kind) = ("\u{1}".repeat(ID_BYTES_MAX), "k".repeat(KIND_BYTES_MAX));
+        let (post, user, kind) = (&*id, &*id, Some(&*kind));
+        let (max, cursor) = (u64::MAX, Cursor { log: u32::MAX, offset: u64::MAX });
+        let at = Time::new(1).map(At);
+        let change = ChangeData { post, kind, user, liked: false, version: max, at };
+        let (changes, liked, version) = (Some(max), Some(false), Some(max));
+        let count = CountData { post, kind, likes: max, changes, liked, version };
+        let mut text = String::new();
+        (0..ROUND_CHANGES_MAX)
+            .for_each(|_| sse::event(&mut text, "change", &change, Some(&cursor)));
+        (0..ROUND_POSTS_MAX).for_each(|_| sse::event(&mut text, "count", &count, Some(&cursor)));
+        assert!(text.len() + 2 * FORWARDED_MESSAGE_BYTES < FRAME_BYTES_MAX, "{}", text.len());
+    }
+}

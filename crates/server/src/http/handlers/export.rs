@@ -1,0 +1,191 @@
+//! `GET /v1/export`: all likes as lines that `POST /v1/likes` accepts.
+
+use std::io;
+use std::ops::ControlFlow;
+
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::header::CONTENT_TYPE;
+use axum::http::{HeaderValue, Uri};
+use axum::response::Response;
+use bytes::Bytes;
+use http_body_util::channel::{Channel, Sender};
+use likewise_replica::limits::SEEN_AHEAD_MAX;
+use likewise_replica::query::entries::{CountAll, Wanted, exported};
+use likewise_state::id::Like;
+use likewise_state::slot::SLOTS;
+use likewise_state::value::Value;
+use serde::Serialize;
+use tokio::runtime::Handle;
+use tokio::sync::OwnedSemaphorePermit;
+use utoipa::ToSchema;
+
+use crate::api::Api;
+use crate::http::handlers::backup::check_complete;
+use crate::http::limits::EXPORT_PIECE_BYTES;
+use crate::http::request::parameters::Parameters;
+use crate::http::response::answers::non_default;
+use crate::http::response::error::ApiError;
+use crate::limits::EXPORTS_MAX;
+use crate::timestamp::At;
+
+/// One line of an export.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = ExportedLike)]
+pub(crate) struct ExportLine<'a> {
+    /// The post.
+    post: &'a str,
+    /// The kind of the like. Absent if it is `like`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    kind: Option<&'a str>,
+    /// The user.
+    user: &'a str,
+    /// Whether the user likes the post.
+    liked: bool,
+    /// The version of the like.
+    #[schema(minimum = 1, maximum = 9_007_199_254_740_991i64)]
+    seen: u64,
+    /// When the user liked the post, if that is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    at: Option<At>,
+}
+
+/// Exports all likes and unlikes.
+///
+/// The response is NDJSON with one like per line, in the format of `POST /v1/likes`. Importing it
+/// on any node sets each like to at least its exported version, so an import merges and can be
+/// repeated. A like with a version above 1,000 takes one line per thousand. Likes that arrive
+/// during the export may be missing. If the download is interrupted, the export is incomplete. With
+/// shards, it contains the likes of all of them, and breaks off if one can't be reached.
+#[utoipa::path(
+    get, path = "/v1/export", operation_id = "exportLikes", tag = "operation",
+    responses((status = 200, description = "All likes", body = ExportLine<'static>, content_type = "application/x-ndjson")),
+)]
+pub(crate) async fn export(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+    Parameters::parse(&uri, &[])?;
+    check_complete(&api)?;
+    let Ok(permit) = api.exports.clone().try_acquire_owned() else {
+        return Err(ApiError::TooMany { what: "exports", max: EXPORTS_MAX });
+    };
+    // If a shard is missing, this says so before anything is sent.
+    api.node.read_all(&CountAll).await?;
+    let (sender, body) = Channel::new(1);
+    tokio::task::spawn_blocking(move || send(&api, sender, permit));
+    let mut response = Response::new(Body::new(body));
+    let ndjson = HeaderValue::from_static("application/x-ndjson");
+    response.headers_mut().insert(CONTENT_TYPE, ndjson);
+    Ok(response)
+}
+
+/// Sends the lines piece by piece, and waits for the client in between: the text of one popular post can be larger than
+/// the whole state. Breaks when the client disconnects.
+fn send(
+    api: &Api,
+    mut to: Sender<Bytes, io::Error>,
+    _permit: OwnedSemaphorePermit,
+) -> ControlFlow<()> {
+    let runtime = Handle::current();
+    let mut pieces = Pieces::new(|piece| runtime.block_on(to.send_data(piece)).is_ok());
+    let state = api.node.state();
+    for slot in 0..SLOTS {
+        state.try_for_each_entry(slot, |like, value| match exported(state, like, value) {
+            Some(value) => pieces.push(like, value),
+            None => ControlFlow::Continue(()),
+        })?;
+    }
+    let mut others = api.node.other_shards(Wanted::Exported);
+    loop {
+        pieces.flush()?;
+        match runtime.block_on(others.next()) {
+            Ok(Some(page)) => {
+                page.entries().try_for_each(|(like, value)| pieces.push(like, value))?
+            }
+            Ok(None) => return ControlFlow::Continue(()),
+            Err(error) => {
+                tracing::warn!("export aborted: {error}");
+                to.abort(io::Error::other(error));
+                return ControlFlow::Break(());
+            }
+        }
+    }
+}
+
+/// Groups lines into pieces of a suitable size for the network.
+struct Pieces<F> {
+    /// Sends a piece. Returns false if the client has disconnected.
+    send: F,
+    lines: Vec<u8>,
+}
+
+impl<F: FnMut(Bytes) -> bool> Pieces<F> {
+    const fn new(send: F) -> Self {
+        Self { send, lines: Vec::new() }
+    }
+
+    /// Adds a like.
+    ///
+    /// A node rejects a `seen` that is too far ahead of its own version. So a high version is
+    /// reached in steps, each of which raises the like to its own `seen`.
+    fn push(&mut self, like: Like<'_>, value: Value) -> ControlFlow<()> {
+        let length = value.length().value();
+        let (post, kind, user) = (like.post.as_str(), non_default(like.kind), like.user.as_str());
+        let steps = (1..).map(|step| SEEN_AHEAD_MAX * step).take_while(|&step| step < length);
+        for seen in steps.chain([length]) {
+            let at = value.at().filter(|_| seen == length).map(At);
+            let line = ExportLine { post, kind, user, liked: seen % 2 == 1, seen, at };
+            serde_json::to_writer(&mut self.lines, &line).expect("lines serialize to JSON");
+            self.lines.push(b'\n');
+            if self.lines.len() >= EXPORT_PIECE_BYTES {
+                self.flush()?;
+            }
+        }
+        ControlFlow::Continue(())
+    }
+
+    fn flush(&mut self) -> ControlFlow<()> {
+        let is_sent = self.lines.is_empty() || (self.send)(std::mem::take(&mut self.lines).into());
+        if is_sent { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use likewise_state::length::{Action, CausalLength};
+
+    use super::*;
+    use crate::http::handlers::bulk::lines::WriteLine;
+
+    /// The causal length of a like after its export is imported.
+    fn imported(length: u64) -> (usize, CausalLength) {
+        let mut text = Vec::new();
+        let mut pieces = Pieces::new(|piece| {
+            text.extend(piece);
+            true
+        });
+        let like = Like::new("p", "heart", "u").unwrap();
+        assert!(pieces.push(like, CausalLength::new(length).unwrap().into()).is_continue());
+        assert!(pieces.flush().is_continue());
+        let mut length = CausalLength::UNTOUCHED;
+        let mut lines = 0;
+        for line in text.split(|&byte| byte == b'\n').filter(|line| !line.is_empty()) {
+            let line = WriteLine::parse(line).unwrap();
+            let seen = line.seen().unwrap();
+            assert!(
+                seen.value() - length.value() <= SEEN_AHEAD_MAX,
+                "a node would reject the line"
+            );
+            assert_eq!(line.action() == Action::Like, seen.liked());
+            length = seen.target(line.action()).unwrap();
+            lines += 1;
+        }
+        (lines, length)
+    }
+
+    #[test]
+    fn importing_an_export_restores_the_version() {
+        for (length, lines) in [(1, 1), (2, 1), (999, 1), (1_000, 1), (1_001, 2), (12_345, 13)] {
+            assert_eq!(imported(length), (lines, CausalLength::new(length).unwrap()));
+        }
+    }
+}

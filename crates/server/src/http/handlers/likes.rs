@@ -1,0 +1,228 @@
+//! `/v1/posts/{post}/likes/{user}`: adds, removes and reads one like.
+
+use axum::extract::State;
+use axum::http::{HeaderMap, Uri};
+use axum::response::Response;
+use likewise_replica::query::posts::ValueOf;
+use likewise_replica::quorum::request::{Agreed, Operation};
+use likewise_replica::write::{Writes, Written};
+use likewise_state::id::{Like, PostId, UserId};
+use likewise_state::length::{Action, CausalLength};
+use likewise_state::value::Value;
+
+use crate::api::Api;
+use crate::budgets::kinds::CheckedKinds;
+use crate::budgets::visitor::Visitor;
+use crate::http::middleware::access::Requester;
+use crate::http::quorum::{QuorumOptions, Retry};
+use crate::http::request::body::NoBody;
+use crate::http::request::parameters::{Parameters, segment};
+use crate::http::response::answers::{LikeAnswer, WrittenAnswer, non_default};
+use crate::http::response::error::{ApiError, ProblemDocument};
+use crate::http::response::{json, tagged_json};
+use crate::timestamp::At;
+
+/// Likes a post.
+///
+/// Retrying the request is safe. With `seen`, the version from an earlier response, it stays safe
+/// even if the retry arrives after the user has changed their mind.
+///
+/// With consistency `quorum` or `linearizable`, the response arrives once the like is durable on a
+/// majority of the voters. It contains `liked` and `version` as of this write, but no count. A late
+/// retry with `seen` gets the same response, even if the user has unliked the post since.
+#[utoipa::path(
+    put, path = "/v1/posts/{post}/likes/{user}", operation_id = "likePost", tag = "likes",
+    params(
+        ("post" = String, Path, description = "The post: 1 to 512 bytes of UTF-8, percent-encoded"),
+        ("user" = String, Path, description = "The user: 1 to 512 bytes of UTF-8, percent-encoded"),
+        ("seen" = Option<u64>, Query, minimum = 0, maximum = 9_007_199_254_740_991i64, description = "The last version that the client has seen"),
+        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
+        ("consistency" = Option<String>, Query, pattern = "^(local|quorum|linearizable)$", description = "`local` asks this node only. `quorum` and `linearizable` ask a majority of the voters: `quorum` is linearizable per like, `linearizable` per post. Defaults to the node's setting"),
+        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
+    ),
+    responses(
+        (status = 200, description = "The write is durable on this node, or on a majority of the voters", body = WrittenAnswer<'static>),
+        (status = 410, description = "The post was deleted (`post-deleted`), or the user was erased (`user-erased`)", body = ProblemDocument, content_type = "application/problem+json"),
+        (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
+    ),
+)]
+pub(crate) async fn like(
+    State(api): State<Api>,
+    requester: Requester,
+    visitor: Option<Visitor>,
+    uri: Uri,
+    _: NoBody,
+) -> Result<Response, ApiError> {
+    write(&api, &requester, visitor.as_ref(), &uri, Action::Like).await
+}
+
+/// Unlikes a post.
+///
+/// Retrying is as safe as for a like. Unliking a post that the user does not like is not an error.
+/// `consistency` works as for a like.
+#[utoipa::path(
+    delete, path = "/v1/posts/{post}/likes/{user}", operation_id = "unlikePost", tag = "likes",
+    params(
+        ("post" = String, Path, description = "The post: 1 to 512 bytes of UTF-8, percent-encoded"),
+        ("user" = String, Path, description = "The user: 1 to 512 bytes of UTF-8, percent-encoded"),
+        ("seen" = Option<u64>, Query, minimum = 0, maximum = 9_007_199_254_740_991i64, description = "The last version that the client has seen"),
+        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
+        ("consistency" = Option<String>, Query, pattern = "^(local|quorum|linearizable)$", description = "`local` asks this node only. `quorum` and `linearizable` ask a majority of the voters: `quorum` is linearizable per like, `linearizable` per post. Defaults to the node's setting"),
+        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
+    ),
+    responses(
+        (status = 200, description = "The write is durable on this node, or on a majority of the voters", body = WrittenAnswer<'static>),
+        (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
+    ),
+)]
+pub(crate) async fn unlike(
+    State(api): State<Api>,
+    requester: Requester,
+    visitor: Option<Visitor>,
+    uri: Uri,
+    _: NoBody,
+) -> Result<Response, ApiError> {
+    write(&api, &requester, visitor.as_ref(), &uri, Action::Unlike).await
+}
+
+async fn write(
+    api: &Api,
+    requester: &Requester,
+    visitor: Option<&Visitor>,
+    uri: &Uri,
+    action: Action,
+) -> Result<Response, ApiError> {
+    let parameters = Parameters::parse(uri, &["kind", "seen", "consistency", "timeout"])?;
+    let (post, user) = (segment(uri, 2, "post")?, segment(uri, 4, "user")?);
+    let like =
+        Like { post: PostId::new(&post)?, kind: parameters.kind()?, user: UserId::new(&user)? };
+    let seen = parameters.seen()?;
+    if let Some(options) = parameters.quorum_options(api.consistency)? {
+        let _checked = permit(api, requester, visitor, like).await?;
+        let agreed = write_by_quorum(api, like, action, seen, options).await?;
+        return Ok(json(&written_answer(like, value_of(api, like, &agreed))));
+    }
+    let written = write_one(api, requester, visitor, like, action, seen).await?;
+    Ok(json(&answer(like, &written)))
+}
+
+/// Checks the permission for one write, and the budgets of a visitor. Keep the result until the like is written.
+async fn permit<'a>(
+    api: &Api,
+    requester: &Requester,
+    visitor: Option<&'a Visitor>,
+    like: Like<'_>,
+) -> Result<Option<CheckedKinds<'a>>, ApiError> {
+    requester.may_like_as(like.user)?;
+    let Some(visitor) = visitor else { return Ok(None) };
+    visitor.take_changes(1)?;
+    let checked = visitor.check_kinds(&api.node, &[like]).await?;
+    checked.verdicts[0]?;
+    Ok(Some(checked))
+}
+
+/// Performs one write on a majority of the voters.
+async fn write_by_quorum(
+    api: &Api,
+    like: Like<'_>,
+    action: Action,
+    seen: Option<CausalLength>,
+    options: QuorumOptions,
+) -> Result<Agreed, ApiError> {
+    let operation = Operation::write(options.level, like, action, seen);
+    let retry = if seen.is_some() { Retry::Unchanged } else { Retry::ReadFirst };
+    let agreed = api.agree(operation, options.timeout, retry).await?;
+    api.metrics.count_operation(action, None);
+    Ok(agreed)
+}
+
+/// Performs one write on this node, if its requester may. All routes that write a single like use it.
+pub(crate) async fn write_one(
+    api: &Api,
+    requester: &Requester,
+    visitor: Option<&Visitor>,
+    like: Like<'_>,
+    action: Action,
+    seen: Option<CausalLength>,
+) -> Result<Written, ApiError> {
+    let _checked = permit(api, requester, visitor, like).await?;
+    let outcomes = api.write(Writes::one(like, action, seen)).await?;
+    let outcome = *outcomes.first().expect("one write has one outcome");
+    let written = outcome?;
+    api.metrics.count_operation(action, Some(written.changed));
+    Ok(written)
+}
+
+/// The response body of a local write.
+pub(crate) fn answer<'a>(like: Like<'a>, written: &Written) -> WrittenAnswer<'a> {
+    let (changed, likes) = (Some(written.changed), Some(written.likes));
+    WrittenAnswer { changed, likes, ..written_answer(like, written.value) }
+}
+
+/// The response body of a write that left a like at this value, with nothing else.
+fn written_answer(like: Like<'_>, value: Value) -> WrittenAnswer<'_> {
+    WrittenAnswer {
+        post: like.post.as_str(),
+        user: like.user.as_str(),
+        kind: non_default(like.kind),
+        liked: value.liked(),
+        version: value.length().value(),
+        at: value.at().map(At),
+        changed: None,
+        likes: None,
+    }
+}
+
+/// The value of a like on which the voters have agreed. They agree on its length; its time is that of this node.
+fn value_of(api: &Api, like: Like<'_>, agreed: &Agreed) -> Value {
+    let held = api.node.state().value(like);
+    if held.length() == agreed.length { held } else { agreed.length.into() }
+}
+
+/// Returns whether a user likes a post.
+///
+/// With `seen`, the response is at least as new as that version: clients see their own writes even on nodes that have
+/// not received them yet. With consistency `quorum` or `linearizable` this is always so, and `seen` is ignored.
+#[utoipa::path(
+    get, path = "/v1/posts/{post}/likes/{user}", operation_id = "getLike", tag = "likes",
+    params(
+        ("post" = String, Path, description = "The post: 1 to 512 bytes of UTF-8, percent-encoded"),
+        ("user" = String, Path, description = "The user: 1 to 512 bytes of UTF-8, percent-encoded"),
+        ("seen" = Option<u64>, Query, minimum = 0, maximum = 9_007_199_254_740_991i64, description = "The last version that the client has seen"),
+        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
+        ("consistency" = Option<String>, Query, pattern = "^(local|quorum|linearizable)$", description = "`local` asks this node only. `quorum` and `linearizable` ask a majority of the voters: `quorum` is linearizable per like, `linearizable` per post. Defaults to the node's setting"),
+        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
+        ("If-None-Match" = Option<String>, Header, description = "ETags of cached versions"),
+    ),
+    responses(
+        (status = 200, description = "Whether the user likes it", body = LikeAnswer<'static>,
+            headers(("ETag" = String, description = "Changes with the version and the time of the like"))),
+        (status = 304, description = "Not modified"),
+        (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
+    ),
+)]
+pub(crate) async fn read(
+    State(api): State<Api>,
+    uri: Uri,
+    headers: HeaderMap,
+) -> Result<Response, ApiError> {
+    let parameters = Parameters::parse(&uri, &["kind", "seen", "consistency", "timeout"])?;
+    let (post, user) = (segment(&uri, 2, "post")?, segment(&uri, 4, "user")?);
+    let like =
+        Like { post: PostId::new(&post)?, kind: parameters.kind()?, user: UserId::new(&user)? };
+    let seen = parameters.seen()?.unwrap_or_default();
+    let value = match parameters.quorum_options(api.consistency)? {
+        None => api.node.read(&ValueOf(like)).await?.max(seen.into()),
+        // Ignore `seen`: it may come from a write that never took effect.
+        Some(QuorumOptions { level, timeout }) => {
+            let operation = Operation::length(level, like);
+            value_of(&api, like, &api.agree(operation, timeout, Retry::ReadFirst).await?)
+        }
+    };
+    // An earlier time replaces a later one without a new version.
+    let tag = match value.at() {
+        Some(at) => format!("\"{}-{}\"", value.length(), at.seconds()),
+        None => format!("\"{}\"", value.length()),
+    };
+    Ok(tagged_json(&headers, &tag, &LikeAnswer::new(like, value)))
+}

@@ -1,0 +1,100 @@
+//! Probes, metrics and problem pages, for operators.
+
+use axum::extract::State;
+use axum::http::header::CONTENT_TYPE;
+use axum::http::{HeaderMap, HeaderValue, Uri};
+use axum::response::Response;
+use likewise_node::node::Status;
+
+use crate::api::Api;
+use crate::http::request::parameters::{Parameters, segment};
+use crate::http::response::answers::StatusAnswer;
+use crate::http::response::error::ApiError;
+use crate::http::response::{compressed_text, json, prefers, problem, text, varying};
+use crate::metrics::text::{OPENMETRICS, PROMETHEUS, prometheus};
+
+/// Checks that the process is alive.
+#[utoipa::path(
+    get, path = "/livez", operation_id = "checkLiveness", tag = "operation",
+    responses((status = 200, description = "The process is alive", body = String, content_type = "text/plain", example = "live")),
+)]
+pub(crate) async fn livez(uri: Uri) -> Result<Response, ApiError> {
+    Parameters::parse(&uri, &[])?;
+    Ok(text("live\n".to_owned()))
+}
+
+/// Checks whether the node is ready for reads, and its disk takes writes.
+#[utoipa::path(
+    get, path = "/readyz", operation_id = "checkReadiness", tag = "operation",
+    responses((status = 200, description = "The node is ready", body = StatusAnswer)),
+)]
+pub(crate) async fn readyz(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+    Parameters::parse(&uri, &[])?;
+    let status = api.node.status();
+    readiness(status.ready, status)
+}
+
+/// Checks whether the node is ready for reads.
+///
+/// This is the probe for load balancers. A node whose memory or disk is full stays ready, unless it has fallen behind a
+/// peer that has room.
+#[utoipa::path(
+    get, path = "/readyz/reads", operation_id = "checkReadinessForReads", tag = "operation",
+    responses((status = 200, description = "The node is ready for reads", body = StatusAnswer)),
+)]
+pub(crate) async fn ready_for_reads(
+    State(api): State<Api>,
+    uri: Uri,
+) -> Result<Response, ApiError> {
+    Parameters::parse(&uri, &[])?;
+    let status = api.node.status();
+    readiness(status.readable, status)
+}
+
+fn readiness(is_ready: bool, status: Status) -> Result<Response, ApiError> {
+    if !is_ready {
+        return Err(ApiError::NotReady(status.detail));
+    }
+    Ok(json(&StatusAnswer { ready: true, writable: status.writable, detail: status.detail }))
+}
+
+/// Returns the metrics for Prometheus.
+///
+/// The format is Prometheus text 0.0.4, or OpenMetrics for clients that accept it explicitly.
+#[utoipa::path(
+    get, path = "/metrics", operation_id = "getMetrics", tag = "operation",
+    responses((status = 200, description = "The metrics", content(
+        (String = "text/plain"),
+        (String = "application/openmetrics-text"),
+    ))),
+)]
+pub(crate) async fn metrics(
+    State(api): State<Api>,
+    uri: Uri,
+    headers: HeaderMap,
+) -> Result<Response, ApiError> {
+    Parameters::parse(&uri, &[])?;
+    let openmetrics = api.metrics.text();
+    let (metrics, media_type) =
+        match prefers(&headers, "application/openmetrics-text", "text/plain") {
+            true => (openmetrics, OPENMETRICS),
+            false => (prometheus(&openmetrics), PROMETHEUS),
+        };
+    let mut response = compressed_text(&headers, metrics);
+    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
+    Ok(varying(response))
+}
+
+/// Explains a problem type.
+#[utoipa::path(
+    get, path = "/problems/{slug}", operation_id = "explainProblem", tag = "operation",
+    params(("slug" = String, Path, description = "The last segment of the problem's `type`")),
+    responses((status = 200, description = "An explanation", body = String, content_type = "text/plain")),
+)]
+pub(crate) async fn problem(uri: Uri) -> Result<Response, ApiError> {
+    Parameters::parse(&uri, &[])?;
+    let slug = segment(&uri, 1, "slug")?;
+    let problem = problem::find(&slug);
+    let page = problem.map(problem::Problem::page);
+    page.map(text).ok_or_else(|| ApiError::NotFound(uri.path().to_owned()))
+}

@@ -1,0 +1,163 @@
+//! The original API of the service that Likewise replaces, with compatible responses.
+//!
+//! Differences: invalid JSON returns 400 instead of 200, unknown paths return 404 instead of the
+//! node's name, and users are sorted. Clients that accept JSON explicitly get JSON.
+
+use std::borrow::Cow;
+
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri};
+use axum::response::Response;
+use likewise_replica::query::posts::{Count, Likers};
+use likewise_state::id::{Kind, Like, PostId, UserId};
+use likewise_state::length::Action;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use crate::api::Api;
+use crate::budgets::visitor::{Visitor, in_turn};
+use crate::http::handlers::likes::{answer, write_one};
+use crate::http::handlers::pages;
+use crate::http::limits::{DETAIL_PAGE, DETAIL_USERS_MAX};
+use crate::http::middleware::access::Requester;
+use crate::http::request::body::{object, read};
+use crate::http::request::parameters::Parameters;
+use crate::http::response::answers::{ClassicAnswer, NodeAnswer, WrittenAnswer, non_default};
+use crate::http::response::error::ApiError;
+use crate::http::response::{json, prefers, text, varying};
+
+/// A like.
+#[derive(Debug, Deserialize, ToSchema)]
+pub(crate) struct ClassicLike<'a> {
+    /// The post.
+    #[serde(borrow)]
+    #[schema(value_type = String)]
+    post: Cow<'a, str>,
+    /// The user.
+    #[serde(borrow)]
+    #[schema(value_type = String)]
+    user: Cow<'a, str>,
+}
+
+/// Likes a post.
+#[utoipa::path(
+    post, path = "/like", operation_id = "likePostClassic", tag = "original",
+    params(("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default")),
+    request_body(content = ClassicLike<'static>, content_type = "application/json",
+        description = "Parsed as JSON regardless of its Content-Type"),
+    responses((status = 200, description = "The like is durable", content(
+        (String = "text/plain", example = "Successfully wrote to node-1"),
+        (WrittenAnswer<'static> = "application/json"),
+    ))),
+)]
+pub(crate) async fn like(
+    State(api): State<Api>,
+    requester: Requester,
+    visitor: Option<Visitor>,
+    uri: Uri,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Response, ApiError> {
+    let parameters = Parameters::parse(&uri, &["kind"])?;
+    let body = read(body, &api, visitor.as_ref()).await?;
+    let ids: ClassicLike<'_> = object(&body).map_err(ApiError::Body)?;
+    let (post, user) = (PostId::new(&ids.post)?, UserId::new(&ids.user)?);
+    let like = Like { post, kind: parameters.kind()?, user };
+    let written = write_one(&api, &requester, visitor.as_ref(), like, Action::Like, None).await?;
+    Ok(varying(match wants_json(&headers) {
+        true => json(&answer(like, &written)),
+        false => text(format!("Successfully wrote to {}", api.node.name())),
+    }))
+}
+
+/// Counts the likes of a post, or lists the users who like it.
+#[utoipa::path(
+    get, path = "/likes", operation_id = "getLikesClassic", tag = "original",
+    params(
+        ("post" = String, Query, description = "The post"),
+        ("detail" = Option<String>, Query, description = "List the users, unless it is `false` or `0`"),
+        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
+    ),
+    responses((status = 200, description = "The count or the users", content(
+        (String = "text/plain", example = "Server node-1 returned Likes: 3"),
+        (ClassicAnswer<'static> = "application/json"),
+    ), headers(("Likewise-Truncated" = bool, description = "`true` if more than 10000 users like the post; only the first 10000 are listed")))),
+)]
+pub(crate) async fn likes(
+    State(api): State<Api>,
+    visitor: Option<Visitor>,
+    uri: Uri,
+    headers: HeaderMap,
+) -> Result<Response, ApiError> {
+    let parameters = Parameters::parse(&uri, &["post", "detail", "kind"])?;
+    let post = parameters.text("post").ok_or_else(|| ApiError::Parameter {
+        name: "post",
+        problem: "is missing: bad request required post query parameter; add ?post=ID".to_owned(),
+    })?;
+    let (post, kind) = (PostId::new(post)?, parameters.kind()?);
+    let is_detailed = parameters.text("detail").is_some_and(|text| text != "false" && text != "0");
+    let mut users = match is_detailed {
+        true => Some(in_turn(visitor.as_ref(), first_users(&api, post, kind)).await?),
+        false => None,
+    };
+    let is_truncated = users.as_ref().is_some_and(|users| users.len() > DETAIL_USERS_MAX);
+    if let Some(users) = &mut users {
+        users.truncate(DETAIL_USERS_MAX);
+    }
+    let (likes, name) = (api.node.read(&Count { post, kind }).await?, api.node.name());
+    let mut response = match users {
+        users if wants_json(&headers) => {
+            json(&ClassicAnswer { post: post.as_str(), kind: non_default(kind), likes, users })
+        }
+        Some(users) => text(format!("Server {name} returned {}", users.join(","))),
+        None => text(format!("Server {name} returned Likes: {likes}")),
+    };
+    if is_truncated {
+        response.headers_mut().insert("likewise-truncated", HeaderValue::from_static("true"));
+    }
+    Ok(varying(response))
+}
+
+/// The first users who like a post: one more than are listed, if there are so many. They are read in pages, because another
+/// shard may hold them.
+async fn first_users(api: &Api, post: PostId<'_>, kind: Kind<'_>) -> Result<Vec<String>, ApiError> {
+    let mut users: Vec<String> = Vec::new();
+    while users.len() <= DETAIL_USERS_MAX {
+        let limit = DETAIL_PAGE.min(DETAIL_USERS_MAX + 1 - users.len());
+        let after = users.last().map(String::as_str);
+        let page = api.node.read(&Likers { post, kind, after, limit }).await?;
+        let is_last = page.len() < limit;
+        users.extend(page);
+        if is_last {
+            break;
+        }
+    }
+    Ok(users)
+}
+
+/// Returns the name of the node.
+///
+/// Clients that accept `text/html` explicitly, such as browsers, are redirected to the dashboard.
+#[utoipa::path(
+    get, path = "/", operation_id = "getNode", tag = "original",
+    responses(
+        (status = 200, description = "The node's name", body = NodeAnswer<'static>),
+        (status = 303, description = "Redirect to /ui/, for clients that accept text/html explicitly"),
+    ),
+)]
+pub(crate) async fn node(
+    State(api): State<Api>,
+    uri: Uri,
+    headers: HeaderMap,
+) -> Result<Response, ApiError> {
+    Parameters::parse(&uri, &[])?;
+    Ok(varying(match prefers(&headers, "text/html", "application/json") {
+        true => pages::redirect(StatusCode::SEE_OTHER),
+        false => json(&NodeAnswer { node_name: api.node.name() }),
+    }))
+}
+
+fn wants_json(headers: &HeaderMap) -> bool {
+    prefers(headers, "application/json", "text/plain")
+}

@@ -1,0 +1,86 @@
+//! The web pages in [`crate::http::assets`].
+
+use axum::body::Body;
+use axum::http::header::{ACCESS_CONTROL_ALLOW_ORIGIN, LOCATION};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri};
+use axum::response::Response;
+
+use crate::http::assets::{self, INDEX};
+use crate::http::request::parameters::{Parameters, segment};
+use crate::http::response::error::ApiError;
+
+/// The only file for pages of other origins.
+const LIKE_BUTTON: &str = "like-button.js";
+
+/// Lets cross-origin isolated pages load the file.
+static RESOURCE_POLICY: HeaderName = HeaderName::from_static("cross-origin-resource-policy");
+
+/// Redirects to the dashboard.
+#[utoipa::path(
+    get, path = "/ui", operation_id = "redirectToDashboard", tag = "pages",
+    responses((status = 308, description = "Redirect to /ui/")),
+)]
+pub(crate) async fn folder(uri: Uri) -> Result<Response, ApiError> {
+    Parameters::parse(&uri, &[])?;
+    Ok(redirect(StatusCode::PERMANENT_REDIRECT))
+}
+
+/// Returns the dashboard: a live view of the cluster as this node sees it.
+#[utoipa::path(
+    get, path = "/ui/", operation_id = "getDashboard", tag = "pages",
+    params(("If-None-Match" = Option<String>, Header, description = "ETags of cached versions")),
+    responses(
+        (status = 200, description = "The dashboard", body = String, content_type = "text/html"),
+        (status = 304, description = "Not modified"),
+    ),
+)]
+pub(crate) async fn index(uri: Uri, headers: HeaderMap) -> Result<Response, ApiError> {
+    asset(INDEX, &uri, &headers)
+}
+
+/// Returns a page or one of its assets. Scripts on the page may use the query string.
+#[utoipa::path(
+    get, path = "/ui/{file}", operation_id = "getPage", tag = "pages",
+    params(
+        ("file" = String, Path, example = "index.html", description = "The file name"),
+        ("If-None-Match" = Option<String>, Header, description = "ETags of cached versions"),
+    ),
+    responses(
+        (status = 200, description = "The file", body = String, content_type = "text/html"),
+        (status = 304, description = "Not modified"),
+    ),
+)]
+pub(crate) async fn file(uri: Uri, headers: HeaderMap) -> Result<Response, ApiError> {
+    asset(&segment(&uri, 1, "file")?, &uri, &headers)
+}
+
+/// Returns the like button, a JavaScript module that pages of any origin can load. Its requests still need permission.
+#[utoipa::path(
+    get, path = "/like-button.js", operation_id = "getLikeButton", tag = "pages",
+    params(("If-None-Match" = Option<String>, Header, description = "ETags of cached versions")),
+    responses(
+        (status = 200, description = "A module that defines the element `like-button`", body = String, content_type = "text/javascript"),
+        (status = 304, description = "Not modified"),
+    ),
+)]
+pub(crate) async fn like_button(uri: Uri, headers: HeaderMap) -> Result<Response, ApiError> {
+    let mut response = asset(LIKE_BUTTON, &uri, &headers)?;
+    let headers = response.headers_mut();
+    // Browsers require CORS for cross-origin modules.
+    headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
+    headers.insert(RESOURCE_POLICY.clone(), HeaderValue::from_static("cross-origin"));
+    Ok(response)
+}
+
+fn asset(name: &str, uri: &Uri, headers: &HeaderMap) -> Result<Response, ApiError> {
+    let missing = || ApiError::NoPage(uri.path().chars().take(200).collect());
+    assets::answer(name, headers).ok_or_else(missing)
+}
+
+/// Redirects to the dashboard. The path is relative, so it works behind a prefix too.
+pub(crate) fn redirect(status: StatusCode) -> Response {
+    let mut response = Response::new(Body::empty());
+    *response.status_mut() = status;
+    response.headers_mut().insert(LOCATION, HeaderValue::from_static("ui/"));
+    response
+}

@@ -1,0 +1,205 @@
+//! Counts and lists of likes, and the most liked posts.
+
+use axum::extract::State;
+use axum::http::header::CACHE_CONTROL;
+use axum::http::{HeaderMap, HeaderValue, Uri};
+use axum::response::Response;
+use likewise_node::node::ReadError;
+use likewise_replica::query::SHORT_LIST_MAX;
+use likewise_replica::query::all::Top;
+use likewise_replica::query::posts::{Likers, NewestLikers, Reactions, Summary};
+use likewise_replica::query::until::Until;
+use likewise_replica::quorum::request::Operation;
+use likewise_state::id::{Kind, PostId};
+use likewise_state::listing::Listing;
+use likewise_state::value::Time;
+
+use crate::api::Api;
+use crate::budgets::visitor::{Visitor, in_turn};
+use crate::http::limits::{PAGE_DEFAULT, TOP_DEFAULT};
+use crate::http::quorum::Retry;
+use crate::http::request::cursor;
+use crate::http::request::parameters::{Parameters, segment};
+use crate::http::response::answers::{
+    LikeOfPost, LikersAnswer, PostAnswer, ReactionsAnswer, TopAnswer, TopPost, non_default,
+};
+use crate::http::response::error::{ApiError, ProblemDocument};
+use crate::http::response::{json, tagged_json};
+use crate::timestamp::{At, now};
+
+/// Counts the likes of a post.
+///
+/// A post without likes has the count 0. Two nodes return the same ETag exactly if they have the same likes of the
+/// post. With consistency `linearizable`, count and ETag are those of a majority of the voters.
+#[utoipa::path(
+    get, path = "/v1/posts/{post}", operation_id = "getPost", tag = "posts",
+    params(
+        ("post" = String, Path, description = "The post: 1 to 512 bytes of UTF-8, percent-encoded"),
+        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
+        ("consistency" = Option<String>, Query, pattern = "^(local|linearizable)$", description = "`local` asks this node only, `linearizable` a majority of the voters. Defaults to the node's setting"),
+        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
+        ("If-None-Match" = Option<String>, Header, description = "ETags of cached versions"),
+    ),
+    responses(
+        (status = 200, description = "The count", body = PostAnswer<'static>,
+            headers(("ETag" = String, description = "A weak tag of all likes of the post"))),
+        (status = 304, description = "Not modified"),
+        (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
+    ),
+)]
+pub(crate) async fn read(
+    State(api): State<Api>,
+    uri: Uri,
+    headers: HeaderMap,
+) -> Result<Response, ApiError> {
+    let parameters = Parameters::parse(&uri, &["kind", "consistency", "timeout"])?;
+    let post = segment(&uri, 2, "post")?;
+    let (post, kind) = (PostId::new(&post)?, parameters.kind()?);
+    let (likes, digest) = match parameters.quorum_timeout(api.consistency)? {
+        None => api.node.read(&Summary { post, kind }).await?,
+        Some(timeout) => {
+            let operation = Operation::count(post, kind, None);
+            let agreed = api.agree(operation, timeout, Retry::ReadFirst).await?;
+            (agreed.likes, agreed.digest)
+        }
+    };
+    let tag = format!("W/\"{}\"", api.node.state().tag(digest));
+    let answer = PostAnswer { post: post.as_str(), kind: non_default(kind), likes };
+    let mut response = tagged_json(&headers, &tag, &answer);
+    // It names no user, so caches may store it if they ask each time whether it is current.
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
+    Ok(response)
+}
+
+/// Counts the likes of a post by kind, as known to this node.
+#[utoipa::path(
+    get, path = "/v1/posts/{post}/reactions", operation_id = "getReactions", tag = "posts",
+    params(
+        ("post" = String, Path, description = "The post: 1 to 512 bytes of UTF-8, percent-encoded"),
+        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "Count only this kind; all kinds by default"),
+    ),
+    responses((status = 200, description = "The counts", body = ReactionsAnswer<'static>)),
+)]
+pub(crate) async fn reactions(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+    let parameters = Parameters::parse(&uri, &["kind"])?;
+    let post = segment(&uri, 2, "post")?;
+    let post = PostId::new(&post)?;
+    let mut kinds = api.node.read(&Reactions(post)).await?;
+    if parameters.text("kind").is_some() {
+        let only = parameters.kind()?;
+        kinds.retain(|(kind, _)| kind == only.as_str());
+    }
+    Ok(json(&ReactionsAnswer { post: post.as_str(), kinds: kinds.into_iter().collect() }))
+}
+
+/// Lists the users who like a post.
+///
+/// Users are sorted by the bytes of their ids, in the same order on all nodes, so concurrent likes
+/// neither repeat nor hide a user on another page. With consistency `linearizable`, each page is
+/// consistent by itself; several pages together are not a snapshot.
+///
+/// With `order=newest`, the newest like comes first, and likes whose time is unknown come last.
+#[utoipa::path(
+    get, path = "/v1/posts/{post}/likes", operation_id = "listLikesOfPost", tag = "posts",
+    params(
+        ("post" = String, Path, description = "The post: 1 to 512 bytes of UTF-8, percent-encoded"),
+        ("order" = Option<String>, Query, pattern = "^newest$", description = "`newest` begins with the newest like. Only with consistency `local`"),
+        ("limit" = Option<u32>, Query, minimum = 1, maximum = 1000, description = "Users per page, 100 by default"),
+        ("cursor" = Option<String>, Query, description = "`next` from the previous page"),
+        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
+        ("consistency" = Option<String>, Query, pattern = "^(local|linearizable)$", description = "`local` asks this node only, `linearizable` a majority of the voters. Defaults to the node's setting"),
+        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
+    ),
+    responses(
+        (status = 200, description = "A page of users", body = LikersAnswer),
+        (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
+    ),
+)]
+pub(crate) async fn likers(
+    State(api): State<Api>,
+    visitor: Option<Visitor>,
+    uri: Uri,
+) -> Result<Response, ApiError> {
+    Ok(json(&in_turn(visitor.as_ref(), read_likers(&api, &uri)).await?))
+}
+
+async fn read_likers(api: &Api, uri: &Uri) -> Result<LikersAnswer, ApiError> {
+    let parameters =
+        Parameters::parse(uri, &["order", "kind", "limit", "cursor", "consistency", "timeout"])?;
+    let post = segment(uri, 2, "post")?;
+    let (post, kind) = (PostId::new(&post)?, parameters.kind()?);
+    let limit = parameters.limit(PAGE_DEFAULT)?;
+    let voters_timeout = parameters.quorum_timeout(api.consistency)?;
+    if parameters.newest(voters_timeout.is_some())? {
+        let after = parameters.text("cursor").map(cursor::time_and_id).transpose()?;
+        return newest(api, post, kind, after, limit).await;
+    }
+    let after = parameters.text("cursor").map(cursor::id).transpose()?;
+    // Fetch one more to find out whether there is a next page.
+    let mut users = match voters_timeout {
+        None => {
+            let after = after.as_deref();
+            api.node.read(&Likers { post, kind, after, limit: limit + 1 }).await?
+        }
+        Some(timeout) => {
+            let operation = Operation::list(post, kind);
+            let agreed = api.agree(operation, timeout, Retry::ReadFirst).await?;
+            let listing = agreed.listing.expect("a list operation returns a listing");
+            page(api, listing, after, limit + 1).await
+        }
+    };
+    let next = cursor::cut(&mut users, limit, |user| cursor::after_id(user));
+    Ok(LikersAnswer { users, likes: None, next })
+}
+
+/// A page of the users who like a post, the newest like first.
+async fn newest(
+    api: &Api,
+    post: PostId<'_>,
+    kind: Kind<'_>,
+    after: Option<(Option<Time>, String)>,
+    limit: usize,
+) -> Result<LikersAnswer, ApiError> {
+    let after = after.as_ref().map(|(at, user)| (*at, user.as_str()));
+    let mut page = api.node.read(&NewestLikers { post, kind, after, limit: limit + 1 }).await?;
+    let next = cursor::cut(&mut page, limit, |(user, at)| cursor::after_time(*at, user));
+    let users = page.iter().map(|(user, _)| user.clone()).collect();
+    let likes = page.into_iter().map(|(user, at)| LikeOfPost { user, at: at.map(At) });
+    Ok(LikersAnswer { users, likes: Some(likes.collect()), next })
+}
+
+/// Returns the first `limit` users after `after` from a list that the voters agreed on.
+async fn page(api: &Api, listing: Listing, after: Option<String>, limit: usize) -> Vec<String> {
+    if listing.len() as u64 <= SHORT_LIST_MAX {
+        return api.node.state().page(&listing, after.as_deref(), limit);
+    }
+    api.node.scan(move |state| state.page(&listing, after.as_deref(), limit)).await
+}
+
+/// Lists the most liked posts, as known to this node.
+///
+/// With `since`, only likes count that were given between then and now.
+#[utoipa::path(
+    get, path = "/v1/top", operation_id = "listTopPosts", tag = "posts",
+    params(
+        ("limit" = Option<u32>, Query, minimum = 1, maximum = 1000, description = "Number of posts, 10 by default"),
+        ("since" = Option<String>, Query, example = "24h", description = "How long ago, or a time such as 2026-03-01T00:00:00Z"),
+        ("prefix" = Option<String>, Query, example = "photo/", description = "Only posts whose ids begin with this"),
+        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
+    ),
+    responses((status = 200, description = "The posts with exact counts", body = TopAnswer<'static>)),
+)]
+pub(crate) async fn top(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+    let parameters = Parameters::parse(&uri, &["kind", "limit", "prefix", "since"])?;
+    let since = parameters.since()?.and_then(|since| Time::new(since.max(1)));
+    let (kind, limit) = (parameters.kind()?, parameters.limit(TOP_DEFAULT)?);
+    let prefix = parameters.text("prefix").unwrap_or_default();
+    let query = Top { kind, since, prefix, limit };
+    let top = match api.node.read_all(&Until { query, now: now() }).await {
+        // A shard runs an older release.
+        Err(ReadError::Unanswerable { .. }) => api.node.read_all(&query).await?,
+        top => top?,
+    };
+    let posts = top.into_iter().map(|(post, likes)| TopPost { post, likes }).collect();
+    Ok(json(&TopAnswer { kind: non_default(kind), posts }))
+}

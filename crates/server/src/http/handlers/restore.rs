@@ -1,0 +1,153 @@
+//! `POST /v1/restore`: verifies and merges the blocks of a backup.
+
+use std::collections::VecDeque;
+use std::future::{poll_fn, ready};
+use std::pin::Pin;
+use std::task::Poll;
+
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::Uri;
+use axum::response::Response;
+use http_body_util::BodyExt;
+use likewise_backup::reader::{Content, Reader};
+use likewise_replica::limits::WRITES_MAX;
+use likewise_replica::write::{Outcome, Writes};
+use likewise_state::delta::Delta;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::api::Api;
+use crate::http::limits::{BULK_BYTES_MAX, CHUNKS_IN_FLIGHT_MAX};
+use crate::http::request::body::broken;
+use crate::http::request::pace::Pace;
+use crate::http::request::parameters::Parameters;
+use crate::http::response::error::ApiError;
+use crate::http::response::json;
+use crate::http::writes::write_within;
+
+/// The result of a restore request.
+#[derive(Debug, Default, Serialize, ToSchema)]
+#[schema(as = Restored)]
+pub(crate) struct RestoredAnswer {
+    /// Entries that were processed. Each is durable on this node, at the version in the backup or a later one.
+    entries: u64,
+    /// Entries that changed something on this node.
+    changed: u64,
+}
+
+/// Merges a backup, or some of its blocks.
+///
+/// The body consists of the first 20 bytes of a backup and its header, followed by any of its blocks, or by all blocks
+/// and the footer. Each like is set to the version in the backup unless the node has a later one, so a restore never
+/// undoes newer changes and can be repeated. The response arrives once everything is durable on this node; other nodes
+/// then receive it as usual. A damaged block ends the request after the blocks before it were merged. To avoid that,
+/// check the whole backup first, as `likewise restore` does.
+#[utoipa::path(
+    post, path = "/v1/restore", operation_id = "restoreBackup", tag = "operation",
+    request_body(content = [u8], content_type = "application/vnd.likewise.backup",
+        description = "The header of a backup, then its blocks; at most 1 GiB. Send at least 1 KiB every 30 seconds"),
+    responses((status = 200, description = "The entries are merged and durable", body = RestoredAnswer)),
+)]
+pub(crate) async fn write(
+    State(api): State<Api>,
+    uri: Uri,
+    body: Body,
+) -> Result<Response, ApiError> {
+    Parameters::parse(&uri, &[])?;
+    let _permit = api.bulk_permit(&body)?;
+    let (mut in_flight, mut answer) = (VecDeque::new(), RestoredAnswer::default());
+    let mut restore = Restore { api: &api, in_flight: &mut in_flight, answer: &mut answer };
+    let read = restore.read(body).await;
+    // Always wait for the entries in flight, so that the response counts them.
+    let persisted = restore.wait_until_in_flight(0).await;
+    match read.and(persisted) {
+        Ok(()) => Ok(json(&answer)),
+        Err(error) => Err(error.after_accepting("entries", answer.entries)),
+    }
+}
+
+/// The pending outcome of some entries.
+type PendingOutcome = Pin<Box<dyn Future<Output = Result<Vec<Outcome>, ApiError>> + Send>>;
+
+/// The state of one request.
+struct Restore<'a> {
+    api: &'a Api,
+    in_flight: &'a mut VecDeque<PendingOutcome>,
+    answer: &'a mut RestoredAnswer,
+}
+
+impl Restore<'_> {
+    /// Reads the whole body and sends each block to the node as soon as it is complete.
+    async fn read(&mut self, mut body: Body) -> Result<(), ApiError> {
+        let seconds = self.api.limits.bulk_pace_time.as_secs();
+        let (mut reader, mut pace) = (Reader::default(), Pace::new(self.api.limits.bulk_pace_time));
+        let mut bytes = 0;
+        loop {
+            let frame = pace.wait_for(body.frame()).await;
+            let Some(frame) = frame.ok_or(ApiError::BulkTooSlow { bytes, seconds })? else { break };
+            let data = frame.map_err(broken)?.into_data().unwrap_or_default();
+            bytes += data.len() as u64;
+            pace.received(data.len());
+            if bytes > BULK_BYTES_MAX {
+                return Err(ApiError::BulkTooLarge);
+            }
+            reader.push(&data);
+            while let Some(part) = reader.next_part().map_err(ApiError::Backup)? {
+                if let Content::Block(entries) = part.content {
+                    self.send(&entries).await?;
+                }
+            }
+        }
+        reader.pause().map_err(ApiError::Backup)
+    }
+
+    /// Sends the entries of a block to the node. Waits while too many are in flight.
+    async fn send(&mut self, entries: &Delta) -> Result<(), ApiError> {
+        let mut writes = Writes::default();
+        for (like, value) in entries.entries() {
+            writes.push_entry(like, value);
+            if writes.len() == WRITES_MAX {
+                self.submit(std::mem::take(&mut writes)).await?;
+            }
+        }
+        if writes.is_empty() { Ok(()) } else { self.submit(writes).await }
+    }
+
+    async fn submit(&mut self, writes: Writes) -> Result<(), ApiError> {
+        self.wait_until_in_flight(CHUNKS_IN_FLIGHT_MAX - 1).await?;
+        let (node, time) = (self.api.node.clone(), self.api.limits.write_time);
+        let mut outcome: PendingOutcome =
+            Box::pin(async move { write_within(&node, writes, time).await });
+        // The first poll puts the entries into the node's queue, so that the next block can be read meanwhile.
+        let outcome = match poll_fn(|context| Poll::Ready(outcome.as_mut().poll(context))).await {
+            Poll::Ready(outcomes) => Box::pin(ready(outcomes)),
+            Poll::Pending => outcome,
+        };
+        self.in_flight.push_back(outcome);
+        Ok(())
+    }
+
+    /// Waits until at most `left` writes are in flight, and returns the first error.
+    async fn wait_until_in_flight(&mut self, left: usize) -> Result<(), ApiError> {
+        let mut result = Ok(());
+        while self.in_flight.len() > left {
+            let Some(outcome) = self.in_flight.pop_front() else { break };
+            match outcome.await {
+                Ok(outcomes) => {
+                    // The memory is full, or some members would not understand a deletion in the backup.
+                    if let Some(&refusal) =
+                        outcomes.iter().find_map(|outcome| outcome.as_ref().err())
+                    {
+                        result = result.and(Err(ApiError::Refused(refusal)));
+                    }
+                    let changed = outcomes.iter().flatten().filter(|written| written.changed);
+                    self.answer.changed += changed.count() as u64;
+                    self.answer.entries += outcomes.iter().flatten().count() as u64;
+                }
+                Err(error) => result = result.and(Err(error)),
+            }
+        }
+        result
+    }
+}

@@ -1,0 +1,6 @@
+//! Parses requests: the parameters in the URI, and the body.
+
+pub(crate) mod parameters;
+pub(crate) mod cursor;
+pub(crate) mod body;
+pub(crate) mod pace;

@@ -1,0 +1,144 @@
+//! Reads request bodies, within bounds of size and time.
+
+use std::collections::BTreeMap;
+
+use axum::body::Body;
+use axum::extract::{FromRequest, Request};
+use axum::http::header::CONTENT_TYPE;
+use axum::http::{HeaderMap, Method};
+use bytes::Bytes;
+use http_body_util::BodyExt;
+use hyper::body::Body as _;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use serde_json::value::RawValue;
+use tokio::time::timeout;
+
+use crate::api::Api;
+use crate::budgets::pool::{Lease, Resource, SMALL_BYTES_MAX};
+use crate::budgets::visitor::{REQUEST_WORK, Visitor};
+use crate::http::limits::JSON_BYTES_MAX;
+use crate::http::response::error::ApiError;
+
+/// Reads the whole body, up to [`JSON_BYTES_MAX`] bytes. They count towards the budget of bytes until they are dropped.
+pub(crate) async fn read(
+    mut body: Body,
+    api: &Api,
+    visitor: Option<&Visitor>,
+) -> Result<Bytes, ApiError> {
+    let announced = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
+    let mut lease = Lease::empty(&api.budgets, Resource::Bytes, visitor);
+    let mut bytes = Vec::new();
+    reserve(&mut bytes, announced, &mut lease, visitor).await?;
+    let read = async {
+        while let Some(frame) = body.frame().await {
+            let data = frame.map_err(broken)?.into_data().unwrap_or_default();
+            reserve(&mut bytes, data.len(), &mut lease, visitor).await?;
+            bytes.extend_from_slice(&data);
+            // A body can come in frames of one byte.
+            if let Some(visitor) = visitor.filter(|_| bytes.len() > SMALL_BYTES_MAX) {
+                visitor.take_work(REQUEST_WORK).await?;
+            }
+        }
+        Ok(())
+    };
+    let time = api.limits.body_time;
+    match timeout(time, read).await {
+        Ok(result) => result.map(|()| lease.attach(bytes.into())),
+        Err(_) => Err(ApiError::BodyTimeout { bytes: bytes.len() as u64, seconds: time.as_secs() }),
+    }
+}
+
+/// Makes room for `more` bytes, if the limit and the budgets allow it.
+async fn reserve(
+    bytes: &mut Vec<u8>,
+    more: usize,
+    lease: &mut Lease,
+    visitor: Option<&Visitor>,
+) -> Result<(), ApiError> {
+    let needed = bytes.len().saturating_add(more);
+    if needed > JSON_BYTES_MAX {
+        return Err(ApiError::JsonTooLarge);
+    }
+    if needed > bytes.capacity() {
+        let capacity = (bytes.capacity() * 2).clamp(needed, JSON_BYTES_MAX);
+        lease.resize(capacity)?;
+        if let Some(visitor) = visitor.filter(|_| capacity > SMALL_BYTES_MAX) {
+            visitor.pace(capacity - bytes.capacity()).await?;
+        }
+        bytes.reserve_exact(capacity - bytes.len());
+    }
+    Ok(())
+}
+
+/// Refuses options in the body of a write. Ignoring `{"kind":"down"}` would write another like than the client
+/// meant. Other bodies pass, because some clients always send one.
+pub(crate) struct NoBody;
+
+impl FromRequest<Api> for NoBody {
+    type Rejection = ApiError;
+
+    async fn from_request(request: Request, api: &Api) -> Result<Self, ApiError> {
+        if request.body().is_end_stream() {
+            return Ok(Self);
+        }
+        let visitor: Option<Visitor> = request.extensions().get().cloned();
+        let is_put = request.method() == Method::PUT;
+        // Boxed, so that the futures of requests without a body stay small.
+        let body = Box::pin(read(request.into_body(), api, visitor.as_ref())).await?;
+        let Some(option) = ignored_option(&body, is_put) else { return Ok(Self) };
+        Err(ApiError::Body(format!(
+            "this route reads no body, and would ignore {option:?}; use PUT to like and DELETE to unlike, with options \
+             as query parameters, such as ?kind=down"
+        )))
+    }
+}
+
+/// An option in a JSON object or a form that asks for something else than a write does by default.
+fn ignored_option(body: &[u8], is_put: bool) -> Option<&'static str> {
+    let text = String::from_utf8_lossy(body);
+    let text = text.trim_start_matches('\u{feff}').trim();
+    let object: BTreeMap<String, &RawValue> = serde_json::from_str(text).unwrap_or_default();
+    let value = |name: &str| match object.get(name) {
+        Some(value) => Some(value.get().trim_matches('"')),
+        None => text.split('&').find_map(|field| field.strip_prefix(name)?.strip_prefix('=')),
+    };
+    let liked = if is_put { "true" } else { "false" };
+    let defaults =
+        [("kind", "like"), ("liked", liked), ("seen", ""), ("at", ""), ("consistency", "local")];
+    let differs = |&(name, default): &(&str, &str)| {
+        value(name).is_some_and(|value| ![default, "null"].contains(&value))
+    };
+    defaults.into_iter().find(differs).map(|(name, _)| name)
+}
+
+/// Parses a JSON object. Without this check, serde would take an array for the fields of a struct in their order, so
+/// `["ann","hello"]` would be a like of the post `ann`.
+pub(crate) fn object<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, String> {
+    let found = match bytes.trim_ascii_start().first() {
+        Some(b'[') => "an array",
+        Some(b'"') => "a string",
+        Some(b'-' | b'0'..=b'9') => "a number",
+        Some(b't' | b'f' | b'n') => "no object",
+        _ => return serde_json::from_slice(bytes).map_err(|error| error.to_string()),
+    };
+    // If it is not JSON at all, that is the error to report.
+    let parsed = serde_json::from_slice::<IgnoredAny>(bytes).map_err(|error| error.to_string());
+    parsed.and_then(|_| Err(format!("expected a JSON object, found {found}")))
+}
+
+/// The error for a body that ends early. The client has usually disconnected and won't read it.
+pub(crate) fn broken(error: axum::Error) -> ApiError {
+    ApiError::Body(format!("the body ended early ({error}); send it again"))
+}
+
+/// Returns an error if the `Content-Type` is not JSON. A missing `Content-Type` is accepted.
+pub(crate) fn check_json(headers: &HeaderMap) -> Result<(), ApiError> {
+    let Some(value) = headers.get(CONTENT_TYPE) else { return Ok(()) };
+    let text = String::from_utf8_lossy(value.as_bytes());
+    let name = text.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
+    if name == "application/json" || (name.starts_with("application/") && name.ends_with("+json")) {
+        return Ok(());
+    }
+    Err(ApiError::MediaType(text.into_owned()))
+}

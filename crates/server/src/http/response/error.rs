@@ -1,0 +1,290 @@
+//! Errors of the HTTP API, and the responses that report them.
+
+use std::collections::BTreeMap;
+
+use axum::body::Body;
+use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
+use axum::http::{HeaderValue, Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use likewise_access::denial::Denial;
+use likewise_backup::error::BackupError;
+use likewise_node::node::{ReadError, WriteError};
+use likewise_replica::membership::ForgetError;
+use likewise_replica::write::Refusal;
+use likewise_state::id::IdError;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::budgets::Exceeded;
+use crate::http::limits::{
+    BULK_BYTES_MAX, JSON_BYTES_MAX, PACE_BYTES_MIN, QUERY_POSTS_MAX, URI_BYTES_MAX,
+};
+use crate::http::middleware::access;
+use crate::http::quorum::{self, ConsistencyError};
+use crate::http::response::answers::{BulkAnswer, LineError};
+use crate::http::response::problem::{self, Problem};
+
+/// The media type of every error response.
+pub(crate) const PROBLEM_JSON: &str = "application/problem+json";
+
+/// An error response. Its `Display` is the `detail`: what is wrong, then what to do.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ApiError {
+    #[error(transparent)]
+    Id(#[from] IdError),
+    #[error("{field} {value:?} is not valid UTF-8; encode the id as UTF-8, then percent-encode it")]
+    IdEncoding { field: &'static str, value: String },
+    #[error("parameter {name:?} {problem}")]
+    Parameter { name: &'static str, problem: String },
+    #[error("{}", unknown_parameter(name, known))]
+    UnknownParameter { name: String, known: &'static [&'static str] },
+    #[error("invalid body: {0}")]
+    Body(String),
+    #[error("no line was accepted; {}", first_line(.0))]
+    NothingAccepted(BulkAnswer),
+    #[error(
+        "the query names {0} posts; name at most {QUERY_POSTS_MAX} and send the rest in another query"
+    )]
+    TooManyPosts(usize),
+    #[error("unknown path {0:?}; see /openapi.json for all routes")]
+    NotFound(String),
+    #[error(
+        "unknown path {0:?}; if the id contains slashes, percent-encode them as %2F, and let proxies forward the path as it is"
+    )]
+    SplitId(String),
+    #[error("there is no page at {0:?}; start at /ui/")]
+    NoPage(String),
+    #[error("method {method} is not allowed for {path:?}; use one of those in the Allow header")]
+    MethodNotAllowed { method: Method, path: String },
+    #[error(
+        "only {bytes} bytes of the body arrived within {seconds} seconds; retrying is safe, but send it faster"
+    )]
+    BodyTimeout { bytes: u64, seconds: u64 },
+    #[error(
+        "fewer than {PACE_BYTES_MIN} bytes of the body arrived within {seconds} seconds, after {bytes} bytes in total; retrying is safe, but send it faster"
+    )]
+    BulkTooSlow { bytes: u64, seconds: u64 },
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    #[error("the body is longer than {JSON_BYTES_MAX} bytes; split it into several requests")]
+    JsonTooLarge,
+    #[error("the body is longer than {BULK_BYTES_MAX} bytes; split it into several requests")]
+    BulkTooLarge,
+    #[error(
+        "If-Match and If-Unmodified-Since are not supported for writes; send the version that you have seen as the parameter `seen`"
+    )]
+    Precondition,
+    #[error("path and query are {0} bytes long; shorten them to {URI_BYTES_MAX}")]
+    UriTooLong(usize),
+    #[error("the Content-Type is {0:?}; send JSON, with Content-Type: application/json")]
+    MediaType(String),
+    #[error(
+        "too many requests; retry in {seconds} s, and keep to the rate in the RateLimit-Policy header"
+    )]
+    RateLimited { seconds: u32 },
+    #[error("the node is at its limit of {max} {what}; retry in a second, or use another node")]
+    TooMany { what: &'static str, max: usize },
+    #[error(transparent)]
+    Budget(#[from] Exceeded),
+    #[error(transparent)]
+    Write(#[from] WriteError),
+    #[error(transparent)]
+    Read(#[from] ReadError),
+    #[error(
+        "the write was not durable within {seconds} seconds, and its outcome is unknown; retrying is safe"
+    )]
+    Unanswered { seconds: u64 },
+    #[error(transparent)]
+    Consistency(#[from] ConsistencyError),
+    #[error("{0}")]
+    NotReady(String),
+    #[error("member {name:?}: {error}")]
+    Forget { name: String, error: ForgetError },
+    #[error(transparent)]
+    Denied(Denial),
+    #[error("invalid backup: {0}; send the header of a backup, then its blocks, unchanged")]
+    Backup(BackupError),
+    #[error(
+        "{cause}; {accepted} {what} were accepted before the error, and retrying the whole request is safe"
+    )]
+    Partial { cause: Box<Self>, what: &'static str, accepted: u64 },
+}
+
+impl ApiError {
+    /// The problem type. Only this function maps errors to problem types and so to status codes.
+    pub(crate) fn problem(&self) -> &'static Problem {
+        match self {
+            Self::Id(_) | Self::IdEncoding { .. } => &problem::INVALID_ID,
+            Self::Parameter { .. } => &problem::INVALID_PARAMETER,
+            Self::UnknownParameter { .. } => &problem::UNKNOWN_PARAMETER,
+            Self::Body(_) => &problem::INVALID_BODY,
+            Self::NothingAccepted(_) => &problem::NOTHING_ACCEPTED,
+            Self::TooManyPosts(_) => &problem::TOO_MANY_POSTS,
+            Self::NotFound(_) | Self::SplitId(_) | Self::NoPage(_) => &problem::NOT_FOUND,
+            Self::Precondition => &problem::PRECONDITION_FAILED,
+            Self::MethodNotAllowed { .. } => &problem::METHOD_NOT_ALLOWED,
+            Self::BodyTimeout { .. } | Self::BulkTooSlow { .. } => &problem::REQUEST_TIMEOUT,
+            Self::Refused(Refusal::SeenTooFar { .. }) => &problem::SEEN_TOO_FAR,
+            Self::Refused(Refusal::Frozen) => &problem::FROZEN,
+            Self::Refused(Refusal::PostDeleted) => &problem::POST_DELETED,
+            Self::Refused(Refusal::UserErased) => &problem::USER_ERASED,
+            Self::Refused(Refusal::Behind) => &problem::BEHIND,
+            Self::Refused(Refusal::MemoryFull) => &problem::MEMORY_FULL,
+            Self::Refused(Refusal::OlderMembers) => &problem::OLDER_MEMBERS,
+            Self::Refused(Refusal::ShardUnreachable)
+            | Self::Write(WriteError::ShardUnreachable { .. })
+            | Self::Read(ReadError::Unreachable { .. } | ReadError::Unanswerable { .. }) => {
+                &problem::SHARD_UNREACHABLE
+            }
+            Self::JsonTooLarge | Self::BulkTooLarge => &problem::BODY_TOO_LARGE,
+            Self::UriTooLong(_) => &problem::URI_TOO_LONG,
+            Self::MediaType(_) => &problem::UNSUPPORTED_MEDIA_TYPE,
+            Self::RateLimited { .. } => &problem::RATE_LIMITED,
+            Self::Budget(Exceeded::Kinds { .. }) => &problem::TOO_MANY_KINDS,
+            Self::Budget(
+                Exceeded::ShareOfVisitor { .. } | Exceeded::Changes { .. } | Exceeded::Work { .. },
+            ) => &problem::OVER_BUDGET,
+            Self::TooMany { .. }
+            | Self::Budget(Exceeded::Pool { .. } | Exceeded::ShareOfVisitors { .. })
+            | Self::Write(WriteError::Overloaded)
+            | Self::Read(ReadError::Overloaded { .. })
+            | Self::Refused(Refusal::ShardOverloaded) => &problem::OVERLOADED,
+            Self::Write(WriteError::ReadOnly { .. } | WriteError::ShardReadOnly { .. })
+            | Self::Refused(Refusal::ShardReadOnly) => &problem::READ_ONLY,
+            Self::Write(WriteError::ShuttingDown) => &problem::SHUTTING_DOWN,
+            Self::Unanswered { .. }
+            | Self::Write(WriteError::OutcomeUnknown { .. })
+            | Self::Refused(Refusal::OutcomeUnknown) => &problem::OUTCOME_UNKNOWN,
+            Self::Consistency(error) => error.problem(),
+            Self::NotReady(_) => &problem::NOT_READY,
+            Self::Forget { error: ForgetError::Unknown, .. } => &problem::NO_MEMBER,
+            Self::Forget { error: ForgetError::Active, .. } => &problem::MEMBER_ACTIVE,
+            Self::Denied(Denial::Missing) => &problem::MISSING_TOKEN,
+            Self::Denied(Denial::Permission(_) | Denial::User { .. }) => &problem::FORBIDDEN,
+            Self::Denied(Denial::KeysUnavailable) => &problem::KEYS_UNAVAILABLE,
+            Self::Denied(_) => &problem::INVALID_TOKEN,
+            Self::Backup(_) => &problem::INVALID_BACKUP,
+            Self::Partial { cause, .. } => cause.problem(),
+        }
+    }
+
+    /// Adds how much of a bulk request was accepted before the error.
+    pub(crate) fn after_accepting(self, what: &'static str, accepted: u64) -> Self {
+        Self::Partial { cause: Box::new(self), what, accepted }
+    }
+
+    /// The response body.
+    pub(crate) fn document(&self) -> ProblemDocument {
+        let problem = self.problem();
+        let failure = match self {
+            Self::Consistency(ConsistencyError::NoMajority { failure, .. }) => Some(failure),
+            _ => None,
+        };
+        let bulk = match self {
+            Self::NothingAccepted(answer) => Some(answer),
+            _ => None,
+        };
+        ProblemDocument {
+            r#type: format!("/problems/{}", problem.slug),
+            title: problem.title.to_owned(),
+            status: problem.status.as_u16(),
+            detail: self.to_string(),
+            voters_needed: failure.map(|failure| failure.majority),
+            voters_answered: failure.map(quorum::answered),
+            voters: failure.map(quorum::voter_statuses),
+            accepted: bulk.map(|answer| answer.accepted),
+            changed: bulk.map(|answer| answer.changed),
+            rejected: bulk.map(|answer| answer.rejected),
+            errors: bulk.map(|answer| answer.errors.clone()),
+        }
+    }
+
+    /// How many seconds to wait before a retry, if that can help.
+    pub(crate) fn seconds_to_retry(&self) -> Option<u32> {
+        match self {
+            Self::RateLimited { seconds }
+            | Self::Budget(Exceeded::Changes { seconds, .. } | Exceeded::Work { seconds, .. }) => {
+                Some(*seconds)
+            }
+            Self::Partial { cause, .. } => cause.seconds_to_retry(),
+            _ => self.problem().retry_after,
+        }
+    }
+
+    fn status(&self) -> StatusCode {
+        self.problem().status
+    }
+}
+
+/// An error, in the format of RFC 9457.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Problem)]
+pub(crate) struct ProblemDocument {
+    /// The problem type, stable for programs. The path returns an explanation.
+    #[schema(example = "/problems/invalid-parameter")]
+    pub(crate) r#type: String,
+    /// A summary of the problem type.
+    pub(crate) title: String,
+    /// The HTTP status code.
+    pub(crate) status: u16,
+    /// What is wrong with this request, and what to do. For people, not for programs.
+    pub(crate) detail: String,
+    /// How many voters form a majority. Only with `no-majority` and `contended`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) voters_needed: Option<usize>,
+    /// How many voters answered in the last round. Only with `no-majority` and `contended`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) voters_answered: Option<usize>,
+    /// What each voter did, by name. Only with `no-majority` and `contended`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = json!({"a": "answered", "b": "not reached", "c": "catching up, without a vote"}))]
+    pub(crate) voters: Option<BTreeMap<String, String>>,
+    /// 0. Only with `nothing-accepted`, like `changed`, `rejected` and `errors`, which a bulk write returns too.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) accepted: Option<u64>,
+    /// 0. Only with `nothing-accepted`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) changed: Option<u64>,
+    /// How many lines were rejected. Only with `nothing-accepted`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) rejected: Option<u64>,
+    /// The first 100 rejected lines. Only with `nothing-accepted`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) errors: Option<Vec<LineError>>,
+}
+
+impl IntoResponse for ApiError {
+    fn into_response(self) -> Response {
+        let body = serde_json::to_vec(&self.document()).expect("problems serialize to JSON");
+        let mut response = Response::new(Body::from(body));
+        *response.status_mut() = self.status();
+        let headers = response.headers_mut();
+        headers.insert(CONTENT_TYPE, HeaderValue::from_static(PROBLEM_JSON));
+        headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+        if let Some(seconds) = self.seconds_to_retry() {
+            headers.insert(RETRY_AFTER, HeaderValue::from(seconds));
+        }
+        if let Self::Denied(denial) = &self
+            && self.status().is_client_error()
+        {
+            headers.insert(WWW_AUTHENTICATE, access::challenge(denial));
+        }
+        response
+    }
+}
+
+/// The beginning of a client's text. Errors for clients without a token must be too small to count as buffers.
+pub(crate) fn excerpt(text: &str) -> String {
+    text.chars().take(200).collect()
+}
+
+/// The first rejected line, for the detail.
+fn first_line(answer: &BulkAnswer) -> String {
+    let first = answer.errors.first();
+    first.map_or_else(String::new, |error| format!("line {}: {}", error.line, error.detail))
+}
+
+fn unknown_parameter(name: &str, known: &[&str]) -> String {
+    let known = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
+    format!("unknown parameter {name:?}; this route accepts {known}")
+}

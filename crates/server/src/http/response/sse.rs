@@ -1,0 +1,161 @@
+//! Server-Sent Events, for all streams.
+//!
+//! The format: <https://html.spec.whatwg.org/multipage/server-sent-events.html>.
+
+use std::convert::Infallible;
+use std::fmt::{Display, Write};
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use axum::body::{Body, HttpBody};
+use axum::extract::Request;
+use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER};
+use axum::http::{HeaderName, HeaderValue};
+use axum::response::Response;
+use bytes::Bytes;
+use hyper::body::Frame;
+use likewise_node::node::WriteError;
+use serde::Serialize;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout};
+
+use crate::api::Api;
+use crate::budgets::pool::{Lease, Resource};
+use crate::budgets::visitor::{REQUEST_WORK, Visitor};
+use crate::http::limits::EVENT_HEARTBEAT;
+use crate::http::response::error::ApiError;
+use crate::http::response::prefers;
+
+/// Sends text to the client of a stream, and holds the slot of the stream.
+pub(crate) struct EventSender {
+    api: Api,
+    visitor: Option<Visitor>,
+    texts: mpsc::Sender<Bytes>,
+    _slot: Lease,
+}
+
+/// The stream must end: its client has gone, or a budget is used up. The client then resumes with its last id.
+pub(crate) struct Ended;
+
+/// How often a paused stream checks the budget of its visitor, and whether the node is shutting down.
+const PAUSE_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The media type of a stream.
+pub(crate) const EVENT_STREAM: &str = "text/event-stream";
+
+/// After how many seconds an `EventSource` tries again, at least.
+const RECONNECT_SECONDS: u64 = 3;
+
+/// A comment that keeps an idle stream alive.
+pub(crate) const HEARTBEAT: &str = ": live\n\n";
+
+/// Keeps proxies from buffering events.
+static NO_BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
+
+impl EventSender {
+    /// Sends text. Waits while the client does not read.
+    pub(crate) async fn send(&self, mut text: String) -> Result<(), Ended> {
+        text.shrink_to_fit();
+        if let Some(visitor) = &self.visitor {
+            visitor.charge_bytes(text.len());
+        }
+        let lease = self.api.budgets.lease(Resource::Bytes, self.visitor.as_ref(), text.len());
+        let text = lease.map_err(|_| Ended)?.attach(text.into());
+        self.texts.send(text).await.map_err(|_| Ended)
+    }
+
+    /// Charges a visitor with the work of a round, and waits while the visitor's budget is overdrawn.
+    pub(crate) async fn pace(&self, work: Duration) -> Result<(), Ended> {
+        let Some(visitor) = &self.visitor else { return Ok(()) };
+        visitor.charge(work);
+        let began = Instant::now();
+        while !visitor.debt().is_zero() && !self.api.node.is_draining() {
+            let is_closed = timeout(PAUSE_INTERVAL, self.closed()).await.is_ok();
+            // A longer pause would look like a lost connection.
+            if is_closed || began.elapsed() >= EVENT_HEARTBEAT {
+                return Err(Ended);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns when the client has gone.
+    pub(crate) async fn closed(&self) {
+        self.texts.closed().await;
+    }
+
+    pub(crate) fn is_closed(&self) -> bool {
+        self.texts.is_closed()
+    }
+}
+
+/// Whether the client of a stream is an `EventSource`, as in browsers.
+pub(crate) fn is_event_source(request: &Request) -> bool {
+    prefers(request.headers(), EVENT_STREAM, "*/*")
+}
+
+/// Replaces an error that asks for a retry by an empty stream that does. An `EventSource` never tries again after an
+/// error.
+pub(crate) fn with_retry(response: Response) -> Response {
+    let seconds = response.headers().get(RETRY_AFTER).and_then(|it| it.to_str().ok()?.parse().ok());
+    let Some(seconds) = seconds else { return response };
+    let text = format!("retry: {}\n\n", RECONNECT_SECONDS.max(seconds) * 1_000);
+    let mut response = Response::new(Body::from(text));
+    add_headers(&mut response);
+    response
+}
+
+/// Takes a slot of this pool, and creates a streaming response and the sender for its text.
+pub(crate) async fn stream(
+    api: &Api,
+    pool: Resource,
+    visitor: Option<Visitor>,
+) -> Result<(EventSender, Response), ApiError> {
+    if api.node.is_draining() {
+        // Otherwise clients would keep reconnecting to a stream that ends at once.
+        return Err(WriteError::ShuttingDown.into());
+    }
+    let slot = api.budgets.lease(pool, visitor.as_ref(), 1)?;
+    if let Some(visitor) = &visitor {
+        visitor.take_work(REQUEST_WORK).await?;
+    }
+    let (sender, texts) = mpsc::channel(1);
+    let mut response = Response::new(Body::new(Texts(texts)));
+    add_headers(&mut response);
+    Ok((EventSender { api: api.clone(), visitor, texts: sender, _slot: slot }, response))
+}
+
+fn add_headers(response: &mut Response) {
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(EVENT_STREAM));
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    headers.insert(NO_BUFFERING.clone(), HeaderValue::from_static("no"));
+}
+
+/// The body of a stream.
+struct Texts(mpsc::Receiver<Bytes>);
+
+impl HttpBody for Texts {
+    type Data = Bytes;
+    type Error = Infallible;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
+        self.0.poll_recv(context).map(|text| text.map(|text| Ok(Frame::data(text))))
+    }
+}
+
+/// Appends an event. A client that reconnects sends the last `id` it received.
+pub(crate) fn event(
+    text: &mut String,
+    name: impl Display,
+    data: &impl Serialize,
+    id: Option<&dyn Display>,
+) {
+    let data = serde_json::to_string(data).expect("events serialize to JSON");
+    let id = id.map_or_else(String::new, |id| format!("id: {id}\n"));
+    write!(text, "event: {name}\n{id}data: {data}\n\n").expect("writing to a string can't fail");
+}

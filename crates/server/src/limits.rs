@@ -1,0 +1,88 @@
+//! The bounds of what the clients of a node share, and what happens at each bound. Both ports have further limits.
+//!
+//! Tests lower some limits. Visitors get only a share: see [`crate::budgets`].
+
+use crate::budgets::VisitorLimits;
+use std::time::Duration;
+
+/// Connections that wait to be accepted, if the operating system allows that many. Beyond it, the
+/// system drops the first packet and the client retries after a second: with the usual 128, crowds
+/// that connect at once waited for minutes.
+pub(crate) const CONNECTIONS_WAITING_MAX: u32 = 4_096;
+
+/// Concurrent exports, each of which takes a thread and keeps a copy of a slot in memory. Any more get a 503.
+pub(crate) const EXPORTS_MAX: usize = 2;
+
+/// Concurrent backups, each of which takes a thread and keeps a copy of a slot in memory. Any more get a 503.
+pub(crate) const BACKUPS_MAX: usize = 2;
+
+/// Open streams of membership events, each of which holds a connection. Any more get a 503.
+pub(crate) const EVENT_STREAMS_MAX: usize = 256;
+
+/// Open streams of changes, each of which filters every change. Any more get a 503.
+pub(crate) const CHANGE_STREAMS_MAX: usize = 256;
+
+/// Open streams of counts, which are cheap but hold a connection. Any more get a 503.
+pub(crate) const COUNT_STREAMS_MAX: usize = 4_096;
+
+/// Lines of a chunk of a visitor, or likes of its Redis commands that are written together. So few that checking and
+/// merging them hardly delays other clients.
+pub(crate) const VISITOR_CHUNK_LINES_MAX: usize = 32;
+
+/// Limits of the server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ServeLimits {
+    /// Open connections. Any more get a 503 and are closed.
+    pub connections_max: usize,
+    /// Requests in flight. Any more get a 503.
+    pub requests_max: usize,
+    /// Concurrent bulk requests, each of which keeps several chunks in memory. Any more get a 503.
+    pub bulk_requests_max: usize,
+    /// Bytes of unfinished requests and unread responses, on both ports together. Beyond it, large ones get a 503.
+    pub buffer_bytes_max: usize,
+    /// The memory limit of the node. A small one lowers the limits for queued replies of the Redis port.
+    pub memory_max: u64,
+    /// What one user of a JWT may use.
+    pub visitor: VisitorLimits,
+    /// How long a TLS handshake may take. Then the connection is closed.
+    pub handshake_time: Duration,
+    /// How long a client may stop reading a response. Then its connection is closed.
+    pub stall_time: Duration,
+    /// How long a connection may be idle between requests. Then it is closed without a response.
+    pub idle_time: Duration,
+    /// How long a request head may take to arrive: on a new connection, or from its first byte on. Then the connection
+    /// is closed.
+    pub head_time: Duration,
+    /// How long a JSON body may take to arrive. Then 408.
+    pub body_time: Duration,
+    /// How long each KiB of a bulk body may take to arrive. Then 408.
+    pub bulk_pace_time: Duration,
+    /// How long a client may take to read one block of a backup, about 100 KB. Then the connection is closed.
+    pub backup_block_time: Duration,
+    /// How long a write may take to become durable. Then 503, and the outcome is unknown.
+    pub write_time: Duration,
+    /// How long requests in flight may take to finish during shutdown. Then they are dropped.
+    pub drain_time: Duration,
+}
+
+impl Default for ServeLimits {
+    fn default() -> Self {
+        Self {
+            connections_max: 10_000,
+            requests_max: 4_096,
+            bulk_requests_max: 8,
+            buffer_bytes_max: 64 << 20,
+            memory_max: u64::MAX,
+            visitor: VisitorLimits::default(),
+            handshake_time: Duration::from_secs(10),
+            stall_time: Duration::from_secs(30),
+            idle_time: Duration::from_secs(75),
+            head_time: Duration::from_secs(10),
+            body_time: Duration::from_secs(30),
+            bulk_pace_time: Duration::from_secs(30),
+            backup_block_time: Duration::from_secs(30),
+            write_time: Duration::from_secs(30),
+            drain_time: Duration::from_secs(10),
+        }
+    }
+}

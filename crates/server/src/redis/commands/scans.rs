@@ -1,0 +1,164 @@
+//! `SSCAN` and `ZSCAN` list the users who like a post, and `SCAN` all posts, page by page.
+//!
+//! Cursors contain the numbers that a process has assigned to users and posts. So a cursor from another node, or from
+//! before a restart, is an error. If another shard holds the post, its node there has issued the cursor, and goes on as
+//! long as this node asks the same one.
+
+use std::collections::BTreeSet;
+
+use likewise_replica::query::scans::{LikedPostsTotal, ScanLikers, ScanPosts, ScannedPage};
+use likewise_replica::shards::{Shard, Shards};
+use likewise_state::combined::Combination;
+use likewise_state::id::{Kind, UserId};
+use likewise_state::post_scan::{CURSOR_BITS, SLOT_POSTS_MAX};
+use likewise_state::slot::SLOTS;
+
+use crate::redis::arguments::pattern::matches;
+use crate::redis::arguments::{NOT_AN_INTEGER, SYNTAX_ERROR, post, score, user};
+use crate::redis::commands::sets::try_again;
+use crate::redis::limits::{SCAN_PAGE_MAX, SCAN_PAGE_MIN};
+use crate::redis::protocol::request::{Arguments, number};
+use crate::redis::session::{CommandError, Session};
+
+impl Session {
+    /// Returns a page of members. Users who are members during the whole scan appear on at least one page.
+    pub(crate) async fn sscan(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {
+        let (names, cursor) = self.scan_members(arguments).await?;
+        self.write_page(&names, cursor);
+        Ok(())
+    }
+
+    /// Like `SSCAN`, with the score after each member. Here scores are strings in RESP3 too, as in Redis.
+    pub(crate) async fn zscan(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {
+        let (names, cursor) = self.scan_members(arguments).await?;
+        let users: Vec<UserId<'_>> =
+            names.iter().map(|name| user(name.as_bytes())).collect::<Result<_, _>>()?;
+        let values = self.values(post(arguments.at(1))?, &users).await?;
+        // A user may have unliked the post between the two reads.
+        let members = names.into_iter().zip(values).filter(|(_, value)| value.liked());
+        let items = members.flat_map(|(name, value)| [name, score::of(value.at()).to_string()]);
+        self.write_page(&Vec::from_iter(items), cursor);
+        Ok(())
+    }
+
+    /// Reads a page of members, and the next cursor.
+    async fn scan_members(
+        &self,
+        arguments: Arguments<'_>,
+    ) -> Result<(Vec<String>, u64), CommandError> {
+        let post = post(arguments.at(1))?;
+        let cursor = cursor(arguments.at(2))?;
+        let options = match Options::parse(arguments, 3) {
+            // Redis does not check the options of a missing key either.
+            Err(_) if self.count(post).await? == 0 => Options::default(),
+            options => options?,
+        };
+        let (posts, kind, limit) = (vec![post], Kind::LIKE, options.limit());
+        let combination = Combination::Union;
+        let page = self.read(&ScanLikers { posts, kind, combination, cursor, limit }).await?;
+        matching(page, options.pattern)
+    }
+
+    /// Returns a page of posts. Posts that have likes during the whole scan appear on at least one page.
+    pub(crate) async fn scan(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {
+        let cursor = cursor(arguments.at(1))?;
+        let options = Options::parse(arguments, 2)?;
+        let mut page = self.scan_posts(cursor, options.limit()).await?;
+        if options.is_other_type {
+            page = page.map(|_| (Vec::new(), 0));
+        }
+        let (names, cursor) = matching(page, options.pattern)?;
+        self.write_page(&names, cursor);
+        Ok(())
+    }
+
+    /// Reads a page of posts. Shards are read one after the other, in the order of their first slots. The position in a
+    /// cursor has a slot, and so it tells the shard.
+    async fn scan_posts(&self, cursor: u64, limit: usize) -> Result<ScannedPage, CommandError> {
+        let node = &self.api.node;
+        let Some(own) = node.own_shard() else {
+            return node.read_at(Shard(0), &ScanPosts { cursor, limit }).await.map_err(try_again);
+        };
+        let slot = cursor % (1 << CURSOR_BITS) / SLOT_POSTS_MAX;
+        let shard = own.list.holder(slot as usize);
+        // No process has issued this cursor: it is the first one of the shard.
+        let cursor = if cursor == slot * SLOT_POSTS_MAX { 0 } else { cursor };
+        let page = node.read_at(shard, &ScanPosts { cursor, limit }).await.map_err(try_again)?;
+        Ok(page.map(|(posts, next)| match next {
+            0 => (posts, first_slot_after(&own.list, shard) * SLOT_POSTS_MAX),
+            next => (posts, next),
+        }))
+    }
+
+    /// Counts the posts that have likes.
+    pub(crate) async fn dbsize(&mut self) -> Result<(), CommandError> {
+        let posts = self.api.node.read_all(&LikedPostsTotal).await.map_err(try_again)?;
+        self.replies.count(posts);
+        Ok(())
+    }
+
+    fn write_page(&mut self, items: &[String], cursor: u64) {
+        self.replies.list(2);
+        self.replies.text(cursor.to_string());
+        self.replies.list(items.len());
+        items.iter().for_each(|item| self.replies.text(item));
+    }
+}
+
+/// The names on a page that match the pattern, and the next cursor.
+fn matching(page: ScannedPage, pattern: Option<&[u8]>) -> Result<(Vec<String>, u64), CommandError> {
+    let (mut names, cursor) = page.ok_or(
+        "ERR the cursor is from another node, or from before a restart; start again with 0",
+    )?;
+    names.retain(|name| pattern.is_none_or(|pattern| matches(pattern, name.as_bytes())));
+    Ok((names, cursor))
+}
+
+/// The first slot of the shard that is scanned after this one, or 0 after the last one.
+fn first_slot_after(shards: &Shards, shard: Shard) -> u64 {
+    let mut seen = BTreeSet::new();
+    let first_slots = (0..SLOTS).filter(|&slot| seen.insert(shards.holder(slot)));
+    let next = first_slots.skip_while(|&slot| shards.holder(slot) != shard).nth(1);
+    next.unwrap_or(0) as u64
+}
+
+fn cursor(text: &[u8]) -> Result<u64, CommandError> {
+    let cursor = std::str::from_utf8(text).ok().and_then(|it| it.parse().ok());
+    cursor.ok_or_else(|| "ERR invalid cursor".into())
+}
+
+/// The options of a scan.
+#[derive(Default)]
+struct Options<'a> {
+    count: usize,
+    pattern: Option<&'a [u8]>,
+    /// Whether `SCAN` asks for another type than that of posts.
+    is_other_type: bool,
+}
+
+impl<'a> Options<'a> {
+    /// Parses the arguments from `first` on. Only `SCAN`, which has no key, has the option `TYPE`.
+    fn parse(arguments: Arguments<'a>, first: usize) -> Result<Self, CommandError> {
+        let mut options = Self::default();
+        let mut rest = arguments.from(first);
+        while let Some(name) = rest.next() {
+            let value = rest.next().ok_or(SYNTAX_ERROR)?;
+            if name.eq_ignore_ascii_case(b"match") {
+                options.pattern = Some(value);
+            } else if name.eq_ignore_ascii_case(b"count") {
+                let count = number(value).ok_or(NOT_AN_INTEGER)?;
+                let count = usize::try_from(count).ok().filter(|&count| count > 0);
+                options.count = count.ok_or(SYNTAX_ERROR)?;
+            } else if name.eq_ignore_ascii_case(b"type") && first == 2 {
+                options.is_other_type = !value.eq_ignore_ascii_case(b"set");
+            } else {
+                return Err(SYNTAX_ERROR.into());
+            }
+        }
+        Ok(options)
+    }
+
+    fn limit(&self) -> usize {
+        self.count.clamp(SCAN_PAGE_MIN, SCAN_PAGE_MAX)
+    }
+}

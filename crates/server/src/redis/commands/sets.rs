@@ -1,0 +1,105 @@
+//! Commands that read the users who like a post, as members of a set.
+
+use likewise_node::node::ReadError;
+use likewise_replica::query::PostQuery;
+use likewise_replica::query::feed::Feed;
+use likewise_replica::query::posts::Count;
+use likewise_replica::query::users::AreLiked;
+use likewise_state::combined::Combination;
+use likewise_state::id::{Kind, PostId, UserId};
+
+use crate::redis::arguments::{post, user};
+use crate::redis::limits::ASKED_MAX;
+use crate::redis::lists::List;
+use crate::redis::protocol::request::Arguments;
+use crate::redis::session::{CommandError, Next, Session};
+
+impl Session {
+    /// Answers a query about a post.
+    pub(crate) async fn read<Q: PostQuery>(&self, query: &Q) -> Result<Q::Answer, CommandError> {
+        self.api.node.read(query).await.map_err(try_again)
+    }
+
+    /// Whether this node holds the likes of a post, and not only nodes of another shard.
+    pub(crate) fn holds(&self, post: PostId<'_>) -> bool {
+        let node = &self.api.node;
+        node.own_shard().is_none_or(|own| own.shard == node.shard_of(post))
+    }
+
+    pub(crate) async fn smismember(
+        &mut self,
+        arguments: Arguments<'_>,
+    ) -> Result<(), CommandError> {
+        let post = post(arguments.at(1))?;
+        let users: Vec<UserId<'_>> = arguments.from(2).map(user).collect::<Result<_, _>>()?;
+        let mut likes = Vec::with_capacity(users.len());
+        for users in users.chunks(ASKED_MAX) {
+            likes.extend(self.are_liked(vec![post], users.to_vec(), true).await?);
+        }
+        self.replies.list(likes.len());
+        likes.into_iter().for_each(|likes| self.replies.integer(likes.into()));
+        Ok(())
+    }
+
+    /// Which of some users like posts of one shard: all of these posts, or any of them.
+    pub(crate) async fn are_liked(
+        &self,
+        posts: Vec<PostId<'_>>,
+        users: Vec<UserId<'_>>,
+        is_all: bool,
+    ) -> Result<Vec<bool>, CommandError> {
+        self.read(&AreLiked { posts, kind: Kind::LIKE, users, is_all }).await
+    }
+
+    pub(crate) async fn count(&self, post: PostId<'_>) -> Result<u64, CommandError> {
+        self.read(&Count { post, kind: Kind::LIKE }).await
+    }
+
+    /// How many users like each of some posts.
+    pub(crate) async fn counts(&self, posts: Vec<PostId<'_>>) -> Result<Vec<u64>, CommandError> {
+        let mut counts = Vec::with_capacity(posts.len());
+        for posts in posts.chunks(ASKED_MAX) {
+            let (posts, kind) = (posts.to_vec(), Kind::LIKE);
+            let feed = Feed { posts, kind, user: None, among: None, names_max: 0 };
+            let items = self.api.node.read_feed(&feed).await.map_err(try_again)?;
+            counts.extend(items.iter().map(|item| item.likes));
+        }
+        Ok(counts)
+    }
+
+    pub(crate) async fn type_of(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {
+        let is_set = self.count(post(arguments.at(1))?).await? > 0;
+        self.replies.word(if is_set { "set" } else { "none" });
+        Ok(())
+    }
+
+    /// `TTL` and `PTTL`: -1 stands for a key that never expires, and -2 for a missing key.
+    pub(crate) async fn ttl(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {
+        let exists = self.count(post(arguments.at(1))?).await? > 0;
+        self.replies.integer(if exists { -1 } else { -2 });
+        Ok(())
+    }
+
+    pub(crate) async fn exists(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {
+        let counts = self.counts(arguments.from(1).map(post).collect::<Result<_, _>>()?).await?;
+        self.replies.count(counts.iter().filter(|&&likes| likes > 0).count() as u64);
+        Ok(())
+    }
+
+    /// Returns a snapshot of all members in no particular order.
+    pub(crate) async fn smembers(
+        &mut self,
+        arguments: Arguments<'_>,
+    ) -> Result<Next, CommandError> {
+        let posts = [post(arguments.at(1))?];
+        let members = self.combined(&posts, Combination::Union).await?;
+        let list = List::new(self, members)?;
+        self.replies.set(list.len());
+        Ok(Next::List(list))
+    }
+}
+
+/// The error if another shard did not answer.
+pub(crate) fn try_again(error: ReadError) -> CommandError {
+    format!("TRYAGAIN {error}").into()
+}
