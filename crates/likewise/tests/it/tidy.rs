@@ -173,6 +173,21 @@ fn the_pure_crates_stay_pure() {
     assert_none("move I/O into the node or the journal", &offenders);
 }
 
+#[test]
+fn only_the_http_server_uses_its_modules() {
+    let mut offenders = Vec::new();
+    for (name, text) in files(".rs") {
+        let Some(module) = name.strip_prefix("crates/server/src/") else { continue };
+        let may_use_http = module.starts_with("http") || module.starts_with("fuzz");
+        let mut imports = text.lines().filter(|line| line.starts_with("use crate::"));
+        let uses_http = text.contains("crate::http") || imports.any(|line| line.contains("http"));
+        if uses_http && !may_use_http {
+            offenders.push(name);
+        }
+    }
+    assert_none("move what both ports need next to api.rs", &offenders);
+}
+
 /// The locks of `verify/schedules` work only under its scheduler.
 #[test]
 fn shipped_crates_do_not_depend_on_the_schedules() {
