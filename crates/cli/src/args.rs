@@ -176,9 +176,9 @@ pub struct DeleteArgs {
     /// Only remove the likes; the post takes new ones at once
     #[arg(long)]
     pub likes: bool,
-    /// Take likes again, after the post was deleted
-    #[arg(long, conflicts_with = "likes")]
-    pub undo: bool,
+    /// Take likes again, after the post was deleted; `likewise restore --anew` also brings its likes back
+    #[arg(long, alias = "undo", conflicts_with = "likes")]
+    pub reopen: bool,
     /// Print the node's answer as JSON
     #[arg(long)]
     pub json: bool,
@@ -195,11 +195,12 @@ pub struct EraseArgs {
     /// Only remove the likes; the user can like posts again at once
     #[arg(long)]
     pub likes: bool,
-    /// Let the user like posts again, after an erasure
-    #[arg(long, conflicts_with = "likes")]
-    pub undo: bool,
-    /// Wait until no member has the id on its disk, which takes up to a day (--erase-within of the nodes)
-    #[arg(long, conflicts_with_all = ["likes", "undo"])]
+    /// Let the user like posts again, after an erasure; the earlier likes stay removed
+    #[arg(long, alias = "undo", conflicts_with = "likes")]
+    pub reopen: bool,
+    /// Wait until no member has the id on its disk, which takes up to a day (--erase-within of the nodes); erases
+    /// the user again if a reopening arrives meanwhile
+    #[arg(long, conflicts_with_all = ["likes", "reopen"])]
     pub wait: bool,
     /// Print the node's answer as JSON
     #[arg(long)]

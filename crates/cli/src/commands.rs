@@ -203,9 +203,9 @@ fn likes(args: &LikesArgs) -> Result<(), ClientError> {
     print_pages(&client, &path, "likes", |like| timed(like, "post", args.json))
 }
 
-/// Deletes a post or a user, clears its likes only, or undoes the deletion.
-fn remove(client: &Client, path: &str, likes: bool, undo: bool) -> Result<Value, ClientError> {
-    match (likes, undo) {
+/// Deletes a post or a user, clears its likes only, or reopens it.
+fn remove(client: &Client, path: &str, likes: bool, reopen: bool) -> Result<Value, ClientError> {
+    match (likes, reopen) {
         (true, _) => client.delete(&format!("{path}/likes")),
         (_, true) => client.put(path),
         _ => client.delete(path),
@@ -215,14 +215,14 @@ fn remove(client: &Client, path: &str, likes: bool, undo: bool) -> Result<Value,
 fn delete(args: &DeleteArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let path = format!("/v1/posts/{}", encoded(&args.post));
-    let answer = remove(&client, &path, args.likes, args.undo)?;
+    let answer = remove(&client, &path, args.likes, args.reopen)?;
     if args.json {
         return print(format!("{answer}\n"));
     }
     let post = &args.post;
     print(match answer["removed"].as_u64() {
         Some(likes) => format!("{post}: removed {}\n", counted(likes, "like")),
-        None if args.undo => format!("{post} takes likes\n"),
+        None if args.reopen => format!("{post} takes likes\n"),
         None => format!("{post} is deleted\n"),
     })
 }

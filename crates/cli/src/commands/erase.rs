@@ -1,10 +1,11 @@
 //! `likewise erase`: clears, erases and opens users, and waits until no member has the id on disk.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::thread::sleep;
 use std::time::Duration;
 
-use serde_json::Value;
+use serde::Deserialize;
 
 use crate::args::{EraseArgs, NodeArgs};
 use crate::client::{Client, ClientError, counted, encoded};
@@ -16,10 +17,10 @@ const INTERVALS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(60
 pub(super) fn run(args: &EraseArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let path = format!("/v1/users/{}", encoded(&args.user));
-    let answer = super::remove(&client, &path, args.likes, args.undo)?;
+    let answer = super::remove(&client, &path, args.likes, args.reopen)?;
     let (user, removed) = (&args.user, answer["removed"].as_u64().unwrap_or_default());
     let removed = counted(removed, "like");
-    super::print_and_go_on(match (args.json, args.undo, args.likes) {
+    super::print_and_go_on(match (args.json, args.reopen, args.likes) {
         (true, ..) => format!("{answer}\n"),
         (_, true, _) => format!("{user} can like posts\n"),
         (_, _, true) => format!("{user}: removed {removed}\n"),
@@ -28,45 +29,126 @@ pub(super) fn run(args: &EraseArgs) -> Result<(), ClientError> {
     if args.wait { wait(&client, &args.node, &path) } else { Ok(()) }
 }
 
-/// Waits until every member has erased the id from its disk. Says which members that depends on, when it changes.
+/// Waits until every member confirms, in the same round, that the id is not on its disk. Says which members have not,
+/// whenever that changes.
 fn wait(client: &Client, node: &NodeArgs, path: &str) -> Result<(), ClientError> {
-    let (mut interval, mut waiting_for) = (INTERVALS[0], String::new());
+    let mut erasure = Erasure { client, node, path, members: BTreeMap::new() };
+    let mut interval = INTERVALS[0];
+    let mut waiting_for = String::new();
     loop {
-        let cluster = client.get("/v1/cluster")?;
-        let members = super::array(client, &cluster, "members")?;
-        let left = members.iter().filter_map(|member| {
-            let reason = match member["self"] == true {
-                true => reason(client.get(path)),
-                false => reason(other(node, member).and_then(|other| other.get(path))),
-            }?;
-            let name = member["name"].as_str().or_else(|| member["id"].as_str()).unwrap_or("?");
-            Some(format!("{name} ({reason})"))
-        });
-        let left = left.collect::<Vec<_>>().join(", ");
-        if left.is_empty() {
-            return super::print("no member has the id any more\n");
-        }
+        let left = match erasure.unconfirmed() {
+            Ok(left) if left.is_empty() => return super::print("no member has the id any more\n"),
+            Ok(left) => left.join(", "),
+            // The wait can take a day, in which the node may restart.
+            Err(error) if is_temporary(&error) => format!("the node ({error})"),
+            Err(error) => return Err(error),
+        };
         if left != waiting_for {
             let _ = writeln!(io::stderr(), "waiting for {left}");
-            (interval, waiting_for) = (INTERVALS[0], left);
+            interval = INTERVALS[0];
+            waiting_for = left;
         }
         sleep(interval);
         interval = (interval * 2).min(INTERVALS[1]);
     }
 }
 
-/// Why a member may still have the id.
-fn reason(answer: Result<Value, ClientError>) -> Option<String> {
-    match answer {
-        Ok(answer) if answer["erased"] != true => Some("not told yet".to_owned()),
-        Ok(answer) => (answer["on_disk"] == true).then(|| "on its disk".to_owned()),
-        Err(error) => Some(error.to_string()),
-    }
+fn is_temporary(error: &ClientError) -> bool {
+    matches!(error, ClientError::Unreachable { .. })
+        || matches!(error, ClientError::Refused { status, .. } if status.is_server_error())
 }
 
-/// A client of another member, by the same scheme.
-fn other(node: &NodeArgs, member: &Value) -> Result<Client, ClientError> {
-    let scheme = node.url.split_once("://").map_or("http", |(scheme, _)| scheme);
-    let address = member["http"].as_str().unwrap_or_default();
-    Client::of(&NodeArgs { url: format!("{scheme}://{address}"), ..node.clone() })
+/// An erasure that the members have to confirm.
+struct Erasure<'a> {
+    client: &'a Client,
+    node: &'a NodeArgs,
+    path: &'a str,
+    /// Every member that any node has listed, by id. Nodes forget a member that is down, but its disk still has the id.
+    members: BTreeMap<String, Member>,
+}
+
+#[derive(Deserialize)]
+struct View {
+    id: String,
+    members: Vec<Member>,
+}
+
+#[derive(Clone, Deserialize)]
+struct Member {
+    id: String,
+    name: Option<String>,
+    http: Option<String>,
+}
+
+impl Erasure<'_> {
+    /// Asks all members, and describes those that may still have the id.
+    fn unconfirmed(&mut self) -> Result<Vec<String>, ClientError> {
+        let listed = self.view(self.client)?;
+        // A node that has just started may not know the other members yet.
+        self.client.once("/readyz")?;
+        let user = self.client.get(self.path)?;
+        if user["erased"] != true || user["likes"] != 0 {
+            // The node that took the erasure had missed a reopening, which wins.
+            let _ = writeln!(io::stderr(), "the erasure was superseded; erasing the user again");
+            self.client.delete(self.path)?;
+        }
+        let mut asked = BTreeSet::new();
+        let mut left = Vec::new();
+        // Each answer can add members.
+        while let Some(member) = self.members.values().find(|it| !asked.contains(&it.id)).cloned() {
+            asked.insert(member.id.clone());
+            let mut reason = match self.ask(&member, member.id == listed.id) {
+                Ok(None) => continue,
+                Ok(Some(reason)) => reason.to_owned(),
+                Err(error) => error.to_string(),
+            };
+            if listed.members.iter().all(|listed| listed.id != member.id) {
+                reason += "; no longer listed as a member: if its data is destroyed, start this command again";
+            }
+            left.push(format!("{} ({reason})", member.name.unwrap_or(member.id)));
+        }
+        Ok(left)
+    }
+
+    /// Why a member may still have the id.
+    fn ask(
+        &mut self,
+        member: &Member,
+        is_at_url: bool,
+    ) -> Result<Option<&'static str>, ClientError> {
+        let scheme = self.node.url.split_once("://").map_or("http", |(scheme, _)| scheme);
+        let client = match &member.http {
+            _ if is_at_url => self.client,
+            Some(address) => &Client::of(&NodeArgs {
+                url: format!("{scheme}://{address}"),
+                ..self.node.clone()
+            })?,
+            None => return Ok(Some("its address is unknown")),
+        };
+        let user = client.get(self.path)?;
+        Ok(if self.view(client)?.id != member.id {
+            Some("another node answers at its address")
+        } else if user["erased"] != true {
+            Some("not told yet")
+        } else if user["on_disk"] != false {
+            Some("on its disk")
+        } else {
+            None
+        })
+    }
+
+    /// Reads which members a node knows, and remembers them.
+    fn view(&mut self, client: &Client) -> Result<View, ClientError> {
+        let answer = client.get("/v1/cluster")?;
+        let view = View::deserialize(&answer).map_err(|_| ClientError::Answer {
+            url: client.url().to_owned(),
+            answer: answer.to_string(),
+        })?;
+        for member in &view.members {
+            if member.http.is_some() || !self.members.contains_key(&member.id) {
+                self.members.insert(member.id.clone(), member.clone());
+            }
+        }
+        Ok(view)
+    }
 }

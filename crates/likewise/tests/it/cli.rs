@@ -6,7 +6,11 @@ use std::path::Path;
 use std::process::Stdio;
 
 use likewise_harness::binary;
+use likewise_harness::cluster::Cluster;
+use likewise_harness::log::Log;
 use likewise_harness::node::Node;
+use likewise_harness::process::Process;
+use likewise_harness::wait::TIMEOUT;
 use serde_json::{Value, json};
 
 /// The result of a command.
@@ -273,4 +277,33 @@ fn a_command_waits_until_the_id_is_on_no_disk() {
     assert_eq!(erased.stdout, "carl is erased, with 1 like\nno member has the id any more\n");
     assert!(erased.stderr.contains("(on its disk)"), "{erased:?}");
     assert_eq!(output(&node.url, &["erase", "carl", "--undo"]), "carl can like posts\n");
+}
+
+#[test]
+fn a_waiting_erasure_outlasts_a_reopening_and_a_forgotten_member() {
+    let mut cluster = Cluster::start_with(2, &["--erase-within", "1s"]);
+    let [node, absent] = &mut cluster.nodes[..] else { panic!("two nodes") };
+    output(&absent.url, &["like", "p", "carl"]);
+    let absent_id = absent.id();
+    absent.stop();
+    node.wait_until_member(&absent_id, "left");
+    let mut command = binary::command();
+    command.args(["erase", "carl", "--wait", "--url", &node.url]);
+    let log = Log::default();
+    let _erase =
+        Process::start(command.stdout(Stdio::piped()).stderr(Stdio::piped()), &log).unwrap();
+    let wait_for = |text: &str| {
+        let found = log.wait_for(0, TIMEOUT, |lines| lines.iter().position(|it| it.contains(text)));
+        assert!(found.is_some(), "{text}: {:?}", log.from(0));
+    };
+    wait_for("waiting for");
+    output(&node.url, &["erase", "carl", "--reopen"]);
+    output(&node.url, &["forget", &absent_id]);
+    wait_for("erasing the user again");
+    wait_for("no longer listed as a member");
+    absent.restart();
+    wait_for("no member has the id any more");
+    for node in [node, absent] {
+        assert!(run(&node.url, &["like", "p", "carl"]).stderr.contains("erased"));
+    }
 }
