@@ -240,12 +240,7 @@ impl<D: Disk> Journal<D> {
     #[must_use]
     pub fn stats(&self) -> Stats {
         let snapshot_bytes = self.snapshots.last().map_or(0, |snapshot| snapshot.bytes);
-        Stats { snapshot_bytes, oldest_snapshot: self.oldest_snapshot(), ..self.stats }
-    }
-
-    /// The number of the oldest snapshot, if no file from before it is left, or else 0.
-    pub(crate) fn oldest_snapshot(&self) -> u64 {
-        if self.snapshots.len() < SNAPSHOTS_KEPT { 0 } else { self.snapshots[0].number }
+        Stats { snapshot_bytes, ..self.stats }
     }
 
     /// A job that preallocates the file of the next segment, unless there is one. Pass its result to
@@ -387,7 +382,11 @@ impl<D: Disk> Journal<D> {
             removed += 1;
         }
         self.stats.segments = self.active.number - oldest.first_segment + 1;
-        if removed > 0 { self.disk.sync_folder().map_err(failed) } else { Ok(()) }
+        if removed > 0 {
+            self.disk.sync_folder().map_err(failed)?;
+        }
+        self.stats.oldest_snapshot = oldest.number;
+        Ok(())
     }
 
     fn check(&self) -> Result<(), JournalError> {

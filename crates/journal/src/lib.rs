@@ -13,7 +13,8 @@
 //! | `store` | store id, name of the node, format version |
 //! | `incarnation` | how often this node has been started from the folder |
 //! | `seats` | the voter state: the identities of all voters |
-//! | `peers`, `shards` | written by the node, not by this crate: addresses of peers, and the shard of the folder |
+//! | `erasing` | empty; ids that were erased before this start are still in some files |
+//! | `peers`, `shards`, `joining` | written by the node, not by this crate: see docs/data.md |
 //! | `journal-0000000007.log` | segments: records of deltas, in files of fixed size |
 //! | `snapshot-0000000002.snap` | the whole state. The newest two are kept, with all segments since the older one |
 //!

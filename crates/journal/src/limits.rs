@@ -34,9 +34,12 @@ pub const SNAPSHOT_PAUSE: u32 = 4;
 /// a snapshot takes.
 pub const STOP_JOURNAL_BYTES_MIN: u64 = 1 << 20;
 
-/// The default time until no file has the id of an erased user any more. It costs three snapshots, and the law leaves a
-/// month in most places.
+/// The default time until no file has the id of an erased user any more. The law leaves a month in most places.
 pub const ERASE_WITHIN: Duration = Duration::from_hours(24);
+
+/// That time is divided into steps. An erasure needs three snapshots, one after each step, and the fourth step is left for
+/// writing the last snapshot.
+pub const ERASE_STEPS: u32 = 4;
 
 /// How many snapshots are kept. The older one is the fallback if the newest is damaged.
 pub const SNAPSHOTS_KEPT: usize = 2;

@@ -113,8 +113,7 @@ impl<D: Disk> Journal<D> {
             threads: options.threads,
         };
         let (active, sequence) = replay.run(&mut report)?;
-        state.begin_snapshot(snapshot_number);
-        state.settle();
+        state.end_recovery(snapshot_number);
         let segments = names.iter().filter(|name| segment::number(name).is_some()).count() as u64;
         let stats = Stats { journal_bytes: report.journal_bytes, segments, ..Stats::default() };
         let mut journal = Self {

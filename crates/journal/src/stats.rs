@@ -25,7 +25,7 @@ pub struct Stats {
     pub snapshot_bytes: u64,
     /// Snapshots written.
     pub snapshots: u64,
-    /// Gauge: the number of the oldest snapshot, if no file from before it is left, or else 0.
+    /// Gauge: no file is left from before the snapshot with this number. 0 until there are two snapshots.
     pub oldest_snapshot: u64,
     /// Gauge: segments in use.
     pub segments: u64,

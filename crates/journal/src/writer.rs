@@ -31,6 +31,7 @@ use crate::sync::{Arc, Instant, Mutex};
 
 mod direct;
 mod snapshots;
+mod erasures;
 
 use direct::{DirectCommits, lock};
 
@@ -108,7 +109,7 @@ pub struct Writer {
 
 impl Writer {
     /// Starts the thread. Snapshots are written from `state`, so each delta must be merged into it before it is
-    /// submitted.
+    /// submitted. If restarts have kept the ids of erased users on the disk, this first takes up to two snapshots.
     ///
     /// # Panics
     /// If the system can't start a thread.
@@ -119,9 +120,8 @@ impl Writer {
     ) -> Self {
         let (sender, receiver) = mpsc::channel();
         let stats = SharedStats::default();
-        stats.write(journal.stats());
         let stop = Arc::new(AtomicBool::new(false));
-        let core = Core {
+        let mut core = Core {
             journal,
             state,
             on_event,
@@ -139,8 +139,11 @@ impl Writer {
             snapshot_due: Instant::now(),
             snapshot_began: Instant::now(),
             snapshot_retry: SNAPSHOT_RETRY,
+            resumed_erasures: None,
             commits: (Duration::ZERO, Duration::ZERO),
         };
+        core.resume_erasures();
+        core.publish_stats();
         let waits_for_syncs = core.journal.durability() == Durability::Always;
         let core = Arc::new(Mutex::new(core));
         let direct = (!waits_for_syncs).then(|| core.clone() as Arc<dyn DirectCommits>);
@@ -231,6 +234,8 @@ struct Core<D: Disk, F> {
     /// When the last snapshot began, or this process.
     snapshot_began: Instant,
     snapshot_retry: Duration,
+    /// The first snapshot without the ids that earlier processes have erased, while older files are left.
+    resumed_erasures: Option<u64>,
     /// The duration of the last commit, and of all commits.
     commits: (Duration, Duration),
 }

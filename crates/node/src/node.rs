@@ -338,8 +338,8 @@ impl Node {
     /// Whether files of this node may still have the id of an erased user.
     #[must_use]
     pub fn has_on_disk(&self, user: UserId<'_>) -> bool {
-        let last = self.state().last_snapshot_with(Some(user));
-        self.0.journal.as_ref().is_some_and(|stats| stats.read().oldest_snapshot <= last)
+        let clean = self.state().clean_snapshot_of(user);
+        self.0.journal.as_ref().is_some_and(|stats| stats.read().oldest_snapshot < clean)
     }
 
     /// Counters and gauges.

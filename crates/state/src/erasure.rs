@@ -169,29 +169,6 @@ impl State {
         self.settled(&merged);
     }
 
-    fn settled(&self, floors: &[u32]) {
-        // Likes from before may still wait for the journal, and get behind the beginning of the next snapshot.
-        let last = self.snapshot.load(Ordering::SeqCst) + 1;
-        let mut all = self.user_floors.write();
-        floors.iter().for_each(|&number| all.settled(number, last));
-    }
-
-    /// A snapshot with this number begins.
-    pub fn begin_snapshot(&self, number: u64) {
-        self.snapshot.store(number, Ordering::SeqCst);
-    }
-
-    /// The last snapshot that may have the id of an erased user. Without one, that of any of them. Later snapshots, and
-    /// the journal since they began, have no trace of it.
-    #[must_use]
-    pub fn last_snapshot_with(&self, user: Option<UserId<'_>>) -> u64 {
-        if !self.has_user_floors() {
-            return 0;
-        }
-        let floors = self.user_floors.read();
-        user.map_or(floors.last_snapshot, |user| floors.last_snapshot_of(user.as_str().as_bytes()))
-    }
-
     /// The digest of the floors of all users, as nodes with this format compute it.
     #[cold]
     #[must_use]
@@ -244,6 +221,7 @@ impl State {
             self.timed_lists.update(|list| list.without(user));
             self.newest_likes.update(|list| list.without(user));
             self.users.forget(user);
+            self.forgot(&id);
         }
         likes
     }

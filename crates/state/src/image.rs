@@ -8,6 +8,7 @@
 //!          3  varint number of a shard of users, then their ids as in `interner/image.rs`
 //!          4  prefixes of ids, each: varint length + 1 or 0 if there is none, text
 //!          5  the floors of users, as a delta
+//!          6  for each of these floors: varint number of its clean snapshot, see `erased_ids.rs`
 //! ```
 //!
 //! Other threads can write while an image is written. Each slot is consistent in itself, and the parts that slots refer
@@ -43,6 +44,7 @@ enum Part {
     Users(usize),
     Prefixes,
     UserFloors,
+    CleanSnapshots,
 }
 
 impl Part {
@@ -51,7 +53,7 @@ impl Part {
         let slots = std::iter::once(Self::Keys).chain((0..SLOTS).map(Self::Slot));
         let posts = UserPosts::shards().map(Self::UserPosts);
         let users = posts.chain(Users::shards().map(Self::Users));
-        slots.chain(users).chain([Self::Prefixes, Self::UserFloors])
+        slots.chain(users).chain([Self::Prefixes, Self::UserFloors, Self::CleanSnapshots])
     }
 
     fn write(self, bytes: &mut Vec<u8>) {
@@ -62,6 +64,7 @@ impl Part {
             Self::Users(number) => (3, Some(number)),
             Self::Prefixes => (4, None),
             Self::UserFloors => (5, None),
+            Self::CleanSnapshots => (6, None),
         };
         bytes.push(head);
         number.iter().for_each(|&number| put_varint(bytes, number as u64));
@@ -75,6 +78,7 @@ impl Part {
             3 => Self::Users(reader.below(Users::shards().end, "number of a shard")?),
             4 => Self::Prefixes,
             5 => Self::UserFloors,
+            6 => Self::CleanSnapshots,
             _ => return Err(reader.error(DecodeCause::Image("kind of a part"))),
         })
     }
@@ -116,6 +120,11 @@ impl State {
                     pseudonym.with_entry(|like| delta.push(like, floor));
                 }
                 bytes.extend_from_slice(if delta.is_empty() { &[] } else { delta.as_bytes() });
+            }
+            Part::CleanSnapshots => {
+                for &snapshot in &self.user_floors.read().clean.of_floors {
+                    put_varint(bytes, snapshot);
+                }
             }
         }
     }
@@ -199,6 +208,7 @@ struct Found {
     changed: ChangedPosts,
     erased: Vec<ErasedUser>,
     user_floors: Delta,
+    clean_snapshots: Vec<u64>,
 }
 
 impl<'a> ImageLoader<'a> {
@@ -251,6 +261,12 @@ impl<'a> ImageLoader<'a> {
                 let floors = Delta::decode(reader.rest().to_vec())?;
                 entries = floors.len() as u64;
                 self.found.lock().user_floors = floors;
+            }
+            Part::CleanSnapshots => {
+                let snapshots = &mut self.found.lock().clean_snapshots;
+                while !reader.is_at_end() {
+                    snapshots.push(reader.varint()?);
+                }
             }
         }
         let mut found = self.found.lock();
@@ -305,10 +321,11 @@ impl LoadedImage<'_> {
         for ErasedUser { user, id } in found.erased {
             state.drop_likes_of_erased(user, &id);
         }
-        state.merge_deltas(&[found.user_floors]);
+        state.merge_deltas(std::slice::from_ref(&found.user_floors));
         if let Some(other) = &target.other {
             other.move_into(target.state);
         }
+        target.state.load_clean_snapshots(&found.user_floors, &found.clean_snapshots);
     }
 }
 

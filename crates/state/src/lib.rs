@@ -33,7 +33,7 @@
 //! | `gaps`, `time_column`, `user_set`, `likers` | the users who like a post and since when, as a sorted list or a bitmap of numbers |
 //! | `user_posts` | the posts that each user ever liked |
 //! | [`slot`], [`state`], `deletion`, `merge_post`, `entries` | all likes of a node, in 1,024 slots; how they come and go |
-//! | `user_floors`, [`erasure`] | users who were cleared or erased |
+//! | `user_floors`, [`erasure`], `erased_ids` | users who were cleared or erased |
 //! | [`prefetch`], [`entry_ref`] | batches of likes, references to likes |
 //! | [`listing`], `recent_lists`, `sorted_users`, `timed_lists`, [`newest`], [`liked_posts`] | pages of users and posts, by id and by time |
 //! | [`by_time`], [`combined`], [`post_scan`] | a post as a sorted list, several posts as sets, and all posts |
@@ -67,6 +67,7 @@ pub mod state;
 mod deletion;
 mod user_floors;
 pub mod erasure;
+mod erased_ids;
 mod merge_post;
 pub mod entries;
 pub mod prefetch;

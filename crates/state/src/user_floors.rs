@@ -10,6 +10,8 @@ use std::collections::{BTreeMap, VecDeque};
 use siphasher::sip128::{Hasher128, SipHasher24};
 
 use crate::digest::{DigestKey, Digests, PostHasher};
+use crate::erased_ids::CleanSnapshots;
+use crate::floor::is_closed;
 use crate::id::{Kind, Like, PostId, UserId};
 use crate::index::Index;
 use crate::interner::UserIndex;
@@ -47,16 +49,13 @@ pub(crate) struct UserFloors {
     pub(crate) unsettled: Vec<u32>,
     /// The ids of users whose floors were just raised here, by number of the floor: see [`State::forget_ids`].
     pub(crate) ids: BTreeMap<u32, String>,
-    /// The last snapshot that may have an id of an erased user.
-    pub(crate) last_snapshot: u64,
+    pub(crate) clean: CleanSnapshots,
 }
 
 #[derive(Clone, Copy)]
 struct UserFloor {
     hash: u128,
     key: u32,
-    /// The last snapshot that may have the id of the user.
-    snapshot: u32,
     length: CausalLength,
 }
 
@@ -122,18 +121,6 @@ impl UserFloors {
         pseudonyms.filter_map(|pseudonym| self.find(pseudonym))
     }
 
-    /// No like is left under this floor. The snapshot is the last one that may have the id.
-    pub(crate) fn settled(&mut self, number: u32, snapshot: u64) {
-        self.floors[number as usize].snapshot = u32::try_from(snapshot).unwrap_or(u32::MAX);
-        self.last_snapshot = snapshot;
-    }
-
-    /// The last snapshot that may have the id of this user.
-    pub(crate) fn last_snapshot_of(&self, user: &[u8]) -> u64 {
-        let snapshots = self.numbers_of(user).map(|number| self.floors[number as usize].snapshot);
-        snapshots.max().map_or(0, u64::from)
-    }
-
     /// The floor of a user with this number. O(1).
     pub(crate) fn of_index(&self, user: UserIndex) -> CausalLength {
         self.of_users.get(&user).copied().unwrap_or_default()
@@ -160,6 +147,8 @@ impl UserFloors {
         self.digests += change;
         let number = found.unwrap_or_else(|| self.insert(pseudonym));
         self.floors[number as usize].length = to;
+        // With several keys, the user can have come back under another pseudonym.
+        self.clean.raised(number, is_closed(before) && is_closed(to) && self.keys.len() == 1);
         self.recent.retain(|&other| other != number);
         self.recent.push_back(number);
         if self.recent.len() > RECENT_MAX {
@@ -168,7 +157,7 @@ impl UserFloors {
         Some(number)
     }
 
-    fn find(&self, pseudonym: Pseudonym) -> Option<u32> {
+    pub(crate) fn find(&self, pseudonym: Pseudonym) -> Option<u32> {
         self.index.find(pseudonym.hash as u64, |number| self.pseudonym_of(number) == pseudonym)
     }
 
@@ -180,7 +169,7 @@ impl UserFloors {
         });
         let number = self.floors.len() as u32;
         let length = CausalLength::UNTOUCHED;
-        self.floors.push(UserFloor { hash, key: key as u32, snapshot: 0, length });
+        self.floors.push(UserFloor { hash, key: key as u32, length });
         let Self { index, floors, .. } = self;
         index.insert(hash as u64, number, |number| floors[number as usize].hash as u64);
         number

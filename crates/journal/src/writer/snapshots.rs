@@ -21,10 +21,7 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
         if self.journal.snapshot_is_due() {
             return Some(self.snapshot_due);
         }
-        let has_erased_ids =
-            self.state.last_snapshot_with(None) >= self.journal.oldest_snapshot().max(1);
-        let due = self.snapshot_began + self.journal.options.erase_within / 3;
-        has_erased_ids.then(|| due.max(self.snapshot_due))
+        self.next_erasing_snapshot().map(|due| due.max(self.snapshot_due))
     }
 
     pub(super) fn begin_snapshot(&mut self) {
@@ -58,14 +55,19 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
                 Message::Submit(_) | Message::Wake | Message::Close => {}
             }
         }
-        if self.journal.stats().journal_bytes < STOP_JOURNAL_BYTES_MIN {
-            return;
+        if self.journal.stats().journal_bytes >= STOP_JOURNAL_BYTES_MIN {
+            let _ = self.take_snapshot();
         }
-        let Ok(job) = self.journal.begin_snapshot() else { return };
+    }
+
+    /// Takes a snapshot on this thread.
+    pub(super) fn take_snapshot(&mut self) -> Result<(), JournalError> {
+        let job = self.journal.begin_snapshot()?;
         self.state.begin_snapshot(job.number());
-        if let Ok(snapshot) = job.run(&self.state, || true) {
-            let _ = self.journal.snapshot_written(snapshot);
-        }
+        let written = job.run(&self.state, || true);
+        let snapshot =
+            written.inspect_err(|_| self.journal.snapshot_failed(job.journal_bytes()))?;
+        self.journal.snapshot_written(snapshot)
     }
 
     pub(super) fn snapshot_done(
@@ -78,6 +80,7 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
         match result {
             Ok(snapshot) => {
                 let removed = self.journal.snapshot_written(snapshot);
+                self.end_resumed_erasures();
                 // Listeners read the statistics after this event.
                 self.publish_stats();
                 (self.on_event)(Event::SnapshotWritten { bytes: snapshot.bytes(), took });

@@ -133,6 +133,8 @@ fn files_that_could_not_be_removed_are_removed_later() {
         let off = Faults { changes_max: Some(0), ..Faults::default() };
         disk.set_faults(if round == 2 { off } else { Faults::default() });
         assert_eq!(journal.snapshot_written(snapshot).is_err(), round == 2);
+        let is_left = disk.bytes("snapshot-0000000001.snap").is_some();
+        assert_eq!(journal.stats().oldest_snapshot <= 1, is_left, "round {round}");
         disk.set_faults(Faults::default());
     }
     assert_eq!(names(&disk, ".snap").len(), 3);

@@ -284,8 +284,8 @@ fn the_id_of_an_erased_user_leaves_all_files() {
     submit(0, node.state.raise(like, |_| Some(CausalLength::LIKED_ONCE)));
     assert!(is_left());
     submit(1, node.state.change_floor(floor::of_user(carl), FloorChange::Close, 1_000));
-    let last = node.state.last_snapshot_with(Some(carl));
-    while node.writer.stats().read().oldest_snapshot <= last {
+    let clean = node.state.clean_snapshot_of(carl);
+    while node.writer.stats().read().oldest_snapshot < clean {
         node.wait(|event| matches!(event, Event::SnapshotWritten { .. }).then_some(()));
     }
     assert!(!is_left());

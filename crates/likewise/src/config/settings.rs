@@ -50,7 +50,7 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_DURABILITY", value_name = "WHEN")]
     pub durability: Option<String>,
 
-    /// Time until no file has the id of an erased user any more, such as 24h; costs three snapshots
+    /// Time until no file has the id of an erased user any more, such as 24h; the node writes three snapshots in that time
     #[arg(long, env = "LIKEWISE_ERASE_WITHIN", value_name = "TIME")]
     pub erase_within: Option<String>,
 

@@ -1,4 +1,4 @@
-//! Restarts after something around the data folder has changed: the cluster key, or the name of the host.
+//! Restarts during an erasure, and after something around the data folder has changed: the cluster key, or the name of the host.
 
 use std::fs;
 
@@ -7,7 +7,7 @@ use likewise_harness::client::get;
 use likewise_harness::log::Log;
 use likewise_harness::node::{ANY_PORT, Node};
 use likewise_harness::process::Process;
-use likewise_harness::wait::{TIMEOUT, wait_until};
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use crate::api::client::Client;
 use crate::sharded::{self, address};
@@ -66,4 +66,53 @@ fn a_voter_starts_and_votes_on_a_renamed_host() {
     });
     let url = url.unwrap_or_else(|| panic!("{:?}", log.from(0)));
     wait_until("it votes", TIMEOUT, || get(&format!("{url}/v1/posts/p?consistency=linearizable")));
+}
+
+fn says_on_disk(node: &Node, user: &str) -> bool {
+    get(&format!("{}/v1/users/{user}", node.url)).unwrap()["on_disk"].as_bool().unwrap()
+}
+
+/// Whether the beginning of any file has the id. The rest of a segment is zeros here.
+fn is_on_disk(node: &Node, user: &str) -> bool {
+    let files = fs::read_dir(&node.setup.data).unwrap();
+    let mut contents = files.filter_map(|file| fs::read(file.unwrap().path()).ok());
+    contents.any(|bytes| bytes.windows(user.len()).take(1 << 16).any(|id| id == user.as_bytes()))
+}
+
+fn like_and_erase(node: &Node, user: &str) {
+    let mut client = Client::connect(address(node));
+    assert_eq!(client.put(&format!("/v1/posts/p/likes/{user}")).status, 200);
+    assert_eq!(client.delete(&format!("/v1/users/{user}")).status, 200);
+    assert!(says_on_disk(node, user) && is_on_disk(node, user));
+}
+
+#[test]
+fn restarts_complete_an_erasure_and_never_repeat_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut node = Node::start(folder.path(), &[]);
+    like_and_erase(&node, "ann.smith");
+    node.stop();
+    node.restart();
+    wait_until("the id is gone", TIMEOUT, || check(!says_on_disk(&node, "ann.smith"), String::new));
+    assert!(!is_on_disk(&node, "ann.smith"));
+
+    // These processes get no time for snapshots in the background.
+    like_and_erase(&node, "bob.jones");
+    for restarts in 1..=4 {
+        node.kill();
+        node.restart();
+        assert!(!says_on_disk(&node, "ann.smith"), "after {restarts} restarts");
+        if restarts >= 2 {
+            assert!(!says_on_disk(&node, "bob.jones") && !is_on_disk(&node, "bob.jones"));
+        }
+    }
+    assert!(folder.path().join("snapshot-0000000003.snap").exists(), "two snapshots for each");
+
+    // The next start finds two erasures of the same user, with a like between them.
+    assert_eq!(Client::connect(address(&node)).put("/v1/users/ann.smith").status, 200);
+    like_and_erase(&node, "ann.smith");
+    node.kill();
+    node.restart();
+    wait_until("the id is gone", TIMEOUT, || check(!says_on_disk(&node, "ann.smith"), String::new));
+    assert!(!is_on_disk(&node, "ann.smith"));
 }
