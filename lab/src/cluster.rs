@@ -307,8 +307,8 @@ impl Cluster {
         let decoded = Message::decode(&message).expect("replicas send valid messages");
         let (users, liked) = match &decoded {
             Message::Delta { delta, .. } => {
-                let users = delta.entries().map(|(like, _)| like.user.as_str().to_owned());
-                let liked = delta.entries().any(|(_, value)| value.liked());
+                let users = delta.likes().map(|(like, _)| like.user.as_str().to_owned());
+                let liked = delta.likes().any(|(_, value)| value.liked());
                 (users.take(USERS_MAX).collect(), liked)
             }
             _ => (Vec::new(), true),

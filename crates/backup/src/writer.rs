@@ -1,7 +1,7 @@
 //! Encodes entries as a backup, one block at a time.
 
 use likewise_state::delta::Delta;
-use likewise_state::id::Like;
+use likewise_state::entry::Entry;
 use likewise_state::value::Value;
 use miniz_oxide::deflate::compress_to_vec;
 use sha2::{Digest, Sha256};
@@ -35,9 +35,13 @@ impl Writer {
     }
 
     /// Adds an entry. Returns the bytes of a block once it is full.
-    pub fn push(&mut self, like: Like<'_>, value: impl Into<Value>) -> Option<Vec<u8>> {
+    pub fn push<'a>(
+        &mut self,
+        entry: impl Into<Entry<'a>>,
+        value: impl Into<Value>,
+    ) -> Option<Vec<u8>> {
         let value = value.into();
-        self.block.push(like, value);
+        self.block.push(entry, value);
         self.footer.entries += 1;
         self.footer.likes += u64::from(value.liked());
         let is_full = self.block.len() >= BLOCK_ENTRIES_MAX

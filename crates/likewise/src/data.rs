@@ -149,8 +149,8 @@ fn write_backup<E>(
         Writer::begin(&Header { cluster, node, begun: now(), posts, likes, users });
     write(&first)?;
     for slot in 0..SLOTS {
-        let written = salvage.state.try_for_each_entry(slot, |like, value| {
-            match writer.push(like, value).map(|block| write(&block)) {
+        let written = salvage.state.try_for_each_entry(slot, |entry, value| {
+            match writer.push(entry, value).map(|block| write(&block)) {
                 Some(Err(error)) => ControlFlow::Break(error),
                 _ => ControlFlow::Continue(()),
             }

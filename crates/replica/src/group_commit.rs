@@ -14,8 +14,8 @@
 use std::sync::Arc;
 
 use likewise_state::delta::Delta;
+use likewise_state::entry::Entry;
 use likewise_state::entry_ref::EntryRef;
-use likewise_state::id::Like;
 use likewise_state::mistake;
 use likewise_state::value::Value;
 
@@ -104,11 +104,11 @@ impl GroupCommit {
     }
 
     /// Adds an entry to the next batch. The slot of a like must still be locked, so that its changes stay in order.
-    pub(crate) fn push(&mut self, like: Like<'_>, value: Value) {
+    pub(crate) fn push(&mut self, entry: Entry<'_>, value: Value) {
         if self.has_shared_changes() {
             self.take_shared(self.next());
         }
-        self.delta.push(like, value);
+        self.delta.push(entry, value);
         self.pushed += 1;
     }
 

@@ -18,9 +18,9 @@ use std::time::Duration;
 use likewise_state::chunk::ChunkLoader;
 use likewise_state::codec::DecodeError;
 use likewise_state::delta::Delta;
+use likewise_state::entry::Entry;
 use likewise_state::entry_ref::EntryRef;
-use likewise_state::floor;
-use likewise_state::id::{Like, PostId};
+use likewise_state::id::Like;
 use likewise_state::mistake;
 use likewise_state::state::State;
 use likewise_state::value::Value;
@@ -109,7 +109,7 @@ impl Replication {
     /// Writes what a client wants, once no write pause covers any of its posts.
     pub(crate) fn write_or_wait(&mut self, request: RequestId, writes: Writes) {
         assert!(writes.len() <= WRITES_MAX, "a request of {} writes", writes.len());
-        let slots = writes.iter().map(|(like, ..)| self.state.slot(like.post));
+        let slots = writes.iter().map(|write| self.state.slot_of(write.entry()));
         if !self.pauses.covers_any(slots, self.now()) {
             self.write(request, &writes);
         } else if self.may_pause() {
@@ -139,9 +139,8 @@ impl Replication {
         let state = self.state.clone();
         let has_older = writes.raises_floors() && self.peers.has_older();
         let memory = self.peers.memory;
-        let (outcomes, trace) = writes.merge(&state, has_older, memory, |like, value, entry| {
-            self.changed(like, value, entry)
-        });
+        let (outcomes, trace) = writes
+            .merge(&state, has_older, memory, |entry, value, at| self.changed(entry, value, at));
         state.settle();
         let batch = self.commit.next();
         self.wait_for_disk(request, Merged { outcomes, trace, batch });
@@ -189,46 +188,40 @@ impl Replication {
         trace: Option<TraceContext>,
     ) {
         let state = self.state.clone();
-        let on_change = |value, entry| self.changed(like, value, entry);
-        if state.raise_with(like, |_| Some(target), on_change).changed() {
+        if state
+            .merge_entry(like.into(), target, |entry, value, at| self.changed(entry, value, at))
+            .changed()
+        {
             trace.into_iter().for_each(|context| self.peers.trace(context));
         }
     }
 
     /// Takes what a client has changed to the disk and to every peer.
-    fn changed(&mut self, like: Like<'_>, value: Value, entry: EntryRef) {
-        if floor::is_of_user(like) {
-            // Its entry has a pseudonym in place of the id.
-            let delta = self.state.delta_of(&[entry]);
-            delta.entries().for_each(|(like, value)| self.commit_entry(like, value, entry));
+    fn changed(&mut self, entry: Entry<'_>, value: Value, at: EntryRef) {
+        if entry.post().is_none() {
             self.forget_ids_at = Some(self.now() + ERASED_ID_TIME);
-        } else {
-            self.commit_entry(like, value, entry);
         }
-        self.peers.changed(entry);
+        self.commit_entry(entry, value, at);
+        self.peers.changed(at);
     }
 
     /// Merges entries of another node. They are not sent to peers: the node that took them from a client does that.
     pub(crate) fn merge(&mut self, entries: &Delta) {
         let state = self.state.clone();
-        for (like, value) in state.prefetch(entries.entries()) {
-            let _ = state.raise_with(
-                like,
-                |_| Some(value),
-                |value, entry| {
-                    self.commit_entry(like, value, entry);
-                    self.peers.last_change = self.peers.now;
-                },
-            );
+        for (entry, value) in state.prefetch(entries.entries()) {
+            state.merge_entry(entry, value, |entry, value, at| {
+                self.commit_entry(entry, value, at);
+                self.peers.last_change = self.peers.now;
+            });
         }
         state.settle();
     }
 
-    fn commit_entry(&mut self, like: Like<'_>, value: Value, entry: EntryRef) {
+    fn commit_entry(&mut self, entry: Entry<'_>, value: Value, at: EntryRef) {
         let batch = self.commit.next();
-        self.commit.push(floor::stored(like), value);
+        self.commit.push(entry, value);
         if let Some(recent) = &mut self.recent {
-            recent.push(entry, batch);
+            recent.push(at, batch);
         }
     }
 
@@ -275,7 +268,7 @@ impl Replication {
         };
         let now = self.peers.now;
         let until = until.get_or_insert_with(|| {
-            let slots = delta.entries().map(|(like, _)| self.state.slot(like.post));
+            let slots = delta.entries().map(|(entry, _)| self.state.slot_of(entry));
             if self.pauses.covers_any(slots, now) { now + WRITE_PAUSE } else { now }
         });
         now < *until
@@ -313,10 +306,10 @@ impl Replication {
         if first {
             known.chunks = ChunkLoader::default();
         }
-        let on_change = |like: Like<'_>, value| {
-            self.commit.push(like, value);
+        let on_change = |entry: Entry<'_>, value| {
+            self.commit.push(entry, value);
             if let Some(recent) = &mut self.recent {
-                recent.slot_changed(self.state.slot_of(like), batch);
+                recent.slot_changed(self.state.slot_of(entry), batch);
             }
         };
         mistake!("chunks are not merged" => self.peers.transfer_from(node); return Ok(()));
@@ -389,10 +382,9 @@ impl Replication {
 
 /// What voters and coordinators need of replication, beyond merging and writing.
 impl Replication {
-    /// The batch that makes all of a post durable.
-    pub(crate) fn batch_of(&self, post: PostId<'_>) -> BatchId {
-        let recent = self.recent.as_ref();
-        recent.map(|recent| recent.batch_of(self.state.slot(post))).unwrap_or_default()
+    /// The batch that makes all of a slot durable.
+    pub(crate) fn batch_of(&self, slot: usize) -> BatchId {
+        self.recent.as_ref().map(|recent| recent.batch_of(slot)).unwrap_or_default()
     }
 
     /// Pauses writes to a post, so that the voters' next reports are the same.

@@ -20,8 +20,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use likewise_state::delta::Delta;
+use likewise_state::entry::Entry;
 use likewise_state::entry_ref::EntryRef;
-use likewise_state::id::Like;
 use likewise_state::mistake;
 use likewise_state::state::State;
 use likewise_state::value::Value;
@@ -88,17 +88,17 @@ impl SharedBatch {
             return None;
         }
         let (outcomes, trace) =
-            writes.merge(&self.state, false, Memory::Available, |like, value, entry| {
-                self.push(like, value, entry)
+            writes.merge(&self.state, false, Memory::Available, |entry, value, at| {
+                self.push(entry, value, at)
             });
         // All that was changed or found is in this batch at the latest.
         Some(Merged { outcomes, trace, batch: BatchId(self.next.load(Ordering::Relaxed)) })
     }
 
-    fn push(&self, like: Like<'_>, value: Value, entry: EntryRef) {
+    fn push(&self, entry: Entry<'_>, value: Value, at: EntryRef) {
         let mut changes = self.changes.lock();
-        changes.delta.push(like, value);
-        changes.entries.push(entry);
+        changes.delta.push(entry, value);
+        changes.entries.push(at);
         self.has_changes.store(true, Ordering::Relaxed);
     }
 

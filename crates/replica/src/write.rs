@@ -1,12 +1,12 @@
 //! Writes of clients and their outcomes: likes and unlikes, and entries of a backup.
 
-use likewise_state::entry_ref::EntryRef;
-use likewise_state::floor::{self, FloorChange};
-use likewise_state::id::{Like, UserId};
+use likewise_state::entry::Entry;
+use likewise_state::floor::{Deleted, Floor, FloorChange};
+use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::mistake;
 use likewise_state::packed::Packed;
-use likewise_state::state::{Deleted, State};
+use likewise_state::state::{OnChange, Raised, State};
 use likewise_state::value::{Time, Value};
 use serde::{Deserialize, Serialize};
 
@@ -23,22 +23,37 @@ mod wire;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RequestId(pub u64);
 
-/// [`Writes`] pack each write into an integer. This bit marks an entry of a backup; likes and unlikes never set it.
-const ENTRY_MARK: u64 = 1 << 60;
+/// One write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Write<'a> {
+    /// A user likes or unlikes a post.
+    Like(Like<'a>, Change),
+    /// An entry is raised to this value, as an entry of another node would do it. [`SEEN_AHEAD_MAX`] does not apply: the
+    /// length makes no claim about what a client has seen, and a restore must not skip entries of a backup.
+    Entry(Entry<'a>, Value),
+    /// A post or a user is cleared, deleted or opened, at this time in microseconds.
+    Floor(Floor<'a>, FloorChange, u64),
+}
 
-/// This bit marks a change of a floor. The next two say which one, and the lower ones are the time in microseconds.
-const FLOOR_MARK: u64 = 1 << 59;
-const CHANGE_SHIFT: u32 = 57;
-const FLOOR_CHANGES: [FloorChange; 4] =
-    [FloorChange::Clear, FloorChange::Close, FloorChange::Open, FloorChange::Raise];
+impl<'a> Write<'a> {
+    /// What the write is about.
+    pub(crate) const fn entry(self) -> Entry<'a> {
+        match self {
+            Self::Like(like, _) => Entry::Like(like),
+            Self::Entry(entry, _) => entry,
+            Self::Floor(floor, ..) => Entry::Floor(floor),
+        }
+    }
 
-/// This bit marks a like with a condition, which is in the lowest bits. Neither the others nor entries set it.
-const CONDITION_MARK: u64 = 1 << 61;
+    const fn raises_floor(self) -> bool {
+        matches!(self.entry(), Entry::Floor(_))
+    }
+}
 
-/// How one write changes a like.
+/// How a user changes a like.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Change {
-    /// A user likes or unlikes the post.
+    /// The user likes or unlikes the post.
     Action {
         action: Action,
         /// The length that the client last saw.
@@ -46,28 +61,14 @@ pub(crate) enum Change {
         /// When the user liked the post, if that is not now.
         at: Option<Time>,
     },
-    /// A user likes the post since this time, if the condition holds.
+    /// The user likes the post since this time, if the condition holds.
     Conditional { condition: Condition, at: Time },
-    /// The like is raised to this value, as an entry of another node would do it. [`SEEN_AHEAD_MAX`] does not apply: the
-    /// length makes no claim about what a client has seen, and a restore must not skip entries of a backup.
-    Entry(Value),
-    /// A post or a user is cleared, deleted or opened, at this time in microseconds.
-    Floor(FloorChange, u64),
 }
 
 impl Change {
     /// Whether it makes a user like the post.
-    pub(crate) const fn likes(self) -> bool {
+    const fn likes(self) -> bool {
         matches!(self, Self::Action { action: Action::Like, .. } | Self::Conditional { .. })
-    }
-
-    /// Whether all members must know floors before `like` may be changed so.
-    pub(crate) fn needs_floors(self, like: Like<'_>) -> bool {
-        match self {
-            Self::Floor(..) => true,
-            Self::Entry(_) => like.user == UserId::FLOOR,
-            Self::Action { .. } | Self::Conditional { .. } => false,
-        }
     }
 
     /// The target of the write at the time `now`, for a like that has the value `held`.
@@ -78,7 +79,6 @@ impl Change {
                 (Action::Like, None, Some(at))
             }
             Self::Conditional { .. } => return Ok(held),
-            Self::Entry(_) | Self::Floor(..) => unreachable!("neither is a like of a client"),
         };
         let length = target(held.length(), action, seen)?;
         if length > held.length() {
@@ -146,30 +146,33 @@ impl Writes {
         seen: Option<CausalLength>,
         at: Option<Time>,
     ) {
-        let seen = seen.map_or(0, |seen| seen.value() + 1);
-        self.packed.push(like, seen << 1 | u64::from(action == Action::Like), at);
+        self.add(Write::Like(like, Change::Action { action, seen, at }));
     }
 
     /// Appends a like that the user gave at the time `at`, or a correction of its time. It changes nothing if the
     /// condition does not hold at this node when the write is merged.
     pub fn push_if(&mut self, condition: Condition, like: Like<'_>, at: Time) {
-        self.packed.push(like, CONDITION_MARK | condition.to_bits(), Some(at));
+        self.add(Write::Like(like, Change::Conditional { condition, at }));
     }
 
-    /// Appends an entry of a backup: raises a like to `value`, unless it has a greater one already.
+    /// Appends an entry of a backup: raises a like or a floor to `value`, unless it has a greater one already.
     ///
     /// It can be refused with [`Refusal::MemoryFull`], and a floor with [`Refusal::OlderMembers`].
-    pub fn push_entry(&mut self, like: Like<'_>, value: Value) {
-        self.raises_floors |= like.user == UserId::FLOOR || floor::is_of_user(like);
-        self.packed.push(like, ENTRY_MARK | value.length().value(), value.at());
+    pub fn push_entry<'a>(&mut self, entry: impl Into<Entry<'a>>, value: Value) {
+        self.add(Write::Entry(entry.into(), value));
     }
 
     /// Appends a change of a [floor](likewise_state::floor): clears, deletes or opens a post or a user. `now` is in
     /// microseconds since 1970.
-    pub fn push_floor(&mut self, floor: Like<'_>, change: FloorChange, now: u64) {
-        self.raises_floors = true;
-        let now = now.min(CausalLength::MAX.value());
-        self.packed.push(floor, FLOOR_MARK | (change as u64) << CHANGE_SHIFT | now, None);
+    pub fn push_floor(&mut self, floor: Floor<'_>, change: FloorChange, now: u64) {
+        self.add(Write::Floor(floor, change, now));
+    }
+
+    #[inline]
+    fn add(&mut self, write: Write<'_>) {
+        self.raises_floors |= write.raises_floor();
+        let (entry, number, at) = write.encode();
+        self.packed.push(entry, number, at);
     }
 
     /// The number of writes.
@@ -193,13 +196,8 @@ impl Writes {
     /// Whether it does no harm to do them twice, whatever happens in between.
     #[must_use]
     pub fn are_repeatable(&self) -> bool {
-        self.iter().all(|(_, change)| {
-            matches!(
-                change,
-                Change::Action { seen: Some(_), .. }
-                    | Change::Entry(_)
-                    | Change::Floor(FloorChange::Raise, _)
-            )
+        self.iter().all(|write| {
+            matches!(write, Write::Like(_, Change::Action { seen: Some(_), .. }) | Write::Entry(..))
         })
     }
 
@@ -208,7 +206,7 @@ impl Writes {
         self.raises_floors
     }
 
-    /// Merges the writes into a state, and calls `on_change` for each change as [`State::raise_with`] does. Changes of
+    /// Merges the writes into a state, and reports each change. Changes of
     /// floors are refused if there are older members. Returns the outcomes, and the trace context if anything has changed.
     ///
     /// This is all that a write of a client does to the state, on whichever thread it is merged.
@@ -217,78 +215,66 @@ impl Writes {
         state: &State,
         has_older: bool,
         memory: Memory,
-        mut on_change: impl FnMut(Like<'_>, Value, EntryRef),
+        mut on_change: impl OnChange,
     ) -> (Vec<Outcome>, Option<TraceContext>) {
-        let (mut outcomes, mut has_changed) = (Vec::with_capacity(self.len()), false);
-        for (like, change) in state.prefetch(self.iter()) {
-            let mut refusal = None;
-            let mut on_change = |value, entry| on_change(like, value, entry);
-            let raised = match change {
-                _ if has_older && change.needs_floors(like) => {
-                    outcomes.push(Err(Refusal::OlderMembers));
-                    continue;
+        let mut outcomes = Vec::with_capacity(self.len());
+        let mut has_changed = false;
+        let packed = self.packed.iter().map(|(entry, number, at)| (entry, (number, at)));
+        for (entry, (number, at)) in state.prefetch(packed) {
+            let write = Write::decode((entry, number, at)).expect("the writes were checked");
+            let raised = match write {
+                Write::Like(like, change) => {
+                    self.merge_like(state, like, change, memory, &mut on_change)
                 }
-                _ if memory == Memory::Exhausted && change.needs_floors(like) => {
-                    outcomes.push(Err(Refusal::MemoryFull));
-                    continue;
+                _ if write.raises_floor() && has_older => Err(Refusal::OlderMembers),
+                _ if write.raises_floor() && memory == Memory::Exhausted => {
+                    Err(Refusal::MemoryFull)
                 }
-                Change::Floor(change, now) => {
-                    let raised = state.change_floor(like, change, now);
-                    raised.entry.into_iter().for_each(|entry| on_change(raised.after, entry));
-                    raised
+                Write::Entry(Entry::Like(like), value)
+                    if memory != Memory::Available
+                        && memory.admit(state.value(like), value).is_err() =>
+                {
+                    Err(Refusal::MemoryFull)
                 }
-                Change::Entry(floor) if change.needs_floors(like) => {
-                    state.raise_with(like, |_| Some(floor), on_change)
-                }
-                Change::Entry(value) => {
-                    let target =
-                        |held| memory.admit(held, value).map_err(|why| refusal = Some(why)).ok();
-                    state.raise_with(like, target, on_change)
-                }
-                Change::Action { .. } | Change::Conditional { .. } => {
-                    let target = |held| {
-                        let target = change.target(held, self.now);
-                        target
-                            .and_then(|target| memory.admit(held, target))
-                            .map_err(|why| refusal = Some(why))
-                            .ok()
-                    };
-                    state.write_with(like, target, on_change)
+                Write::Entry(entry, value) => Ok(state.merge_entry(entry, value, &mut on_change)),
+                Write::Floor(floor, change, now) => {
+                    Ok(state.change_floor_with(floor, change, now, &mut on_change))
                 }
             };
-            if let Some(deleted) = raised.deleted.filter(|_| change.likes()) {
-                refusal = refusal.or_else(|| Some(deleted.into()));
-            }
-            has_changed |= raised.changed();
-            let written = Written {
+            has_changed |= raised.is_ok_and(Raised::changed);
+            outcomes.push(raised.map(|raised| Written {
                 value: raised.after,
                 changed: raised.changed(),
                 is_new: !raised.before.liked() && raised.after.liked(),
                 likes: raised.likes,
-            };
-            outcomes.push(refusal.map_or(Ok(written), Err));
+            }));
         }
-        (outcomes, self.trace.filter(|_| has_changed))
+        (outcomes, if has_changed { self.trace } else { None })
+    }
+
+    fn merge_like(
+        &self,
+        state: &State,
+        like: Like<'_>,
+        change: Change,
+        memory: Memory,
+        on_change: impl OnChange,
+    ) -> Result<Raised, Refusal> {
+        let mut refusal = None;
+        let target = |held| {
+            let target = change.target(held, self.now).and_then(|it| memory.admit(held, it));
+            target.map_err(|why| refusal = Some(why)).ok()
+        };
+        let raised = state.write_with(like, target, on_change);
+        match raised.deleted {
+            Some(deleted) if change.likes() => Err(deleted.into()),
+            _ => refusal.map_or(Ok(raised), Err),
+        }
     }
 
     /// The writes, in the order in which they were pushed.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (Like<'_>, Change)> {
-        self.packed.iter().map(|(like, number, at)| {
-            if let Some(at) = at.filter(|_| number & CONDITION_MARK != 0) {
-                let condition = Condition::from_bits(number);
-                return (like, Change::Conditional { condition, at });
-            }
-            let length = |number: u64| CausalLength::new(number).expect("only lengths are pushed");
-            if number & ENTRY_MARK != 0 {
-                return (like, Change::Entry(Value::new(length(number ^ ENTRY_MARK), at)));
-            }
-            if number & FLOOR_MARK != 0 {
-                let change = FLOOR_CHANGES[(number >> CHANGE_SHIFT & 3) as usize];
-                return (like, Change::Floor(change, number & CausalLength::MAX.value()));
-            }
-            let action = if number & 1 == 1 { Action::Like } else { Action::Unlike };
-            (like, Change::Action { action, seen: (number >> 1).checked_sub(1).map(length), at })
-        })
+    pub(crate) fn iter(&self) -> impl Iterator<Item = Write<'_>> {
+        self.packed.iter().map(|item| Write::decode(item).expect("the writes were checked"))
     }
 }
 
@@ -318,7 +304,7 @@ pub struct Written {
     pub changed: bool,
     /// Whether the user likes the post since this write, and not only since another time.
     pub is_new: bool,
-    /// How many users like the post now.
+    /// How many users like the post now. For the floor of a user, how many likes it has removed.
     pub likes: u64,
 }
 

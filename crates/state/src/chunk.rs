@@ -19,7 +19,8 @@
 use std::collections::BTreeMap;
 
 use crate::codec::{DecodeCause, DecodeError, Format, Reader, put_kind, put_varint};
-use crate::id::{ID_BYTES_MAX, Kind, Like, PostId, UserId};
+use crate::entry::Entry;
+use crate::id::{ID_BYTES_MAX, Kind, PostId, UserId};
 use crate::interner::UserIndex;
 use crate::length::CausalLength;
 use crate::mistake;
@@ -107,8 +108,10 @@ impl ChunkWriter {
         let mut full = Vec::new();
         // Floors first, because they cover likes in all slots.
         for (pseudonym, floor) in state.copy_user_floors(slot) {
-            let entry = [(UserIndex::FLOOR, floor.into())];
-            pseudonym.with_entry(|like| self.group(state, like.post, like.kind, &entry));
+            pseudonym.with_entry(None, |entry| {
+                let (post, kind, _) = entry.encode();
+                self.group(state, post, kind, &[(UserIndex::FLOOR, floor.into())]);
+            });
             full.extend(self.take_if_full());
         }
         let posts = state.copy_slot(slot);
@@ -201,8 +204,8 @@ impl ChunkWriter {
 #[derive(Default)]
 pub struct ChunkLoader {
     users: Vec<UserIndex>,
-    /// The users who are [`UserIndex::ERASED`], by number in the stream.
-    erased: BTreeMap<usize, Box<str>>,
+    /// The ids that are [`UserIndex::UNNUMBERED`], by number in the stream: erased users, and the empty id of floors.
+    unnumbered: BTreeMap<usize, Box<str>>,
 }
 
 /// A chunk whose new users have been added to the state.
@@ -228,15 +231,10 @@ impl ChunkLoader {
         &mut self,
         state: &State,
         chunk: &[u8],
-        mut on_new: impl FnMut(Like<'_>, Value),
+        mut on_new: impl FnMut(Entry<'_>, Value),
     ) -> Result<usize, DecodeError> {
         let chunk = self.resolve(state, chunk)?;
-        let merged = self.merge_with(state, &chunk, |post, kind, user, value| {
-            let _ = state.users.with_text(user, |user| {
-                let user = UserId::of_entry(user).expect("only valid ids are interned");
-                on_new(Like { post, kind, user }, value);
-            });
-        });
+        let merged = self.merge_with(state, &chunk, Some(&mut on_new));
         state.settle();
         merged
     }
@@ -254,10 +252,9 @@ impl ChunkLoader {
         mistake!("each chunk starts with an empty user table" => self.users.clear());
         for _ in 0..reader.varint()? {
             let id = reader.user()?;
-            // An erased user gets a number only after a return: see `read_group`.
-            if state.is_erased(id) {
-                self.erased.insert(self.users.len(), id.as_str().into());
-                self.users.push(UserIndex::ERASED);
+            if id == UserId::FLOOR || state.is_erased(id) {
+                self.unnumbered.insert(self.users.len(), id.as_str().into());
+                self.users.push(UserIndex::UNNUMBERED);
             } else {
                 self.users.push(state.user_to_insert(id));
             }
@@ -271,55 +268,66 @@ impl ChunkLoader {
     /// # Errors
     /// Those of [`Self::load`].
     pub fn merge(&self, state: &State, chunk: &ResolvedChunk<'_>) -> Result<usize, DecodeError> {
-        self.merge_with(state, chunk, |_, _, _, _| {})
+        self.merge_with(state, chunk, None)
     }
 
     fn merge_with(
         &self,
         state: &State,
         ResolvedChunk(format, reader): &ResolvedChunk<'_>,
-        mut on_new: impl FnMut(PostId<'_>, Kind<'_>, UserIndex, Value),
+        mut on_new: Option<OnNew<'_>>,
     ) -> Result<usize, DecodeError> {
-        let (mut reader, mut entries, mut group) = (reader.clone(), 0, Vec::new());
+        let mut reader = reader.clone();
+        let mut entries = 0;
+        let mut likes = Vec::new();
         while !reader.is_at_end() {
             let len = reader.varint()?;
             let (post, kind) = (reader.post(len)?, reader.kind()?);
-            self.read_group(state, *format, &mut reader, &mut group)?;
-            entries += group.len();
-            state.merge_post(post, kind, &group, |user, value| on_new(post, kind, user, value));
+            likes.clear();
+            entries += read_group(*format, &mut reader, |number, value| {
+                let known = usize::try_from(number).ok().and_then(|at| self.users.get(at));
+                let user = *known.ok_or(DecodeCause::UnknownUser(number))?;
+                if user != UserIndex::UNNUMBERED {
+                    likes.push((user, value));
+                } else if let Some(id) = self.unnumbered.get(&(number as usize)) {
+                    state.merge_entry(Entry::stored(post, kind, id), value, |entry, value, _| {
+                        if let Some(on_new) = &mut on_new {
+                            on_new(entry, value);
+                        }
+                    });
+                }
+                Ok(())
+            })?;
+            state.merge_post(post, kind, &mut likes, |user, value| {
+                if let Some(on_new) = &mut on_new {
+                    state.users.with_text(user, |id| on_new(Entry::stored(post, kind, id), value));
+                }
+            });
         }
         Ok(entries)
     }
+}
 
-    fn read_group(
-        &self,
-        state: &State,
-        format: Format,
-        reader: &mut Reader<'_>,
-        group: &mut Vec<(UserIndex, Value)>,
-    ) -> Result<(), DecodeError> {
-        group.clear();
-        let (len, has_times) = match (format, reader.varint()?) {
-            (Format::V1, len) => (len, false),
-            (Format::V2, len) => (len >> 1, len & 1 == 1),
-        };
-        let mut number = 0u64;
-        for _ in 0..len {
-            let head = reader.varint()?;
-            number = number.saturating_add(head >> 1);
-            let known = usize::try_from(number).ok().and_then(|at| self.users.get(at));
-            let user = *known.ok_or_else(|| reader.error(DecodeCause::UnknownUser(number)))?;
-            let length = if head & 1 == 1 { reader.length()? } else { CausalLength::LIKED_ONCE };
-            let at = if has_times && length.liked() { reader.time()? } else { None };
-            if user != UserIndex::ERASED {
-                group.push((user, Value::new(length, at)));
-            } else if let Some(id) = self.erased.get(&(number as usize)) {
-                let id = UserId::new(id).expect("it was checked when it came in");
-                if length > state.user_floor(id) {
-                    group.push((state.user_to_insert(id), Value::new(length, at)));
-                }
-            }
-        }
-        Ok(())
+/// Is told of the entries that have changed the state. It is optional because looking up their ids takes time.
+type OnNew<'a> = &'a mut dyn FnMut(Entry<'_>, Value);
+
+/// Reads the entries of a group, each as the number of its user and its value. Returns how many there are.
+fn read_group(
+    format: Format,
+    reader: &mut Reader<'_>,
+    mut visit: impl FnMut(u64, Value) -> Result<(), DecodeCause>,
+) -> Result<usize, DecodeError> {
+    let (len, has_times) = match (format, reader.varint()?) {
+        (Format::V1, len) => (len, false),
+        (Format::V2, len) => (len >> 1, len & 1 == 1),
+    };
+    let mut number = 0u64;
+    for _ in 0..len {
+        let head = reader.varint()?;
+        number = number.saturating_add(head >> 1);
+        let length = if head & 1 == 1 { reader.length()? } else { CausalLength::LIKED_ONCE };
+        let at = if has_times && length.liked() { reader.time()? } else { None };
+        visit(number, Value::new(length, at)).map_err(|cause| reader.error(cause))?;
     }
+    Ok(len as usize)
 }

@@ -4,88 +4,76 @@ use std::sync::atomic::Ordering;
 
 use crate::delta::Delta;
 use crate::digest::{Digest, Digests, PostHasher};
+use crate::entry::Entry;
 use crate::entry_ref::EntryRef;
-use crate::floor::FloorChange;
-use crate::id::{Kind, Like, PostId};
+use crate::floor::{Floor, FloorChange, Floors};
+use crate::id::{Like, PostId, UserId};
 use crate::interner::UserIndex;
 use crate::length::CausalLength;
 use crate::mistake;
 use crate::short_id::TextBuffer;
 use crate::slot::{PostKey, Slot};
-use crate::state::{Deleted, Raised, State};
+use crate::state::{OnChange, Raised, State};
 use crate::user_posts::PostRef;
 use crate::value::Value;
 
 impl State {
-    /// Clears, deletes or opens what this [floor](crate::floor) covers. `now` is in microseconds since 1970. O(likes of
-    /// the post).
-    pub fn change_floor(&self, floor: Like<'_>, change: FloorChange, now: u64) -> Raised {
-        if floor.kind == Kind::USER_FLOOR {
-            return self.change_user_floor(floor.user, change, now);
-        }
-        self.raise_floor(floor, |own, known| change.target(own, known, now))
+    /// Clears, deletes or opens what a floor covers. `now` is in microseconds since 1970. O(likes that it covers).
+    pub fn change_floor(&self, floor: Floor<'_>, change: FloorChange, now: u64) -> Raised {
+        self.change_floor_with(floor, change, now, |_, _, _| {})
     }
 
-    /// Whether the post or the user of a like is deleted.
+    /// Like [`Self::change_floor`], and reports the change.
+    pub fn change_floor_with(
+        &self,
+        floor: Floor<'_>,
+        change: FloorChange,
+        now: u64,
+        on_change: impl OnChange,
+    ) -> Raised {
+        self.raise_floor(floor, |own, known| change.target(floor, own, known, now), on_change)
+    }
+
+    /// The floors that cover a like. O(1).
     #[must_use]
-    pub fn deleted(&self, like: Like<'_>) -> Option<Deleted> {
+    pub fn floors_of(&self, like: Like<'_>) -> Floors {
         if !self.has_floors() {
-            return None;
+            return Floors::default();
         }
         let (key, slot) = self.key(like.post, like.kind);
-        match self.is_erased(like.user) {
-            true => Some(Deleted::User),
-            false if self.slots[slot].read().is_closed(&key, &self.codec) => Some(Deleted::Post),
-            false => None,
-        }
+        let floors = self.slots[slot].read().floors(&key, &self.codec);
+        Floors { user: self.user_floor(like.user), ..floors }
     }
 
-    /// The length under which all likes of a post and a kind are void.
+    /// The floors of a slot. O(floors).
     #[must_use]
-    pub fn floor(&self, post: PostId<'_>, kind: Kind<'_>) -> CausalLength {
-        if !self.has_floors() {
-            return CausalLength::UNTOUCHED;
-        }
-        let (key, slot) = self.key(post, kind);
-        self.slots[slot].read().floor(&key, &self.codec)
-    }
-
-    /// The floors of a slot: post, kind and floor. O(floors).
-    #[must_use]
-    pub fn floors(&self, slot: usize) -> Vec<(String, String, Value)> {
-        let owned = |post: PostId<'_>, kind: Kind<'_>, floor: CausalLength| {
-            (post.as_str().to_owned(), kind.as_str().to_owned(), floor.into())
-        };
-        let mut floors = Vec::new();
-        for (pseudonym, floor) in self.copy_user_floors(slot) {
-            floors.push(pseudonym.with_entry(|like| owned(like.post, like.kind, floor)));
+    pub fn floors(&self, slot: usize) -> Delta {
+        let mut floors = Delta::default();
+        for (pseudonym, length) in self.copy_user_floors(slot) {
+            pseudonym.with_entry(None, |entry| floors.push(entry, length));
         }
         let slot = self.slots[slot].read();
         let mut buffer = TextBuffer::default();
-        floors.extend(slot.posts.likers.floors().map(|(number, floor)| {
+        for (number, length) in slot.posts.likers.floors() {
             let (post, kind) = slot.posts.ids(number, &self.codec, &mut buffer);
-            owned(post, kind, floor)
-        }));
+            floors.push(Entry::decode(post, kind, UserId::FLOOR), length);
+        }
         floors
     }
 
     /// The entries of a floor, for nodes that have not heard of it.
     #[must_use]
-    pub fn floor_entries(&self, floor: Like<'_>) -> Delta {
-        if floor.kind == Kind::USER_FLOOR {
-            return self.user_floor_entries(floor.user);
+    pub fn floor_entries(&self, floor: Floor<'_>) -> Delta {
+        if let Floor::User(user) = floor {
+            return self.user_floor_entries(user);
         }
-        let (key, slot) = self.key(floor.post, floor.kind);
-        let slot = self.slots[slot].read();
-        let own = slot.find(&key, &self.codec).map(|post| slot.posts.likers.floor(post));
-        let mut entries = Delta::default();
-        if let Some(own) = own.filter(|&own| own != CausalLength::UNTOUCHED) {
-            entries.push(floor, own);
-        }
-        entries
+        let (post, kind, _) = Entry::from(floor).encode();
+        let (key, slot) = self.key(post, kind);
+        let holder = self.slots[slot].read().find(&key, &self.codec);
+        self.delta_of(holder.map(|it| EntryRef::new(slot, it, UserIndex::FLOOR)).as_slice())
     }
 
-    /// Whether any post or user was ever cleared or deleted. Nodes of the first release don't know floors.
+    /// Whether any post or user was ever cleared or deleted. Release 0.1.0 knows no floors.
     #[must_use]
     pub fn has_floors(&self) -> bool {
         self.has_floors.load(Ordering::Relaxed)
@@ -94,10 +82,27 @@ impl State {
     /// Raises a floor to `target(floor, greatest length under it)`, and drops the entries under it.
     pub(crate) fn raise_floor(
         &self,
-        floor: Like<'_>,
+        floor: Floor<'_>,
+        target: impl FnOnce(CausalLength, CausalLength) -> Option<CausalLength>,
+        mut on_change: impl OnChange,
+    ) -> Raised {
+        if floor.post().is_none() {
+            return self.raise_user_floor(floor, target, on_change);
+        }
+        let raised = self.raise_post_floor(floor, target);
+        if let Some(entry) = raised.entry {
+            on_change(floor.into(), raised.after, entry);
+        }
+        raised
+    }
+
+    fn raise_post_floor(
+        &self,
+        floor: Floor<'_>,
         target: impl FnOnce(CausalLength, CausalLength) -> Option<CausalLength>,
     ) -> Raised {
-        let (key, number) = self.key_to_insert(floor.post, floor.kind);
+        let (post, kind, _) = Entry::from(floor).encode();
+        let (key, number) = self.key_to_insert(post, kind);
         let mut slot = self.slots[number].write();
         let slot = &mut *slot;
         let found = slot.find(&key, &self.codec);
@@ -113,7 +118,7 @@ impl State {
         };
         self.has_floors.store(true, Ordering::Relaxed);
         let holder = found.unwrap_or_else(|| slot.insert(&key, &self.codec));
-        let hasher = PostHasher::new(&self.keys.digest, floor.post, floor.kind);
+        let hasher = PostHasher::new(&self.keys.digest, post, kind);
         let change = hasher.digests(b"", to.into()) - hasher.digests(b"", own.into());
         slot.digests += change;
         let hash = |user, value| self.entry_digests(&hasher, user, value).lengths;
@@ -152,9 +157,10 @@ impl State {
         }
         let of_users = self.user_floors.read().digests.lengths;
         let own = slot.find(key, &self.codec);
-        let others = slot.floors(key, &self.codec).filter(|&(_, holder)| Some(holder) != own);
+        let others = slot.floor_holders(key, &self.codec).into_iter().filter(|&it| it != own);
         let mut buffer = TextBuffer::default();
-        let of_post = others.map(|(floor, holder)| {
+        let of_post = others.flatten().map(|holder| {
+            let floor = slot.posts.likers.floor(holder);
             let (_, kind) = slot.posts.ids(holder, &self.codec, &mut buffer);
             PostHasher::new(&self.keys.digest, post, kind).digests(b"", floor.into()).lengths
         });

@@ -6,22 +6,23 @@
 use std::borrow::Cow;
 
 use crate::codec::{DecodeError, Format};
+use crate::entry::Entry;
 use crate::id::Like;
 use crate::length::CausalLength;
 use crate::mistake;
 use crate::packed::Packed;
 use crate::value::Value;
 
-/// A list of (like, value). A like can occur more than once.
+/// A list of (entry, value). An entry can occur more than once.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Delta(Packed);
 
 impl Delta {
     /// Appends an entry.
-    pub fn push(&mut self, like: Like<'_>, value: impl Into<Value>) {
+    pub fn push<'a>(&mut self, entry: impl Into<Entry<'a>>, value: impl Into<Value>) {
         let value = value.into();
         debug_assert!(value != Value::default(), "an untouched like is not a change");
-        self.0.push(like, value.length().value(), value.at());
+        self.0.push(entry.into(), value.length().value(), value.at());
     }
 
     /// Appends all entries of another delta, which is left empty. O(bytes), or O(1) if this one is empty.
@@ -41,7 +42,7 @@ impl Delta {
             return Cow::Borrowed(self);
         }
         let mut delta = Self(Packed::new(format));
-        self.entries().for_each(|(like, value)| delta.push(like, value));
+        self.entries().for_each(|(entry, value)| delta.push(entry, value));
         Cow::Owned(delta)
     }
 
@@ -73,12 +74,15 @@ impl Delta {
     }
 
     /// The entries, in the order in which they were pushed.
-    pub fn entries(&self) -> impl Iterator<Item = (Like<'_>, Value)> {
-        self.0.iter().map(|(like, n, at)| {
-            (
-                like,
-                Value::new(CausalLength::new(n).expect("only lengths are pushed or decoded"), at),
-            )
+    pub fn entries(&self) -> impl Iterator<Item = (Entry<'_>, Value)> {
+        self.0.iter().map(|(entry, number, at)| {
+            let length = CausalLength::new(number).expect("only lengths are pushed or decoded");
+            (entry, Value::new(length, at))
         })
+    }
+
+    /// The same without floors.
+    pub fn likes(&self) -> impl Iterator<Item = (Like<'_>, Value)> {
+        self.entries().filter_map(|(entry, value)| Some((entry.like()?, value)))
     }
 }

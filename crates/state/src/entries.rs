@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::{Like, UserId};
+use crate::entry::Entry;
 use crate::interner::UserIndex;
 use crate::short_id::TextBuffer;
 use crate::slot::{Posts, SLOTS};
@@ -29,16 +29,16 @@ impl Position {
 }
 
 impl State {
-    /// All entries of a slot: post, kind, user and value. O(entries).
+    /// All entries of a slot: post, kind and user as formats [encode](crate::entry) them, and the value. O(entries).
     #[must_use]
     pub fn entries(&self, slot: usize) -> Vec<(String, String, String, Value)> {
         let mut entries = Vec::new();
-        let _: ControlFlow<()> =
-            self.try_for_each_entry(slot, |Like { post, kind, user }, value| {
-                let [post, kind, user] = [post.as_str(), kind.as_str(), user.as_str()];
-                entries.push((post.to_owned(), kind.to_owned(), user.to_owned(), value));
-                ControlFlow::Continue(())
-            });
+        let _: ControlFlow<()> = self.try_for_each_entry(slot, |entry, value| {
+            let (post, kind, user) = entry.encode();
+            let [post, kind, user] = [post.as_str(), kind.as_str(), user.as_str()];
+            entries.push((post.to_owned(), kind.to_owned(), user.to_owned(), value));
+            ControlFlow::Continue(())
+        });
         entries
     }
 
@@ -47,10 +47,10 @@ impl State {
     pub fn try_for_each_entry<B>(
         &self,
         slot: usize,
-        mut visit: impl FnMut(Like<'_>, Value) -> ControlFlow<B>,
+        mut visit: impl FnMut(Entry<'_>, Value) -> ControlFlow<B>,
     ) -> ControlFlow<B> {
         for (pseudonym, floor) in self.copy_user_floors(slot) {
-            pseudonym.with_entry(|like| visit(like, floor.into()))?;
+            pseudonym.with_entry(None, |entry| visit(entry, floor.into()))?;
         }
         let posts = self.copy_slot(slot);
         let (mut text, mut buffer) = (String::new(), TextBuffer::default());
@@ -63,8 +63,7 @@ impl State {
                     // Erased since the copy.
                     continue;
                 }
-                let user = UserId::of_entry(&text).expect("only valid ids are interned");
-                visit(Like { post, kind, user }, value)?;
+                visit(Entry::stored(post, kind, &text), value)?;
             }
         }
         ControlFlow::Continue(())
@@ -77,7 +76,7 @@ impl State {
         &self,
         from: Position,
         only_floors: bool,
-        mut visit: impl FnMut(Like<'_>, Value) -> ControlFlow<()>,
+        mut visit: impl FnMut(Entry<'_>, Value) -> ControlFlow<()>,
     ) -> Option<Position> {
         let (mut text, mut buffer) = (String::new(), TextBuffer::default());
         let mut first = from;
@@ -102,12 +101,7 @@ impl State {
                         // Erased since the copy.
                         continue;
                     }
-                    let like = Like {
-                        post,
-                        kind,
-                        user: UserId::of_entry(&text).expect("only valid ids are interned"),
-                    };
-                    if visit(like, value).is_break() {
+                    if visit(Entry::stored(post, kind, &text), value).is_break() {
                         return Some(Position { slot, post: number, after: Some(user.0) });
                     }
                 }

@@ -9,8 +9,9 @@ use std::ops::Range;
 use crate::codec::Format;
 use crate::delta::Delta;
 use crate::digest::PostHasher;
+use crate::entry::Entry;
 use crate::erasure::USER_FLOORS_SLOT;
-use crate::id::{Kind, Like, PostId, UserId};
+use crate::id::{Kind, PostId, UserId};
 use crate::interner::UserIndex;
 use crate::short_id::TextBuffer;
 use crate::state::State;
@@ -93,8 +94,8 @@ impl State {
                     let (pseudonym, floor) = floors.get(entry.user.0);
                     // With the id, other nodes find the user without comparing all of them.
                     let id = floors.ids.get(&entry.user.0);
-                    let user = id.and_then(|id| UserId::new(id).ok()).unwrap_or(UserId::FLOOR);
-                    pseudonym.with_entry(|like| delta.push(Like { user, ..like }, floor));
+                    let user = id.and_then(|id| UserId::new(id).ok());
+                    pseudonym.with_entry(user, |entry| delta.push(entry, floor));
                     continue;
                 }
                 let (post, kind) = posts.ids(entry.post, &self.codec, &mut buffer);
@@ -104,8 +105,7 @@ impl State {
                     continue;
                 }
                 self.users.with_text(entry.user, |user| {
-                    let user = UserId::of_entry(user).expect("only valid ids are interned");
-                    delta.push(Like { post, kind, user }, value);
+                    delta.push(Entry::stored(post, kind, user), value);
                 });
             }
         }
@@ -155,8 +155,8 @@ impl State {
         let (key, number) = self.key(post, kind);
         let slot = self.slots[number].read();
         let post = slot.find(&key, &self.codec);
-        let floors = slot.floors(&key, &self.codec).filter(|&(_, holder)| Some(holder) != post);
-        let floors = floors.map(|(_, holder)| EntryRef::new(number, holder, UserIndex::FLOOR));
+        let floors = slot.floor_holders(&key, &self.codec).into_iter().filter(|&it| it != post);
+        let floors = floors.flatten().map(|holder| EntryRef::new(number, holder, UserIndex::FLOOR));
         let of_users: Vec<u32> = self.user_floors.read().recent().collect();
         let floors = floors.chain(of_users.into_iter().map(EntryRef::of_user_floor));
         let Some(post) = post else { return floors.collect() };

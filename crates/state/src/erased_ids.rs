@@ -7,6 +7,8 @@
 use std::sync::atomic::Ordering;
 
 use crate::delta::Delta;
+use crate::entry::Entry;
+use crate::floor::Floor;
 use crate::id::UserId;
 use crate::state::State;
 use crate::user_floors::Pseudonym;
@@ -107,7 +109,8 @@ impl State {
     pub(crate) fn load_clean_snapshots(&self, entries: &Delta, snapshots: &[u64]) {
         let mut floors = self.user_floors.write();
         for ((entry, _), &snapshot) in entries.entries().zip(snapshots) {
-            let pseudonym = Pseudonym::parse(entry.post.as_str());
+            let Entry::Floor(Floor::Pseudonym(text, _)) = entry else { continue };
+            let pseudonym = Pseudonym::parse(text.0.as_str());
             if let Some(floor) = pseudonym.and_then(|pseudonym| floors.find(pseudonym)) {
                 floors.clean.of_floors[floor as usize] = snapshot;
             }

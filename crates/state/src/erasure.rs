@@ -12,23 +12,20 @@ use crate::codec::Format;
 use crate::delta::Delta;
 use crate::digest::{Digest, Digests, PostHasher};
 use crate::entry_ref::EntryRef;
-use crate::floor::{FloorChange, is_closed};
-use crate::id::{Like, UserId};
+use crate::floor::{Floor, Floors, is_closed};
+use crate::id::UserId;
 use crate::interner::UserIndex;
 use crate::length::CausalLength;
 use crate::mistake;
 use crate::short_id::TextBuffer;
 use crate::slot::Slot;
-use crate::state::{Raised, State};
+use crate::state::{OnChange, Raised, State};
 use crate::user_floors::{Pseudonym, PseudonymKey};
 use crate::user_posts::PostRef;
 use crate::value::Value;
 
 /// The slot whose digest and entries include the floors of users.
 pub const USER_FLOORS_SLOT: usize = 0;
-
-/// An erasure covers likes of nodes whose clocks are up to a minute ahead, in microseconds.
-const CLOCKS_AHEAD: u64 = 60_000_000;
 
 /// As long as it exists, no floor of a user is raised.
 #[must_use]
@@ -73,58 +70,60 @@ impl State {
         self.has_user_floors.load(Ordering::Relaxed)
     }
 
-    /// Clears, erases or opens a user. [`Raised::likes`] is the number of likes that this removed. O(likes of the user).
-    pub(crate) fn change_user_floor(
+    /// Raises the floor of a user. Without an id, [`Self::settle`] removes the likes under it. O(likes of the user).
+    pub(crate) fn raise_user_floor(
         &self,
-        user: UserId<'_>,
-        change: FloorChange,
-        now: u64,
+        floor: Floor<'_>,
+        target: impl FnOnce(CausalLength, CausalLength) -> Option<CausalLength>,
+        mut on_change: impl OnChange,
     ) -> Raised {
         let _alone = self.user_floors_change.write();
-        let before = self.user_floor(user);
-        let index = self.users.find(&self.users.key(user.as_str()));
-        let now = if change == FloorChange::Close { now + CLOCKS_AHEAD } else { now };
-        let known = index.map_or(CausalLength::UNTOUCHED, |index| self.longest_like(index));
-        // A node that had not heard of an erasure can have taken a like above its floor. Then it is repeated.
-        let is_left = change == FloorChange::Close && known > before;
-        let own = if is_left { CausalLength::UNTOUCHED } else { before };
-        let Some(to) = change.target(own, known, now) else {
-            return Raised::unchanged(before.into(), 0);
+        let Some((pseudonym, user)) = self.pseudonym(floor) else {
+            return Raised::unchanged(Value::default(), 0);
         };
-        let new_key = PseudonymKey(self.keys.table.derive(b"pseudonyms"));
-        let pseudonym = self.user_floors.read().pseudonym(user.as_str(), new_key);
-        let Some(number) = self.raise_pseudonym(pseudonym, to, true) else {
-            return Raised::unchanged(before.into(), 0);
+        let index = user.and_then(|user| self.users.find(&self.users.key(user.as_str())));
+        // A request is about all floors of the user. The entry of a pseudonym is merged even if another one is higher.
+        let (before, known) = match floor {
+            Floor::User(user) => (self.user_floor(user), index.map(|it| self.longest_like(it))),
+            _ => (CausalLength::UNTOUCHED, None),
         };
-        let likes = index.map_or(0, |index| self.drop_likes(index, to));
-        self.settled(&[number]);
-        self.user_floors.write().ids.insert(number, user.as_str().to_owned());
-        let entry = Some(EntryRef::of_user_floor(number));
-        Raised { entry, after: to.into(), ..Raised::unchanged(before.into(), likes) }
+        let mut raised = Raised::unchanged(before.into(), 0);
+        let Some(to) = target(before, known.unwrap_or_default()).filter(|&to| to > before) else {
+            return raised;
+        };
+        let Some(number) = self.raise_pseudonym(pseudonym, to, user.is_some()) else {
+            return raised;
+        };
+        if let Some(user) = user {
+            raised.likes = index.map_or(0, |index| self.drop_likes(index, self.user_floor(user)));
+            self.settled(&[number]);
+        }
+        if let Floor::User(user) = floor {
+            self.user_floors.write().ids.insert(number, user.as_str().to_owned());
+        }
+        let entry = EntryRef::of_user_floor(number);
+        pseudonym.with_entry(None, |stored| on_change(stored, to.into(), entry));
+        Raised { entry: Some(entry), after: to.into(), ..raised }
+    }
+
+    /// The pseudonym of a user's floor if it is valid, and the id if it is known.
+    fn pseudonym<'a>(&self, floor: Floor<'a>) -> Option<(Pseudonym, Option<UserId<'a>>)> {
+        match floor {
+            Floor::User(user) => {
+                let new_key = PseudonymKey(self.keys.table.derive(b"pseudonyms"));
+                Some((self.user_floors.read().pseudonym(user.as_str(), new_key), Some(user)))
+            }
+            Floor::Pseudonym(text, user) => {
+                let pseudonym = Pseudonym::parse(text.0.as_str())?;
+                Some((pseudonym, user.filter(|&user| pseudonym.is_of(user))))
+            }
+            Floor::Post(_) | Floor::Kind(..) => None,
+        }
     }
 
     /// Forgets the ids of users whose floors were raised here. Until then, their entries have them for other nodes.
     pub fn forget_ids(&self) {
         self.user_floors.write().ids.clear();
-    }
-
-    /// Merges the entry of a user's floor. Without an id, [`Self::settle`] removes the likes under it.
-    pub(crate) fn merge_user_floor(&self, entry: Like<'_>, to: Option<CausalLength>) -> Raised {
-        let unchanged = Raised::unchanged(Value::default(), 0);
-        let Some((pseudonym, to)) = Pseudonym::parse(entry.post.as_str()).zip(to) else {
-            return unchanged;
-        };
-        let _alone = self.user_floors_change.write();
-        let has_id = entry.user != UserId::FLOOR && pseudonym.is_of(entry.user);
-        let Some(number) = self.raise_pseudonym(pseudonym, to, has_id) else { return unchanged };
-        if has_id {
-            if let Some(index) = self.users.find(&self.users.key(entry.user.as_str())) {
-                // Another floor of the same user, under another key, can be above this one.
-                self.drop_likes(index, self.user_floor(entry.user));
-            }
-            self.settled(&[number]);
-        }
-        Raised { entry: Some(EntryRef::of_user_floor(number)), after: to.into(), ..unchanged }
     }
 
     /// Raises a floor. If it `is_settled`, the caller removes the likes under it, else [`Self::settle`] does.
@@ -199,10 +198,11 @@ impl State {
     fn drop_likes(&self, user: UserIndex, floor: CausalLength) -> u64 {
         let (mut likes, mut left) = (0, Vec::new());
         let id = self.users.with_bytes(user, <[u8]>::to_vec);
+        let floors = Floors { user: floor, ..Floors::default() };
         for post in self.user_posts.of(user) {
             let mut slot = self.slots[post.slot()].write();
             match slot.posts.likers.of(post.number()).entry(user) {
-                Some(value) if value.length() > floor => left.push(post),
+                Some(value) if floors.counts(value.length()) => left.push(post),
                 Some(value) => {
                     self.drop_like(&mut slot, post, (user, &id), value);
                     likes += u64::from(value.liked());

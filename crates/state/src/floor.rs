@@ -18,19 +18,84 @@
 //! A floor is the clock in microseconds, or just above everything that the node knows under it if that is more. So the
 //! clock decides only between deletions that have not heard of each other, and never whether a like counts. The floor
 //! of an erased user is a minute more, to cover the likes of a node whose clock is ahead.
-//!
-//! A floor is an entry like any other, of a user and a kind that no client can name. So it is replicated, stored,
-//! repaired and backed up as likes are.
-//!
-//! | floor of | kind | user |
-//! |---|---|---|
-//! | all kinds of a post | `like` | empty |
-//! | the kind `like` | `*` | empty |
-//! | another kind | that kind | empty |
-//! | a user | `@`, and a [pseudonym](crate::erasure) as the post | empty |
 
-use crate::id::{Kind, Like, PostId, UserId};
+use crate::id::{Kind, PostId, UserId};
 use crate::length::CausalLength;
+
+/// An erasure covers likes of nodes whose clocks are up to a minute ahead, in microseconds.
+const CLOCKS_AHEAD: u64 = 60_000_000;
+
+/// Names a floor by the likes that it covers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Floor<'a> {
+    /// The likes of a post, of all kinds.
+    Post(PostId<'a>),
+    /// The likes of a post that are of one kind.
+    Kind(PostId<'a>, Kind<'a>),
+    /// The likes of a user. This is how a request names the floor. It is never stored in this form.
+    User(UserId<'a>),
+    /// The likes of the user with this pseudonym. The id is only present on the way to peers, to save them a search.
+    Pseudonym(PseudonymText<'a>, Option<UserId<'a>>),
+}
+
+/// What a floor has in place of a user's id, because the floor outlives the user.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct PseudonymText<'a>(pub(crate) PostId<'a>);
+
+impl<'a> Floor<'a> {
+    /// The post, unless this is the floor of a user.
+    #[must_use]
+    pub const fn post(self) -> Option<PostId<'a>> {
+        match self {
+            Self::Post(post) | Self::Kind(post, _) => Some(post),
+            Self::User(_) | Self::Pseudonym(..) => None,
+        }
+    }
+}
+
+/// The lengths of the floors that cover one like.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Floors {
+    /// The floor of its post.
+    pub post: CausalLength,
+    /// The floor of its kind on that post.
+    pub kind: CausalLength,
+    /// The floor of its user.
+    pub user: CausalLength,
+}
+
+/// What takes no likes any more.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Deleted {
+    /// The post.
+    Post,
+    /// The user.
+    User,
+}
+
+impl Floors {
+    /// Whether an entry of the like with this length counts. Every other entry is void, and is not kept.
+    #[must_use]
+    pub fn counts(self, length: CausalLength) -> bool {
+        length > self.length()
+    }
+
+    /// The length of the like while it has no entry.
+    #[must_use]
+    pub fn length(self) -> CausalLength {
+        self.post.max(self.kind).max(self.user)
+    }
+
+    /// Whether the user or the post is deleted.
+    #[must_use]
+    pub const fn deleted(self) -> Option<Deleted> {
+        match (is_closed(self.user), is_closed(self.post)) {
+            (true, _) => Some(Deleted::User),
+            (false, true) => Some(Deleted::Post),
+            (false, false) => None,
+        }
+    }
+}
 
 /// What to do with a post, with one kind of its likes, or with a user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,15 +106,21 @@ pub enum FloorChange {
     Close,
     /// Take likes again.
     Open,
-    /// Be at least as high as in another shard. The length is in place of the time.
-    Raise,
 }
 
 impl FloorChange {
     /// The next floor. `own` is the present one, `known` the greatest length that the node knows under it, and `now` is
     /// in microseconds since 1970. `None` if nothing is to be done.
     #[must_use]
-    pub fn target(self, own: CausalLength, known: CausalLength, now: u64) -> Option<CausalLength> {
+    pub fn target(
+        self,
+        floor: Floor<'_>,
+        own: CausalLength,
+        known: CausalLength,
+        now: u64,
+    ) -> Option<CausalLength> {
+        let is_erasure = self == Self::Close && floor.post().is_none();
+        let now = if is_erasure { now + CLOCKS_AHEAD } else { now };
         let next = |state: u64| {
             let above = now.max(own.value()).max(known.value());
             CausalLength::new((above / 4 + 1) * 4 + state)
@@ -57,8 +128,9 @@ impl FloorChange {
         match (self, is_closed(own)) {
             (Self::Clear, false) => next(0),
             (Self::Close, false) => next(2),
+            // A node that had not heard of an erasure can have taken a like above its floor.
+            (Self::Close, true) if is_erasure && known > own => next(2),
             (Self::Open, true) => CausalLength::new(own.value() + 2),
-            (Self::Raise, _) => CausalLength::new(now).filter(|&to| to > own),
             (Self::Clear | Self::Close, true) | (Self::Open, false) => None,
         }
     }
@@ -70,38 +142,6 @@ pub const fn is_closed(floor: CausalLength) -> bool {
     floor.value() % 4 == 2
 }
 
-/// The entry with the floor of all likes of a post.
-#[must_use]
-pub const fn of_post(post: PostId<'_>) -> Like<'_> {
-    Like { post, kind: Kind::LIKE, user: UserId::FLOOR }
-}
-
-/// Stands for the floor of all likes of a user in [`State::change_floor`](crate::state::State::change_floor). The entry
-/// itself has a pseudonym in place of the id.
-#[must_use]
-pub const fn of_user(user: UserId<'_>) -> Like<'_> {
-    Like { post: PostId::ALL, kind: Kind::USER_FLOOR, user }
-}
-
-/// Whether an entry, or a change, is about the floor of a user.
-#[must_use]
-pub fn is_of_user(like: Like<'_>) -> bool {
-    like.kind == Kind::USER_FLOOR
-}
-
-/// The entry as it is stored: that of a user's floor may have the id only on its way to other nodes.
-#[must_use]
-pub fn stored(like: Like<'_>) -> Like<'_> {
-    if is_of_user(like) { Like { user: UserId::FLOOR, ..like } } else { like }
-}
-
-/// The entry with the floor of the likes of one kind.
-#[must_use]
-pub fn of_kind<'a>(post: PostId<'a>, kind: Kind<'a>) -> Like<'a> {
-    let kind = if kind.is_like() { Kind::LIKE_FLOOR } else { kind };
-    Like { post, kind, user: UserId::FLOOR }
-}
-
 #[cfg(test)]
 mod tests {
     use super::{FloorChange::*, *};
@@ -110,7 +150,9 @@ mod tests {
     fn a_floor_is_above_everything_known_and_opening_it_keeps_it() {
         let length = |n: u64| CausalLength::new(n).unwrap();
         let target = |change: FloorChange, own, known, now| {
-            change.target(length(own), length(known), now).map(CausalLength::value)
+            change
+                .target(Floor::Post(PostId::ALL), length(own), length(known), now)
+                .map(CausalLength::value)
         };
         assert_eq!(target(Clear, 0, 7, 1_000), Some(1_004));
         assert_eq!(target(Close, 0, 7, 1_000), Some(1_006));
@@ -121,7 +163,5 @@ mod tests {
         assert_eq!(target(Close, 1_014, 1_014, 5_000), None);
         assert_eq!(target(Clear, 1_014, 1_014, 5_000), None);
         assert_eq!(target(Open, 1_016, 1_016, 5_000), None);
-        assert_eq!(target(Raise, 1_014, 9_999, 1_020), Some(1_020));
-        assert_eq!(target(Raise, 1_020, 0, 1_020), None);
     }
 }

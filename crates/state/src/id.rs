@@ -79,7 +79,7 @@ impl<'a> PostId<'a> {
 
 impl<'a> UserId<'a> {
     /// The user of an entry that is a [floor](crate::floor). No client can name it.
-    pub const FLOOR: UserId<'static> = UserId("");
+    pub(crate) const FLOOR: UserId<'static> = UserId("");
 
     /// Checks the length of a text from an entry, which may be a floor.
     pub(crate) fn of_entry(text: &'a str) -> Result<Self, IdError> {
@@ -142,12 +142,6 @@ impl<'a> Kind<'a> {
 }
 
 impl<'a> Like<'a> {
-    /// Checks the three texts of an entry, which may be a [floor](crate::floor).
-    pub fn of_entry(post: &'a str, kind: &'a str, user: &'a str) -> Result<Self, IdError> {
-        let (post, kind) = (PostId::new(post)?, Kind::of_entry(kind)?);
-        Ok(Self { post, kind, user: UserId::of_entry(user)? })
-    }
-
     /// Checks the three texts.
     pub fn new(post: &'a str, kind: &'a str, user: &'a str) -> Result<Self, IdError> {
         Ok(Self { post: PostId::new(post)?, kind: Kind::new(kind)?, user: UserId::new(user)? })

@@ -117,7 +117,7 @@ impl State {
             Part::UserFloors => {
                 let mut delta = Delta::default();
                 for (pseudonym, floor) in self.user_floors.read().iter() {
-                    pseudonym.with_entry(|like| delta.push(like, floor));
+                    pseudonym.with_entry(None, |entry| delta.push(entry, floor));
                 }
                 bytes.extend_from_slice(if delta.is_empty() { &[] } else { delta.as_bytes() });
             }

@@ -23,8 +23,8 @@ impl UserIndex {
     /// The user of floors, whose id is empty. It is not in the table.
     pub(crate) const FLOOR: Self = Self(u32::MAX);
 
-    /// An erased user in a stream of chunks, who gets no number here.
-    pub(crate) const ERASED: Self = Self(u32::MAX - 1);
+    /// A user in a stream of chunks who gets no number here.
+    pub(crate) const UNNUMBERED: Self = Self(u32::MAX - 1);
 }
 
 const SHARD_BITS: u32 = 6;
@@ -101,9 +101,6 @@ impl Users {
 
     /// The number of a user, if it has one. O(1).
     pub(crate) fn find(&self, key: &UserKey<'_>) -> Option<UserIndex> {
-        if key.id.text().is_empty() {
-            return Some(UserIndex::FLOOR);
-        }
         let shard = shard_of(key.hash);
         self.shards[shard].read().find(key).map(|local| index(shard, local))
     }

@@ -26,7 +26,7 @@
 //! |---|---|
 //! | [`length`], [`lattice`], [`value`] | the counter of one like, the laws that every merge obeys, and the time of a like |
 //! | [`floor`] | how a deletion wins over everything before it |
-//! | [`id`], [`codec`] | valid ids, and bounded decoding |
+//! | [`id`], [`entry`], [`codec`] | valid ids, likes and floors as entries, and bounded decoding |
 //! | [`packed`], [`delta`] | changes, as they are written to disk and sent to peers |
 //! | [`digest`] | a hash of a set of likes that is updated in constant time |
 //! | [`short_id`], `id_codec`, `id_arena`, `index`, `interner` | ids in memory: encoded, stored once, found by hash |
@@ -48,6 +48,7 @@ pub mod lattice;
 pub mod value;
 pub mod floor;
 pub mod id;
+pub mod entry;
 pub mod codec;
 pub mod packed;
 pub mod delta;

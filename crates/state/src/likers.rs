@@ -23,6 +23,7 @@ use std::collections::BTreeMap;
 use roaring::RoaringBitmap;
 
 use crate::digest::Digest;
+use crate::floor::Floors;
 use crate::gaps;
 use crate::id_arena::reserve_one;
 use crate::interner::UserIndex;
@@ -58,7 +59,7 @@ pub(crate) struct SlotLikers {
     longer: BTreeMap<(u32, UserIndex), CausalLength>,
     /// A bit for each post that has an entry in `longer`, to skip the map for all others.
     has_longer: Vec<u64>,
-    floors: BTreeMap<u32, Floors>,
+    floors: BTreeMap<u32, HeldFloors>,
     /// Bitmaps that no post uses any more.
     free_bitmaps: Vec<usize>,
     /// The recent likes of posts that clients read by time.
@@ -68,7 +69,7 @@ pub(crate) struct SlotLikers {
 
 /// The floors of a post. Most posts have none.
 #[derive(Clone, Copy, Default)]
-struct Floors {
+struct HeldFloors {
     /// Its own one, which is the entry of [`UserIndex::FLOOR`].
     own: CausalLength,
     /// The highest one that covers its likes. Their lengths are stored relative to it, or each like of a post that was
@@ -261,8 +262,9 @@ impl SlotLikers {
             Some((user, floor)) => hash(user, floor),
             None => Digest::default(),
         };
+        let floors = Floors { post: base, ..Floors::default() };
         let (mut kept, void): (Vec<_>, Vec<_>) =
-            entries.into_iter().partition(|(_, value)| value.length() > base);
+            entries.into_iter().partition(|(_, value)| floors.counts(value.length()));
         self.drop_users(post);
         self.floors.entry(post).or_default().base = base;
         kept.sort_unstable();

@@ -1,7 +1,8 @@
 //! Merging many entries of one post at once, as [chunks](crate::chunk) have them.
 
 use crate::digest::PostHasher;
-use crate::id::{Kind, Like, PostId, UserId};
+use crate::floor::Floors;
+use crate::id::{Kind, PostId};
 use crate::interner::UserIndex;
 use crate::mistake;
 use crate::prefetch::GROUP_LEN;
@@ -10,37 +11,30 @@ use crate::user_posts::PostRef;
 use crate::value::Value;
 
 impl State {
-    /// Merges the entries of one post from a [chunk](crate::chunk), and calls `on_new` for each that has changed the
+    /// Merges the likes of one post from a [chunk](crate::chunk), and calls `on_new` for each that has changed the
     /// state, in their order.
     pub(crate) fn merge_post(
         &self,
         post: PostId<'_>,
         kind: Kind<'_>,
-        entries: &[(UserIndex, Value)],
+        entries: &mut Vec<(UserIndex, Value)>,
         mut on_new: impl FnMut(UserIndex, Value),
     ) {
-        let above_floors;
-        let entries = if self.has_user_floors() && kind != Kind::USER_FLOOR {
-            let floors = self.user_floors.read();
-            let is_above = |(user, value): &&(_, Value)| value.length() > floors.of_index(*user);
-            above_floors = entries.iter().filter(is_above).copied().collect::<Vec<_>>();
-            if mistake!("a chunk brings an erased user back") { entries } else { &above_floors }
-        } else {
-            entries
-        };
-        let (key, number) = self.key_to_insert(post, kind);
-        let hasher = PostHasher::new(&self.keys.digest, post, kind);
-        // The floor first: it may cover the other entries.
-        if let Some(&(user, floor)) = entries.iter().find(|(user, _)| *user == UserIndex::FLOOR) {
-            let raised = self.raise(Like { post, kind, user: UserId::FLOOR }, |_| Some(floor));
-            if raised.changed() {
-                on_new(user, floor);
-            }
-        }
-        if kind == Kind::USER_FLOOR {
+        if entries.is_empty() || kind == Kind::USER_FLOOR || kind == Kind::LIKE_FLOOR {
             return;
         }
+        let (key, number) = self.key_to_insert(post, kind);
+        let hasher = PostHasher::new(&self.keys.digest, post, kind);
         let mut slot = self.slots[number].write();
+        let floors = slot.floors(&key, &self.codec);
+        if self.has_floors() {
+            let of_users = self.user_floors.read();
+            entries.retain(|&(user, value)| {
+                let user = of_users.of_index(user);
+                mistake!("a chunk brings an erased user back" => let user = floors.user);
+                Floors { user, ..floors }.counts(value.length())
+            });
+        }
         let mut found = slot.find(&key, &self.codec);
         if found.is_none()
             && !slot.posts.likers.has_floors()
@@ -61,8 +55,8 @@ impl State {
         }
         self.for_each_prefetched(entries, |user, after| {
             let entry = found.and_then(|post| slot.posts.likers.of(post).entry(user));
-            let before = entry.unwrap_or_else(|| slot.floor(&key, &self.codec).into());
-            if after > before && user != UserIndex::FLOOR {
+            let before = entry.unwrap_or_else(|| floors.length().into());
+            if after > before {
                 let post = *found.get_or_insert_with(|| slot.insert(&key, &self.codec));
                 if entry.is_none() {
                     self.user_posts.push(user, PostRef::new(number, post, kind.is_like()));

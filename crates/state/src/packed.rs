@@ -1,4 +1,4 @@
-//! The encoding of a list of likes with a number and a time each, for deltas and client writes.
+//! The encoding of a list of entries with a number and a time each, for deltas and client writes.
 //!
 //! ```text
 //! version 2
@@ -14,13 +14,14 @@
 //! only once.
 
 use crate::codec::{DecodeCause, DecodeError, Format, Reader, put_kind, put_varint};
-use crate::id::{Kind, Like, PostId};
+use crate::entry::Entry;
+use crate::id::{Kind, PostId};
 use crate::value::Time;
 
 /// The most bytes that an entry takes besides its ids: three lengths, the number and the time.
 const ENTRY_BYTES_MORE: usize = 2 + 1 + 2 + 10 + 4;
 
-/// An append-only list of (like, number, time).
+/// An append-only list of (entry, number, time).
 #[derive(Clone, Debug)]
 pub struct Packed {
     format: Format,
@@ -59,24 +60,25 @@ impl Packed {
     }
 
     /// Appends an entry, in time proportional to its bytes. The number has at most 63 bits.
-    pub fn push(&mut self, like: Like<'_>, number: u64, time: Option<Time>) {
+    pub fn push(&mut self, entry: Entry<'_>, number: u64, time: Option<Time>) {
+        let (post, kind, user) = entry.encode();
         // Most lists have one entry: reserve its size at once instead of growing for each field.
         if self.is_empty() {
-            let ids = [like.post.as_str(), like.kind.as_str(), like.user.as_str()];
+            let ids = [post.as_str(), kind.as_str(), user.as_str()];
             self.bytes.reserve(ids.map(str::len).iter().sum::<usize>() + ENTRY_BYTES_MORE);
         }
-        if self.is_same_post_as_last(like) {
+        if self.is_same_post_as_last(post, kind) {
             self.bytes.push(0);
         } else {
-            let post = like.post.as_str();
+            let post = post.as_str();
             put_varint(&mut self.bytes, post.len() as u64);
             let start = self.bytes.len();
             self.bytes.extend_from_slice(post.as_bytes());
-            put_kind(&mut self.bytes, like.kind);
+            put_kind(&mut self.bytes, kind);
             let kind_len = self.bytes.len() - start - post.len() - 1;
             self.last = Some((start, post.len(), kind_len));
         }
-        let user = like.user.as_str();
+        let user = user.as_str();
         put_varint(&mut self.bytes, user.len() as u64);
         self.bytes.extend_from_slice(user.as_bytes());
         match self.format {
@@ -98,11 +100,11 @@ impl Packed {
         self.last = None;
     }
 
-    fn is_same_post_as_last(&self, like: Like<'_>) -> bool {
+    fn is_same_post_as_last(&self, post: PostId<'_>, kind: Kind<'_>) -> bool {
         let Some((start, post_len, kind_len)) = self.last else { return false };
-        let kind = if like.kind.is_like() { "" } else { like.kind.as_str() };
+        let kind = if kind.is_like() { "" } else { kind.as_str() };
         let kind_start = start + post_len + 1;
-        &self.bytes[start..start + post_len] == like.post.as_str().as_bytes()
+        &self.bytes[start..start + post_len] == post.as_str().as_bytes()
             && &self.bytes[kind_start..kind_start + kind_len] == kind.as_bytes()
     }
 
@@ -144,7 +146,7 @@ impl Packed {
     }
 
     /// The entries, in the order in which they were pushed.
-    pub fn iter(&self) -> impl Iterator<Item = Entry<'_>> {
+    pub fn iter(&self) -> impl Iterator<Item = Item<'_>> {
         let mut entries = Entries::new(&self.bytes).expect("packed bytes start with the version");
         std::iter::from_fn(move || {
             entries.read().map(|entry| entry.expect("packed bytes were checked when they came in"))
@@ -152,8 +154,8 @@ impl Packed {
     }
 }
 
-/// A like with its number and its time.
-pub type Entry<'a> = (Like<'a>, u64, Option<Time>);
+/// An entry with its number and its time.
+pub type Item<'a> = (Entry<'a>, u64, Option<Time>);
 
 struct Entries<'a> {
     format: Format,
@@ -168,23 +170,23 @@ impl<'a> Entries<'a> {
     }
 
     #[inline]
-    fn read(&mut self) -> Option<Result<Entry<'a>, DecodeError>> {
+    fn read(&mut self) -> Option<Result<Item<'a>, DecodeError>> {
         if self.reader.is_at_end() { None } else { Some(self.read_entry()) }
     }
 
-    fn read_entry(&mut self) -> Result<Entry<'a>, DecodeError> {
+    fn read_entry(&mut self) -> Result<Item<'a>, DecodeError> {
         match self.reader.varint()? {
             0 => {}
             len => self.post = Some((self.reader.post(len)?, self.reader.kind()?)),
         }
         let (post, kind) =
             self.post.ok_or_else(|| self.reader.error(DecodeCause::NothingBefore))?;
-        let user = self.reader.user()?;
-        let (like, number) = (Like { post, kind, user }, self.reader.varint()?);
+        let entry = Entry::decode(post, kind, self.reader.user()?);
+        let number = self.reader.varint()?;
         match self.format {
-            Format::V1 => Ok((like, number, None)),
-            Format::V2 if number & 1 == 0 => Ok((like, number >> 1, None)),
-            Format::V2 => Ok((like, number >> 1, self.reader.time()?)),
+            Format::V1 => Ok((entry, number, None)),
+            Format::V2 if number & 1 == 0 => Ok((entry, number >> 1, None)),
+            Format::V2 => Ok((entry, number >> 1, self.reader.time()?)),
         }
     }
 }

@@ -10,6 +10,7 @@
 
 use std::array;
 
+use crate::entry::Entry;
 use crate::id::Like;
 use crate::interner::{UserIndex, Users};
 use crate::state::State;
@@ -30,14 +31,14 @@ struct Lookup {
 }
 
 impl State {
-    /// Yields the same likes in the same order, and prefetches what the state holds of them.
-    pub fn prefetch<'a, T>(
+    /// Yields the same likes or entries in the same order, and prefetches what the state holds of them.
+    pub fn prefetch<'a, E: Copy + Into<Entry<'a>>, T>(
         &self,
-        likes: impl Iterator<Item = (Like<'a>, T)>,
-    ) -> impl Iterator<Item = (Like<'a>, T)> {
+        likes: impl Iterator<Item = (E, T)>,
+    ) -> impl Iterator<Item = (E, T)> {
         let mut likes = likes.fuse();
         // Filled in place, because most batches have one like: moving an array for 16 would cost more than it saves.
-        let mut group: [Option<(Like<'a>, T)>; GROUP_LEN] = array::from_fn(|_| None);
+        let mut group: [Option<(E, T)>; GROUP_LEN] = array::from_fn(|_| None);
         let mut at = 0;
         std::iter::from_fn(move || {
             if group.get(at).is_none_or(Option::is_none) {
@@ -45,7 +46,9 @@ impl State {
                 at = 0;
                 // There is nothing to overlap for a single like.
                 if group[1].is_some() {
-                    self.prefetch_group(group.iter().flatten().map(|(like, _)| like));
+                    self.prefetch_group(
+                        group.iter().flatten().filter_map(|&(it, _)| it.into().like()),
+                    );
                 }
             }
             at += 1;
@@ -53,7 +56,7 @@ impl State {
         })
     }
 
-    fn prefetch_group<'a>(&self, likes: impl Iterator<Item = &'a Like<'a>>) {
+    fn prefetch_group<'a>(&self, likes: impl Iterator<Item = Like<'a>>) {
         let mut group = [Lookup::default(); GROUP_LEN];
         let mut len = 0;
         for (lookup, like) in group.iter_mut().zip(likes) {
@@ -87,7 +90,6 @@ impl State {
 impl Users {
     /// Prefetches the ids of some users.
     pub(crate) fn prefetch_ids(&self, users: impl Iterator<Item = UserIndex> + Clone) {
-        let users = users.filter(|&user| user != UserIndex::FLOOR);
         users.clone().for_each(|user| self.prefetch_offset(user));
         users.for_each(|user| self.prefetch_id(user));
     }

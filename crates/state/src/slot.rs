@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use crate::digest::{Digest, Digests};
-use crate::floor::is_closed;
+use crate::floor::Floors;
 use crate::id::{Kind, PostId};
 use crate::id_arena::IdArena;
 use crate::id_codec::IdCodec;
@@ -124,38 +124,29 @@ impl Slot {
             self.reactions.insert((key.hash, number));
         }
         if self.posts.likers.has_floors() {
-            let base = self.floor(key, codec);
+            let base = self.floors(key, codec).length();
             let void = self.posts.likers.raise_base(number, base, |_, _| Digest::default());
             debug_assert!(void.is_empty(), "a new post has no likes");
         }
         number
     }
 
-    /// The floors that cover the likes of a post and a kind, each with the number of the post that holds it.
-    pub(crate) fn floors(
-        &self,
-        key: &PostKey<'_>,
-        codec: &IdCodec,
-    ) -> impl Iterator<Item = (CausalLength, u32)> {
-        let holders = [Kind::LIKE, if key.kind.is_like() { Kind::LIKE_FLOOR } else { key.kind }];
-        let is_some = self.posts.likers.has_floors() && key.kind != Kind::LIKE_FLOOR;
-        let holders = holders.into_iter().filter(move |_| is_some);
-        let numbers = holders.filter_map(|kind| self.find(&PostKey { kind, ..*key }, codec));
-        let numbers: Vec<u32> = numbers.collect();
-        numbers.into_iter().map(|number| (self.posts.likers.floor(number), number))
+    /// The numbers of the posts that hold the floor of a post, and the floor of its kind.
+    pub(crate) fn floor_holders(&self, key: &PostKey<'_>, codec: &IdCodec) -> [Option<u32>; 2] {
+        if !self.posts.likers.has_floors() || key.kind == Kind::LIKE_FLOOR {
+            return [None; 2];
+        }
+        let kinds = [Kind::LIKE, if key.kind.is_like() { Kind::LIKE_FLOOR } else { key.kind }];
+        kinds.map(|kind| self.find(&PostKey { kind, ..*key }, codec))
     }
 
-    /// The length under which all likes of a post and a kind are void.
-    pub(crate) fn floor(&self, key: &PostKey<'_>, codec: &IdCodec) -> CausalLength {
-        self.floors(key, codec).map(|(floor, _)| floor).max().unwrap_or_default()
-    }
-
-    /// Whether a post is deleted.
-    pub(crate) fn is_closed(&self, key: &PostKey<'_>, codec: &IdCodec) -> bool {
-        self.posts.likers.has_floors()
-            && self
-                .find(&PostKey { kind: Kind::LIKE, ..*key }, codec)
-                .is_some_and(|post| is_closed(self.posts.likers.floor(post)))
+    /// The floors that cover the likes of a post and a kind, without those of users.
+    #[inline]
+    pub(crate) fn floors(&self, key: &PostKey<'_>, codec: &IdCodec) -> Floors {
+        let floor =
+            |holder: Option<u32>| holder.map(|it| self.posts.likers.floor(it)).unwrap_or_default();
+        let [post, kind] = self.floor_holders(key, codec);
+        Floors { post: floor(post), kind: floor(kind), user: CausalLength::UNTOUCHED }
     }
 
     /// The posts whose likes are covered by the floor in this one.

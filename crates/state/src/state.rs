@@ -1,7 +1,7 @@
 //! All likes that a node knows: 1,024 slots of posts, and one table of users.
 //!
 //! The value of a like changes in four functions: [`State::raise`] raises one like, `State::merge_post` the likes of a
-//! post from a chunk, and `State::raise_floor` and `State::drop_likes` drop those under a floor. All must do the following
+//! post from a chunk, and `State::raise_post_floor` and `State::drop_likes` drop those under a floor. All must do the following
 //! under one lock of the slot: read the current value, decide, raise the value, and apply the difference to the slot's
 //! digests and count.
 //!
@@ -10,6 +10,7 @@
 //! [`State::keep_user_floors`] comes before all of them.
 
 use std::hash::Hasher;
+use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
@@ -21,9 +22,10 @@ use siphasher::sip128::{Hasher128, SipHasher24};
 use crate::codec::Format;
 use crate::delta::Delta;
 use crate::digest::{Digest, DigestKey, Digests, PostHasher};
+use crate::entry::Entry;
 use crate::entry_ref::EntryRef;
 use crate::erasure::USER_FLOORS_SLOT;
-use crate::floor::is_closed;
+use crate::floor::{Deleted, Floors};
 use crate::id::{Kind, Like, PostId, UserId};
 use crate::id_codec::IdCodec;
 use crate::interner::{UserIndex, UserKey, Users};
@@ -110,7 +112,7 @@ pub struct Raised {
     pub before: Value,
     /// The value after.
     pub after: Value,
-    /// How many users like the post now.
+    /// How many users like the post now. For the floor of a user, how many likes it has removed.
     pub likes: u64,
     /// The entry, if its value has changed.
     pub entry: Option<EntryRef>,
@@ -118,14 +120,13 @@ pub struct Raised {
     pub deleted: Option<Deleted>,
 }
 
-/// What takes no likes any more.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Deleted {
-    /// The post.
-    Post,
-    /// The user.
-    User,
-}
+/// Is told of each change: the entry as it is stored, its new value, and a reference to it. It must not use the state.
+///
+/// For a like, the slot of its post is still locked. So another thread that finds the change comes after the call, and
+/// the calls for one like are in the order of its changes.
+pub trait OnChange: FnMut(Entry<'_>, Value, EntryRef) {}
+
+impl<F: FnMut(Entry<'_>, Value, EntryRef)> OnChange for F {}
 
 impl Raised {
     pub(crate) const fn unchanged(value: Value, likes: u64) -> Self {
@@ -183,39 +184,22 @@ impl State {
     }
 
     /// Raises a like to `target(current value)`. If that is `None` or not greater, nothing changes. O(1), except for a
-    /// post with up to 256 likes: O(likes), at a nanosecond each. Raising a [floor](crate::floor) takes O(likes of the
-    /// post).
+    /// post with up to 256 likes: O(likes), at a nanosecond each.
     pub fn raise<T: Into<Value>>(
         &self,
         like: Like<'_>,
         target: impl FnOnce(Value) -> Option<T>,
     ) -> Raised {
-        self.raise_with(like, target, |_, _| {})
+        self.raise_like(like, false, target, |_, _, _| {})
     }
 
-    /// Like [`Self::raise`], and calls `on_change` with the new value and the entry if the value has changed.
-    ///
-    /// For a like, the slot of its post is still locked then. So another thread that finds the change comes after
-    /// `on_change`, and the calls for one like are in the order of its changes. `on_change` must not use the state.
-    pub fn raise_with<T: Into<Value>>(
-        &self,
-        like: Like<'_>,
-        target: impl FnOnce(Value) -> Option<T>,
-        on_change: impl FnOnce(Value, EntryRef),
-    ) -> Raised {
-        let raised = if like.kind == Kind::USER_FLOOR {
-            let to = target(Value::default()).map(|to| to.into().length());
-            self.merge_user_floor(like, to)
-        } else if like.user == UserId::FLOOR {
-            let to = |own: CausalLength, _| target(own.into()).map(|to| to.into().length());
-            self.raise_floor(like, to)
-        } else {
-            return self.raise_like(like, false, target, on_change);
-        };
-        if let Some(entry) = raised.entry {
-            on_change(raised.after, entry);
+    /// Merges an entry of another node or of a backup. A floor takes O(likes that it covers). Call [`Self::settle`] after
+    /// the last entry.
+    pub fn merge_entry(&self, entry: Entry<'_>, value: Value, on_change: impl OnChange) -> Raised {
+        match entry {
+            Entry::Like(like) => self.raise_like(like, false, |_| Some(value), on_change),
+            Entry::Floor(floor) => self.raise_floor(floor, |_, _| Some(value.length()), on_change),
         }
-        raised
     }
 
     /// Raises a like for a client, unless the post or the user is deleted.
@@ -224,15 +208,15 @@ impl State {
         like: Like<'_>,
         target: impl FnOnce(Value) -> Option<T>,
     ) -> Raised {
-        self.write_with(like, target, |_, _| {})
+        self.write_with(like, target, |_, _, _| {})
     }
 
-    /// Like [`Self::write`], with `on_change` as in [`Self::raise_with`].
+    /// Like [`Self::write`], and reports the change.
     pub fn write_with<T: Into<Value>>(
         &self,
         like: Like<'_>,
         target: impl FnOnce(Value) -> Option<T>,
-        on_change: impl FnOnce(Value, EntryRef),
+        on_change: impl OnChange,
     ) -> Raised {
         self.raise_like(like, true, target, on_change)
     }
@@ -242,7 +226,7 @@ impl State {
         like: Like<'_>,
         is_write: bool,
         target: impl FnOnce(Value) -> Option<T>,
-        on_change: impl FnOnce(Value, EntryRef),
+        mut on_change: impl OnChange,
     ) -> Raised {
         let user_floor = self.user_floor(like.user);
         mistake!("an entry under the floor of a user is merged" => let user_floor = CausalLength::UNTOUCHED);
@@ -255,16 +239,15 @@ impl State {
         let post = slot.find(&key, &self.codec);
         let likers = post.map(|post| slot.posts.likers.of(post));
         let entry = likers.zip(known).and_then(|(likers, user)| likers.entry(user));
-        let before = entry.unwrap_or_else(|| slot.floor(&key, &self.codec).max(user_floor).into());
-        mistake!("an entry under a floor is merged" => let before = entry.unwrap_or_default());
-        let deleted = match is_write {
-            true if is_closed(user_floor) => Some(Deleted::User),
-            true if slot.is_closed(&key, &self.codec) => Some(Deleted::Post),
-            _ => None,
-        };
+        let floors = Floors { user: user_floor, ..slot.floors(&key, &self.codec) };
+        let deleted = if is_write { floors.deleted() } else { None };
+        mistake!("an entry under a floor is merged" => let floors = Floors::default());
+        let before = entry.unwrap_or_else(|| floors.length().into());
         let after = if deleted.is_some() { None } else { target(before) };
         let is_new = |&it: &Value| it > before || mistake!("the later write wins") && it != before;
-        let Some(after) = after.map(Into::into).filter(is_new) else {
+        let Some(after) =
+            after.map(Into::into).filter(|it| is_new(it) && floors.counts(it.length()))
+        else {
             let likes = likers.map_or(0, Likers::count);
             return Raised { deleted, ..Raised::unchanged(before, likes) };
         };
@@ -284,7 +267,7 @@ impl State {
         let likes = likers.of(post).count();
         slot.update_totals(before, after, change);
         let entry = EntryRef::new(number, post, user);
-        on_change(after, entry);
+        on_change(like.into(), after, entry);
         Raised { before, after, likes, entry: Some(entry), deleted }
     }
 
@@ -299,46 +282,43 @@ impl State {
     /// Several threads can do this at once. Call [`Self::settle`] after the last one.
     pub fn merge_deltas(&self, deltas: &[Delta]) -> usize {
         let entries = self.prefetch(deltas.iter().flat_map(Delta::entries));
-        let raised = entries.map(|(like, value)| self.raise(like, |_| Some(value)));
+        let raised = entries.map(|(entry, value)| self.merge_entry(entry, value, |_, _, _| {}));
         raised.filter(|raised| raised.changed()).count()
     }
 
     /// The causal length of a like. O(1).
     #[must_use]
     pub fn length(&self, like: Like<'_>) -> CausalLength {
-        self.length_with(like, |_| ()).0
+        self.read_like(like, |likers, user| likers.length(user), |_| ()).0
     }
 
     /// The causal length of a like and how many users like its post, by one lookup. O(1).
     #[must_use]
     pub fn length_and_count(&self, like: Like<'_>) -> (CausalLength, u64) {
-        self.length_with(like, |likers| likers.map_or(0, Likers::count))
-    }
-
-    fn length_with<T>(
-        &self,
-        like: Like<'_>,
-        read: impl FnOnce(Option<Likers<'_>>) -> T,
-    ) -> (CausalLength, T) {
-        let known = self.users.find(&self.users.key(like.user.as_str()));
-        let (key, number) = self.key(like.post, like.kind);
-        let slot = self.slots[number].read();
-        let likers = slot.likers(&key, &self.codec);
-        let length = likers.zip(known).map(|(likers, user)| likers.length(user));
-        let length = length.unwrap_or_else(|| slot.floor(&key, &self.codec));
-        (length.max(self.user_floor(like.user)), read(likers))
+        self.read_like(like, |likers, user| likers.length(user), |likers| likers.count())
     }
 
     /// The value of a like. O(1).
     #[must_use]
     pub fn value(&self, like: Like<'_>) -> Value {
+        self.read_like(like, |likers, user| likers.value(user), |_| ()).0
+    }
+
+    /// Reads the length or the value of a like, which is at least that of its floors, and something of its post.
+    fn read_like<V: Ord + Default + From<CausalLength>, T: Default>(
+        &self,
+        like: Like<'_>,
+        of_user: impl FnOnce(Likers<'_>, UserIndex) -> V,
+        of_post: impl FnOnce(Likers<'_>) -> T,
+    ) -> (V, T) {
         let known = self.users.find(&self.users.key(like.user.as_str()));
         let (key, number) = self.key(like.post, like.kind);
         let slot = self.slots[number].read();
-        let likers = slot.likers(&key, &self.codec).zip(known);
-        let value = likers.map(|(likers, user)| likers.value(user));
-        let value = value.unwrap_or_else(|| slot.floor(&key, &self.codec).into());
-        value.max(self.user_floor(like.user).into())
+        let likers = slot.likers(&key, &self.codec);
+        let own = likers.zip(known).map(|(likers, user)| of_user(likers, user)).unwrap_or_default();
+        let post = likers.map_or_else(|| slot.floors(&key, &self.codec).length(), Likers::base);
+        let floors = Floors { post, user: self.user_floor(like.user), ..Floors::default() };
+        (own.max(floors.length().into()), likers.map(of_post).unwrap_or_default())
     }
 
     /// How many users like a post. O(1).
@@ -397,8 +377,8 @@ impl State {
 
     /// The slot whose digest an entry is part of.
     #[must_use]
-    pub fn slot_of(&self, like: Like<'_>) -> usize {
-        if like.kind == Kind::USER_FLOOR { USER_FLOORS_SLOT } else { self.slot(like.post) }
+    pub fn slot_of(&self, entry: Entry<'_>) -> usize {
+        entry.post().map_or(USER_FLOORS_SLOT, |post| self.slot(post))
     }
 
     /// The slot of a post, which is the same on all nodes of a cluster.
@@ -487,10 +467,10 @@ impl Lattice for State {
     fn merge(&mut self, other: &Self) -> Changed {
         let mut changed = false;
         for slot in 0..SLOTS {
-            for (post, kind, user, value) in other.entries(slot) {
-                let like = Like::of_entry(&post, &kind, &user).expect("a state has only valid ids");
-                changed |= self.raise(like, |_| Some(value)).changed();
-            }
+            let _: ControlFlow<()> = other.try_for_each_entry(slot, |entry, value| {
+                changed |= self.merge_entry(entry, value, |_, _, _| {}).changed();
+                ControlFlow::Continue(())
+            });
         }
         Changed(changed)
     }

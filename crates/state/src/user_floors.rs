@@ -10,9 +10,10 @@ use std::collections::{BTreeMap, VecDeque};
 use siphasher::sip128::{Hasher128, SipHasher24};
 
 use crate::digest::{DigestKey, Digests, PostHasher};
+use crate::entry::Entry;
 use crate::erased_ids::CleanSnapshots;
-use crate::floor::is_closed;
-use crate::id::{Kind, Like, PostId, UserId};
+use crate::floor::{Floor, PseudonymText, is_closed};
+use crate::id::{PostId, UserId};
 use crate::index::Index;
 use crate::interner::UserIndex;
 use crate::length::CausalLength;
@@ -83,16 +84,21 @@ impl Pseudonym {
         self == Self::new(self.key, user.as_str().as_bytes())
     }
 
-    /// Calls `read` with the name of the floor's entry.
-    pub(crate) fn with_entry<T>(self, read: impl FnOnce(Like<'_>) -> T) -> T {
+    /// Calls `read` with the floor's entry.
+    pub(crate) fn with_entry<T>(
+        self,
+        user: Option<UserId<'_>>,
+        read: impl FnOnce(Entry<'_>) -> T,
+    ) -> T {
         let text = self.to_text();
-        let post = PostId::new(&text).expect("a pseudonym is short");
-        read(Like { post, kind: Kind::USER_FLOOR, user: UserId::FLOOR })
+        let text = PseudonymText(PostId::new(&text).expect("a pseudonym is short"));
+        read(Floor::Pseudonym(text, user).into())
     }
 
     fn digests(self, key: &DigestKey, floor: CausalLength) -> Digests {
-        self.with_entry(|like| {
-            PostHasher::new(key, like.post, like.kind).digests(b"", floor.into())
+        self.with_entry(None, |entry| {
+            let (post, kind, _) = entry.encode();
+            PostHasher::new(key, post, kind).digests(b"", floor.into())
         })
     }
 }

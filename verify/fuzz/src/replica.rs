@@ -198,7 +198,7 @@ impl World {
         assert!(batch > self.batch, "a batch is repeated");
         self.batch = batch;
         let is_merged = |(like, value)| self.state.value(like) >= value;
-        assert!(delta.entries().all(is_merged), "an entry is persisted before it is merged");
+        assert!(delta.likes().all(is_merged), "an entry is persisted before it is merged");
     }
 
     /// Closes links like a node. The peer opens a new one.

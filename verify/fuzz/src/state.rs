@@ -125,7 +125,7 @@ pub fn delta(data: &[u8]) {
     assert!(read.entries().eq(delta.entries()), "entries differ after a round trip");
     let state = State::new(Keys::for_tests());
     state.merge_delta(&delta);
-    assert!(delta.entries().all(|(like, value)| state.value(like) >= value));
+    assert!(delta.likes().all(|(like, value)| state.value(like) >= value));
     let root = state.root_digest();
     assert_eq!(state.merge_delta(&read), 0, "the second merge of a delta changed something");
     assert_eq!(state.root_digest(), root);
@@ -156,9 +156,9 @@ pub fn chunk(data: &[u8]) {
     let mut script = Script(data);
     while let Some(chunk) = script.piece() {
         let mut new = 0;
-        match loader.load_with(&state, chunk, |like, value| {
+        match loader.load_with(&state, chunk, |entry, value| {
             assert!(value.length() != CausalLength::UNTOUCHED);
-            assert_has_message(&like.post.as_str());
+            assert!(entry.post().is_none_or(|post| !post.as_str().is_empty()));
             new += 1;
         }) {
             Ok(entries) => assert!(new <= entries, "more new entries than entries"),

@@ -10,7 +10,7 @@ use std::hash::Hasher;
 use likewise_state::codec::Format;
 use likewise_state::digest::{Digest, DigestKey};
 use likewise_state::erasure::USER_FLOORS_SLOT;
-use likewise_state::floor;
+use likewise_state::floor::Floor;
 use likewise_state::id::{Kind, Like, PostId};
 use likewise_state::state::{Keys, State, TableKey};
 use likewise_state::value::Time;
@@ -119,14 +119,14 @@ impl Model {
         Like::new(&self.posts[post], KIND, &self.users[user]).expect("these are ids")
     }
 
-    /// The entry with the floor of a post.
-    pub(crate) fn floor(&self, post: usize) -> Like<'_> {
-        floor::of_post(self.like((post, 0)).post)
+    /// The floor of a post.
+    pub(crate) fn floor(&self, post: usize) -> Floor<'_> {
+        Floor::Post(self.like((post, 0)).post)
     }
 
-    /// The numbers of a like. `None` for a floor, and if its post is one that is cleared or deleted.
+    /// The numbers of a like. `None` if its post is one that is cleared or deleted.
     pub(crate) fn key(&self, like: Like<'_>) -> Option<Key> {
-        let is_known = !self.is_deletable(like.post.as_str()) && !floor::is_of_user(like);
+        let is_known = !self.is_deletable(like.post.as_str());
         is_known.then(|| (self.by_name[like.post.as_str()], self.by_name[like.user.as_str()]))
     }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use likewise_history::{Call, History, Reply, Verdict};
 use likewise_replica::quorum::request::{Level, Operation};
-use likewise_state::floor::FloorChange;
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId};
 use likewise_state::length::{Action, CausalLength};
 
@@ -246,7 +246,7 @@ impl QuorumClients {
         self.clears += 1;
         let time = FIRST_CLEAR + self.clears * CLEAR_INTERVAL;
         let nothing = CausalLength::UNTOUCHED;
-        let floor = FloorChange::Clear.target(nothing, nothing, time);
+        let floor = FloorChange::Clear.target(Floor::Post(PostId::ALL), nothing, nothing, time);
         if let Call::Raise { to, .. } = &mut self.calls[call_id].call {
             *to = floor.expect("an open post can be cleared").value();
         }

@@ -173,7 +173,7 @@ impl Storage {
             Ok(()) => {
                 for Batch { delta, identities, .. } in self.pending.drain(..) {
                     self.new_identities = identities.or_else(|| self.new_identities.take());
-                    let entries = delta.entries();
+                    let entries = delta.likes();
                     let known = entries.filter_map(|(like, to)| Some((model.key(like)?, to)));
                     self.unsynced.extend(known.map(|(key, to)| (key, to.length().value())));
                 }

@@ -7,7 +7,7 @@ use likewise_journal::disk::DiskFile;
 use likewise_journal::salvage::Salvage;
 use likewise_state::chunk::ChunkWriter;
 use likewise_state::codec::Format;
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::lattice::Lattice;
 use likewise_state::slot::SLOTS;
 use likewise_state::value::{Time, Value};
@@ -36,9 +36,9 @@ fn history(snapshots: usize, version: u8) -> History {
         let user = format!("user-{}{}", step % 3 + step / 150 * 2, ["", "x"][step % 2]);
         let like = Like::new(&post, ["like", "like", "heart"][step % 3], &user).unwrap();
         let raised = match step % 97 {
-            10 => state.change_floor(floor::of_post(like.post), FloorChange::Close, step as u64),
-            30 => state.change_floor(floor::of_post(like.post), FloorChange::Clear, step as u64),
-            90 => state.change_floor(floor::of_user(like.user), FloorChange::Close, step as u64),
+            10 => state.change_floor(Floor::Post(like.post), FloorChange::Close, step as u64),
+            30 => state.change_floor(Floor::Post(like.post), FloorChange::Clear, step as u64),
+            90 => state.change_floor(Floor::User(like.user), FloorChange::Close, step as u64),
             _ => state.write(like, |before| {
                 let length =
                     CausalLength::new(before.length().value() + 1 + u64::from(step % 7 == 0))?;
@@ -186,7 +186,7 @@ fn a_damaged_snapshot_without_a_fallback_keeps_its_other_chunks() {
         let (mut journal, mut state, _) = open(&disk).unwrap();
         commit(&mut journal, &state, 0..400);
         let erased = Like::new("p", "like", "erased").unwrap().user;
-        state.change_floor(floor::of_user(erased), FloorChange::Close, 1);
+        state.change_floor(Floor::User(erased), FloorChange::Close, 1);
         snapshot(&mut journal, &disk, &state, version);
         for name in names(&disk, ".log") {
             disk.remove(&name).unwrap();

@@ -10,7 +10,7 @@ use likewise_journal::disk::memory::{Faults, MemoryDisk};
 use likewise_journal::journal::{Durability, Journal, Options};
 use likewise_journal::writer::{BatchId, Event, Writer};
 use likewise_state::delta::Delta;
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Like, UserId};
 use likewise_state::length::CausalLength;
 use likewise_state::state::{Raised, State};
@@ -283,7 +283,7 @@ fn the_id_of_an_erased_user_leaves_all_files() {
     let like = Like::new("p", "like", "carl.smith").unwrap();
     submit(0, node.state.raise(like, |_| Some(CausalLength::LIKED_ONCE)));
     assert!(is_left());
-    submit(1, node.state.change_floor(floor::of_user(carl), FloorChange::Close, 1_000));
+    submit(1, node.state.change_floor(Floor::User(carl), FloorChange::Close, 1_000));
     let clean = node.state.clean_snapshot_of(carl);
     while node.writer.stats().read().oldest_snapshot < clean {
         node.wait(|event| matches!(event, Event::SnapshotWritten { .. }).then_some(()));
@@ -302,7 +302,7 @@ fn recovery_removes_the_likes_of_an_erased_user() {
     let node = Node::start(&disk, options());
     let like = Like::new("p", "like", "carl").unwrap();
     assert!(node.state.raise(like, |_| Some(CausalLength::LIKED_ONCE)).changed());
-    let erased = node.state.change_floor(floor::of_user(like.user), FloorChange::Close, 1_000);
+    let erased = node.state.change_floor(Floor::User(like.user), FloorChange::Close, 1_000);
     let mut delta = Delta::default();
     delta.push(like, CausalLength::LIKED_ONCE);
     node.writer.submit(BatchId(0), delta);

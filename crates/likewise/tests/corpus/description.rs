@@ -100,7 +100,7 @@ impl Side {
         }
         let mut text = Vec::new();
         let loaded = self.chunks.load_with(&self.state, chunk, |like, value| {
-            text.push(entry(like, value));
+            text.push(entry(like.like().unwrap(), value));
         });
         assert_eq!(loaded.unwrap(), text.len(), "a recorded stream contains each like once");
         list(text)
@@ -176,7 +176,7 @@ fn entry_list(delta: &Delta) -> String {
     let (format, _) = Format::read(delta.as_bytes()).unwrap();
     let mut encoded = Delta::default();
     let mut text = Vec::new();
-    for (like, value) in delta.entries() {
+    for (like, value) in delta.likes() {
         encoded.push(like, value);
         text.push(entry(like, value));
     }

@@ -1,7 +1,6 @@
 //! A set of slots. Subscriptions to some posts use it to skip batches that contain none of them.
 
 use likewise_state::delta::Delta;
-use likewise_state::floor;
 use likewise_state::id::PostId;
 use likewise_state::slot::SLOTS;
 use likewise_state::state::State;
@@ -19,13 +18,11 @@ impl Slots {
     pub fn of(delta: &Delta, state: &State) -> Self {
         let mut slots = Self::default();
         let mut last: Option<PostId<'_>> = None;
-        for (like, _) in delta.entries() {
-            if floor::is_of_user(like) {
-                return Self::ALL;
-            }
+        for (entry, _) in delta.entries() {
+            let Some(post) = entry.post() else { return Self::ALL };
             // Neighbouring entries often belong to the same post. This saves hashing it again.
-            if last.replace(like.post) != Some(like.post) {
-                slots.insert(state.slot(like.post));
+            if last.replace(post) != Some(post) {
+                slots.insert(state.slot(post));
             }
         }
         slots

@@ -27,7 +27,7 @@ fn delta(first: u64, changes: u64) -> Delta {
 /// The numbers of the unread changes.
 fn numbers(unread: &[Unread]) -> Vec<u64> {
     let of_batch = |it: &Unread| {
-        let entries = it.batch.delta.entries().skip(it.skipped);
+        let entries = it.batch.delta.likes().skip(it.skipped);
         entries.map(|(like, _)| like.user.as_str()[1..].parse().unwrap()).collect::<Vec<u64>>()
     };
     unread.iter().flat_map(of_batch).collect()

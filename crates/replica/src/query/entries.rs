@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use likewise_state::delta::Delta;
 use likewise_state::entries::Position;
-use likewise_state::id::{Like, UserId};
+use likewise_state::id::Like;
 use likewise_state::state::{State, Totals};
 use likewise_state::value::Value;
 use serde::{Deserialize, Serialize};
@@ -62,13 +62,13 @@ impl Query for Entries {
         let is_valid = self.instance == instance;
         let position = if is_valid { self.position } else { self.position.of_slot() };
         let mut delta = Delta::default();
-        let next = state.visit_entries(position, self.wanted == Wanted::Floors, |like, value| {
+        let next = state.visit_entries(position, self.wanted == Wanted::Floors, |entry, value| {
             let value = match self.wanted {
-                Wanted::Exported => exported(state, like, value),
+                Wanted::Exported => entry.like().and_then(|like| exported(state, like, value)),
                 _ => Some(value),
             };
             if let Some(value) = value {
-                delta.push(like, value);
+                delta.push(entry, value);
             }
             match delta.as_bytes().len() < PAGE_BYTES {
                 true => ControlFlow::Continue(()),
@@ -80,13 +80,10 @@ impl Query for Entries {
 }
 
 /// The value of an entry in another cluster, which knows nothing of deletions here: versions begin again after them.
-/// `None` for a floor, and for an entry that was removed since `value` was read.
+/// `None` for an entry that was removed since `value` was read.
 #[must_use]
 pub fn exported(state: &State, like: Like<'_>, value: Value) -> Option<Value> {
-    if like.user == UserId::FLOOR {
-        return None;
-    }
-    let floor = state.floor(like.post, like.kind).max(state.user_floor(like.user));
+    let floor = state.floors_of(like).length();
     (value.length() > floor).then(|| Value::new(value.length().without(floor), value.at()))
 }
 
@@ -117,7 +114,7 @@ impl GlobalQuery for CountAll {
 
 #[cfg(test)]
 mod tests {
-    use likewise_state::floor;
+    use likewise_state::floor::Floor;
     use likewise_state::length::CausalLength;
     use likewise_state::state::Keys;
 
@@ -131,7 +128,7 @@ mod tests {
         let liked = Value::from(CausalLength::LIKED_ONCE);
         assert_eq!(exported(&state, like, liked), Some(liked));
         let cleared = CausalLength::new(1_000).unwrap();
-        let _ = state.raise(floor::of_post(like.post), |_| Some(cleared));
+        state.merge_entry(Floor::Post(like.post).into(), cleared.into(), |_, _, _| {});
         assert_eq!(exported(&state, like, liked), None);
         let again = Value::from(CausalLength::new(1_001).unwrap());
         assert_eq!(exported(&state, like, again), Some(liked));

@@ -3,10 +3,7 @@
 //! A voter that can't reply now says nothing. The coordinator asks again, or other voters are enough.
 
 use likewise_state::delta::Delta;
-use likewise_state::floor;
-use likewise_state::id::{Like, UserId};
 use likewise_state::mistake;
-use likewise_state::value::Value;
 
 use crate::group_commit::Waiter;
 use crate::limits::ROUND_ENTRIES_MAX;
@@ -60,7 +57,7 @@ impl Quorum {
                     _ => Delta::default(),
                 };
                 self.metrics.entries_sent += entries.len() as u64;
-                let batch = replication.batch_of(post.id());
+                let batch = replication.batch_of(state.slot(post.id()));
                 let (digest, likes) = (summary.digest, summary.likes);
                 let reply = VoterReply::State { id, digest, likes, lengths, entries };
                 self.reply_when_durable(batch, from, reply, replication);
@@ -77,7 +74,7 @@ impl Quorum {
         entries: Delta,
         replication: &mut Replication,
     ) {
-        let slots = entries.entries().map(|(like, _)| replication.state.slot(like.post));
+        let slots = entries.entries().map(|(entry, _)| replication.state.slot_of(entry));
         if !replication.pauses.covers_any(slots, replication.now()) {
             self.merge(from, round, &entries, replication);
         } else if replication.may_pause() {
@@ -99,15 +96,12 @@ impl Quorum {
         replication.merge(entries);
         // Entries under a floor are void. To confirm them would be to promise a like that no reader finds. The
         // coordinator hears of the floor as this node did, and tells its client.
-        let is_void = |(like, value): (Like<'_>, Value)| {
-            let state = &replication.state;
-            let void = state.floor(like.post, like.kind).max(state.user_floor(like.user));
-            floor::stored(like).user != UserId::FLOOR && value.length() <= void
-        };
-        if entries.entries().any(is_void) {
+        let state = &replication.state;
+        if !entries.likes().all(|(like, value)| state.floors_of(like).counts(value.length())) {
             return;
         }
-        let batches = entries.entries().map(|(like, _)| replication.batch_of(like.post));
+        let batches =
+            entries.entries().map(|(entry, _)| replication.batch_of(state.slot_of(entry)));
         let batch = batches.max().unwrap_or_default();
         self.reply_when_durable(batch, from, VoterReply::Merged { id: round }, replication);
     }

@@ -92,7 +92,7 @@ impl Quorum {
         let pending = PendingOperation { deadline, step: Step::Pause, rounds: 0, now, trace };
         self.operations.insert(request, pending);
         if let OperationKind::Write { user, action: Action::Like, .. } = &kind
-            && let Some(deleted) = replication.state.deleted(post.like(user))
+            && let Some(deleted) = replication.state.floors_of(post.like(user)).deleted()
         {
             return self.finish(request, Answer::Refused(deleted.into()), replication);
         }

@@ -6,12 +6,12 @@
 
 use std::collections::BTreeMap;
 
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::floor::Floor;
 use likewise_state::id::UserId;
 use likewise_state::mistake;
 use likewise_state::state::State;
 
-use super::{Change, Outcome, Refusal, Writes, Written};
+use super::{Outcome, Refusal, Write, Writes, Written};
 use crate::limits::FORWARDED_WRITES_BYTES;
 use crate::output::Answer;
 use crate::shards::{Shard, Shards};
@@ -45,7 +45,7 @@ impl Division {
         let mut division = Self { parts: Vec::new(), users: BTreeMap::new(), len };
         let mut parts: Vec<(Shard, Writes)> = Vec::new();
         let mut current: BTreeMap<Shard, usize> = BTreeMap::new();
-        let mut push = |shard, number, (like, change, at)| {
+        let mut push = |shard, number, write| {
             let part = current.get(&shard).copied();
             let part = part.filter(|&part| parts[part].1.bytes() < FORWARDED_WRITES_BYTES);
             let part = part.unwrap_or_else(|| {
@@ -57,28 +57,21 @@ impl Division {
                 current.insert(shard, parts.len() - 1);
                 parts.len() - 1
             });
-            parts[part].1.packed.push(like, change, at);
-            parts[part].1.raises_floors |= writes.raises_floors;
+            parts[part].1.add(write);
             division.parts[part].push(number);
         };
-        for (number, write) in writes.packed.iter().enumerate() {
-            if floor::is_of_user(write.0) {
+        for (number, write) in writes.iter().enumerate() {
+            if let Write::Floor(Floor::User(user), ..) = write {
+                division.users.insert(number, user.as_str().to_owned());
+            }
+            if let Some(post) = write.entry().post() {
+                push(shards.holder(state.slot(post)), number, write);
+            } else {
                 mistake!("the floor of a user stays in one shard" =>
                     shards.all().take(1).for_each(|shard| push(shard, number, write)); continue);
                 shards.all().for_each(|shard| push(shard, number, write));
-            } else {
-                push(shards.holder(state.slot(write.0.post)), number, write);
             }
         }
-        let floors =
-            writes.iter().enumerate().filter_map(|(number, (like, change))| match change {
-                Change::Floor(FloorChange::Raise, _) => None,
-                Change::Floor(..) if floor::is_of_user(like) => {
-                    Some((number, like.user.as_str().to_owned()))
-                }
-                _ => None,
-            });
-        division.users = floors.collect();
         (parts, division)
     }
 
@@ -108,7 +101,7 @@ impl Division {
             let highest = highest.map(|written| written.value.length()).max();
             if let Some(highest) = highest.filter(|_| lengths.any(|length| Some(length) != first)) {
                 let user = UserId::new(user).expect("it was one");
-                floors.push_floor(floor::of_user(user), FloorChange::Raise, highest.value());
+                floors.push_entry(Floor::User(user), highest.into());
             }
         }
         let outcomes = outcomes.into_iter().map(|of_shards| {

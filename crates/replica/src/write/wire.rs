@@ -5,17 +5,38 @@
 //! 1 byte: whether a trace context follows; the context
 //! a packed list: see likewise_state::packed
 //! ```
+//!
+//! The number of each item says what to do with its entry:
+//!
+//! | write | number |
+//! |---|---|
+//! | a like or unlike | `(seen + 1) << 1`, or 0 without `seen`; plus 1 for a like |
+//! | a change of a floor | bit 59; the change in bits 57 and 58; the time in microseconds |
+//! | the floor of a user in another shard | bits 57 to 59; its length |
+//! | another entry | bit 60; its length |
+//! | a like with a condition | bit 61; the condition |
 
 use likewise_state::codec::{DecodeCause, DecodeError, Reader};
-use likewise_state::floor;
-use likewise_state::id::{Like, UserId};
-use likewise_state::length::CausalLength;
-use likewise_state::packed::Packed;
-use likewise_state::value::Time;
+use likewise_state::entry::Entry;
+use likewise_state::floor::{Floor, FloorChange};
+use likewise_state::length::{Action, CausalLength};
+use likewise_state::packed::{Item, Packed};
+use likewise_state::value::{Time, Value};
 
-use super::{CHANGE_SHIFT, CONDITION_MARK, ENTRY_MARK, FLOOR_MARK, Writes};
+use super::{Change, Write, Writes};
+use crate::condition::Condition;
 use crate::limits::WRITES_MAX;
 use crate::trace::TraceContext;
+
+/// The bits from here on are one of the tags below.
+const TAG_SHIFT: u32 = 57;
+const ACTION: u64 = 0;
+const CLEAR: u64 = 4;
+const CLOSE: u64 = 5;
+const OPEN: u64 = 6;
+const USER_FLOOR: u64 = 7;
+const ENTRY: u64 = 8;
+const CONDITIONAL: u64 = 16;
 
 impl Writes {
     /// Appends the writes.
@@ -35,32 +56,59 @@ impl Writes {
             _ => Some(TraceContext::from_bytes(reader.array()?)),
         };
         let packed = Packed::decode(reader.rest().to_vec(), |_| true)?;
-        let are_valid = packed.iter().all(|(like, number, at)| is_valid(like, number, at));
-        if packed.len() > WRITES_MAX || !are_valid {
+        if packed.len() > WRITES_MAX || packed.iter().any(|item| Write::decode(item).is_none()) {
             return Err(reader.error(DecodeCause::NumberTooLarge));
         }
-        let raises_floors = packed.iter().any(|(like, number, _)| {
-            number & FLOOR_MARK != 0 || like.user == UserId::FLOOR || floor::is_of_user(like)
-        });
+        let raises_floors = packed.iter().filter_map(Write::decode).any(Write::raises_floor);
         Ok(Self { packed, now, trace, raises_floors })
     }
 }
 
-/// Whether a write can be one that a node has pushed.
-fn is_valid(like: Like<'_>, number: u64, at: Option<Time>) -> bool {
-    let is_of_client =
-        || Like::new(like.post.as_str(), like.kind.as_str(), like.user.as_str()).is_ok();
-    if number & CONDITION_MARK != 0 {
-        return at.is_some() && number ^ CONDITION_MARK < 8 && is_of_client();
+impl<'a> Write<'a> {
+    #[inline]
+    pub(super) fn encode(self) -> Item<'a> {
+        let (tag, number, at) = match self {
+            Self::Like(_, Change::Action { action, seen, at }) => {
+                let seen = seen.map_or(0, |seen| seen.value() + 1);
+                (ACTION, seen << 1 | u64::from(action == Action::Like), at)
+            }
+            Self::Like(_, Change::Conditional { condition, at }) => {
+                (CONDITIONAL, condition.to_bits(), Some(at))
+            }
+            Self::Entry(Entry::Floor(Floor::User(_)), to) => {
+                (USER_FLOOR, to.length().value(), None)
+            }
+            Self::Entry(_, to) => (ENTRY, to.length().value(), to.at()),
+            Self::Floor(_, change, now) => {
+                (CLEAR + change as u64, now.min(CausalLength::MAX.value()), None)
+            }
+        };
+        (self.entry(), tag << TAG_SHIFT | number, at)
     }
-    if number & ENTRY_MARK != 0 {
-        return CausalLength::new(number ^ ENTRY_MARK).is_some();
+
+    /// `None` for an item that no node encodes.
+    #[inline]
+    pub(super) fn decode((entry, number, at): Item<'a>) -> Option<Self> {
+        let tag = number >> TAG_SHIFT;
+        let number = number % (1 << TAG_SHIFT);
+        Some(match (tag, entry) {
+            (ACTION, Entry::Like(like)) => {
+                let action = if number & 1 == 1 { Action::Like } else { Action::Unlike };
+                let seen =
+                    if number < 2 { None } else { Some(CausalLength::new((number >> 1) - 1)?) };
+                Self::Like(like, Change::Action { action, seen, at })
+            }
+            (CONDITIONAL, Entry::Like(like)) if number < 8 => Self::Like(
+                like,
+                Change::Conditional { condition: Condition::from_bits(number), at: at? },
+            ),
+            (CLEAR, Entry::Floor(floor)) => Self::Floor(floor, FloorChange::Clear, number),
+            (CLOSE, Entry::Floor(floor)) => Self::Floor(floor, FloorChange::Close, number),
+            (OPEN, Entry::Floor(floor)) => Self::Floor(floor, FloorChange::Open, number),
+            (ENTRY | USER_FLOOR, _) => {
+                Self::Entry(entry, Value::new(CausalLength::new(number)?, at))
+            }
+            _ => return None,
+        })
     }
-    if number & FLOOR_MARK != 0 {
-        let time = number & !(FLOOR_MARK | 3 << CHANGE_SHIFT);
-        return CausalLength::new(time).is_some()
-            && (like.user == UserId::FLOOR) != floor::is_of_user(like);
-    }
-    (number >> 1).checked_sub(1).is_none_or(|seen| CausalLength::new(seen).is_some())
-        && is_of_client()
 }

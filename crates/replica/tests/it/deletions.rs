@@ -3,7 +3,7 @@
 use likewise_replica::quorum::request::{Level, Operation};
 use likewise_replica::write::Refusal;
 use likewise_state::codec::Format;
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::length::Action::{self, Like, Unlike};
 use likewise_state::slot::SLOTS;
 
@@ -12,7 +12,7 @@ use super::*;
 
 pub(crate) fn delete() -> Writes {
     let mut writes = Writes::default();
-    writes.push_floor(floor::of_post(like("ann").post), FloorChange::Close, 1_000_000);
+    writes.push_floor(Floor::Post(like("ann").post), FloorChange::Close, 1_000_000);
     writes
 }
 
@@ -54,7 +54,7 @@ fn an_erased_user_is_gone_everywhere_and_refused_at_every_level() {
     }
     cluster.run_until_equal();
     let mut erase = Writes::default();
-    erase.push_floor(floor::of_user(like("ann").user), FloorChange::Close, 1_000_000);
+    erase.push_floor(Floor::User(like("ann").user), FloorChange::Close, 1_000_000);
     assert_eq!(outcome(&mut cluster, 1, erase), Ok(true));
     cluster.run_until_equal();
     for node in 0..3 {
@@ -79,9 +79,7 @@ fn an_erased_user_is_gone_everywhere_and_refused_at_every_level() {
 #[test]
 fn readers_find_no_like_once_a_majority_has_confirmed_a_deletion() {
     let bob = like("bob");
-    for floor in
-        [floor::of_post(bob.post), floor::of_kind(bob.post, bob.kind), floor::of_user(bob.user)]
-    {
+    for floor in [Floor::Post(bob.post), Floor::Kind(bob.post, bob.kind), Floor::User(bob.user)] {
         let mut cluster = Cluster::voting(3, 3);
         cluster.write(0, bob, Like);
         cluster.run_until_equal();
@@ -107,7 +105,7 @@ fn a_node_that_a_client_knows_to_be_behind_asks_its_peers() {
     cluster.write(0, like("ann"), Like);
     cluster.run_until_equal();
     // As if the deletion had been lost on its way.
-    let floor = floor::of_post(like("ann").post);
+    let floor = Floor::Post(like("ann").post);
     let cleared =
         cluster.nodes[1].state.change_floor(floor, FloorChange::Clear, 1_772_352_900_000_000);
     let seen = Some(cleared.after.length());
@@ -124,7 +122,7 @@ fn deletions_wait_until_all_members_know_them() {
     (0..2).for_each(|node| cluster.handle(node, Input::Alone));
     cluster.connect(0, 1);
     let mut restored = Writes::default();
-    let floor = floor::of_post(like("ann").post);
+    let floor = Floor::Post(like("ann").post);
     restored.push_entry(floor, CausalLength::new(1_000_000).unwrap().into());
     for writes in [delete(), restored] {
         assert_eq!(outcome(&mut cluster, 0, writes), Err(Refusal::OlderMembers));

@@ -20,7 +20,7 @@ fn a_write_is_acknowledged_only_after_its_batch_is_persisted() {
     let request = harness.like("ann", Like, None);
     assert_eq!(harness.persists.len(), 1);
     assert_eq!(
-        harness.persists[0].1.entries().collect::<Vec<_>>(),
+        harness.persists[0].1.likes().collect::<Vec<_>>(),
         [(like("ann"), CausalLength::LIKED_ONCE.into())]
     );
     assert!(harness.answers.is_empty());
@@ -73,7 +73,7 @@ fn writes_are_refused_while_the_journal_is_stalled() {
 
     harness.persisted(1);
     let (_, batched) = harness.persists.last().expect("the waiting batch is persisted first");
-    let batched: Vec<_> = batched.entries().map(|(like, _)| like).collect();
+    let batched: Vec<_> = batched.likes().map(|(like, _)| like).collect();
     assert_eq!(batched, [like("b"), like("c")]);
     let retry = harness.like("c", Like, None);
     assert!(!harness.answers.contains_key(&retry), "the like is not durable yet");

@@ -124,9 +124,9 @@ fn pages_of_entries_leave_nothing_out() {
         let like = Like::new(&post, "like", &user).unwrap();
         state.raise(like, |_| CausalLength::new(1 + number % 3).map(Value::from));
     }
-    let deleted = likewise_state::floor::of_post(PostId::new("post-3").unwrap());
+    let deleted = likewise_state::floor::Floor::Post(PostId::new("post-3").unwrap());
     let floor = CausalLength::new(4_002).unwrap();
-    state.raise(deleted, |_| Some(floor));
+    state.merge_entry(deleted.into(), floor.into(), |_, _, _| {});
     for changes_process in [false, true] {
         let (merged, mut pages) = (State::new(Keys::for_tests()), 0);
         let (wanted, mut floors) = (Wanted::Everything, 0);
@@ -134,7 +134,7 @@ fn pages_of_entries_leave_nothing_out() {
         loop {
             let page = query.answer(&state);
             let delta = Delta::decode(page.delta).unwrap();
-            floors += delta.entries().filter(|(like, _)| like.user == UserId::FLOOR).count();
+            floors += delta.len() - delta.likes().count();
             merged.merge_delta(&delta);
             pages += 1;
             let Some(next) = page.next else { break };

@@ -7,7 +7,7 @@ use likewise_replica::member::LinkId;
 use likewise_replica::message::Message;
 use likewise_replica::write::Refusal;
 use likewise_state::codec::Format;
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::PostId;
 use likewise_state::length::CausalLength;
 
@@ -284,7 +284,7 @@ fn a_deletion_reaches_every_node_and_wins_over_what_a_lagging_one_brings() {
     cluster.disconnect(1, 2);
     let post = PostId::new("post-0").unwrap();
     let mut writes = Writes::default();
-    writes.push_floor(floor::of_post(post), FloorChange::Close, 1_772_352_900_000_000);
+    writes.push_floor(Floor::Post(post), FloorChange::Close, 1_772_352_900_000_000);
     cluster.write_all(0, writes);
     cluster.like(2, 0, 1_000);
     cluster.run_for(Duration::from_secs(1));
@@ -300,7 +300,7 @@ fn a_deletion_reaches_every_node_and_wins_over_what_a_lagging_one_brings() {
 #[test]
 fn nodes_that_know_no_deletion_prevent_one_and_are_refused_after_it() {
     let mut cluster = Cluster::connected(2);
-    let floor = floor::of_post(PostId::new("post-0").unwrap());
+    let floor = Floor::Post(PostId::new("post-0").unwrap());
     let delete = |cluster: &mut Cluster| {
         let mut writes = Writes::default();
         writes.push_floor(floor, FloorChange::Close, 1_772_352_900_000_000);

@@ -46,7 +46,7 @@ fn only_changed_entries_are_persisted() {
     }
     harness.write(writes);
     let (_, delta) = harness.persists.last().unwrap();
-    let persisted: Vec<_> = delta.entries().collect();
+    let persisted: Vec<_> = delta.likes().collect();
     assert_eq!(persisted, [(like("bob"), CausalLength::new(4).unwrap().into())]);
 }
 

@@ -15,7 +15,7 @@ use likewise_replica::replica::Replica;
 use likewise_replica::shards::{Shard, Shards};
 use likewise_replica::write::division::{Division, Joined};
 use likewise_replica::write::{Outcome, Refusal, Writes};
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::state::{Keys, State};
@@ -117,7 +117,7 @@ impl Sharded {
 
     fn change(&mut self, node: usize, user: &str, change: FloorChange) -> Outcome {
         let mut writes = Writes::default();
-        writes.push_floor(floor::of_user(UserId::new(user).unwrap()), change, 1_000);
+        writes.push_floor(Floor::User(UserId::new(user).unwrap()), change, 1_000);
         self.write(node, writes)[0]
     }
 

@@ -5,7 +5,7 @@ use likewise_replica::limits::Bounds;
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::quorum::voters::Voters;
 use likewise_replica::write::Merged;
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{PostId, UserId};
 use likewise_state::value::{Time, Value};
 use proptest::prelude::*;
@@ -30,7 +30,7 @@ impl Harness {
 
     /// The users and lengths in a batch.
     fn batch(&self, number: usize) -> Vec<(String, u64)> {
-        let entries = self.persists[number - 1].1.entries();
+        let entries = self.persists[number - 1].1.likes();
         entries.map(|(like, value)| (like.user.as_str().into(), value.length().value())).collect()
     }
 }
@@ -108,11 +108,11 @@ fn a_client_merges_nothing_that_the_replica_has_to_refuse() {
     let mut harness = Harness::new();
     let one = |user| Writes::one(like(user), Action::Like, None);
     let mut floors = one("a");
-    floors.push_floor(floor::of_post(PostId::new("post").unwrap()), FloorChange::Clear, 1);
+    floors.push_floor(Floor::Post(PostId::new("post").unwrap()), FloorChange::Clear, 1);
     assert!(harness.merge(&floors).is_none());
     let mut restored = Writes::default();
     let floor = CausalLength::new(4).unwrap();
-    restored.push_entry(floor::of_post(PostId::new("post").unwrap()), floor.into());
+    restored.push_entry(Floor::Post(PostId::new("post").unwrap()), floor.into());
     assert!(harness.merge(&restored).is_none());
     let late = harness.merge_like("b", Action::Like);
     harness.handle(Input::JournalStalled);
@@ -195,10 +195,10 @@ fn writes(steps: &[Step]) -> Writes {
                 writes.push_if(condition, like, at.or(Time::new(1)).unwrap());
             }
             7 => writes.push_entry(like, Value::new(CausalLength::new(3).unwrap(), at)),
-            8 => writes.push_floor(floor::of_post(like.post), floor_change(number), 1_000),
+            8 => writes.push_floor(Floor::Post(like.post), floor_change(number), 1_000),
             _ => {
                 let user = UserId::new(&user).unwrap();
-                writes.push_floor(floor::of_user(user), floor_change(number), 1_000);
+                writes.push_floor(Floor::User(user), floor_change(number), 1_000);
             }
         }
     }

@@ -5,9 +5,10 @@
 
 use std::collections::BTreeMap;
 
+use super::read_group;
 use crate::codec::{DecodeError, Format};
-use crate::id::{Kind, Like, PostId, UserId};
-use crate::length::CausalLength;
+use crate::entry::Entry;
+use crate::id::{Kind, PostId, UserId};
 use crate::state::State;
 use crate::value::Value;
 
@@ -28,7 +29,7 @@ impl State {
             users.extend((0..=highest).rev().zip(chunk.new_users.into_iter().rev()));
             for (post, kind, number, value) in chunk.entries {
                 if let Some(&user) = users.get(&number) {
-                    self.raise(Like { post, kind, user }, |_| Some(value));
+                    self.merge_entry(Entry::decode(post, kind, user), value, |_, _, _| {});
                 }
             }
         }
@@ -45,18 +46,10 @@ fn decode(bytes: &[u8]) -> Result<Unresolved<'_>, DecodeError> {
         let len = reader.varint()?;
         let post = reader.post(len)?;
         let kind = reader.kind()?;
-        let (entries, has_times) = match (format, reader.varint()?) {
-            (Format::V1, head) => (head, false),
-            (Format::V2, head) => (head >> 1, head & 1 == 1),
-        };
-        let mut number = 0u64;
-        for _ in 0..entries {
-            let head = reader.varint()?;
-            number = number.saturating_add(head >> 1);
-            let length = if head & 1 == 1 { reader.length()? } else { CausalLength::LIKED_ONCE };
-            let at = if has_times && length.liked() { reader.time()? } else { None };
-            chunk.entries.push((post, kind, number, Value::new(length, at)));
-        }
+        read_group(format, &mut reader, |number, value| {
+            chunk.entries.push((post, kind, number, value));
+            Ok(())
+        })?;
     }
     Ok(chunk)
 }

@@ -6,7 +6,7 @@
 use parking_lot::Mutex;
 
 use super::{ImageLoader, Target};
-use crate::id::{Like, UserId};
+use crate::entry::Entry;
 use crate::short_id::TextBuffer;
 use crate::state::State;
 
@@ -29,8 +29,7 @@ impl State {
                 let entries = posts.likers.of(number).entries().into_iter();
                 for (user, value) in entries.filter(|&(user, _)| image.users.has_id(user)) {
                     image.users.with_text(user, |user| {
-                        let user = UserId::of_entry(user).expect("the loader has checked the ids");
-                        self.raise(Like { post, kind, user }, |_| Some(value));
+                        self.merge_entry(Entry::stored(post, kind, user), value, |_, _, _| {});
                     });
                 }
             }

@@ -9,7 +9,7 @@
 //!
 //! `more` is for causal lengths of 2 and more and for floors.
 
-use super::{Floors, LIST_USERS_MAX, Liker, SlotLikers, spare_for};
+use super::{HeldFloors, LIST_USERS_MAX, Liker, SlotLikers, spare_for};
 use crate::codec::{DecodeCause, DecodeError, Reader, put_varint};
 use crate::digest::Digest;
 use crate::gaps;
@@ -37,7 +37,7 @@ impl SlotLikers {
         let len = bytes.len() - start;
         digest.iter().for_each(|digest| bytes.extend(digest.to_bytes()));
         if has_more {
-            let Floors { own, base } = floors.unwrap_or_default();
+            let HeldFloors { own, base } = floors.unwrap_or_default();
             let longer: Vec<_> = likers.longer().collect();
             [own.value(), base.value(), longer.len() as u64]
                 .into_iter()
@@ -99,7 +99,7 @@ impl SlotLikers {
             let number = reader.varint()?;
             CausalLength::new(number).ok_or_else(|| reader.error(DecodeCause::Length(number)))
         };
-        let floors = Floors { own: length(reader)?, base: length(reader)? };
+        let floors = HeldFloors { own: length(reader)?, base: length(reader)? };
         let mut entries = u64::from(floors.own != CausalLength::UNTOUCHED);
         if floors.own.max(floors.base) != CausalLength::UNTOUCHED {
             self.floors.insert(post, floors);

@@ -47,10 +47,12 @@ impl<'a> Likers<'a> {
         {
             return length.above(floor);
         }
-        if user == UserIndex::FLOOR {
-            return self.slot.floor(self.post);
-        }
         if self.likes(user) { CausalLength::LIKED_ONCE.above(floor) } else { floor }
+    }
+
+    /// The higher of the floors of the post and of its kind.
+    pub(crate) fn base(self) -> CausalLength {
+        self.slot.base(self.post)
     }
 
     /// Whether the user likes the post.

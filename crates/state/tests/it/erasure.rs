@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use likewise_state::chunk::{ChunkLoader, ChunkWriter};
 use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
+use likewise_state::entry::Entry;
 use likewise_state::entry_ref::EntryRef;
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::floor::{Deleted, Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::slot::SLOTS;
-use likewise_state::state::{Deleted, Keys, State, TableKey};
+use likewise_state::state::{Keys, State, TableKey};
 use proptest::prelude::*;
 
 pub(crate) const POSTS: usize = 3;
@@ -146,7 +147,7 @@ pub(crate) fn change(step: &Step, state: &State, model: &mut Model) -> Option<En
         Step::ChangePost { post, change, clock, .. } => {
             let name = post_name(post);
             let post_id = PostId::new(&name).unwrap();
-            let raised = state.change_floor(floor::of_post(post_id), change, clock);
+            let raised = state.change_floor(Floor::Post(post_id), change, clock);
             assert_eq!(raised.before.length().value(), model.posts[post]);
             model.posts[post] = raised.after.length().value();
             model.drop_void();
@@ -155,7 +156,7 @@ pub(crate) fn change(step: &Step, state: &State, model: &mut Model) -> Option<En
         Step::ChangeUser { user, change, clock, .. } => {
             let name = user_name(user);
             let raised =
-                state.change_floor(floor::of_user(UserId::new(&name).unwrap()), change, clock);
+                state.change_floor(Floor::User(UserId::new(&name).unwrap()), change, clock);
             assert_eq!(raised.before.length().value(), model.users[user]);
             let likes = |model: &Model| {
                 let of_user = model.likes.iter().filter(|((_, of), _)| *of == user);
@@ -291,7 +292,7 @@ fn the_id_of_an_erased_user_is_gone_and_comes_back_only_with_the_user() {
         }
     }
     assert!(has_text(&state, name));
-    let carl = floor::of_user(UserId::new(name).unwrap());
+    let carl = Floor::User(UserId::new(name).unwrap());
     let erased = state.change_floor(carl, FloorChange::Close, 1_000);
     assert_eq!((erased.changed(), erased.likes), (true, 2));
     assert!(!state.change_floor(carl, FloorChange::Close, 9_000).changed(), "it is done already");
@@ -314,7 +315,7 @@ fn voters_that_know_of_an_erasure_differ_from_those_that_do_not() {
     let post = PostId::new("p").unwrap();
     let like = Like::new("p", "like", "ann").unwrap();
     let _ = one.write(like, |held| held.length().target(Action::Like));
-    let _ = one.change_floor(floor::of_user(like.user), FloorChange::Close, 1_000);
+    let _ = one.change_floor(Floor::User(like.user), FloorChange::Close, 1_000);
     // Neither has a like of it, and one never heard of the post.
     assert_ne!(one.post(post, Kind::LIKE), other.post(post, Kind::LIKE));
     let entries = one.entry_refs(post, Kind::LIKE, 100, [].into_iter());
@@ -330,26 +331,28 @@ fn the_floor_of_a_user_has_the_id_only_for_a_moment() {
     for state in [&from, &to] {
         let _ = state.write(like, |held| held.length().target(Action::Like));
     }
-    let erased = from.change_floor(floor::of_user(like.user), FloorChange::Close, 1_000);
+    let erased = from.change_floor(Floor::User(like.user), FloorChange::Close, 1_000);
     let delta = from.delta_of(&[erased.entry.unwrap()]);
     let (entry, value) = delta.entries().next().unwrap();
-    assert_eq!(entry.user, like.user);
-    assert_eq!(floor::stored(entry).user, UserId::FLOOR);
+    let Entry::Floor(Floor::Pseudonym(pseudonym, id)) = entry else { panic!("{entry:?}") };
+    assert_eq!(id, Some(like.user));
     // An id that doesn't belong to the floor changes nothing for its user.
     let other = Like::new("p", "like", "bob").unwrap();
     let _ = to.write(other, |held| held.length().target(Action::Like));
-    assert!(to.raise(Like { user: other.user, ..entry }, |_| Some(value)).changed());
+    let stored = Entry::from(Floor::Pseudonym(pseudonym, None));
+    let wrong = Floor::Pseudonym(pseudonym, Some(other.user)).into();
+    assert!(to.merge_entry(wrong, value, |entry, _, _| assert_eq!(entry, stored)).changed());
     to.settle();
     assert_eq!(to.likers(like.post, like.kind, None, 9), ["bob"]);
     from.forget_ids();
     let delta = from.delta_of(&[erased.entry.unwrap()]);
-    assert_eq!(delta.entries().next().unwrap().0.user, UserId::FLOOR);
+    assert_eq!(delta.entries().next().unwrap().0, stored);
 }
 
 #[test]
 fn an_erasure_covers_clocks_that_are_a_minute_ahead() {
     let state = node(1);
-    let user = floor::of_user(UserId::new("ann").unwrap());
+    let user = Floor::User(UserId::new("ann").unwrap());
     let erased = state.change_floor(user, FloorChange::Close, 1_000_000_000);
     assert!(erased.after.length() > CausalLength::new(1_060_000_000).unwrap());
 }

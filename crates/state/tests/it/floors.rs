@@ -1,12 +1,14 @@
 //! Deletion: nothing under a floor comes back, and its memory is freed.
 
+use std::ops::ControlFlow;
+
 use likewise_state::chunk::ChunkLoader;
 use likewise_state::delta::Delta;
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::floor::{Deleted, Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::slot::SLOTS;
-use likewise_state::state::{Deleted, Keys, Raised, State};
+use likewise_state::state::{Keys, Raised, State};
 
 const NOW: u64 = 1_772_352_900_000_000;
 
@@ -55,9 +57,10 @@ fn copied(state: &State) -> State {
 fn merge_all(state: &State, old: &State) {
     let mut delta = Delta::default();
     for slot in 0..SLOTS {
-        for (post, kind, user, value) in old.entries(slot) {
-            delta.push(Like::of_entry(&post, &kind, &user).unwrap(), value);
-        }
+        let _: ControlFlow<()> = old.try_for_each_entry(slot, |entry, value| {
+            delta.push(entry, value);
+            ControlFlow::Continue(())
+        });
     }
     state.merge_delta(&delta);
     let mut loader = ChunkLoader::default();
@@ -72,7 +75,7 @@ fn a_deleted_post_stays_empty_whatever_brings_its_likes_again() {
         let (old, state) = (state(), state());
         fill(&old, users);
         fill(&state, users);
-        let deleted = state.change_floor(floor::of_post(post()), FloorChange::Close, NOW);
+        let deleted = state.change_floor(Floor::Post(post()), FloorChange::Close, NOW);
         assert!(deleted.changed() && state.has_floors());
         for state in [&state, &copied(&state)] {
             merge_all(state, &old);
@@ -83,7 +86,7 @@ fn a_deleted_post_stays_empty_whatever_brings_its_likes_again() {
             let refused = write(state, "wow", "ann", Action::Like);
             assert_eq!((refused.deleted, refused.changed()), (Some(Deleted::Post), false));
         }
-        let opened = state.change_floor(floor::of_post(post()), FloorChange::Open, NOW);
+        let opened = state.change_floor(Floor::Post(post()), FloorChange::Open, NOW);
         assert!(opened.changed());
         merge_all(&state, &old);
         assert_eq!(counts(&state), [0, 0], "{users} users");
@@ -103,7 +106,7 @@ fn clearing_a_kind_keeps_the_others_and_versions_never_go_back() {
         fill(&state, 20);
         let like = Like::new("p", kind, "user-0").unwrap();
         let (before, kind) = (state.length(like), Kind::new(kind).unwrap());
-        let floor = floor::of_kind(post(), kind);
+        let floor = Floor::Kind(post(), kind);
         assert!(state.change_floor(floor, FloorChange::Clear, NOW).changed());
         assert_eq!(counts(&state), left);
         // A like from before, sent again with the version that the client saw, changes nothing.
@@ -121,7 +124,7 @@ fn clearing_a_kind_keeps_the_others_and_versions_never_go_back() {
 #[test]
 fn voters_with_different_floors_report_different_digests() {
     for kind in [Kind::LIKE, Kind::new("heart").unwrap()] {
-        for floor in [floor::of_post(post()), floor::of_kind(post(), kind)] {
+        for floor in [Floor::Post(post()), Floor::Kind(post(), kind)] {
             let (one, other) = (state(), state());
             for state in [&one, &other] {
                 let _ = write(state, kind.as_str(), "ann", Action::Like);
@@ -141,7 +144,7 @@ fn voters_with_different_floors_report_different_digests() {
 #[test]
 fn an_untouched_like_of_a_cleared_post_has_the_version_of_the_floor() {
     let state = state();
-    let _ = state.change_floor(floor::of_post(post()), FloorChange::Clear, NOW);
+    let _ = state.change_floor(Floor::Post(post()), FloorChange::Clear, NOW);
     let length = state.length(Like::new("p", "new-kind", "ann").unwrap());
     assert_eq!(length, CausalLength::new(NOW / 4 * 4 + 4).unwrap());
 }

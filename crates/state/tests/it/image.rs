@@ -3,7 +3,7 @@
 use likewise_state::chunk::ChunkLoader;
 use likewise_state::codec::{DecodeError, Format};
 use likewise_state::digest::DigestKey;
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::image::{ImageLoader, table_key};
 use likewise_state::length::CausalLength;
@@ -119,7 +119,7 @@ fn an_image_has_no_part_of_the_id_of_an_erased_user() {
         assert!(state.raise(like, |_| Some(CausalLength::LIKED_ONCE)).changed());
     }
     assert!(has_name(&state));
-    let john = floor::of_user(UserId::new("john.smith1984").unwrap());
+    let john = Floor::User(UserId::new("john.smith1984").unwrap());
     assert!(state.change_floor(john, FloorChange::Close, 1_000).changed());
     state.forget_ids();
     assert!(!has_name(&state));

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId};
 use likewise_state::lattice_laws;
 use likewise_state::length::CausalLength;
@@ -42,8 +42,8 @@ impl Compared {
                     let post = format!("post-{post}");
                     let post = PostId::new(&post).unwrap();
                     let floor = match KINDS.get(kind) {
-                        Some(kind) => floor::of_kind(post, Kind::new(kind).unwrap()),
-                        None => floor::of_post(post),
+                        Some(kind) => Floor::Kind(post, Kind::new(kind).unwrap()),
+                        None => Floor::Post(post),
                     };
                     let _ = state.change_floor(floor, change, now);
                 }

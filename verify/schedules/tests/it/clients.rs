@@ -14,7 +14,8 @@ use likewise_schedules::sync::mpsc::{Receiver, Sender, channel};
 use likewise_schedules::thread;
 use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::entry::Entry;
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Like, UserId};
 use likewise_state::length::Action;
 use likewise_state::state::State;
@@ -124,10 +125,10 @@ impl Node {
     /// A floor above the like makes it void, so it counts too.
     fn assert_durable(&self, (post, user, length): &Promise) {
         let durable = self.batches[..self.durable].iter().flat_map(Delta::entries);
-        let is_in = |(like, value): (Like<'_>, _)| {
-            let is_same = like.post.as_str() == post && like.user.as_str() == user;
+        let is_in = |(entry, value): (Entry<'_>, _)| {
+            let is_same = entry == Like::new(post, "like", user).unwrap().into();
             let value: likewise_state::value::Value = value;
-            (is_same || floor::is_of_user(like)) && value.length().value() >= *length
+            (is_same || entry.post().is_none()) && value.length().value() >= *length
         };
         let is_untouched = *length == 0;
         assert!(
@@ -140,7 +141,7 @@ impl Node {
     fn check_batches(&self) {
         let (copy, mut lengths) = (state(), BTreeMap::new());
         for delta in &self.batches {
-            for (like, value) in delta.entries() {
+            for (like, value) in delta.likes() {
                 let key = (like.post.as_str().to_owned(), like.user.as_str().to_owned());
                 let before = lengths.insert(key, value);
                 assert!(before < Some(value), "{like:?} went from {before:?} to {value:?}");
@@ -254,7 +255,7 @@ fn no_like_survives_under_the_floor_of_a_user_who_is_cleared_meanwhile() {
                 client(&node, &inputs, 2, &[&[(Q, "ann", Add), (P, "ann", Remove)]]),
             ];
             let mut writes = Writes::default();
-            writes.push_floor(floor::of_user(UserId::new("ann").unwrap()), change, 1_000);
+            writes.push_floor(Floor::User(UserId::new("ann").unwrap()), change, 1_000);
             inputs.send((Input::Write { request: RequestId(1), writes }, &[])).unwrap();
             drop(inputs);
             node.run();

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use likewise_schedules::thread;
 use likewise_state::delta::Delta;
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Like, UserId};
 use likewise_state::length::CausalLength;
 
@@ -19,23 +19,17 @@ fn entry(post: &str, length: CausalLength) -> Delta {
     delta
 }
 
-/// The entries as the journal has them.
-fn stored(delta: &Delta) -> Delta {
-    let mut stored = Delta::default();
-    delta.entries().for_each(|(like, value)| stored.push(floor::stored(like), value));
-    stored
-}
-
 #[test]
 fn likes_under_the_floor_of_a_user_are_dropped_however_the_records_are_merged() {
     explore(1_000, || {
         // Ann likes a post, is cleared, and likes another one.
         let (written, ann) = (state(), UserId::new("ann").unwrap());
-        let cleared = written.change_floor(floor::of_user(ann), FloorChange::Clear, 1_000);
+        let cleared = written.change_floor(Floor::User(ann), FloorChange::Clear, 1_000);
+        written.forget_ids();
         let floor = cleared.after.length();
         let records = Arc::new([
             entry(P, CausalLength::LIKED_ONCE),
-            stored(&written.delta_of(&[cleared.entry.unwrap()])),
+            written.delta_of(&[cleared.entry.unwrap()]),
             entry(Q, CausalLength::new(floor.value() + 1).unwrap()),
         ]);
         let state = Arc::new(state());

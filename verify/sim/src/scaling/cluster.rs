@@ -221,7 +221,7 @@ impl Cluster {
     fn execute(&mut self, node: usize, output: Output) {
         match output {
             Output::Persist { batch, delta, .. } => {
-                for (like, _) in delta.entries() {
+                for (like, _) in delta.likes() {
                     let number = like.user.as_str().strip_prefix(USER).map(str::parse);
                     let number = number.and_then(Result::ok).expect("users are numbers here");
                     self.likes.merged(number, node, self.now);

@@ -10,7 +10,7 @@ use likewise_journal::journal::Durability;
 use likewise_replica::output::Answer;
 use likewise_replica::write::Writes;
 use likewise_state::codec::Format;
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::state::State;
@@ -80,7 +80,7 @@ impl World {
             about = Deleted::User(fan);
             raises_floor = true;
             let user = UserId::new(&user).expect("it is an id");
-            writes.push_floor(floor::of_user(user), change, micros);
+            writes.push_floor(Floor::User(user), change, micros);
         } else if rng.chance(0.8) {
             let action = if rng.chance(0.7) { Action::Like } else { Action::Unlike };
             // Some clients repeat what they did before a deletion.
@@ -92,7 +92,7 @@ impl World {
             let change = *rng.choose(&[FloorChange::Clear, FloorChange::Close, FloorChange::Open]);
             let is_of_kind = change == FloorChange::Clear && rng.chance(0.5);
             raises_floor = !is_of_kind || kind.is_like();
-            let floor = if is_of_kind { floor::of_kind(post, kind) } else { floor::of_post(post) };
+            let floor = if is_of_kind { Floor::Kind(post, kind) } else { Floor::Post(post) };
             writes.push_floor(floor, change, micros);
         }
         if self.machines[machine].is_open() {
@@ -158,7 +158,9 @@ impl Deleted {
     fn floor(self, state: &State) -> CausalLength {
         let name = self.name();
         match self {
-            Self::Post(_) => state.floor(PostId::new(&name).expect("it is an id"), Kind::LIKE),
+            Self::Post(_) => {
+                state.floors_of(Like::new(&name, "like", "anyone").expect("these are ids")).length()
+            }
             Self::User(_) => state.user_floor(UserId::new(&name).expect("it is an id")),
         }
     }
@@ -178,13 +180,14 @@ pub(super) fn check(state: &State) -> Result<(), Violation> {
         let entries = state.entries(state.slot(id));
         for kind_name in KINDS {
             let kind = Kind::new(kind_name).expect("it is a kind");
-            let floor = state.floor(id, kind);
             let of_kind = entries
                 .iter()
                 .filter(|(post, of, user, _)| post == name && of == kind_name && !user.is_empty());
             let mut liked = 0;
             for (.., user, value) in of_kind {
-                let floor = floor.max(state.user_floor(UserId::new(user).expect("it is an id")));
+                let floor = state
+                    .floors_of(Like::new(name, kind_name, user).expect("these are ids"))
+                    .length();
                 if value.length() <= floor {
                     let length = value.length();
                     return Err(format!("{name}: {user} is at {length}, under the floor {floor}"));

@@ -11,7 +11,7 @@ use std::time::Duration;
 use likewise_journal::journal::Durability;
 use likewise_replica::output::Answer;
 use likewise_replica::write::{RequestId, Writes};
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::Action;
 use likewise_state::state::State;
@@ -127,7 +127,7 @@ impl World {
                 // With a clock near 1970, a floor depends on the likes that a shard knows.
                 let time = time.filter(|_| returning.user.is_multiple_of(2));
                 let micros = time.map_or(0, |time| u64::from(time.seconds()) * 1_000_000);
-                writes.push_floor(floor::of_user(user), change, micros);
+                writes.push_floor(Floor::User(user), change, micros);
             }
         }
         let node = self.machines[machine].node.as_mut().expect("it is open");

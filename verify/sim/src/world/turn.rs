@@ -200,14 +200,14 @@ impl World {
         let name = decoded.name();
         let mut entries = Lengths::new();
         if let Message::Delta { delta, .. } = &decoded {
-            let known = delta.entries().filter_map(|(it, to)| Some((self.model.key(it)?, to)));
+            let known = delta.likes().filter_map(|(it, to)| Some((self.model.key(it)?, to)));
             entries = known.map(|(key, to)| (key, to.length().value())).collect();
         }
         self.record(machine, "receive", number, || {
             let what = if entries.is_empty() { String::new() } else { format!(" {entries:?}") };
             format!("{name}, {number} bytes, link {}{what}", link.0)
         });
-        let has_times = |delta: &Delta| delta.entries().any(|(_, value)| value.at().is_some());
+        let has_times = |delta: &Delta| delta.likes().any(|(_, value)| value.at().is_some());
         if self.options.format(machine) == Format::V1
             && matches!(&decoded, Message::Delta { delta, .. } if has_times(delta))
         {

@@ -15,7 +15,7 @@ use likewise_backup::format::{Header, MEDIA_TYPE};
 use likewise_backup::writer::Writer;
 use likewise_node::node::ReadError;
 use likewise_replica::query::entries::{CountAll, Wanted};
-use likewise_state::id::Like;
+use likewise_state::entry::Entry;
 use likewise_state::slot::SLOTS;
 use likewise_state::state::Totals;
 use likewise_state::value::Value;
@@ -100,9 +100,9 @@ fn produce(
         |bytes: Vec<u8>| to.blocking_send(Ok(bytes.into())).map_err(|_| Stopped::Disconnected);
     let (mut writer, first) = Writer::begin(&header);
     send(first)?;
-    let mut push = |like: Like<'_>, value| writer.push(like, value).map_or(Ok(()), send);
+    let mut push = |entry: Entry<'_>, value| writer.push(entry, value).map_or(Ok(()), send);
     for slot in 0..SLOTS {
-        let written = state.try_for_each_entry(slot, |like, value| match push(like, value) {
+        let written = state.try_for_each_entry(slot, |entry, value| match push(entry, value) {
             Ok(()) => ControlFlow::Continue(()),
             Err(stopped) => ControlFlow::Break(stopped),
         });
@@ -110,8 +110,8 @@ fn produce(
     }
     push_others(api, Wanted::Everything, &mut push)?;
     // Again, and last: a post may have been deleted after its likes were written.
-    for (post, kind, floor) in (0..SLOTS).flat_map(|slot| state.floors(slot)) {
-        push(Like::of_entry(&post, &kind, "").expect("a state has only valid ids"), floor)?;
+    for slot in 0..SLOTS {
+        state.floors(slot).entries().try_for_each(|(entry, value)| push(entry, value))?;
     }
     push_others(api, Wanted::Floors, &mut push)?;
     send(writer.finish(now()))
@@ -121,11 +121,11 @@ fn produce(
 fn push_others(
     api: &Api,
     wanted: Wanted,
-    push: &mut impl FnMut(Like<'_>, Value) -> Result<(), Stopped>,
+    push: &mut impl FnMut(Entry<'_>, Value) -> Result<(), Stopped>,
 ) -> Result<(), Stopped> {
     let mut others = api.node.other_shards(wanted);
     while let Some(page) = Handle::current().block_on(others.next()).map_err(Stopped::Missing)? {
-        page.entries().try_for_each(|(like, value)| push(like, value))?;
+        page.entries().try_for_each(|(entry, value)| push(entry, value))?;
     }
     Ok(())
 }

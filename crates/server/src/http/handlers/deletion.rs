@@ -6,8 +6,8 @@ use axum::response::Response;
 use likewise_replica::query::posts::Count;
 use likewise_replica::quorum::request::Operation;
 use likewise_replica::write::{Writes, Written};
-use likewise_state::floor::{self, FloorChange};
-use likewise_state::id::{Kind, Like, PostId};
+use likewise_state::floor::{Floor, FloorChange};
+use likewise_state::id::{Kind, PostId};
 
 use crate::api::Api;
 use crate::http::quorum::{QuorumOptions, Retry};
@@ -42,7 +42,7 @@ pub(crate) async fn clear(
     let (post, kind) = (PostId::new(&post)?, parameters.kind()?);
     let likes = api.node.read(&Count { post, kind }).await?;
     let voters = parameters.quorum_options(api.consistency)?;
-    change(&api, floor::of_kind(post, kind), FloorChange::Clear, voters).await?;
+    change(&api, Floor::Kind(post, kind), FloorChange::Clear, voters).await?;
     Ok(json(&ClearedAnswer { post: post.as_str(), kind: non_default(kind), removed: likes }))
 }
 
@@ -91,7 +91,7 @@ async fn open_or_close(api: &Api, uri: &Uri, to: FloorChange) -> Result<Response
         Parameters::parse(uri, &["consistency", "timeout"])?.quorum_options(api.consistency)?;
     let post = segment(uri, 2, "post")?;
     let post = PostId::new(&post)?;
-    let changed = change(api, floor::of_post(post), to, voters).await?.changed;
+    let changed = change(api, Floor::Post(post), to, voters).await?.changed;
     let deleted = to == FloorChange::Close;
     Ok(json(&DeletedAnswer { post: post.as_str(), deleted, changed }))
 }
@@ -99,13 +99,13 @@ async fn open_or_close(api: &Api, uri: &Uri, to: FloorChange) -> Result<Response
 /// Changes a floor, on this node and then on a majority of the voters if the client wants that.
 pub(crate) async fn change(
     api: &Api,
-    floor: Like<'_>,
+    floor: Floor<'_>,
     change: FloorChange,
     voters: Option<QuorumOptions>,
 ) -> Result<Written, ApiError> {
     if let Some(QuorumOptions { timeout, .. }) = voters {
         // A floor is above everything that this node knows of the post. So it must know what a majority has.
-        let post = if floor::is_of_user(floor) { PostId::ALL } else { floor.post };
+        let post = floor.post().unwrap_or(PostId::ALL);
         api.agree(Operation::list(post, Kind::LIKE), timeout, Retry::Deletion).await?;
     }
     let mut writes = Writes::default();

@@ -6,7 +6,7 @@ use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use likewise_replica::write::Written;
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::UserId;
 
 use crate::api::Api;
@@ -46,7 +46,7 @@ pub(crate) async fn clear(
     if let Some(visitor) = &visitor {
         visitor.take_changes(1)?;
     }
-    let clear = change(&api, floor::of_user(user), FloorChange::Clear, voters);
+    let clear = change(&api, Floor::User(user), FloorChange::Clear, voters);
     let written = in_turn(visitor.as_ref(), clear).await?;
     Ok(json(&ClearedUserAnswer { user: user.as_str(), removed: written.likes }))
 }
@@ -94,7 +94,7 @@ pub(crate) async fn open(
 async fn open_or_close(api: &Api, uri: &Uri, to: FloorChange) -> Result<Response, ApiError> {
     let (user, voters) = parse(api, uri)?;
     let user = UserId::new(&user)?;
-    let Written { changed, likes, .. } = change(api, floor::of_user(user), to, voters).await?;
+    let Written { changed, likes, .. } = change(api, Floor::User(user), to, voters).await?;
     let erased = to == FloorChange::Close;
     Ok(json(&ErasedAnswer { user: user.as_str(), erased, changed, removed: likes }))
 }

@@ -89,9 +89,9 @@ fn send(
     let mut pieces = Pieces::new(|piece| runtime.block_on(to.send_data(piece)).is_ok());
     let state = api.node.state();
     for slot in 0..SLOTS {
-        state.try_for_each_entry(slot, |like, value| match exported(state, like, value) {
-            Some(value) => pieces.push(like, value),
-            None => ControlFlow::Continue(()),
+        state.try_for_each_entry(slot, |entry, value| {
+            let like = entry.like().and_then(|like| Some((like, exported(state, like, value)?)));
+            like.map_or(ControlFlow::Continue(()), |(like, value)| pieces.push(like, value))
         })?;
     }
     let mut others = api.node.other_shards(Wanted::Exported);
@@ -99,7 +99,7 @@ fn send(
         pieces.flush()?;
         match runtime.block_on(others.next()) {
             Ok(Some(page)) => {
-                page.entries().try_for_each(|(like, value)| pieces.push(like, value))?
+                page.likes().try_for_each(|(like, value)| pieces.push(like, value))?
             }
             Ok(None) => return ControlFlow::Continue(()),
             Err(error) => {

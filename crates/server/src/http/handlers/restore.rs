@@ -105,8 +105,8 @@ impl Restore<'_> {
     /// Sends the entries of a block to the node. Waits while too many are in flight.
     async fn send(&mut self, entries: &Delta) -> Result<(), ApiError> {
         let mut writes = Writes::default();
-        for (like, value) in entries.entries() {
-            writes.push_entry(like, value);
+        for (entry, value) in entries.entries() {
+            writes.push_entry(entry, value);
             if writes.len() == WRITES_MAX {
                 self.submit(std::mem::take(&mut writes)).await?;
             }

@@ -9,7 +9,7 @@ use likewise_node::node::WriteError;
 use likewise_replica::condition::Condition;
 use likewise_replica::limits::WRITES_MAX;
 use likewise_replica::write::{Outcome, Refusal, Writes};
-use likewise_state::floor::{self, FloorChange};
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId};
 use likewise_state::length::Action;
 use likewise_state::value::Time;
@@ -104,7 +104,7 @@ impl Session {
         for (post, likes) in posts.into_iter().zip(counts) {
             self.make_room().await;
             audit::log_del(self.logged_in_as(), post);
-            let floor = floor::of_kind(post, Kind::LIKE);
+            let floor = Floor::Kind(post, Kind::LIKE);
             self.pending.push(|writes| writes.push_floor(floor, FloorChange::Clear, now_micros()));
             self.pending.count(likes > 0);
         }

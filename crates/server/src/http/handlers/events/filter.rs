@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use likewise_node::changes::slots::Slots;
 use likewise_replica::query::streams::{NextRound, Position};
-use likewise_state::id::{Kind, Like, PostId, UserId};
+use likewise_state::id::{Kind, PostId, UserId};
 
 use crate::api::Api;
 use crate::http::limits::STREAM_POSTS_MAX;
@@ -88,9 +88,9 @@ impl Filter {
     }
 
     /// Whether the filter selects a change.
-    pub(super) fn includes(&self, like: Like<'_>) -> bool {
-        self.kind.as_ref().is_none_or(|kind| kind == like.kind.as_str())
-            && self.posts.as_ref().is_none_or(|posts| posts.contains_key(like.post.as_str()))
+    pub(super) fn includes(&self, post: PostId<'_>, kind: Kind<'_>) -> bool {
+        self.kind.as_ref().is_none_or(|wanted| wanted == kind.as_str())
+            && self.posts.as_ref().is_none_or(|posts| posts.contains_key(post.as_str()))
     }
 
     /// Whether the filter may select changes in these slots.

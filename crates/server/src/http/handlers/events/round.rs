@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use likewise_node::changes::{Cursor, Gap, Unread};
 use likewise_replica::query::streams;
 use likewise_state::digest::Digest;
-use likewise_state::floor;
+use likewise_state::entry::Entry;
+use likewise_state::floor::Floor;
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
 use likewise_state::value::Value;
@@ -117,27 +118,23 @@ impl<'a> Round<'a> {
                 continue;
             }
             let entries = (batch.offset + 1..).zip(batch.delta.entries()).skip(*skipped);
-            for (offset, (like, value)) in entries {
-                if floor::is_of_user(like) {
-                    // It may have removed likes of any post.
-                    self.include_named();
-                } else if like.user == UserId::FLOOR {
-                    self.add_deletion(like);
-                } else if self.filter.includes(like) {
-                    self.add_change(like, value, offset);
+            for (offset, (entry, value)) in entries {
+                match entry {
+                    Entry::Like(like) => self.add_change(like, value, offset),
+                    Entry::Floor(floor) => self.add_deletion(floor),
                 }
             }
         }
     }
 
-    /// The likes of a post were removed: only the new counts say so.
-    fn add_deletion(&mut self, floor: Like<'_>) {
-        let post = floor.post;
+    /// Likes were removed: only the new counts say so.
+    fn add_deletion(&mut self, floor: Floor<'_>) {
+        // The floor of a user may have removed likes of any post.
+        let Some(post) = floor.post() else { return self.include_named() };
         for name in self.api.node.state().kinds(post) {
-            let is_covered =
-                floor == floor::of_post(post) || floor == floor::of_kind(post, kind(&name));
-            let like = Like { kind: kind(&name), ..floor };
-            if is_covered && self.filter.includes(like) && self.posts < ROUND_POSTS_MAX {
+            let is_covered = floor == Floor::Post(post) || floor == Floor::Kind(post, kind(&name));
+            if is_covered && self.filter.includes(post, kind(&name)) && self.posts < ROUND_POSTS_MAX
+            {
                 self.posts += 1;
                 let of_post = self.changes_by_post.entry(post.as_str().to_owned()).or_default();
                 of_post.entry(name).or_insert(0);
@@ -147,6 +144,9 @@ impl<'a> Round<'a> {
 
     fn add_change(&mut self, like: Like<'_>, value: Value, offset: u64) {
         let Like { post, kind, user } = like;
+        if !self.filter.includes(post, kind) {
+            return;
+        }
         let [post, kind, user] = [post.as_str(), kind.as_str(), user.as_str()];
         self.changes_total += 1;
         let counted = self.changes_by_post.get_mut(post).and_then(|kinds| kinds.get_mut(kind));
