@@ -9,7 +9,7 @@
 //! Start with the table of routes in [`handlers`].
 
 use axum::Router;
-use axum::http::Uri;
+use axum::http::{Method, Uri};
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use tokio::net::TcpListener;
@@ -19,10 +19,10 @@ use crate::http::middleware::observe::{Shedding, UNKNOWN};
 use crate::http::middleware::{Middleware, MiddlewareConfig, wrap};
 use crate::http::response::error::{ApiError, excerpt};
 
-mod handlers;
+pub mod handlers;
 mod route;
 mod request;
-mod response;
+pub mod response;
 mod writes;
 mod quorum;
 pub mod middleware;
@@ -50,10 +50,13 @@ pub async fn serve(
 pub(crate) fn router(api: &Api, middleware: &Middleware) -> Router {
     let router = handlers::routes().into_iter().fold(Router::new(), |router, route| {
         let (template, shedding) = (route.template, route.shedding);
-        let methods = wrap(api, middleware, template, shedding, route.into_method_router(api));
+        let mut accepted = vec![Method::GET, Method::PUT, Method::POST, Method::DELETE];
+        accepted.retain(|method| route.methods.iter().any(|it| it.method == method));
+        let methods =
+            wrap(api, middleware, template, shedding, &accepted, route.into_method_router(api));
         router.route(template, methods)
     });
-    let unknown = wrap(api, middleware, UNKNOWN, Shedding::ShedsOverload, any(not_found));
+    let unknown = wrap(api, middleware, UNKNOWN, Shedding::ShedsOverload, &[], any(not_found));
     router.fallback_service(unknown.with_state(api.clone())).with_state(api.clone())
 }
 

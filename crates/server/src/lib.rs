@@ -13,7 +13,7 @@ pub mod budgets;
 mod audit;
 pub mod metrics;
 pub mod consistency;
-mod timestamp;
+pub mod timestamp;
 
 #[doc(hidden)]
 pub mod fuzz;

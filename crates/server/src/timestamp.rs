@@ -27,7 +27,7 @@ pub(crate) fn seconds(time: Duration) -> u32 {
 
 /// When a user liked a post.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct At(pub(crate) Time);
+pub struct At(pub Time);
 
 impl At {
     /// Parses a time with `Z` or any other offset. Fractions of a second are dropped.

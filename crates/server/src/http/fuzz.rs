@@ -10,7 +10,10 @@ use crate::http::handlers::bulk::lines::{Lines, WriteLine};
 use crate::http::limits::LINE_BYTES_MAX;
 use crate::http::middleware::client_address::{TrustedProxies, network};
 use crate::http::request::cursor;
-use crate::http::request::parameters::{self, Parameters};
+use crate::http::request::parameter::{
+    CONSISTENCY, CURSOR, KIND, LIKER, LIMIT, POST, SEEN, TIMEOUT,
+};
+use crate::http::request::parameters::Parameters;
 use crate::tls::certificates_of;
 
 /// A parsed line of a bulk write.
@@ -102,19 +105,20 @@ pub enum Parameter {
     QuorumTimeout(Option<Duration>),
 }
 
-const KNOWN: &[&str; 6] = &["kind", "seen", "limit", "cursor", "consistency", "timeout"];
-
 /// Parses the path and the query string as the handlers do.
 ///
 /// # Errors
 /// The error that the client gets.
 pub fn parameters(uri: &Uri) -> Result<Vec<Parameter>, String> {
     let read = || {
-        let parameters = Parameters::parse(uri, KNOWN)?;
-        let cursor = parameters.text("cursor").map(cursor::id);
+        let parameters = Parameters::parse(
+            uri,
+            &[POST, LIKER, KIND, SEEN, LIMIT, CURSOR, CONSISTENCY, TIMEOUT],
+        )?;
+        let cursor = parameters.text(&CURSOR).map(cursor::id);
         Ok(vec![
-            Parameter::Segment(parameters::segment(uri, 2, "post")?.into_owned()),
-            Parameter::Segment(parameters::segment(uri, 4, "user")?.into_owned()),
+            Parameter::Segment(parameters.post()?.as_str().to_owned()),
+            Parameter::Segment(parameters.user()?.as_str().to_owned()),
             Parameter::Kind(parameters.kind()?.as_str().to_owned()),
             Parameter::Seen(parameters.seen()?.map(|seen| seen.value())),
             Parameter::Limit(parameters.limit(1)?),

@@ -1,82 +1,79 @@
 //! The table of routes, and their handlers.
 //!
+//! A handler's file also has its parameters and its response types, which the commands share. The fields of a response
+//! are public API: never change or remove a field, and give a new field `#[serde(default)]`, because older nodes lack it.
+//!
 //! Handlers never call the replica or the journal: they read and write through the node.
 
 use likewise_access::permission::RequiredPermission;
 
 use crate::http::middleware::observe::Shedding;
 use crate::http::openapi;
-use crate::http::route::{Route, route};
+use crate::http::route::{Route, routes};
 
-pub(crate) mod likes;
-pub(crate) mod posts;
-pub(crate) mod history;
-pub(crate) mod feed;
-pub(crate) mod users;
-pub(crate) mod deletion;
-pub(crate) mod erasure;
-pub(crate) mod events;
+pub mod likes;
+pub mod posts;
+mod history;
+pub mod feed;
+pub mod users;
+pub mod deletion;
+pub mod erasure;
+pub mod events;
 pub(crate) mod bulk;
-pub(crate) mod export;
-pub(crate) mod backup;
-pub(crate) mod restore;
-pub(crate) mod original;
-pub(crate) mod pages;
-pub(crate) mod cluster;
-pub(crate) mod cluster_events;
-pub(crate) mod monitoring;
+mod export;
+mod backup;
+pub mod restore;
+mod original;
+mod pages;
+pub mod cluster;
+mod cluster_events;
+mod monitoring;
 
-/// The table of routes: whether overload sheds each of them, and the permission that each method requires.
-pub(crate) fn routes() -> [Route; 32] {
-    use RequiredPermission::{
-        Admin, ClearAsUser, Export, Public, Read, ReadAsUser, ReadPosts, Write, WriteAsUser,
-    };
-    use Shedding::{AlwaysServed, Sheds, ShedsOverload};
-    [
-        route("/v1/posts/{post}/likes/{user}", Sheds)
-            .put(WriteAsUser, likes::like)
-            .delete(WriteAsUser, likes::unlike)
-            .get(ReadPosts, likes::read),
-        route("/v1/posts/{post}/likes", Sheds)
-            .get(ReadPosts, posts::likers)
-            .delete(Write, deletion::clear),
-        route("/v1/posts/{post}/reactions", Sheds).get(ReadPosts, posts::reactions),
-        route("/v1/posts/{post}", Sheds)
-            .get(ReadPosts, posts::read)
-            .put(Write, deletion::open)
-            .delete(Write, deletion::delete),
-        route("/v1/posts/{post}/events", Sheds).get(ReadPosts, events::of_post),
-        route("/v1/posts/{post}/history", Sheds).get(ReadPosts, history::read),
-        route("/v1/users/{user}", Sheds)
-            .get(ReadAsUser, users::read)
-            .put(Write, erasure::open)
-            .delete(Write, erasure::erase),
-        route("/v1/users/{user}/likes", Sheds)
-            .get(ReadAsUser, users::likes)
-            .delete(ClearAsUser, erasure::clear),
-        route("/v1/events", Sheds).get(ReadPosts, events::of_posts),
-        route("/v1/query", Sheds).post(ReadPosts, feed::query),
-        route("/v1/likes", Sheds).post(WriteAsUser, bulk::write),
-        route("/v1/export", Sheds).get(Export, export::export),
-        route("/v1/backup", Sheds).get(Admin, backup::read),
-        route("/v1/restore", Sheds).post(Admin, restore::write),
-        route("/v1/top", Sheds).get(Read, posts::top),
-        route("/like", Sheds).post(WriteAsUser, original::like),
-        route("/likes", Sheds).get(ReadPosts, original::likes),
-        route("/", ShedsOverload).get(Public, original::node),
-        route("/ui", AlwaysServed).get(Public, pages::folder),
-        route("/ui/", AlwaysServed).get(Public, pages::index),
-        route("/ui/{file}", AlwaysServed).get(Public, pages::file),
-        route("/like-button.js", AlwaysServed).get(Public, pages::like_button),
-        route("/v1/cluster", AlwaysServed).get(Read, cluster::read),
-        route("/v1/cluster/events", ShedsOverload).get(Read, cluster_events::stream),
-        route("/v1/cluster/leave", AlwaysServed).post(Admin, cluster::leave),
-        route("/v1/cluster/members/{name}", AlwaysServed).delete(Admin, cluster::forget),
-        route("/livez", AlwaysServed).get(Public, monitoring::livez),
-        route("/readyz", AlwaysServed).get(Public, monitoring::readyz),
-        route("/readyz/reads", AlwaysServed).get(Public, monitoring::ready_for_reads),
-        route("/metrics", AlwaysServed).get(Public, monitoring::metrics),
-        route("/openapi.json", AlwaysServed).get(Public, openapi::serve),
-        route("/problems/{slug}", AlwaysServed).get(Public, monitoring::problem),
-    ]
+// Each path, whether overload sheds its requests, and the permission and the handler of each method.
+routes! {
+    "/v1/posts/{post}/likes/{user}", Sheds:
+        PUT WriteAsUser => likes::like,
+        DELETE WriteAsUser => likes::unlike,
+        GET ReadPosts => likes::read;
+    "/v1/posts/{post}/likes", Sheds:
+        GET ReadPosts => posts::likers,
+        DELETE Write => deletion::clear;
+    "/v1/posts/{post}/reactions", Sheds: GET ReadPosts => posts::reactions;
+    "/v1/posts/{post}", Sheds:
+        GET ReadPosts => posts::read,
+        PUT Write => deletion::open,
+        DELETE Write => deletion::delete;
+    "/v1/posts/{post}/events", Sheds: GET ReadPosts => events::of_post;
+    "/v1/posts/{post}/history", Sheds: GET ReadPosts => history::read;
+    "/v1/users/{user}", Sheds:
+        GET ReadAsUser => users::read,
+        PUT Write => erasure::open,
+        DELETE Write => erasure::erase;
+    "/v1/users/{user}/likes", Sheds:
+        GET ReadAsUser => users::likes,
+        DELETE ClearAsUser => erasure::clear;
+    "/v1/events", Sheds: GET ReadPosts => events::of_posts;
+    "/v1/query", Sheds: POST ReadPosts => feed::query;
+    "/v1/likes", Sheds: POST WriteAsUser => bulk::write;
+    "/v1/export", Sheds: GET Export => export::export;
+    "/v1/backup", Sheds: GET Admin => backup::read;
+    "/v1/restore", Sheds: POST Admin => restore::write;
+    "/v1/top", Sheds: GET Read => posts::top;
+    "/like", Sheds: POST WriteAsUser => original::like;
+    "/likes", Sheds: GET ReadPosts => original::likes;
+    "/", ShedsOverload: GET Public => original::node;
+    "/ui", AlwaysServed: GET Public => pages::folder;
+    "/ui/", AlwaysServed: GET Public => pages::index;
+    "/ui/{file}", AlwaysServed: GET Public => pages::file;
+    "/like-button.js", AlwaysServed: GET Public => pages::like_button;
+    "/v1/cluster", AlwaysServed: GET Read => cluster::read;
+    "/v1/cluster/events", ShedsOverload: GET Read => cluster_events::stream;
+    "/v1/cluster/leave", AlwaysServed: POST Admin => cluster::leave;
+    "/v1/cluster/members/{name}", AlwaysServed: DELETE Admin => cluster::forget;
+    "/livez", AlwaysServed: GET Public => monitoring::livez;
+    "/readyz", AlwaysServed: GET Public => monitoring::readyz;
+    "/readyz/reads", AlwaysServed: GET Public => monitoring::ready_for_reads;
+    "/metrics", AlwaysServed: GET Public => monitoring::metrics;
+    "/openapi.json", AlwaysServed: GET Public => openapi::serve;
+    "/problems/{slug}", AlwaysServed: GET Public => monitoring::problem;
 }

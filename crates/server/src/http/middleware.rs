@@ -7,6 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use axum::http::Method;
 use axum::middleware::from_fn_with_state;
 use axum::routing::MethodRouter;
 use ipnet::IpNet;
@@ -16,7 +17,6 @@ use crate::http::middleware::client_address::TrustedProxies;
 use crate::http::middleware::cors::{Cors, CorsOrigins, Preflights};
 use crate::http::middleware::observe::{Observe, Shedding};
 use crate::http::middleware::rates::{Rate, Rates};
-use crate::http::openapi;
 use crate::tls::TlsFiles;
 
 mod access_log;
@@ -84,18 +84,18 @@ pub(crate) fn wrap(
     middleware: &Middleware,
     template: &'static str,
     shedding: Shedding,
+    accepted: &[Method],
     mut methods: MethodRouter<Api>,
 ) -> MethodRouter<Api> {
     if let Some(rates) = middleware.rates.as_ref().filter(|_| shedding != Shedding::AlwaysServed) {
         let state = (rates.clone(), api.metrics.rate_limited.clone());
         methods = methods.layer(from_fn_with_state(state, rates::limit));
     }
-    if let Some(cors) = &middleware.cors {
-        let accepted = openapi::methods(template);
-        if !accepted.is_empty() {
-            let preflights = Preflights::new(cors, &accepted);
-            methods = methods.layer(from_fn_with_state(preflights, cors::preflight));
-        }
+    if let Some(cors) = &middleware.cors
+        && !accepted.is_empty()
+    {
+        let preflights = Preflights::new(cors, accepted);
+        methods = methods.layer(from_fn_with_state(preflights, cors::preflight));
     }
     methods = methods.layer(Observe::new(api, template, shedding));
     if let Some(cors) = &middleware.cors {

@@ -2,22 +2,18 @@
 
 use std::sync::LazyLock;
 
+use axum::http::header::CONTENT_TYPE;
 use axum::http::{Method, Uri};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use likewise_access::permission::RequiredPermission;
-use utoipa::openapi::path::{Operation, Parameter, PathItem};
+use utoipa::openapi::path::{Operation, PathItem};
 use utoipa::openapi::response::ResponseBuilder;
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme};
-use utoipa::openapi::{ContentBuilder, Ref, RefOr, Schema};
+use utoipa::openapi::{ContentBuilder, Ref, RefOr};
 use utoipa::{Modify, OpenApi};
 
-use crate::http::handlers::bulk::{self, lines};
-use crate::http::handlers::{
-    backup, cluster, cluster_events, deletion, erasure, events, export, feed, history, likes,
-    monitoring, original, pages, posts, restore, routes, users,
-};
+use crate::http::handlers::{Operations, routes};
 use crate::http::request::parameters::Parameters;
-use crate::http::response::answers;
 use crate::http::response::error::{ApiError, PROBLEM_JSON, ProblemDocument};
 
 #[derive(OpenApi)]
@@ -41,37 +37,10 @@ use crate::http::response::error::{ApiError, PROBLEM_JSON, ProblemDocument};
         (name = "pages", description = "Web pages"),
         (name = "operation", description = "For operators"),
     ),
-    paths(
-        likes::like, likes::unlike, likes::read, bulk::write,
-        posts::read, posts::reactions, posts::likers, posts::top, history::read, feed::query,
-        deletion::clear, deletion::delete, deletion::open, erasure::clear, erasure::erase, erasure::open,
-        users::read, users::likes,
-        events::of_post, events::of_posts,
-        original::like, original::likes, original::node, pages::folder, pages::index, pages::file, pages::like_button,
-        export::export, backup::read, restore::write, cluster::read, cluster_events::stream, cluster::leave, cluster::forget,
-        monitoring::livez, monitoring::readyz, monitoring::ready_for_reads, monitoring::metrics, monitoring::problem, serve,
-    ),
-    components(schemas(
-        ProblemDocument, answers::LineError, answers::TopPost, answers::FeedPost<'static>,
-        lines::WriteLine<'static>,
-    )),
-    modifiers(&Problems, &Permissions, &Ids),
+    components(schemas(ProblemDocument)),
+    modifiers(&Routes),
 )]
 struct Document;
-
-/// Adds the error response to each operation.
-struct Problems;
-
-impl Modify for Problems {
-    fn modify(&self, document: &mut utoipa::openapi::OpenApi) {
-        operations(document).for_each(add_problem);
-    }
-}
-
-fn operations(document: &mut utoipa::openapi::OpenApi) -> impl Iterator<Item = &mut Operation> {
-    let items = document.paths.paths.values_mut();
-    items.flat_map(|it| [&mut it.get, &mut it.put, &mut it.post, &mut it.delete]).flatten()
-}
 
 fn add_problem(operation: &mut Operation) {
     let schema = Ref::from_schema_name("Problem");
@@ -83,14 +52,15 @@ fn add_problem(operation: &mut Operation) {
     operation.responses.responses.insert("default".to_owned(), RefOr::T(response));
 }
 
-/// Adds the required permission to each operation, from the table of routes.
-struct Permissions;
+/// Adds the operations from the table of routes, each with its required permission and its error response.
+struct Routes;
 
 /// The name of the security scheme.
 const SCHEME: &str = "bearer";
 
-impl Modify for Permissions {
+impl Modify for Routes {
     fn modify(&self, document: &mut utoipa::openapi::OpenApi) {
+        document.merge(Operations::openapi());
         let scheme = HttpBuilder::new().scheme(HttpAuthScheme::Bearer).description(Some(
             "A token from the node's tokens file, or a JWT of an issuer that the node accepts. A JWT grants `read` for \
              named posts, and `read` and `like` for the likes of the user in its `sub`.",
@@ -104,24 +74,8 @@ impl Modify for Permissions {
             let permission = required
                 .permission()
                 .map(|permission| SecurityRequirement::new(SCHEME, [permission.as_str()]));
+            add_problem(operation);
             operation.security = Some(permission.into_iter().collect());
-        }
-    }
-}
-
-/// Adds the length of ids to the parameters, so that generated clients reject empty ones.
-struct Ids;
-
-impl Modify for Ids {
-    fn modify(&self, document: &mut utoipa::openapi::OpenApi) {
-        let parameters = operations(document).filter_map(|it| it.parameters.as_mut());
-        for parameter in parameters.flatten() {
-            let RefOr::T(Parameter { name, schema, .. }) = parameter else { continue };
-            if let Some(RefOr::T(Schema::Object(schema))) = schema
-                && ["post", "user"].contains(&name.as_str())
-            {
-                (schema.min_length, schema.max_length) = (Some(1), Some(512));
-            }
         }
     }
 }
@@ -155,20 +109,6 @@ pub fn openapi_json() -> &'static str {
     &JSON
 }
 
-/// The methods of the route with this template; none if it is not documented.
-pub(crate) fn methods(template: &str) -> Vec<Method> {
-    let document = Document::openapi();
-    let Some(item) = document.paths.paths.get(template) else { return Vec::new() };
-    let operations = [
-        (Method::GET, &item.get),
-        (Method::PUT, &item.put),
-        (Method::POST, &item.post),
-        (Method::DELETE, &item.delete),
-    ];
-    let accepted = operations.into_iter().filter(|(_, operation)| operation.is_some());
-    accepted.map(|(method, _)| method).collect()
-}
-
 /// Returns this OpenAPI 3.1 description.
 #[utoipa::path(
     get, path = "/openapi.json", operation_id = "getOpenApi", tag = "operation",
@@ -176,15 +116,7 @@ pub(crate) fn methods(template: &str) -> Vec<Method> {
 )]
 pub(crate) async fn serve(uri: Uri) -> Result<Response, ApiError> {
     Parameters::parse(&uri, &[])?;
-    Ok(document())
-}
-
-fn document() -> Response {
-    use axum::http::HeaderValue;
-    use axum::http::header::CONTENT_TYPE;
-    let mut response = Response::new(openapi_json().into());
-    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
-    response
+    Ok(([(CONTENT_TYPE, "application/json")], openapi_json()).into_response())
 }
 
 #[cfg(test)]

@@ -16,6 +16,7 @@ use likewise_replica::quorum::request::{Agreed, Level, NoMajority, Operation, Re
 use crate::api::Api;
 use crate::consistency::Consistency;
 use crate::http::limits::{QUORUM_TIMEOUT_DEFAULT, QUORUM_TIMEOUT_MAX, QUORUM_TIMEOUT_MIN};
+use crate::http::request::parameter::{CONSISTENCY, TIMEOUT};
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::http::response::problem::{self, Problem};
@@ -36,27 +37,18 @@ impl<const N: usize> Parameters<'_, N> {
         &self,
         default: Consistency,
     ) -> Result<Option<QuorumOptions>, ApiError> {
-        let requested = self.text("consistency").map(|text| {
-            Consistency::parse(text).ok_or_else(|| ApiError::Parameter {
-                name: "consistency",
-                problem: format!("is {text:?}; use {}", Consistency::NAMES),
-            })
+        let requested = self.text(&CONSISTENCY).map(|text| {
+            Consistency::parse(text).ok_or_else(|| CONSISTENCY.invalid(text, Consistency::NAMES))
         });
         let level = requested.transpose()?.unwrap_or(default).level();
-        let timeout = self.text("timeout").map(timeout).transpose()?;
+        let timeout = self.text(&TIMEOUT).map(timeout).transpose()?;
         match (level, timeout) {
             (Some(level), timeout) => Ok(Some(QuorumOptions {
                 level,
                 timeout: timeout.unwrap_or(QUORUM_TIMEOUT_DEFAULT),
             })),
             // A client that always sends a timeout must also work with nodes whose default is local.
-            (None, Some(_)) if self.text("consistency").is_some() => Err(ApiError::Parameter {
-                name: "timeout",
-                problem:
-                    "can't be used with consistency local, which asks no voters; omit it, or use \
-                          quorum or linearizable"
-                        .to_owned(),
-            }),
+            (None, Some(_)) if self.text(&CONSISTENCY).is_some() => Err(TIMEOUT.error("can't be used with consistency local, which asks no voters; omit it, or use quorum or linearizable")),
             (None, _) => Ok(None),
         }
     }
@@ -70,7 +62,7 @@ impl<const N: usize> Parameters<'_, N> {
             None => Ok(None),
             Some(QuorumOptions { level: Level::Linearizable, timeout }) => Ok(Some(timeout)),
             Some(QuorumOptions { level: Level::Quorum, .. }) => {
-                Err(ConsistencyError::NotOffered { is_default: self.text("consistency").is_none() }
+                Err(ConsistencyError::NotOffered { is_default: self.text(&CONSISTENCY).is_none() }
                     .into())
             }
         }
@@ -80,12 +72,9 @@ impl<const N: usize> Parameters<'_, N> {
 fn timeout(text: &str) -> Result<Duration, ApiError> {
     let timeout = humantime::parse_duration(text).ok();
     let fits = |timeout: &Duration| (QUORUM_TIMEOUT_MIN..=QUORUM_TIMEOUT_MAX).contains(timeout);
-    timeout.filter(fits).ok_or_else(|| ApiError::Parameter {
-        name: "timeout",
-        problem: format!(
-            "is {text:?}; use a duration from {QUORUM_TIMEOUT_MIN:?} to {QUORUM_TIMEOUT_MAX:?} with a unit, such as \
-             500ms or 2s"
-        ),
+    timeout.filter(fits).ok_or_else(|| {
+        let range = format!("from {QUORUM_TIMEOUT_MIN:?} to {QUORUM_TIMEOUT_MAX:?}");
+        TIMEOUT.invalid(text, format!("a duration {range} with a unit, such as 500ms or 2s"))
     })
 }
 
@@ -208,7 +197,7 @@ mod tests {
 
     fn options(query: &str, default: Consistency) -> Result<Option<QuorumOptions>, String> {
         let uri: Uri = format!("/x?{query}").parse().unwrap();
-        let parameters = Parameters::parse(&uri, &["consistency", "timeout"]);
+        let parameters = Parameters::parse(&uri, &[CONSISTENCY, TIMEOUT]);
         parameters.and_then(|it| it.quorum_options(default)).map_err(|error| error.to_string())
     }
 

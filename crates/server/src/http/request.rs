@@ -1,5 +1,6 @@
 //! Parses requests: the parameters in the URI, and the body.
 
+pub(crate) mod parameter;
 pub(crate) mod parameters;
 pub(crate) mod cursor;
 pub(crate) mod body;

@@ -11,13 +11,14 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::response::Response;
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use likewise_state::id::Kind;
 use serde::Serialize;
 
 use crate::budgets::pool::SMALL_BYTES_MAX;
 
-pub(crate) mod answers;
+pub mod bulk;
 pub(crate) mod problem;
-pub(crate) mod error;
+pub mod error;
 pub(crate) mod sse;
 
 /// A 200 response with `value` as JSON. No cache may store it: it changes at any time, and may name users.
@@ -110,6 +111,11 @@ pub(crate) fn compressed_text(headers: &HeaderMap, content: String) -> Response 
 pub(crate) fn varying(mut response: Response) -> Response {
     response.headers_mut().insert(VARY, HeaderValue::from_static("accept"));
     response
+}
+
+/// The kind, or `None` for the default kind, which responses omit.
+pub(crate) fn non_default(kind: Kind<'_>) -> Option<&str> {
+    (!kind.is_like()).then(|| kind.as_str())
 }
 
 #[cfg(test)]

@@ -32,55 +32,32 @@ pub(crate) struct RouteMethod {
     handler: MethodRouter<Api>,
 }
 
-/// A route without methods.
-pub(crate) const fn route(template: &'static str, shedding: Shedding) -> Route {
-    Route { template, shedding, methods: Vec::new() }
+/// Defines `routes()` for the router, and `Operations` for the OpenAPI description.
+macro_rules! routes {
+    ($($template:literal, $shedding:ident: $($method:ident $required:ident => $file:ident::$handler:ident),+;)+) => {
+        pub(crate) fn routes() -> Vec<Route> {
+            vec![$(
+                Route { template: $template, shedding: Shedding::$shedding, methods: Vec::new() }
+                    $(.with(axum::http::Method::$method, RequiredPermission::$required, $file::$handler))+
+            ),+]
+        }
+
+        #[derive(utoipa::OpenApi)]
+        #[openapi(paths($($($file::$handler),+),+))]
+        pub(crate) struct Operations;
+    };
 }
+pub(crate) use routes;
 
 impl Route {
-    /// Accepts GET, and so HEAD.
-    pub(crate) fn get<T: 'static>(
-        self,
-        required: RequiredPermission,
-        handler: impl Handler<T, Api>,
-    ) -> Self {
-        self.with(Method::GET, MethodFilter::GET, required, handler)
-    }
-
-    /// Accepts PUT.
-    pub(crate) fn put<T: 'static>(
-        self,
-        required: RequiredPermission,
-        handler: impl Handler<T, Api>,
-    ) -> Self {
-        self.with(Method::PUT, MethodFilter::PUT, required, handler)
-    }
-
-    /// Accepts POST.
-    pub(crate) fn post<T: 'static>(
-        self,
-        required: RequiredPermission,
-        handler: impl Handler<T, Api>,
-    ) -> Self {
-        self.with(Method::POST, MethodFilter::POST, required, handler)
-    }
-
-    /// Accepts DELETE.
-    pub(crate) fn delete<T: 'static>(
-        self,
-        required: RequiredPermission,
-        handler: impl Handler<T, Api>,
-    ) -> Self {
-        self.with(Method::DELETE, MethodFilter::DELETE, required, handler)
-    }
-
-    fn with<T: 'static>(
+    /// Accepts a method. GET includes HEAD.
+    pub(crate) fn with<T: 'static>(
         mut self,
         method: Method,
-        filter: MethodFilter,
         required: RequiredPermission,
         handler: impl Handler<T, Api>,
     ) -> Self {
+        let filter = MethodFilter::try_from(method.clone()).expect("the method is a standard one");
         let mut handler = on(filter, handler);
         if audit::is_audited(required) {
             handler = handler.route_layer(map_request(audit::log_request));

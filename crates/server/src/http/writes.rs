@@ -1,10 +1,11 @@
 //! Sends the writes of a request to the node.
 
-use std::time::Duration;
+use std::future::{poll_fn, ready};
+use std::pin::Pin;
+use std::task::Poll;
 
 use axum::body::Body;
 use hyper::body::Body as _;
-use likewise_node::node::Node;
 use likewise_replica::write::{Outcome, Writes};
 use tokio::sync::SemaphorePermit;
 use tokio::time::timeout;
@@ -14,10 +15,29 @@ use crate::http::limits::BULK_BYTES_MAX;
 use crate::http::response::error::ApiError;
 use crate::metrics::Shed;
 
+/// The outcome of writes that are in the queue of the node.
+pub(crate) type PendingOutcome =
+    Pin<Box<dyn Future<Output = Result<Vec<Outcome>, ApiError>> + Send>>;
+
 impl Api {
-    /// Writes, and returns once the writes are durable.
+    /// Writes, and returns once the writes are durable. If that takes too long, the outcome is unknown.
     pub(crate) async fn write(&self, writes: Writes) -> Result<Vec<Outcome>, ApiError> {
-        write_within(&self.node, writes, self.limits.write_time).await
+        let time = self.limits.write_time;
+        match timeout(time, self.node.write(writes)).await {
+            Ok(result) => Ok(result?),
+            Err(_) => Err(ApiError::Unanswered { seconds: time.as_secs() }),
+        }
+    }
+
+    /// Starts to write, so that the caller can read more of its body meanwhile.
+    pub(crate) async fn submit(&self, writes: Writes) -> PendingOutcome {
+        let api = self.clone();
+        let mut outcome: PendingOutcome = Box::pin(async move { api.write(writes).await });
+        // The first poll puts the writes into the node's queue. Polling here, and not in a task, keeps the calls in order.
+        match poll_fn(|context| Poll::Ready(outcome.as_mut().poll(context))).await {
+            Poll::Ready(outcomes) => Box::pin(ready(outcomes)),
+            Poll::Pending => outcome,
+        }
     }
 
     /// Takes a slot for a bulk request. Dropping the permit frees it.
@@ -32,17 +52,5 @@ impl Api {
         } else {
             Ok(permit)
         }
-    }
-}
-
-/// Writes; if the writes are not durable within `time`, the outcome is unknown.
-pub(crate) async fn write_within(
-    node: &Node,
-    writes: Writes,
-    time: Duration,
-) -> Result<Vec<Outcome>, ApiError> {
-    match timeout(time, node.write(writes)).await {
-        Ok(result) => Ok(result?),
-        Err(_) => Err(ApiError::Unanswered { seconds: time.as_secs() }),
     }
 }

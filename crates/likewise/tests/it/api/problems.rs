@@ -101,7 +101,7 @@ fn a_detail_names_the_field_and_the_value() {
     let detail = client.get("/v1/posts/p/likes/u?sen=7").problem(400, "unknown-parameter");
     assert_eq!(
         detail,
-        "unknown parameter \"sen\"; this route accepts kind, seen, consistency, timeout"
+        "unknown parameter \"sen\"; this route accepts seen, kind, consistency, timeout"
     );
     let detail = client.get("/v1/posts/p/likes?limit=9999").problem(400, "invalid-parameter");
     assert_eq!(detail, "parameter \"limit\" is \"9999\"; use an integer from 1 to 1000");

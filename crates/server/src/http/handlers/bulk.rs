@@ -7,18 +7,13 @@
 //! ```
 
 use std::collections::{BTreeMap, VecDeque};
-use std::future::{poll_fn, ready};
-use std::pin::Pin;
-use std::task::Poll;
 
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
-use bytes::Bytes;
-use http_body_util::BodyExt;
 use likewise_replica::limits::WRITES_MAX;
-use likewise_replica::write::{Outcome, Writes};
+use likewise_replica::write::Writes;
 use likewise_state::id::Like;
 use likewise_state::length::Action;
 
@@ -29,17 +24,15 @@ use crate::http::handlers::bulk::items::Items;
 use crate::http::handlers::bulk::lines::{NumberedLine, WriteLine};
 use crate::http::handlers::bulk::visitor::UncheckedLines;
 use crate::http::limits::{
-    BULK_BYTES_MAX, CHUNK_BYTES_MAX, CHUNKS_IN_FLIGHT_MAX, LINE_BYTES_MAX, LINE_ERROR_BYTES_MAX,
-    LINE_ERRORS_MAX,
+    CHUNK_BYTES_MAX, CHUNKS_IN_FLIGHT_MAX, LINE_BYTES_MAX, LINE_ERROR_BYTES_MAX, LINE_ERRORS_MAX,
 };
 use crate::http::middleware::access::Requester;
-use crate::http::request::body::broken;
-use crate::http::request::pace::Pace;
+use crate::http::request::body::BulkBody;
 use crate::http::request::parameters::Parameters;
-use crate::http::response::answers::{BulkAnswer, LineError};
+use crate::http::response::bulk::{BulkAnswer, LineError};
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
-use crate::http::writes::write_within;
+use crate::http::writes::PendingOutcome;
 
 pub(crate) mod lines;
 mod items;
@@ -107,9 +100,6 @@ struct Source {
     action: Action,
 }
 
-/// The pending outcome of a chunk.
-type PendingOutcome = Pin<Box<dyn Future<Output = Result<Vec<Outcome>, ApiError>> + Send>>;
-
 /// A chunk in flight.
 struct PendingChunk {
     outcome: PendingOutcome,
@@ -131,17 +121,13 @@ impl<'a> Bulk<'a> {
     }
 
     /// Reads the whole body and sends its lines to the node in chunks.
-    async fn read(&mut self, mut body: Body) -> Result<(), ApiError> {
+    async fn read(&mut self, body: Body) -> Result<(), ApiError> {
         let mut items = Items::default();
-        let mut pace = Pace::new(self.api.limits.bulk_pace_time);
-        let mut bytes = 0;
-        while let Some(data) = self.next_data(&mut body, &mut pace, bytes).await? {
-            bytes += data.len() as u64;
-            pace.received(data.len());
-            if bytes > BULK_BYTES_MAX {
-                return Err(ApiError::BulkTooLarge);
-            }
-            if let Some(visitor) = self.visitor.filter(|_| bytes > SMALL_BYTES_MAX as u64) {
+        let mut body = BulkBody::new(body, self.api.limits.bulk_pace_time);
+        while let Some(data) = body.next().await? {
+            if let Some(visitor) = self.visitor
+                && body.bytes > SMALL_BYTES_MAX as u64
+            {
                 visitor.pace(data.len()).await?;
             }
             let data = items.begin(data);
@@ -160,20 +146,6 @@ impl<'a> Bulk<'a> {
             self.tally.reject(number, problem.to_owned());
         }
         self.send().await
-    }
-
-    async fn next_data(
-        &mut self,
-        body: &mut Body,
-        pace: &mut Pace,
-        bytes: u64,
-    ) -> Result<Option<Bytes>, ApiError> {
-        let seconds = self.api.limits.bulk_pace_time.as_secs();
-        match pace.wait_for(body.frame()).await {
-            Some(None) => Ok(None),
-            Some(Some(frame)) => Ok(Some(frame.map_err(broken)?.into_data().unwrap_or_default())),
-            None => Err(ApiError::BulkTooSlow { bytes, seconds }),
-        }
     }
 
     /// Adds a line to the chunk, or rejects it.
@@ -223,16 +195,7 @@ impl<'a> Bulk<'a> {
         while self.in_flight.len() >= CHUNKS_IN_FLIGHT_MAX {
             self.wait_for_oldest().await?;
         }
-        let writes = std::mem::take(&mut self.writes);
-        let (node, time) = (self.api.node.clone(), self.api.limits.write_time);
-        let mut outcome: PendingOutcome =
-            Box::pin(async move { write_within(&node, writes, time).await });
-        // The first poll puts the chunk into the node's queue. Polling here rather than in a task
-        // of its own keeps the chunks in the order of their lines.
-        let outcome = match poll_fn(|context| Poll::Ready(outcome.as_mut().poll(context))).await {
-            Poll::Ready(outcomes) => Box::pin(ready(outcomes)),
-            Poll::Pending => outcome,
-        };
+        let outcome = self.api.submit(std::mem::take(&mut self.writes)).await;
         let sources = std::mem::take(&mut self.sources);
         self.in_flight.push_back(PendingChunk { outcome, sources });
         Ok(())

@@ -9,80 +9,85 @@ use likewise_node::cluster::verdict::{SyncState, Verdict};
 use likewise_replica::quorum::request::ReplyStatus;
 use likewise_replica::quorum::status::VoterStatus;
 use likewise_state::codec::Format;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::http::middleware::access::Requester;
-use crate::http::request::parameters::{Parameters, segment};
+use crate::http::request::parameter::{Form, Parameter, parameters, segment};
+use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
 
 /// The cluster as one node sees it.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[schema(as = Cluster)]
-pub(crate) struct ClusterAnswer {
+pub struct ClusterAnswer<'a> {
     /// The name of the cluster.
-    cluster: String,
+    pub cluster: String,
     /// The name of the node that responds.
-    node: String,
+    pub node: String,
     /// The id of this node, which belongs to its data folder.
-    id: String,
+    pub id: String,
     /// Two nodes of a cluster have the same digest exactly if they have the same likes, at any times.
-    digest: String,
+    pub digest: String,
     /// Whether all live members are known to have the same likes as this node. Under constant load it is often false.
     /// With shards, only the members of the same shard count.
-    equal: bool,
+    pub equal: bool,
     /// `in-sync` (all members have the same likes, except for those of the last moments), `waiting` (some have not
     /// reported yet), `catching-up` or `unreachable`. The worst state of a member counts. With shards, `in-sync` is about
     /// the members of the same shard, and says that those of other shards can be reached.
-    #[schema(example = "in-sync")]
-    sync: &'static str,
+    #[serde(default)]
+    #[schema(required, example = "in-sync")]
+    pub sync: &'a str,
     /// The same in a sentence or two, with names and numbers.
-    #[schema(example = "All 3 nodes are in sync.")]
-    verdict: String,
+    #[serde(default)]
+    #[schema(required, example = "All 3 nodes are in sync.")]
+    pub verdict: String,
     /// Whether the token of this request permits to write, and to delete posts and users.
-    may_write: bool,
+    #[serde(default)]
+    #[schema(required)]
+    pub may_write: bool,
     /// All members that this node knows, itself first. With shards, they are grouped by shard, beginning with the shard of
     /// this node.
-    members: Vec<MemberAnswer>,
+    pub members: Vec<MemberAnswer<'a>>,
     /// All shards, sorted by name. Left out without `--shards`: then each node has all likes.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
-    shards: Vec<ShardAnswer>,
+    pub shards: Vec<ShardAnswer>,
     /// The voters, sorted by name. Empty if none are configured.
-    voters: Vec<VoterAnswer>,
+    pub voters: Vec<VoterAnswer<'a>>,
     /// How many voters must answer a request with consistency `quorum` or `linearizable`.
-    majority: Option<usize>,
+    pub majority: Option<usize>,
     /// The status of this node as a voter: `resuming` or `fresh` (it syncs from the other voters), `settling` (it
     /// persists what it has synced) or `active` (it votes). Null if it is not a voter.
     #[schema(example = "active")]
-    standing: Option<&'static str>,
+    pub standing: Option<&'a str>,
 }
 
 /// A shard as one node sees it.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Shard)]
-pub(crate) struct ShardAnswer {
+pub struct ShardAnswer {
     /// Its name.
-    name: String,
+    pub name: String,
     /// Whether this node can reach a node of it. If not, its posts can't be read or liked here.
-    reachable: bool,
+    pub reachable: bool,
 }
 
 /// A voter as one node sees it.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Voter)]
-pub(crate) struct VoterAnswer {
+pub struct VoterAnswer<'a> {
     /// Its name.
-    name: String,
+    pub name: String,
     /// `active` (it can vote), `fresh` (it is still syncing), `unreachable` (there is no link to it), `other-list` (it
     /// is configured with different voters) or `replaced` (another node has taken over its name).
     #[schema(example = "active")]
-    state: &'static str,
+    pub state: &'a str,
 }
 
-impl VoterAnswer {
+impl VoterAnswer<'_> {
     fn new((name, part): (String, ReplyStatus)) -> Self {
         let state = match part {
             ReplyStatus::Replied => "active",
@@ -96,65 +101,65 @@ impl VoterAnswer {
 }
 
 /// A member as one node sees it.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[schema(as = Member)]
-pub(crate) struct MemberAnswer {
+pub struct MemberAnswer<'a> {
     /// Its name. Null until this node has had a link to it.
-    name: Option<String>,
+    pub name: Option<String>,
     /// Its id, which belongs to its data folder and identifies it.
-    id: String,
+    pub id: String,
     /// Whether it is the node that responds.
     #[serde(rename = "self")]
-    is_self: bool,
+    pub is_self: bool,
     /// Its cluster address. Null for a node without a cluster.
-    address: Option<String>,
+    pub address: Option<String>,
     /// Its HTTP address. Null until this node has had a link to it.
-    http: Option<String>,
+    pub http: Option<String>,
     /// `alive`, `suspect` (it does not respond), `down` (marked as down) or `left` (it has stopped cleanly).
     #[schema(example = "alive")]
-    state: &'static str,
+    pub state: &'a str,
     /// When it entered this state, in RFC 3339 format.
-    since: String,
+    pub since: String,
     /// Its incarnation, which grows with each start.
-    incarnation: u64,
+    pub incarnation: u64,
     /// Its shard. Left out without `--shards`, and until this node has had a link to it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "a")]
-    shard: Option<String>,
+    pub shard: Option<String>,
     /// The version of Likewise that it runs. Null if unknown.
     #[schema(example = "0.3.0")]
-    version: Option<String>,
+    pub version: Option<String>,
     /// Its uptime in seconds. Null if it is not alive, or if unknown.
-    uptime_s: Option<u64>,
+    pub uptime_s: Option<u64>,
     /// Whether there are links in both directions.
-    linked: bool,
+    pub linked: bool,
     /// Entries that wait to be sent to it.
-    outbox: u64,
+    pub outbox: u64,
     /// How long the oldest unacknowledged entry has been waiting, in milliseconds.
-    lag_ms: f64,
+    pub lag_ms: f64,
     /// Entries that it has not acknowledged.
-    lag_entries: u64,
+    pub lag_entries: u64,
     /// How often its outbox overflowed. Repair then transfers the entries.
-    overflows: u64,
+    pub overflows: u64,
     /// Whether it has the same likes as this node, according to its last report, about a second old
     /// at most. Null if unknown, and for a member of another shard.
-    equal: Option<bool>,
+    pub equal: Option<bool>,
     /// Whether repair is pending: it may lack entries that are not in its outbox.
-    owed: bool,
+    pub owed: bool,
     /// Whether it is in sync with this node, with the same words as for the cluster. A member of another shard is
     /// `reachable` instead, whatever its likes. Null if it has left.
     #[schema(example = "in-sync")]
-    sync: Option<&'static str>,
+    pub sync: Option<&'a str>,
     /// About how many changes of this node it is missing. Null if unknown.
-    missing: Option<u64>,
+    pub missing: Option<u64>,
 }
 
 /// A node that is leaving.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Leave)]
-pub(crate) struct LeaveAnswer {
+pub struct LeaveAnswer {
     /// Its name.
-    leaving: String,
+    pub leaving: String,
 }
 
 /// A member that was removed.
@@ -171,7 +176,13 @@ impl From<ShardView> for ShardAnswer {
     }
 }
 
-impl MemberAnswer {
+impl MemberAnswer<'_> {
+    /// The name, or the id while the name is unknown.
+    #[must_use]
+    pub fn label(&self) -> &str {
+        self.name.as_deref().unwrap_or(&self.id)
+    }
+
     fn new(member: MemberView) -> Self {
         let link = member.link.as_ref();
         Self {
@@ -199,10 +210,14 @@ impl MemberAnswer {
     }
 }
 
+const NAME: Parameter = segment(3, "name", Form::Text, "The member's name, or its id");
+
+parameters!(ToForget: NAME);
+
 /// Returns the cluster as this node sees it.
 #[utoipa::path(
     get, path = "/v1/cluster", operation_id = "getCluster", tag = "operation",
-    responses((status = 200, description = "The members", body = ClusterAnswer)),
+    responses((status = 200, description = "The members", body = ClusterAnswer<'static>)),
 )]
 pub(crate) async fn read(
     State(api): State<Api>,
@@ -214,9 +229,9 @@ pub(crate) async fn read(
     let members = api.cluster.members();
     let shards = api.cluster.shards();
     let verdict = Verdict::of(&members, &shards);
-    let members: Vec<MemberAnswer> = members.into_iter().map(MemberAnswer::new).collect();
+    let members: Vec<_> = members.into_iter().map(MemberAnswer::new).collect();
     let quorum = api.node.quorum();
-    let is_of_other = |it: &MemberAnswer| it.shard.is_some() && it.shard != members[0].shard;
+    let is_of_other = |it: &MemberAnswer<'_>| it.shard.is_some() && it.shard != members[0].shard;
     let mut alive = members.iter().filter(|it| it.state == "alive" && !is_of_other(it));
     Ok(json(&ClusterAnswer {
         cluster: api.cluster.name().to_owned(),
@@ -253,14 +268,13 @@ pub(crate) async fn leave(State(api): State<Api>, uri: Uri) -> Result<Response, 
 /// Removes a member that is down or has left for good, on all nodes.
 #[utoipa::path(
     delete, path = "/v1/cluster/members/{name}", operation_id = "forgetMember", tag = "operation",
-    params(("name" = String, Path, description = "The member's name, or its id")),
+    params(ToForget),
     responses((status = 200, description = "The member is removed", body = ForgetAnswer)),
 )]
 pub(crate) async fn forget(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
-    let name = segment(&uri, 3, "name")?;
+    let name = ToForget::parse(&uri)?.text(&NAME).unwrap_or_default().to_owned();
     match api.cluster.forget(&name).await {
-        Ok(()) => Ok(json(&ForgetAnswer { forgotten: name.into_owned() })),
-        Err(error) => Err(ApiError::Forget { name: name.into_owned(), error }),
+        Ok(()) => Ok(json(&ForgetAnswer { forgotten: name })),
+        Err(error) => Err(ApiError::Forget { name, error }),
     }
 }

@@ -8,15 +8,19 @@ use likewise_replica::quorum::request::Operation;
 use likewise_replica::write::{Writes, Written};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, PostId};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::http::quorum::{QuorumOptions, Retry};
 use crate::http::request::body::NoBody;
-use crate::http::request::parameters::{Parameters, segment};
-use crate::http::response::answers::{ClearedAnswer, DeletedAnswer, non_default};
+use crate::http::request::parameter::{CONSISTENCY, KIND, POST, TIMEOUT, parameters};
 use crate::http::response::error::ApiError;
-use crate::http::response::json;
+use crate::http::response::{json, non_default};
 use crate::timestamp::now_micros;
+
+parameters!(ToClear: POST, KIND, CONSISTENCY, TIMEOUT);
+parameters!(ToChange: POST, CONSISTENCY, TIMEOUT);
 
 /// Removes all likes of a post.
 ///
@@ -24,12 +28,7 @@ use crate::timestamp::now_micros;
 /// old backup brings them again. Retrying is safe, but also removes the likes that were given in between.
 #[utoipa::path(
     delete, path = "/v1/posts/{post}/likes", operation_id = "clearPost", tag = "posts",
-    params(
-        ("post" = String, Path, description = "The post: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
-        ("consistency" = Option<String>, Query, pattern = "^(local|quorum|linearizable)$", description = "`local` asks this node only, and `quorum` or `linearizable` also a majority of the voters. Defaults to the node's setting"),
-        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
-    ),
+    params(ToClear),
     responses((status = 200, description = "The removal is durable on this node", body = ClearedAnswer<'static>)),
 )]
 pub(crate) async fn clear(
@@ -37,9 +36,9 @@ pub(crate) async fn clear(
     uri: Uri,
     _: NoBody,
 ) -> Result<Response, ApiError> {
-    let parameters = Parameters::parse(&uri, &["kind", "consistency", "timeout"])?;
-    let post = segment(&uri, 2, "post")?;
-    let (post, kind) = (PostId::new(&post)?, parameters.kind()?);
+    let parameters = ToClear::parse(&uri)?;
+    let post = parameters.post()?;
+    let kind = parameters.kind()?;
     let likes = api.node.read(&Count { post, kind }).await?;
     let voters = parameters.quorum_options(api.consistency)?;
     change(&api, Floor::Kind(post, kind), FloorChange::Clear, voters).await?;
@@ -51,11 +50,7 @@ pub(crate) async fn clear(
 /// Later likes are refused with `post-deleted` (410) until the post is opened again. Retrying is safe.
 #[utoipa::path(
     delete, path = "/v1/posts/{post}", operation_id = "deletePost", tag = "posts",
-    params(
-        ("post" = String, Path, description = "The post: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("consistency" = Option<String>, Query, pattern = "^(local|quorum|linearizable)$", description = "`local` asks this node only, and `quorum` or `linearizable` also a majority of the voters. Defaults to the node's setting"),
-        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
-    ),
+    params(ToChange),
     responses((status = 200, description = "The deletion is durable on this node", body = DeletedAnswer<'static>)),
 )]
 pub(crate) async fn delete(
@@ -71,11 +66,7 @@ pub(crate) async fn delete(
 /// It begins without likes. A post that is not deleted stays as it is.
 #[utoipa::path(
     put, path = "/v1/posts/{post}", operation_id = "reopenPost", tag = "posts",
-    params(
-        ("post" = String, Path, description = "The post: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("consistency" = Option<String>, Query, pattern = "^(local|quorum|linearizable)$", description = "`local` asks this node only, and `quorum` or `linearizable` also a majority of the voters. Defaults to the node's setting"),
-        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
-    ),
+    params(ToChange),
     responses((status = 200, description = "The post takes likes", body = DeletedAnswer<'static>)),
 )]
 pub(crate) async fn open(
@@ -87,10 +78,9 @@ pub(crate) async fn open(
 }
 
 async fn open_or_close(api: &Api, uri: &Uri, to: FloorChange) -> Result<Response, ApiError> {
-    let voters =
-        Parameters::parse(uri, &["consistency", "timeout"])?.quorum_options(api.consistency)?;
-    let post = segment(uri, 2, "post")?;
-    let post = PostId::new(&post)?;
+    let parameters = ToChange::parse(uri)?;
+    let voters = parameters.quorum_options(api.consistency)?;
+    let post = parameters.post()?;
     let changed = change(api, Floor::Post(post), to, voters).await?.changed;
     let deleted = to == FloorChange::Close;
     Ok(json(&DeletedAnswer { post: post.as_str(), deleted, changed }))
@@ -117,4 +107,29 @@ pub(crate) async fn change(
         api.agree(Operation::confirm(entries), timeout, Retry::Deletion).await?;
     }
     Ok(written)
+}
+
+/// The likes of a post were removed.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Cleared)]
+pub struct ClearedAnswer<'a> {
+    /// The post.
+    pub post: &'a str,
+    /// The kind of the likes. Absent if it is `like`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<&'a str>,
+    /// How many likes this node knew before.
+    pub removed: u64,
+}
+
+/// Whether a post is deleted.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Deleted)]
+pub struct DeletedAnswer<'a> {
+    /// The post.
+    pub post: &'a str,
+    /// Whether it is deleted, and takes no likes.
+    pub deleted: bool,
+    /// Whether this request changed that.
+    pub changed: bool,
 }

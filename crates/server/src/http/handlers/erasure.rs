@@ -1,24 +1,23 @@
 //! Clears, erases and opens users: what [`deletion`](super::deletion) does for posts.
 
-use std::borrow::Cow;
-
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use likewise_replica::write::Written;
 use likewise_state::floor::{Floor, FloorChange};
-use likewise_state::id::UserId;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::handlers::deletion::change;
 use crate::http::middleware::access::Requester;
-use crate::http::quorum::QuorumOptions;
 use crate::http::request::body::NoBody;
-use crate::http::request::parameters::{Parameters, segment};
-use crate::http::response::answers::{ClearedUserAnswer, ErasedAnswer};
+use crate::http::request::parameter::{CONSISTENCY, TIMEOUT, USER, parameters};
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
+
+parameters!(ToChange: USER, CONSISTENCY, TIMEOUT);
 
 /// Removes all likes of a user, of all kinds.
 ///
@@ -26,11 +25,7 @@ use crate::http::response::json;
 /// request or old backup brings them again. Retrying is safe, but also removes the likes that were given in between.
 #[utoipa::path(
     delete, path = "/v1/users/{user}/likes", operation_id = "clearUser", tag = "users",
-    params(
-        ("user" = String, Path, description = "The user: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("consistency" = Option<String>, Query, pattern = "^(local|quorum|linearizable)$", description = "`local` asks this node only, and `quorum` or `linearizable` also a majority of the voters. Defaults to the node's setting"),
-        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
-    ),
+    params(ToChange),
     responses((status = 200, description = "The removal is durable on this node", body = ClearedUserAnswer<'static>)),
 )]
 pub(crate) async fn clear(
@@ -40,8 +35,9 @@ pub(crate) async fn clear(
     uri: Uri,
     _: NoBody,
 ) -> Result<Response, ApiError> {
-    let (user, voters) = parse(&api, &uri)?;
-    let user = UserId::new(&user)?;
+    let parameters = ToChange::parse(&uri)?;
+    let voters = parameters.quorum_options(api.consistency)?;
+    let user = parameters.user()?;
     requester.may_like_as(user)?;
     if let Some(visitor) = &visitor {
         visitor.take_changes(1)?;
@@ -56,11 +52,7 @@ pub(crate) async fn clear(
 /// Later likes of the user are refused with `user-erased` (410) until the user is opened again. Retrying is safe.
 #[utoipa::path(
     delete, path = "/v1/users/{user}", operation_id = "eraseUser", tag = "users",
-    params(
-        ("user" = String, Path, description = "The user: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("consistency" = Option<String>, Query, pattern = "^(local|quorum|linearizable)$", description = "`local` asks this node only, and `quorum` or `linearizable` also a majority of the voters. Defaults to the node's setting"),
-        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
-    ),
+    params(ToChange),
     responses((status = 200, description = "The erasure is durable on this node", body = ErasedAnswer<'static>)),
 )]
 pub(crate) async fn erase(
@@ -76,11 +68,7 @@ pub(crate) async fn erase(
 /// The user begins without likes. One who is not erased stays as is.
 #[utoipa::path(
     put, path = "/v1/users/{user}", operation_id = "reopenUser", tag = "users",
-    params(
-        ("user" = String, Path, description = "The user: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("consistency" = Option<String>, Query, pattern = "^(local|quorum|linearizable)$", description = "`local` asks this node only, and `quorum` or `linearizable` also a majority of the voters. Defaults to the node's setting"),
-        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
-    ),
+    params(ToChange),
     responses((status = 200, description = "The user can like posts", body = ErasedAnswer<'static>)),
 )]
 pub(crate) async fn open(
@@ -92,14 +80,34 @@ pub(crate) async fn open(
 }
 
 async fn open_or_close(api: &Api, uri: &Uri, to: FloorChange) -> Result<Response, ApiError> {
-    let (user, voters) = parse(api, uri)?;
-    let user = UserId::new(&user)?;
+    let parameters = ToChange::parse(uri)?;
+    let voters = parameters.quorum_options(api.consistency)?;
+    let user = parameters.user()?;
     let Written { changed, likes, .. } = change(api, Floor::User(user), to, voters).await?;
     let erased = to == FloorChange::Close;
     Ok(json(&ErasedAnswer { user: user.as_str(), erased, changed, removed: likes }))
 }
 
-fn parse<'a>(api: &Api, uri: &'a Uri) -> Result<(Cow<'a, str>, Option<QuorumOptions>), ApiError> {
-    let parameters = Parameters::parse(uri, &["consistency", "timeout"])?;
-    Ok((segment(uri, 2, "user")?, parameters.quorum_options(api.consistency)?))
+/// Likes of a user that were removed.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = ClearedUser)]
+pub struct ClearedUserAnswer<'a> {
+    /// The user.
+    pub user: &'a str,
+    /// How many likes of all kinds this node knew before.
+    pub removed: u64,
+}
+
+/// Whether a user is erased.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Erased)]
+pub struct ErasedAnswer<'a> {
+    /// The user.
+    pub user: &'a str,
+    /// Whether the user is erased, and can't like posts.
+    pub erased: bool,
+    /// Whether this request changed that.
+    pub changed: bool,
+    /// How many likes of all kinds this request removed, as known to this node.
+    pub removed: u64,
 }

@@ -14,7 +14,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use likewise_node::changes::{Cursor, Subscription, Watcher};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep_until};
 use utoipa::ToSchema;
 
@@ -27,7 +27,8 @@ use crate::http::handlers::events::merged::MergedStream;
 use crate::http::handlers::events::round::{Counts, Round};
 use crate::http::limits::{EVENT_HEARTBEAT, ROUND, STREAM_TIME_MAX};
 use crate::http::middleware::access::Requester;
-use crate::http::request::parameters::{Parameters, segment};
+use crate::http::request::parameter::{Form, KIND, POST, Parameter, header, parameters, query};
+use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::http::response::sse::{self, EventSender};
 use crate::metrics::open::OpenGuard;
@@ -44,61 +45,74 @@ pub(crate) use rounds::serve;
 /// The first line of each stream: clients wait this many milliseconds before they reconnect.
 const RETRY: &str = "retry: 2000\n\n";
 
-/// The header with the id of the last event that a reconnecting client received.
-const LAST_EVENT_ID: &str = "last-event-id";
-
 /// The data of a `change` event: a user liked or unliked a post, and the change is durable on this node.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = LikeChanged)]
-pub(crate) struct ChangeData<'a> {
+pub struct ChangeData<'a> {
     /// The post.
-    post: &'a str,
+    pub post: &'a str,
     /// The kind of like. Absent if it is `like`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    kind: Option<&'a str>,
+    pub kind: Option<&'a str>,
     /// The user.
-    user: &'a str,
+    pub user: &'a str,
     /// Whether the user likes the post.
-    liked: bool,
+    pub liked: bool,
     /// The version of the like. Send it as `seen` with the next write.
-    version: u64,
+    pub version: u64,
     /// When the user liked the post. Absent if the user doesn't like it, or if the time is unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, format = DateTime)]
-    at: Option<At>,
+    pub at: Option<At>,
 }
 
 /// The data of a `count` event: the current count of a post.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = PostCounted)]
-pub(crate) struct CountData<'a> {
+pub struct CountData<'a> {
     /// The post.
-    post: &'a str,
+    pub post: &'a str,
     /// The kind of like. Absent if it is `like`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    kind: Option<&'a str>,
+    pub kind: Option<&'a str>,
     /// How many users like the post.
-    likes: u64,
+    pub likes: u64,
     /// How many changes this count includes, counting those sent as `change` events. Absent from the first count.
     #[serde(skip_serializing_if = "Option::is_none")]
-    changes: Option<u64>,
+    pub changes: Option<u64>,
     /// Whether the `user` of the request likes the post.
     #[serde(skip_serializing_if = "Option::is_none")]
-    liked: Option<bool>,
+    pub liked: Option<bool>,
     /// The version of that user's like.
     #[serde(skip_serializing_if = "Option::is_none")]
-    version: Option<u64>,
+    pub version: Option<u64>,
 }
 
 /// The data of a `gap` event: this client missed changes.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = ChangesMissed)]
-pub(crate) struct GapData<'a> {
+pub struct GapData<'a> {
     /// How many changes the client missed, over all posts. Null if unknown.
-    missed: Option<u64>,
+    pub missed: Option<u64>,
     /// The reason, and what to do.
-    reason: &'a str,
+    pub reason: &'a str,
 }
+
+const POSTS: Parameter =
+    query("post", Form::List, "A post; repeat for up to 100 posts. All posts by default");
+const KINDS: Parameter = query(
+    KIND.name,
+    Form::Pattern("^([a-z0-9_-]{1,32}|[*])$"),
+    "The kind of like, `like` by default; `*` is all of them",
+);
+const VIEWER: Parameter =
+    query("user", Form::Id, "Each `count` then says whether this user likes the post");
+const CHANGES: Parameter = query("changes", Form::Boolean, "`false` for counts only");
+const AFTER: Parameter = query("after", Form::Text, "The `id` of the last event received");
+const LAST_ID: Parameter = header("Last-Event-ID", "Like `after`, and takes precedence over it");
+
+parameters!(ToStreamPost: POST, KINDS, VIEWER, CHANGES, AFTER, LAST_ID);
+parameters!(ToStreamPosts: POSTS, KINDS, VIEWER, CHANGES, AFTER, LAST_ID);
 
 /// Streams the changes and the count of a post.
 ///
@@ -112,14 +126,7 @@ pub(crate) struct GapData<'a> {
 /// slowly, the stream sends a `gap` followed by the current count.
 #[utoipa::path(
     get, path = "/v1/posts/{post}/events", operation_id = "streamPost", tag = "posts",
-    params(
-        ("post" = String, Path, description = "The post: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("kind" = Option<String>, Query, pattern = "^([a-z0-9_-]{1,32}|[*])$", description = "The kind of like, `like` by default; `*` is all of them"),
-        ("user" = Option<String>, Query, description = "Each `count` then says whether this user likes the post"),
-        ("changes" = Option<bool>, Query, description = "`false` for counts only"),
-        ("after" = Option<String>, Query, description = "The `id` of the last event received"),
-        ("Last-Event-ID" = Option<String>, Header, description = "Like `after`, and takes precedence over it"),
-    ),
+    params(ToStreamPost),
     responses((status = 200, description = "Server-Sent Events: `change`, `count` and `gap`", body = inline(StreamData<'static>), content_type = "text/event-stream")),
 )]
 pub(crate) async fn of_post(
@@ -128,8 +135,8 @@ pub(crate) async fn of_post(
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
-    let parameters = Parameters::parse(&uri, &["kind", "user", "changes", "after"])?;
-    let post = segment(&uri, 2, "post")?;
+    let parameters = ToStreamPost::parse(&uri)?;
+    let post = parameters.text(&POST).unwrap_or_default().into();
     let filter = Filter::of(&parameters, &[post], &api)?;
     let after = after(&api, &parameters, &headers)?;
     open(api, visitor, filter, after).await
@@ -143,14 +150,7 @@ pub(crate) async fn of_post(
 /// count follows with the post's next change. At most 1,000 posts and kinds are counted at once.
 #[utoipa::path(
     get, path = "/v1/events", operation_id = "streamPosts", tag = "posts",
-    params(
-        ("post" = Option<Vec<String>>, Query, description = "A post; repeat for up to 100 posts. All posts by default"),
-        ("kind" = Option<String>, Query, pattern = "^([a-z0-9_-]{1,32}|[*])$", description = "The kind of like, `like` by default; `*` is all of them"),
-        ("user" = Option<String>, Query, description = "Each `count` then says whether this user likes the post"),
-        ("changes" = Option<bool>, Query, description = "`false` for counts only"),
-        ("after" = Option<String>, Query, description = "The `id` of the last event received"),
-        ("Last-Event-ID" = Option<String>, Header, description = "Like `after`, and takes precedence over it"),
-    ),
+    params(ToStreamPosts),
     responses((status = 200, description = "Server-Sent Events: `change`, `count` and `gap`", body = inline(StreamData<'static>), content_type = "text/event-stream")),
 )]
 pub(crate) async fn of_posts(
@@ -160,12 +160,11 @@ pub(crate) async fn of_posts(
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
-    let names = &["post", "kind", "user", "changes", "after"];
-    let (parameters, posts) = Parameters::parse_with_list(&uri, names, Some("post"))?;
-    if posts.is_empty() {
+    let parameters = ToStreamPosts::parse(&uri)?;
+    if parameters.list.is_empty() {
         requester.may_read_all()?;
     }
-    let filter = Filter::of(&parameters, &posts, &api)?;
+    let filter = Filter::of(&parameters, &parameters.list, &api)?;
     let after = after(&api, &parameters, &headers)?;
     open(api, visitor, filter, after).await
 }
@@ -189,18 +188,17 @@ fn after<const N: usize>(
     parameters: &Parameters<'_, N>,
     headers: &HeaderMap,
 ) -> Result<Option<EventId>, ApiError> {
-    if let Some(id) = headers.get(LAST_EVENT_ID) {
+    if let Some(id) = headers.get(LAST_ID.name) {
         // Browsers reconnect with whatever id they have. An error would end the stream for good, a gap does not.
         let id = id.to_str().ok().and_then(EventId::parse);
         return Ok(Some(id.unwrap_or(EventId(Vec::new()))));
     }
-    let Some(text) = parameters.text("after") else { return Ok(None) };
+    let Some(text) = parameters.text(&AFTER) else { return Ok(None) };
     let may_be_id = |id: &EventId| api.node.own_shard().is_some() || matches!(*id.0, [Some(_)]);
-    let id = EventId::parse(text).filter(may_be_id).ok_or_else(|| ApiError::Parameter {
-        name: "after",
-        problem: format!(
+    let id = EventId::parse(text).filter(may_be_id).ok_or_else(|| {
+        AFTER.error(format!(
             "is not the id of an event: {text:?}; use the id of the last event, or omit it to get new events only"
-        ),
+        ))
     })?;
     Ok(Some(id))
 }

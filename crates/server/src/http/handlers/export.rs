@@ -24,8 +24,8 @@ use crate::api::Api;
 use crate::http::handlers::backup::check_complete;
 use crate::http::limits::EXPORT_PIECE_BYTES;
 use crate::http::request::parameters::Parameters;
-use crate::http::response::answers::non_default;
 use crate::http::response::error::ApiError;
+use crate::http::response::non_default;
 use crate::limits::EXPORTS_MAX;
 use crate::timestamp::At;
 

@@ -11,7 +11,7 @@ use likewise_replica::query::feed::{Feed, FeedItem};
 use likewise_replica::quorum::request::Operation;
 use likewise_state::id::{Kind, PostId, UserId};
 use likewise_state::length::CausalLength;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use tokio::task::JoinSet;
 use utoipa::ToSchema;
 
@@ -20,10 +20,9 @@ use crate::budgets::visitor::{REQUEST_WORK, Visitor, in_turn};
 use crate::http::limits::{AMONG_MAX, AMONG_NAMES_MAX, CHEAP_QUERY_POSTS_MAX, QUERY_POSTS_MAX};
 use crate::http::quorum::Retry;
 use crate::http::request::body::{check_json, object, read};
-use crate::http::request::parameters::Parameters;
-use crate::http::response::answers::{AmongAnswer, FeedAnswer, FeedPost, non_default};
+use crate::http::request::parameter::{CONSISTENCY_OF_POSTS, KIND, TIMEOUT, parameters};
 use crate::http::response::error::{ApiError, ProblemDocument};
-use crate::http::response::json;
+use crate::http::response::{json, non_default};
 
 /// A string in the body, borrowed unless it contains escapes.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -55,17 +54,15 @@ pub(crate) struct Query<'a> {
     among: Option<Vec<Text<'a>>>,
 }
 
+parameters!(ToQuery: KIND.about("The kind of like if the body has none, `like` by default"), CONSISTENCY_OF_POSTS, TIMEOUT);
+
 /// Counts the likes of many posts, and returns which of them a user likes.
 ///
 /// With consistency `linearizable`, the posts are read concurrently and each is consistent by itself; together they are
 /// not a snapshot. If the voters don't agree on one post, the whole query fails.
 #[utoipa::path(
     post, path = "/v1/query", operation_id = "queryPosts", tag = "posts",
-    params(
-        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like if the body has none, `like` by default"),
-        ("consistency" = Option<String>, Query, pattern = "^(local|linearizable)$", description = "`local` asks this node only, `linearizable` a majority of the voters. Defaults to the node's setting"),
-        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
-    ),
+    params(ToQuery),
     request_body(content = Query<'static>, content_type = "application/json"),
     responses(
         (status = 200, description = "The posts in the order of the request", body = FeedAnswer<'static>),
@@ -79,7 +76,7 @@ pub(crate) async fn query(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, ApiError> {
-    let parameters = Parameters::parse(&uri, &["kind", "consistency", "timeout"])?;
+    let parameters = ToQuery::parse(&uri)?;
     check_json(&headers)?;
     let visitor = visitor.as_ref();
     let body = read(body, &api, visitor).await?;
@@ -172,4 +169,44 @@ async fn look_up<'a>(api: &Api, feed: Feed<'a>) -> Result<Vec<FeedPost<'a>>, Api
         FeedPost { post: post.as_str(), likes, liked, version, among }
     });
     Ok(posts.collect())
+}
+
+/// The likes of several posts.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Feed)]
+pub struct FeedAnswer<'a> {
+    /// The kind of the likes. Absent if it is `like`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<&'a str>,
+    /// The posts in the order of the request.
+    pub posts: Vec<FeedPost<'a>>,
+}
+
+/// The likes of one post.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct FeedPost<'a> {
+    /// The post.
+    pub post: &'a str,
+    /// How many users like it.
+    pub likes: u64,
+    /// Whether the `user` of the request likes it. Absent if the request names no user.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub liked: Option<bool>,
+    /// The version of that user's like. Send it as `seen` with the next write.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(maximum = 9_007_199_254_740_991i64)]
+    pub version: Option<u64>,
+    /// Who of the users in `among` likes it. Absent if the request has no `among`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub among: Option<AmongAnswer>,
+}
+
+/// Who of some users likes a post.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Among)]
+pub struct AmongAnswer {
+    /// How many of them.
+    pub likes: u64,
+    /// Up to 10 of them, the newest like first.
+    pub users: Vec<String>,
 }

@@ -6,9 +6,11 @@ use axum::response::Response;
 use likewise_replica::query::posts::ValueOf;
 use likewise_replica::quorum::request::{Agreed, Operation};
 use likewise_replica::write::{Writes, Written};
-use likewise_state::id::{Like, PostId, UserId};
+use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::value::Value;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::kinds::CheckedKinds;
@@ -16,11 +18,17 @@ use crate::budgets::visitor::Visitor;
 use crate::http::middleware::access::Requester;
 use crate::http::quorum::{QuorumOptions, Retry};
 use crate::http::request::body::NoBody;
-use crate::http::request::parameters::{Parameters, segment};
-use crate::http::response::answers::{LikeAnswer, WrittenAnswer, non_default};
+use crate::http::request::parameter::{
+    CONSISTENCY, IF_NONE_MATCH, KIND, LIKER, POST, Parameter, SEEN, TIMEOUT, parameters,
+};
 use crate::http::response::error::{ApiError, ProblemDocument};
-use crate::http::response::{json, tagged_json};
+use crate::http::response::{json, non_default, tagged_json};
 use crate::timestamp::At;
+
+const LEVEL: Parameter = CONSISTENCY.about("`local` asks this node only. `quorum` and `linearizable` ask a majority of the voters: `quorum` is linearizable per like, `linearizable` per post. Defaults to the node's setting");
+
+parameters!(ToWrite: POST, LIKER, SEEN, KIND, LEVEL, TIMEOUT);
+parameters!(ToRead: POST, LIKER, SEEN, KIND, LEVEL, TIMEOUT, IF_NONE_MATCH);
 
 /// Likes a post.
 ///
@@ -32,14 +40,7 @@ use crate::timestamp::At;
 /// retry with `seen` gets the same response, even if the user has unliked the post since.
 #[utoipa::path(
     put, path = "/v1/posts/{post}/likes/{user}", operation_id = "likePost", tag = "likes",
-    params(
-        ("post" = String, Path, description = "The post: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("user" = String, Path, description = "The user: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("seen" = Option<u64>, Query, minimum = 0, maximum = 9_007_199_254_740_991i64, description = "The last version that the client has seen"),
-        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
-        ("consistency" = Option<String>, Query, pattern = "^(local|quorum|linearizable)$", description = "`local` asks this node only. `quorum` and `linearizable` ask a majority of the voters: `quorum` is linearizable per like, `linearizable` per post. Defaults to the node's setting"),
-        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
-    ),
+    params(ToWrite),
     responses(
         (status = 200, description = "The write is durable on this node, or on a majority of the voters", body = WrittenAnswer<'static>),
         (status = 410, description = "The post was deleted (`post-deleted`), or the user was erased (`user-erased`)", body = ProblemDocument, content_type = "application/problem+json"),
@@ -62,14 +63,7 @@ pub(crate) async fn like(
 /// `consistency` works as for a like.
 #[utoipa::path(
     delete, path = "/v1/posts/{post}/likes/{user}", operation_id = "unlikePost", tag = "likes",
-    params(
-        ("post" = String, Path, description = "The post: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("user" = String, Path, description = "The user: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("seen" = Option<u64>, Query, minimum = 0, maximum = 9_007_199_254_740_991i64, description = "The last version that the client has seen"),
-        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
-        ("consistency" = Option<String>, Query, pattern = "^(local|quorum|linearizable)$", description = "`local` asks this node only. `quorum` and `linearizable` ask a majority of the voters: `quorum` is linearizable per like, `linearizable` per post. Defaults to the node's setting"),
-        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
-    ),
+    params(ToWrite),
     responses(
         (status = 200, description = "The write is durable on this node, or on a majority of the voters", body = WrittenAnswer<'static>),
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
@@ -92,10 +86,8 @@ async fn write(
     uri: &Uri,
     action: Action,
 ) -> Result<Response, ApiError> {
-    let parameters = Parameters::parse(uri, &["kind", "seen", "consistency", "timeout"])?;
-    let (post, user) = (segment(uri, 2, "post")?, segment(uri, 4, "user")?);
-    let like =
-        Like { post: PostId::new(&post)?, kind: parameters.kind()?, user: UserId::new(&user)? };
+    let parameters = ToWrite::parse(uri)?;
+    let like = parameters.like()?;
     let seen = parameters.seen()?;
     if let Some(options) = parameters.quorum_options(api.consistency)? {
         let _checked = permit(api, requester, visitor, like).await?;
@@ -185,15 +177,7 @@ fn value_of(api: &Api, like: Like<'_>, agreed: &Agreed) -> Value {
 /// not received them yet. With consistency `quorum` or `linearizable` this is always so, and `seen` is ignored.
 #[utoipa::path(
     get, path = "/v1/posts/{post}/likes/{user}", operation_id = "getLike", tag = "likes",
-    params(
-        ("post" = String, Path, description = "The post: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("user" = String, Path, description = "The user: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("seen" = Option<u64>, Query, minimum = 0, maximum = 9_007_199_254_740_991i64, description = "The last version that the client has seen"),
-        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
-        ("consistency" = Option<String>, Query, pattern = "^(local|quorum|linearizable)$", description = "`local` asks this node only. `quorum` and `linearizable` ask a majority of the voters: `quorum` is linearizable per like, `linearizable` per post. Defaults to the node's setting"),
-        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
-        ("If-None-Match" = Option<String>, Header, description = "ETags of cached versions"),
-    ),
+    params(ToRead),
     responses(
         (status = 200, description = "Whether the user likes it", body = LikeAnswer<'static>,
             headers(("ETag" = String, description = "Changes with the version and the time of the like"))),
@@ -206,10 +190,8 @@ pub(crate) async fn read(
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
-    let parameters = Parameters::parse(&uri, &["kind", "seen", "consistency", "timeout"])?;
-    let (post, user) = (segment(&uri, 2, "post")?, segment(&uri, 4, "user")?);
-    let like =
-        Like { post: PostId::new(&post)?, kind: parameters.kind()?, user: UserId::new(&user)? };
+    let parameters = ToRead::parse(&uri)?;
+    let like = parameters.like()?;
     let seen = parameters.seen()?.unwrap_or_default();
     let value = match parameters.quorum_options(api.consistency)? {
         None => api.node.read(&ValueOf(like)).await?.max(seen.into()),
@@ -225,4 +207,72 @@ pub(crate) async fn read(
         None => format!("\"{}\"", value.length()),
     };
     Ok(tagged_json(&headers, &tag, &LikeAnswer::new(like, value)))
+}
+
+/// The result of a like or unlike.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Written)]
+pub struct WrittenAnswer<'a> {
+    /// The post.
+    pub post: &'a str,
+    /// The user.
+    pub user: &'a str,
+    /// The kind of the like. Absent if it is `like`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<&'a str>,
+    /// Whether the user likes the post. With consistency `quorum` or `linearizable`, as of this write.
+    pub liked: bool,
+    /// How often the like has changed: odd means liked, even means not liked. Send it as `seen`
+    /// with the next write. With consistency `quorum` or `linearizable`, this is the version that
+    /// this write produced; later writes may have changed it since.
+    #[schema(maximum = 9_007_199_254_740_991i64)]
+    pub version: u64,
+    /// Whether this request changed anything. Absent with consistency `quorum` or `linearizable`: deciding which of two
+    /// concurrent requests for the same version made the change would need consensus.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub changed: Option<bool>,
+    /// How many users like the post. Absent with consistency `quorum` or `linearizable`, because
+    /// the write does not read the count. Request the count separately.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub likes: Option<u64>,
+    /// When the user liked the post. Absent if the user doesn't like it, or if the time is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub at: Option<At>,
+}
+
+/// Whether a user likes a post.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Like)]
+pub(crate) struct LikeAnswer<'a> {
+    /// The post.
+    post: &'a str,
+    /// The user.
+    user: &'a str,
+    /// The kind of the like. Absent if it is `like`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    kind: Option<&'a str>,
+    /// Whether the user likes the post.
+    liked: bool,
+    /// How often the like has changed: odd means liked, even means not liked. Send it as `seen` with the next write.
+    #[schema(maximum = 9_007_199_254_740_991i64)]
+    version: u64,
+    /// When the user liked the post. Absent if the user doesn't like it, or if the time is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    at: Option<At>,
+}
+
+impl<'a> LikeAnswer<'a> {
+    /// The response for a like that has this value.
+    pub(crate) fn new(like: Like<'a>, value: Value) -> Self {
+        Self {
+            post: like.post.as_str(),
+            user: like.user.as_str(),
+            kind: non_default(like.kind),
+            liked: value.liked(),
+            version: value.length().value(),
+            at: value.at().map(At),
+        }
+    }
 }

@@ -5,13 +5,19 @@ use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderMap, HeaderValue, Uri};
 use axum::response::Response;
 use likewise_node::node::Status;
+use serde::Serialize;
+use utoipa::ToSchema;
 
 use crate::api::Api;
-use crate::http::request::parameters::{Parameters, segment};
-use crate::http::response::answers::StatusAnswer;
+use crate::http::request::parameter::{Form, Parameter, parameters, segment};
+use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::http::response::{compressed_text, json, prefers, problem, text, varying};
 use crate::metrics::text::{OPENMETRICS, PROMETHEUS, prometheus};
+
+const SLUG: Parameter = segment(1, "slug", Form::Text, "The last segment of the problem's `type`");
+
+parameters!(ToExplain: SLUG);
 
 /// Checks that the process is alive.
 #[utoipa::path(
@@ -88,13 +94,23 @@ pub(crate) async fn metrics(
 /// Explains a problem type.
 #[utoipa::path(
     get, path = "/problems/{slug}", operation_id = "explainProblem", tag = "operation",
-    params(("slug" = String, Path, description = "The last segment of the problem's `type`")),
+    params(ToExplain),
     responses((status = 200, description = "An explanation", body = String, content_type = "text/plain")),
 )]
 pub(crate) async fn problem(uri: Uri) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
-    let slug = segment(&uri, 1, "slug")?;
-    let problem = problem::find(&slug);
+    let problem = ToExplain::parse(&uri)?.text(&SLUG).and_then(problem::find);
     let page = problem.map(problem::Problem::page);
     page.map(text).ok_or_else(|| ApiError::NotFound(uri.path().to_owned()))
+}
+
+/// The status of the node.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Status)]
+pub(crate) struct StatusAnswer {
+    /// Whether the node is ready for requests.
+    ready: bool,
+    /// Whether the node accepts writes.
+    writable: bool,
+    /// The reason.
+    detail: String,
 }

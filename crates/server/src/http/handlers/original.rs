@@ -12,20 +12,20 @@ use axum::response::Response;
 use likewise_replica::query::posts::{Count, Likers};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::Action;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
-use crate::http::handlers::likes::{answer, write_one};
+use crate::http::handlers::likes::{WrittenAnswer, answer, write_one};
 use crate::http::handlers::pages;
 use crate::http::limits::{DETAIL_PAGE, DETAIL_USERS_MAX};
 use crate::http::middleware::access::Requester;
 use crate::http::request::body::{object, read};
+use crate::http::request::parameter::{Form, KIND, POST, Parameter, Place, parameters, query};
 use crate::http::request::parameters::Parameters;
-use crate::http::response::answers::{ClassicAnswer, NodeAnswer, WrittenAnswer, non_default};
 use crate::http::response::error::ApiError;
-use crate::http::response::{json, prefers, text, varying};
+use crate::http::response::{json, non_default, prefers, text, varying};
 
 /// A like.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -40,10 +40,18 @@ pub(crate) struct ClassicLike<'a> {
     user: Cow<'a, str>,
 }
 
+const POST_ID: Parameter =
+    Parameter { place: Place::Query { is_required: true }, about: "The post", ..POST };
+const DETAIL: Parameter =
+    query("detail", Form::Text, "List the users, unless it is `false` or `0`");
+
+parameters!(ToLike: KIND);
+parameters!(ToRead: POST_ID, DETAIL, KIND);
+
 /// Likes a post.
 #[utoipa::path(
     post, path = "/like", operation_id = "likePostClassic", tag = "original",
-    params(("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default")),
+    params(ToLike),
     request_body(content = ClassicLike<'static>, content_type = "application/json",
         description = "Parsed as JSON regardless of its Content-Type"),
     responses((status = 200, description = "The like is durable", content(
@@ -59,7 +67,7 @@ pub(crate) async fn like(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, ApiError> {
-    let parameters = Parameters::parse(&uri, &["kind"])?;
+    let parameters = ToLike::parse(&uri)?;
     let body = read(body, &api, visitor.as_ref()).await?;
     let ids: ClassicLike<'_> = object(&body).map_err(ApiError::Body)?;
     let (post, user) = (PostId::new(&ids.post)?, UserId::new(&ids.user)?);
@@ -74,11 +82,7 @@ pub(crate) async fn like(
 /// Counts the likes of a post, or lists the users who like it.
 #[utoipa::path(
     get, path = "/likes", operation_id = "getLikesClassic", tag = "original",
-    params(
-        ("post" = String, Query, description = "The post"),
-        ("detail" = Option<String>, Query, description = "List the users, unless it is `false` or `0`"),
-        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
-    ),
+    params(ToRead),
     responses((status = 200, description = "The count or the users", content(
         (String = "text/plain", example = "Server node-1 returned Likes: 3"),
         (ClassicAnswer<'static> = "application/json"),
@@ -90,13 +94,12 @@ pub(crate) async fn likes(
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
-    let parameters = Parameters::parse(&uri, &["post", "detail", "kind"])?;
-    let post = parameters.text("post").ok_or_else(|| ApiError::Parameter {
-        name: "post",
-        problem: "is missing: bad request required post query parameter; add ?post=ID".to_owned(),
+    let parameters = ToRead::parse(&uri)?;
+    let post = parameters.text(&POST).ok_or_else(|| {
+        POST_ID.error("is missing: bad request required post query parameter; add ?post=ID")
     })?;
     let (post, kind) = (PostId::new(post)?, parameters.kind()?);
-    let is_detailed = parameters.text("detail").is_some_and(|text| text != "false" && text != "0");
+    let is_detailed = parameters.text(&DETAIL).is_some_and(|text| text != "false" && text != "0");
     let mut users = match is_detailed {
         true => Some(in_turn(visitor.as_ref(), first_users(&api, post, kind)).await?),
         false => None,
@@ -160,4 +163,28 @@ pub(crate) async fn node(
 
 fn wants_json(headers: &HeaderMap) -> bool {
     prefers(headers, "application/json", "text/plain")
+}
+
+/// The likes of a post, for clients of the original API that accept JSON.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = ClassicLikes)]
+pub(crate) struct ClassicAnswer<'a> {
+    /// The post.
+    post: &'a str,
+    /// The kind of the likes. Absent if it is `like`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    kind: Option<&'a str>,
+    /// How many users like it.
+    likes: u64,
+    /// The users. Absent without `detail`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    users: Option<Vec<String>>,
+}
+
+/// The node that answered.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Node)]
+pub(crate) struct NodeAnswer<'a> {
+    /// The name of the node.
+    node_name: &'a str,
 }

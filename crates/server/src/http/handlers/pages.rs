@@ -6,7 +6,8 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri};
 use axum::response::Response;
 
 use crate::http::assets::{self, INDEX};
-use crate::http::request::parameters::{Parameters, segment};
+use crate::http::request::parameter::{Form, IF_NONE_MATCH, Parameter, parameters, segment};
+use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 
 /// The only file for pages of other origins.
@@ -14,6 +15,11 @@ const LIKE_BUTTON: &str = "like-button.js";
 
 /// Lets cross-origin isolated pages load the file.
 static RESOURCE_POLICY: HeaderName = HeaderName::from_static("cross-origin-resource-policy");
+
+const FILE: Parameter = segment(1, "file", Form::Example("index.html"), "The file name");
+
+parameters!(ToLoad: IF_NONE_MATCH);
+parameters!(ToLoadFile: FILE, IF_NONE_MATCH);
 
 /// Redirects to the dashboard.
 #[utoipa::path(
@@ -28,7 +34,7 @@ pub(crate) async fn folder(uri: Uri) -> Result<Response, ApiError> {
 /// Returns the dashboard: a live view of the cluster as this node sees it.
 #[utoipa::path(
     get, path = "/ui/", operation_id = "getDashboard", tag = "pages",
-    params(("If-None-Match" = Option<String>, Header, description = "ETags of cached versions")),
+    params(ToLoad),
     responses(
         (status = 200, description = "The dashboard", body = String, content_type = "text/html"),
         (status = 304, description = "Not modified"),
@@ -41,23 +47,20 @@ pub(crate) async fn index(uri: Uri, headers: HeaderMap) -> Result<Response, ApiE
 /// Returns a page or one of its assets. Scripts on the page may use the query string.
 #[utoipa::path(
     get, path = "/ui/{file}", operation_id = "getPage", tag = "pages",
-    params(
-        ("file" = String, Path, example = "index.html", description = "The file name"),
-        ("If-None-Match" = Option<String>, Header, description = "ETags of cached versions"),
-    ),
+    params(ToLoadFile),
     responses(
         (status = 200, description = "The file", body = String, content_type = "text/html"),
         (status = 304, description = "Not modified"),
     ),
 )]
 pub(crate) async fn file(uri: Uri, headers: HeaderMap) -> Result<Response, ApiError> {
-    asset(&segment(&uri, 1, "file")?, &uri, &headers)
+    asset(&FILE.segment(&uri)?.unwrap_or_default(), &uri, &headers)
 }
 
 /// Returns the like button, a JavaScript module that pages of any origin can load. Its requests still need permission.
 #[utoipa::path(
     get, path = "/like-button.js", operation_id = "getLikeButton", tag = "pages",
-    params(("If-None-Match" = Option<String>, Header, description = "ETags of cached versions")),
+    params(ToLoad),
     responses(
         (status = 200, description = "A module that defines the element `like-button`", body = String, content_type = "text/javascript"),
         (status = 304, description = "Not modified"),

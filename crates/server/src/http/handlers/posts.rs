@@ -1,5 +1,7 @@
 //! Counts and lists of likes, and the most liked posts.
 
+use std::collections::BTreeMap;
+
 use axum::extract::State;
 use axum::http::header::CACHE_CONTROL;
 use axum::http::{HeaderMap, HeaderValue, Uri};
@@ -13,19 +15,34 @@ use likewise_replica::quorum::request::Operation;
 use likewise_state::id::{Kind, PostId};
 use likewise_state::listing::Listing;
 use likewise_state::value::Time;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::limits::{PAGE_DEFAULT, TOP_DEFAULT};
 use crate::http::quorum::Retry;
 use crate::http::request::cursor;
-use crate::http::request::parameters::{Parameters, segment};
-use crate::http::response::answers::{
-    LikeOfPost, LikersAnswer, PostAnswer, ReactionsAnswer, TopAnswer, TopPost, non_default,
+use crate::http::request::parameter::{
+    CONSISTENCY_OF_POSTS, CURSOR, Form, IF_NONE_MATCH, KIND, LIMIT, POST, Parameter, SINCE,
+    TIMEOUT, parameters, query,
 };
 use crate::http::response::error::{ApiError, ProblemDocument};
-use crate::http::response::{json, tagged_json};
+use crate::http::response::{json, non_default, tagged_json};
 use crate::timestamp::{At, now};
+
+const ORDER: Parameter = query(
+    "order",
+    Form::Pattern("^newest$"),
+    "`newest` begins with the newest like. Only with consistency `local`",
+);
+const PREFIX: Parameter =
+    query("prefix", Form::Example("photo/"), "Only posts whose ids begin with this");
+
+parameters!(ToCount: POST, KIND, CONSISTENCY_OF_POSTS, TIMEOUT, IF_NONE_MATCH);
+parameters!(ToCountKinds: POST, KIND.about("Count only this kind; all kinds by default"));
+parameters!(ToList: POST, ORDER, LIMIT, CURSOR, KIND, CONSISTENCY_OF_POSTS, TIMEOUT);
+parameters!(ToRank: LIMIT.about("Number of posts, 10 by default"), SINCE, PREFIX, KIND);
 
 /// Counts the likes of a post.
 ///
@@ -33,13 +50,7 @@ use crate::timestamp::{At, now};
 /// post. With consistency `linearizable`, count and ETag are those of a majority of the voters.
 #[utoipa::path(
     get, path = "/v1/posts/{post}", operation_id = "getPost", tag = "posts",
-    params(
-        ("post" = String, Path, description = "The post: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
-        ("consistency" = Option<String>, Query, pattern = "^(local|linearizable)$", description = "`local` asks this node only, `linearizable` a majority of the voters. Defaults to the node's setting"),
-        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
-        ("If-None-Match" = Option<String>, Header, description = "ETags of cached versions"),
-    ),
+    params(ToCount),
     responses(
         (status = 200, description = "The count", body = PostAnswer<'static>,
             headers(("ETag" = String, description = "A weak tag of all likes of the post"))),
@@ -52,9 +63,9 @@ pub(crate) async fn read(
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
-    let parameters = Parameters::parse(&uri, &["kind", "consistency", "timeout"])?;
-    let post = segment(&uri, 2, "post")?;
-    let (post, kind) = (PostId::new(&post)?, parameters.kind()?);
+    let parameters = ToCount::parse(&uri)?;
+    let post = parameters.post()?;
+    let kind = parameters.kind()?;
     let (likes, digest) = match parameters.quorum_timeout(api.consistency)? {
         None => api.node.read(&Summary { post, kind }).await?,
         Some(timeout) => {
@@ -74,18 +85,14 @@ pub(crate) async fn read(
 /// Counts the likes of a post by kind, as known to this node.
 #[utoipa::path(
     get, path = "/v1/posts/{post}/reactions", operation_id = "getReactions", tag = "posts",
-    params(
-        ("post" = String, Path, description = "The post: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "Count only this kind; all kinds by default"),
-    ),
+    params(ToCountKinds),
     responses((status = 200, description = "The counts", body = ReactionsAnswer<'static>)),
 )]
 pub(crate) async fn reactions(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
-    let parameters = Parameters::parse(&uri, &["kind"])?;
-    let post = segment(&uri, 2, "post")?;
-    let post = PostId::new(&post)?;
+    let parameters = ToCountKinds::parse(&uri)?;
+    let post = parameters.post()?;
     let mut kinds = api.node.read(&Reactions(post)).await?;
-    if parameters.text("kind").is_some() {
+    if parameters.text(&KIND).is_some() {
         let only = parameters.kind()?;
         kinds.retain(|(kind, _)| kind == only.as_str());
     }
@@ -101,15 +108,7 @@ pub(crate) async fn reactions(State(api): State<Api>, uri: Uri) -> Result<Respon
 /// With `order=newest`, the newest like comes first, and likes whose time is unknown come last.
 #[utoipa::path(
     get, path = "/v1/posts/{post}/likes", operation_id = "listLikesOfPost", tag = "posts",
-    params(
-        ("post" = String, Path, description = "The post: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("order" = Option<String>, Query, pattern = "^newest$", description = "`newest` begins with the newest like. Only with consistency `local`"),
-        ("limit" = Option<u32>, Query, minimum = 1, maximum = 1000, description = "Users per page, 100 by default"),
-        ("cursor" = Option<String>, Query, description = "`next` from the previous page"),
-        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
-        ("consistency" = Option<String>, Query, pattern = "^(local|linearizable)$", description = "`local` asks this node only, `linearizable` a majority of the voters. Defaults to the node's setting"),
-        ("timeout" = Option<String>, Query, example = "500ms", description = "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`"),
-    ),
+    params(ToList),
     responses(
         (status = 200, description = "A page of users", body = LikersAnswer),
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
@@ -124,17 +123,24 @@ pub(crate) async fn likers(
 }
 
 async fn read_likers(api: &Api, uri: &Uri) -> Result<LikersAnswer, ApiError> {
-    let parameters =
-        Parameters::parse(uri, &["order", "kind", "limit", "cursor", "consistency", "timeout"])?;
-    let post = segment(uri, 2, "post")?;
-    let (post, kind) = (PostId::new(&post)?, parameters.kind()?);
+    let parameters = ToList::parse(uri)?;
+    let post = parameters.post()?;
+    let kind = parameters.kind()?;
     let limit = parameters.limit(PAGE_DEFAULT)?;
     let voters_timeout = parameters.quorum_timeout(api.consistency)?;
-    if parameters.newest(voters_timeout.is_some())? {
-        let after = parameters.text("cursor").map(cursor::time_and_id).transpose()?;
+    if let Some(order) = parameters.text(&ORDER) {
+        if order != "newest" {
+            return Err(ORDER.invalid(order, "newest, or omit it to sort by id"));
+        }
+        // Voters agree on who likes a post, and not on the times.
+        if voters_timeout.is_some() {
+            let problem = "is not offered with consistency linearizable; add consistency=local";
+            return Err(ORDER.error(problem));
+        }
+        let after = parameters.text(&CURSOR).map(cursor::time_and_id).transpose()?;
         return newest(api, post, kind, after, limit).await;
     }
-    let after = parameters.text("cursor").map(cursor::id).transpose()?;
+    let after = parameters.text(&CURSOR).map(cursor::id).transpose()?;
     // Fetch one more to find out whether there is a next page.
     let mut users = match voters_timeout {
         None => {
@@ -181,19 +187,14 @@ async fn page(api: &Api, listing: Listing, after: Option<String>, limit: usize) 
 /// With `since`, only likes count that were given between then and now.
 #[utoipa::path(
     get, path = "/v1/top", operation_id = "listTopPosts", tag = "posts",
-    params(
-        ("limit" = Option<u32>, Query, minimum = 1, maximum = 1000, description = "Number of posts, 10 by default"),
-        ("since" = Option<String>, Query, example = "24h", description = "How long ago, or a time such as 2026-03-01T00:00:00Z"),
-        ("prefix" = Option<String>, Query, example = "photo/", description = "Only posts whose ids begin with this"),
-        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
-    ),
+    params(ToRank),
     responses((status = 200, description = "The posts with exact counts", body = TopAnswer<'static>)),
 )]
 pub(crate) async fn top(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
-    let parameters = Parameters::parse(&uri, &["kind", "limit", "prefix", "since"])?;
+    let parameters = ToRank::parse(&uri)?;
     let since = parameters.since()?.and_then(|since| Time::new(since.max(1)));
     let (kind, limit) = (parameters.kind()?, parameters.limit(TOP_DEFAULT)?);
-    let prefix = parameters.text("prefix").unwrap_or_default();
+    let prefix = parameters.text(&PREFIX).unwrap_or_default();
     let query = Top { kind, since, prefix, limit };
     let top = match api.node.read_all(&Until { query, now: now() }).await {
         // A shard runs an older release.
@@ -202,4 +203,72 @@ pub(crate) async fn top(State(api): State<Api>, uri: Uri) -> Result<Response, Ap
     };
     let posts = top.into_iter().map(|(post, likes)| TopPost { post, likes }).collect();
     Ok(json(&TopAnswer { kind: non_default(kind), posts }))
+}
+
+/// How many users like a post.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Post)]
+pub struct PostAnswer<'a> {
+    /// The post.
+    pub post: &'a str,
+    /// The kind of the likes. Absent if it is `like`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<&'a str>,
+    /// How many users like it.
+    pub likes: u64,
+}
+
+/// How many users like a post, by kind.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Reactions)]
+pub(crate) struct ReactionsAnswer<'a> {
+    /// The post.
+    post: &'a str,
+    /// The count of each kind that has likes.
+    kinds: BTreeMap<String, u64>,
+}
+
+/// A page of users who like a post.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Likers)]
+pub struct LikersAnswer {
+    /// The users, sorted by the bytes of their ids, or as `order` says.
+    pub users: Vec<String>,
+    /// The same users with the times of their likes. Only with `order=newest`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub likes: Option<Vec<LikeOfPost>>,
+    /// The `cursor` for the next page. Any node accepts it. Null on the last page.
+    #[schema(required)]
+    pub next: Option<String>,
+}
+
+/// A user who likes a post.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct LikeOfPost {
+    /// The user.
+    pub user: String,
+    /// When the user liked the post. Absent if that is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub at: Option<At>,
+}
+
+/// The most liked posts.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Top)]
+pub struct TopAnswer<'a> {
+    /// The kind of the likes. Absent if it is `like`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<&'a str>,
+    /// The posts, most liked first. Posts with the same count are sorted by id.
+    pub posts: Vec<TopPost>,
+}
+
+/// One of the most liked posts.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct TopPost {
+    /// The post.
+    pub post: String,
+    /// How many users like it.
+    pub likes: u64,
 }

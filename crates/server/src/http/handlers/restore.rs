@@ -1,39 +1,34 @@
 //! `POST /v1/restore`: verifies and merges the blocks of a backup.
 
 use std::collections::VecDeque;
-use std::future::{poll_fn, ready};
-use std::pin::Pin;
-use std::task::Poll;
 
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
-use http_body_util::BodyExt;
 use likewise_backup::reader::{Content, Reader};
 use likewise_replica::limits::WRITES_MAX;
-use likewise_replica::write::{Outcome, Writes};
+use likewise_replica::write::Writes;
 use likewise_state::delta::Delta;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::Api;
-use crate::http::limits::{BULK_BYTES_MAX, CHUNKS_IN_FLIGHT_MAX};
-use crate::http::request::body::broken;
-use crate::http::request::pace::Pace;
+use crate::http::limits::CHUNKS_IN_FLIGHT_MAX;
+use crate::http::request::body::BulkBody;
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
-use crate::http::writes::write_within;
+use crate::http::writes::PendingOutcome;
 
 /// The result of a restore request.
-#[derive(Debug, Default, Serialize, ToSchema)]
+#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[schema(as = Restored)]
-pub(crate) struct RestoredAnswer {
+pub struct RestoredAnswer {
     /// Entries that were processed. Each is durable on this node, at the version in the backup or a later one.
-    entries: u64,
+    pub entries: u64,
     /// Entries that changed something on this node.
-    changed: u64,
+    pub changed: u64,
 }
 
 /// Merges a backup, or some of its blocks.
@@ -67,9 +62,6 @@ pub(crate) async fn write(
     }
 }
 
-/// The pending outcome of some entries.
-type PendingOutcome = Pin<Box<dyn Future<Output = Result<Vec<Outcome>, ApiError>> + Send>>;
-
 /// The state of one request.
 struct Restore<'a> {
     api: &'a Api,
@@ -79,19 +71,10 @@ struct Restore<'a> {
 
 impl Restore<'_> {
     /// Reads the whole body and sends each block to the node as soon as it is complete.
-    async fn read(&mut self, mut body: Body) -> Result<(), ApiError> {
-        let seconds = self.api.limits.bulk_pace_time.as_secs();
-        let (mut reader, mut pace) = (Reader::default(), Pace::new(self.api.limits.bulk_pace_time));
-        let mut bytes = 0;
-        loop {
-            let frame = pace.wait_for(body.frame()).await;
-            let Some(frame) = frame.ok_or(ApiError::BulkTooSlow { bytes, seconds })? else { break };
-            let data = frame.map_err(broken)?.into_data().unwrap_or_default();
-            bytes += data.len() as u64;
-            pace.received(data.len());
-            if bytes > BULK_BYTES_MAX {
-                return Err(ApiError::BulkTooLarge);
-            }
+    async fn read(&mut self, body: Body) -> Result<(), ApiError> {
+        let mut body = BulkBody::new(body, self.api.limits.bulk_pace_time);
+        let mut reader = Reader::default();
+        while let Some(data) = body.next().await? {
             reader.push(&data);
             while let Some(part) = reader.next_part().map_err(ApiError::Backup)? {
                 if let Content::Block(entries) = part.content {
@@ -116,15 +99,7 @@ impl Restore<'_> {
 
     async fn submit(&mut self, writes: Writes) -> Result<(), ApiError> {
         self.wait_until_in_flight(CHUNKS_IN_FLIGHT_MAX - 1).await?;
-        let (node, time) = (self.api.node.clone(), self.api.limits.write_time);
-        let mut outcome: PendingOutcome =
-            Box::pin(async move { write_within(&node, writes, time).await });
-        // The first poll puts the entries into the node's queue, so that the next block can be read meanwhile.
-        let outcome = match poll_fn(|context| Poll::Ready(outcome.as_mut().poll(context))).await {
-            Poll::Ready(outcomes) => Box::pin(ready(outcomes)),
-            Poll::Pending => outcome,
-        };
-        self.in_flight.push_back(outcome);
+        self.in_flight.push_back(self.api.submit(writes).await);
         Ok(())
     }
 

@@ -4,26 +4,26 @@ use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use likewise_replica::query::all::{LikedPosts, LikesOfUser};
-use likewise_state::id::UserId;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::limits::PAGE_DEFAULT;
 use crate::http::middleware::access::Requester;
 use crate::http::request::cursor;
-use crate::http::request::parameters::{Parameters, segment};
-use crate::http::response::answers::{LikedPost, LikedPostsAnswer, UserAnswer, non_default};
+use crate::http::request::parameter::{CURSOR, KIND, LIMIT, USER, parameters};
 use crate::http::response::error::ApiError;
-use crate::http::response::json;
+use crate::http::response::{json, non_default};
 use crate::timestamp::At;
+
+parameters!(ToCount: USER, KIND);
+parameters!(ToList: USER, LIMIT.about("Posts per page, 100 by default"), CURSOR, KIND);
 
 /// Counts the posts that a user likes, as known to this node.
 #[utoipa::path(
     get, path = "/v1/users/{user}", operation_id = "getUser", tag = "users",
-    params(
-        ("user" = String, Path, description = "The user: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
-    ),
+    params(ToCount),
     responses((status = 200, description = "The count", body = UserAnswer<'static>)),
 )]
 pub(crate) async fn read(
@@ -32,9 +32,9 @@ pub(crate) async fn read(
     visitor: Option<Visitor>,
     uri: Uri,
 ) -> Result<Response, ApiError> {
-    let parameters = Parameters::parse(&uri, &["kind"])?;
-    let user = segment(&uri, 2, "user")?;
-    let (user, kind) = (UserId::new(&user)?, parameters.kind()?);
+    let parameters = ToCount::parse(&uri)?;
+    let user = parameters.user()?;
+    let kind = parameters.kind()?;
     requester.may_read_user(user)?;
     let read =
         async { api.node.read_all(&LikesOfUser { user, kind }).await.map_err(ApiError::Read) };
@@ -50,12 +50,7 @@ pub(crate) async fn read(
 /// meanwhile neither repeat nor hide others.
 #[utoipa::path(
     get, path = "/v1/users/{user}/likes", operation_id = "listLikesOfUser", tag = "users",
-    params(
-        ("user" = String, Path, description = "The user: 1 to 512 bytes of UTF-8, percent-encoded"),
-        ("limit" = Option<u32>, Query, minimum = 1, maximum = 1000, description = "Posts per page, 100 by default"),
-        ("cursor" = Option<String>, Query, description = "`next` from the previous page"),
-        ("kind" = Option<String>, Query, pattern = "^[a-z0-9_-]{1,32}$", description = "The kind of like, `like` by default"),
-    ),
+    params(ToList),
     responses((status = 200, description = "A page of posts", body = LikedPostsAnswer)),
 )]
 pub(crate) async fn likes(
@@ -64,12 +59,12 @@ pub(crate) async fn likes(
     visitor: Option<Visitor>,
     uri: Uri,
 ) -> Result<Response, ApiError> {
-    let parameters = Parameters::parse(&uri, &["kind", "limit", "cursor"])?;
-    let user = segment(&uri, 2, "user")?;
-    let (user, kind) = (UserId::new(&user)?, parameters.kind()?);
+    let parameters = ToList::parse(&uri)?;
+    let user = parameters.user()?;
+    let kind = parameters.kind()?;
     requester.may_read_user(user)?;
     let limit = parameters.limit(PAGE_DEFAULT)?;
-    let after = parameters.text("cursor").map(cursor::time_and_id).transpose()?;
+    let after = parameters.text(&CURSOR).map(cursor::time_and_id).transpose()?;
     let after = after.as_ref().map(|(at, post)| (*at, post.as_str()));
     // Fetch one more to find out whether there is a next page.
     let query = LikedPosts { user, kind, after, limit: limit + 1 };
@@ -78,4 +73,45 @@ pub(crate) async fn likes(
     let next = cursor::cut(&mut posts, limit, |(post, at)| cursor::after_time(*at, post));
     let likes = posts.into_iter().map(|(post, at)| LikedPost { post, at: at.map(At) });
     Ok(json(&LikedPostsAnswer { likes: likes.collect(), next }))
+}
+
+/// How many posts a user likes.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = User)]
+pub struct UserAnswer<'a> {
+    /// The user.
+    pub user: &'a str,
+    /// The kind of the likes. Absent if it is `like`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<&'a str>,
+    /// How many posts the user likes.
+    pub likes: u64,
+    /// Whether the user is erased, and can't like posts. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub erased: bool,
+    /// Whether files of this node may still have the id. Only for an erased user.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub on_disk: Option<bool>,
+}
+
+/// A page of posts that a user likes.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = LikedPosts)]
+pub struct LikedPostsAnswer {
+    /// The posts, the newest like first.
+    pub likes: Vec<LikedPost>,
+    /// The `cursor` for the next page. Any node accepts it. Null on the last page.
+    #[schema(required)]
+    pub next: Option<String>,
+}
+
+/// A post that a user likes.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct LikedPost {
+    /// The post.
+    pub post: String,
+    /// When the user liked it. Absent if that is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub at: Option<At>,
 }

@@ -1,6 +1,7 @@
 //! Reads request bodies, within bounds of size and time.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::{FromRequest, Request};
@@ -17,7 +18,8 @@ use tokio::time::timeout;
 use crate::api::Api;
 use crate::budgets::pool::{Lease, Resource, SMALL_BYTES_MAX};
 use crate::budgets::visitor::{REQUEST_WORK, Visitor};
-use crate::http::limits::JSON_BYTES_MAX;
+use crate::http::limits::{BULK_BYTES_MAX, JSON_BYTES_MAX};
+use crate::http::request::pace::Pace;
 use crate::http::response::error::ApiError;
 
 /// Reads the whole body, up to [`JSON_BYTES_MAX`] bytes. They count towards the budget of bytes until they are dropped.
@@ -69,6 +71,31 @@ async fn reserve(
         bytes.reserve_exact(capacity - bytes.len());
     }
     Ok(())
+}
+
+/// The body of a bulk request, which is read piece by piece.
+pub(crate) struct BulkBody {
+    body: Body,
+    pace: Pace,
+    /// The bytes that have arrived.
+    pub(crate) bytes: u64,
+}
+
+impl BulkBody {
+    pub(crate) const fn new(body: Body, pace_time: Duration) -> Self {
+        Self { body, pace: Pace::new(pace_time), bytes: 0 }
+    }
+
+    /// The next piece, or `None` at the end.
+    pub(crate) async fn next(&mut self) -> Result<Option<Bytes>, ApiError> {
+        let slow = ApiError::BulkTooSlow { bytes: self.bytes, seconds: self.pace.time.as_secs() };
+        let frame = self.pace.wait_for(self.body.frame()).await.ok_or(slow)?;
+        let Some(frame) = frame else { return Ok(None) };
+        let data = frame.map_err(broken)?.into_data().unwrap_or_default();
+        self.bytes += data.len() as u64;
+        self.pace.received(data.len());
+        if self.bytes > BULK_BYTES_MAX { Err(ApiError::BulkTooLarge) } else { Ok(Some(data)) }
+    }
 }
 
 /// Refuses options in the body of a write. Ignoring `{"kind":"down"}` would write another like than the client
@@ -128,7 +155,7 @@ pub(crate) fn object<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, Strin
 }
 
 /// The error for a body that ends early. The client has usually disconnected and won't read it.
-pub(crate) fn broken(error: axum::Error) -> ApiError {
+fn broken(error: axum::Error) -> ApiError {
     ApiError::Body(format!("the body ended early ({error}); send it again"))
 }
 

@@ -7,6 +7,7 @@ use std::fmt::Write as _;
 
 use likewise_state::value::Time;
 
+use crate::http::request::parameter::CURSOR;
 use crate::http::response::error::ApiError;
 
 /// The cursor for the page after the item with this id.
@@ -58,13 +59,9 @@ fn read_id(hex: &str) -> Option<String> {
 }
 
 fn invalid(cursor: &str) -> ApiError {
-    ApiError::Parameter {
-        name: "cursor",
-        problem: format!(
-            "is {cursor:?}; use `next` from an earlier response to the same request, or omit it to start at the \
-             beginning"
-        ),
-    }
+    let valid =
+        "`next` from an earlier response to the same request, or omit it to start at the beginning";
+    CURSOR.invalid(cursor, valid)
 }
 
 #[cfg(test)]

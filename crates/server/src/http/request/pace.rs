@@ -10,7 +10,7 @@ use crate::http::limits::PACE_BYTES_MIN;
 /// node needs to process what has arrived.
 pub(crate) struct Pace {
     /// How long the client may take to send [`PACE_BYTES_MIN`].
-    time: Duration,
+    pub(super) time: Duration,
     waited: Duration,
     bytes: usize,
 }

@@ -4,89 +4,111 @@
 //! allocation for ids without a percent sign.
 
 use std::borrow::Cow;
+use std::fmt::Display;
 
 use axum::http::Uri;
-use likewise_state::id::Kind;
+use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
 use percent_encoding::percent_decode_str;
 
 use crate::http::limits::PAGE_MAX;
+use crate::http::request::parameter::{
+    Form, KIND, LIMIT, POST, Parameter, Place, SEEN, SINCE, USER,
+};
 use crate::http::response::error::{ApiError, excerpt};
 use crate::timestamp::{At, now};
 
-/// Returns segment `index` of the path, counted from 0, percent-decoded.
-pub(crate) fn segment<'a>(
-    uri: &'a Uri,
-    index: usize,
-    field: &'static str,
-) -> Result<Cow<'a, str>, ApiError> {
-    // The path starts with a slash, so the first part is empty.
-    let raw = uri.path().split('/').nth(index + 1).unwrap_or_default();
-    // Fast path: most ids need no decoding.
-    if !raw.contains('%') {
-        return Ok(Cow::Borrowed(raw));
+impl Parameter {
+    /// The value of a parameter in the path, percent-decoded.
+    pub(crate) fn segment<'a>(&self, uri: &'a Uri) -> Result<Option<Cow<'a, str>>, ApiError> {
+        let Place::Path(index) = self.place else { return Ok(None) };
+        // The path starts with a slash, so the first part is empty.
+        let raw = uri.path().split('/').nth(index + 1).unwrap_or_default();
+        // Fast path: most ids need no decoding.
+        if !raw.contains('%') {
+            return Ok(Some(Cow::Borrowed(raw)));
+        }
+        let decoded = percent_decode_str(raw).decode_utf8().map(Some);
+        decoded.map_err(|_| ApiError::IdEncoding { field: self.name, value: raw.to_owned() })
     }
-    percent_decode_str(raw)
-        .decode_utf8()
-        .map_err(|_| ApiError::IdEncoding { field, value: raw.to_owned() })
+
+    /// The error for a value of this parameter.
+    pub(crate) fn error(&self, problem: impl Into<String>) -> ApiError {
+        ApiError::Parameter { name: self.name, problem: problem.into() }
+    }
+
+    /// The error for a value of the wrong form.
+    pub(crate) fn invalid(&self, text: &str, valid: impl Display) -> ApiError {
+        self.error(format!("is {text:?}; use {valid}"))
+    }
 }
 
-/// The query parameters of a request; the route accepts `N` of them.
+/// The parameters of a request; the route has `N` parameters.
 #[derive(Debug)]
 pub(crate) struct Parameters<'a, const N: usize> {
-    names: &'static [&'static str; N],
+    declared: &'static [Parameter; N],
     values: [Option<Cow<'a, str>>; N],
+    /// The values of the parameter that may be repeated.
+    pub(crate) list: Vec<Cow<'a, str>>,
 }
 
 impl<'a, const N: usize> Parameters<'a, N> {
-    /// Parses the query string. Unknown and repeated parameters are errors: a typo in `seen` must
+    /// Parses a URI. Unknown and repeated parameters are errors: a typo in `seen` must
     /// not silently turn a safe retry into a second change.
-    pub(crate) fn parse(uri: &'a Uri, names: &'static [&'static str; N]) -> Result<Self, ApiError> {
-        let (parameters, _) = Self::parse_with_list(uri, names, None)?;
-        Ok(parameters)
-    }
-
-    /// Like [`Self::parse`], but the parameter `list` may be repeated. Its values are returned separately.
-    pub(crate) fn parse_with_list(
-        uri: &'a Uri,
-        names: &'static [&'static str; N],
-        list: Option<&'static str>,
-    ) -> Result<(Self, Vec<Cow<'a, str>>), ApiError> {
-        let mut listed = Vec::new();
+    pub(crate) fn parse(uri: &'a Uri, declared: &'static [Parameter; N]) -> Result<Self, ApiError> {
+        let mut list = Vec::new();
         let mut values = [const { None }; N];
+        let in_query = || declared.iter().enumerate().filter(|(_, known)| known.is_in_query());
         let query = uri.query().unwrap_or_default();
         for pair in query.split('&').filter(|pair| !pair.is_empty()) {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
             let name = decode(name).unwrap_or(Cow::Borrowed(name));
-            let Some(index) = names.iter().position(|&known| known == name) else {
-                return Err(ApiError::UnknownParameter { name: excerpt(&name), known: names });
+            let Some((index, parameter)) = in_query().find(|(_, known)| known.name == name) else {
+                let known = in_query().map(|(_, known)| known.name).collect();
+                return Err(ApiError::UnknownParameter { name: excerpt(&name), known });
             };
             let Some(decoded) = decode(value) else {
-                let problem = format!(
+                return Err(parameter.error(format!(
                     "is not valid UTF-8: {value:?}; encode the value as UTF-8, then percent-encode it"
-                );
-                return Err(ApiError::Parameter { name: names[index], problem });
+                )));
             };
-            if list == Some(names[index]) {
-                listed.push(decoded);
+            if matches!(parameter.form, Form::List) {
+                list.push(decoded);
             } else if values[index].replace(decoded).is_some() {
                 let problem =
                     format!("is given twice, the second time as {value:?}; remove one of them");
-                return Err(ApiError::Parameter { name: names[index], problem });
+                return Err(parameter.error(problem));
             }
         }
-        Ok((Self { names, values }, listed))
+        for (parameter, value) in declared.iter().zip(&mut values) {
+            if !parameter.is_in_query() {
+                *value = parameter.segment(uri)?;
+            }
+        }
+        Ok(Self { declared, values, list })
     }
 
-    /// The value of `name`.
-    pub(crate) fn text(&self, name: &'static str) -> Option<&str> {
-        let index = self.names.iter().position(|&known| known == name);
-        self.values[index.expect("handlers only read parameters that they accept")].as_deref()
+    /// The value of the route's parameter that has the name of `parameter`.
+    pub(crate) fn text(&self, parameter: &Parameter) -> Option<&str> {
+        let index = self.declared.iter().position(|known| known.name == parameter.name);
+        self.values[index.expect("handlers only read parameters that they declare")].as_deref()
+    }
+
+    pub(crate) fn post(&self) -> Result<PostId<'_>, ApiError> {
+        Ok(PostId::new(self.text(&POST).unwrap_or_default())?)
+    }
+
+    pub(crate) fn user(&self) -> Result<UserId<'_>, ApiError> {
+        Ok(UserId::new(self.text(&USER).unwrap_or_default())?)
+    }
+
+    pub(crate) fn like(&self) -> Result<Like<'_>, ApiError> {
+        Ok(Like { post: self.post()?, kind: self.kind()?, user: self.user()? })
     }
 
     /// The kind of like.
     pub(crate) fn kind(&self) -> Result<Kind<'_>, ApiError> {
-        match self.text("kind") {
+        match self.text(&KIND) {
             None => Ok(Kind::LIKE),
             Some(text) => Ok(Kind::new(text)?),
         }
@@ -94,76 +116,37 @@ impl<'a, const N: usize> Parameters<'a, N> {
 
     /// The last version that the client has seen.
     pub(crate) fn seen(&self) -> Result<Option<CausalLength>, ApiError> {
-        let Some(text) = self.text("seen") else { return Ok(None) };
-        match digits(text).and_then(CausalLength::new) {
-            Some(seen) => Ok(Some(seen)),
-            None => Err(ApiError::Parameter {
-                name: "seen",
-                problem: format!(
-                    "is {text:?}; use the version from an earlier response, an integer from 0 to {}",
-                    CausalLength::MAX
-                ),
-            }),
-        }
+        let Some(text) = self.text(&SEEN) else { return Ok(None) };
+        let Some(seen) = digits(text).and_then(CausalLength::new) else {
+            let max = CausalLength::MAX;
+            let valid = format!("the version from an earlier response, an integer from 0 to {max}");
+            return Err(SEEN.invalid(text, valid));
+        };
+        Ok(Some(seen))
     }
 
     /// Since when to count, in seconds since 1970: a time, or how long ago.
     pub(crate) fn since(&self) -> Result<Option<u32>, ApiError> {
-        let Some(text) = self.text("since") else { return Ok(None) };
+        let Some(text) = self.text(&SINCE) else { return Ok(None) };
         let ago =
             humantime::parse_duration(text).ok().and_then(|ago| u32::try_from(ago.as_secs()).ok());
         if let Some(ago) = ago {
             return Ok(Some(now().saturating_sub(ago)));
         }
-        At::parse(text).map(|At(time)| Some(time.seconds())).map_err(|_| ApiError::Parameter {
-            name: "since",
-            problem: format!(
-                "is {text:?}; use how long ago, such as 24h or 30d, or a time such as 2026-03-01T08:15:00Z"
-            ),
-        })
-    }
-
-    /// The length of a step of a history, in seconds.
-    pub(crate) fn step(&self) -> Result<u32, ApiError> {
-        let text = self.text("step").unwrap_or("1d");
-        let step = humantime::parse_duration(text).ok().filter(|step| step.subsec_nanos() == 0);
-        let step =
-            step.and_then(|step| u32::try_from(step.as_secs()).ok()).filter(|&step| step > 0);
-        step.ok_or_else(|| ApiError::Parameter {
-            name: "step",
-            problem: format!(
-                "is {text:?}; use a whole number of seconds or more, such as 1h or 1d"
-            ),
-        })
-    }
-
-    /// Whether to list the newest likes first. Voters agree on who likes a post, and not on the times.
-    pub(crate) fn newest(&self, asks_voters: bool) -> Result<bool, ApiError> {
-        let problem = match self.text("order") {
-            None => return Ok(false),
-            Some("newest") if !asks_voters => return Ok(true),
-            Some("newest") => {
-                "is not offered with consistency linearizable; add consistency=local".to_owned()
-            }
-            Some(text) => format!("is {text:?}; use newest, or omit it to sort by id"),
-        };
-        Err(ApiError::Parameter { name: "order", problem })
+        let valid = "how long ago, such as 24h or 30d, or a time such as 2026-03-01T08:15:00Z";
+        let At(time) = At::parse(text).map_err(|_| SINCE.invalid(text, valid))?;
+        Ok(Some(time.seconds()))
     }
 
     /// The page size.
     pub(crate) fn limit(&self, default: usize) -> Result<usize, ApiError> {
-        let Some(text) = self.text("limit") else { return Ok(default) };
+        let Some(text) = self.text(&LIMIT) else { return Ok(default) };
         match digits(text) {
-            Some(limit @ 1..=1_000) => Ok(limit as usize),
-            _ => Err(ApiError::Parameter {
-                name: "limit",
-                problem: format!("is {text:?}; use an integer from 1 to {PAGE_MAX}"),
-            }),
+            Some(limit @ 1..) if limit <= PAGE_MAX as u64 => Ok(limit as usize),
+            _ => Err(LIMIT.invalid(text, format!("an integer from 1 to {PAGE_MAX}"))),
         }
     }
 }
-
-const _: () = assert!(PAGE_MAX == 1_000, "Parameters::limit has this range too");
 
 /// Parses plain digits: a sign or a space is more likely a mistake than intended.
 fn digits(text: &str) -> Option<u64> {
@@ -182,6 +165,7 @@ fn decode(raw: &str) -> Option<Cow<'_, str>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::http::request::parameter::LIKER;
 
     fn uri(text: &str) -> Uri {
         text.parse().unwrap()
@@ -190,13 +174,13 @@ mod tests {
     #[test]
     fn ids_in_a_path_are_percent_decoded_utf_8() {
         let uri = uri("/v1/posts/https%3A%2F%2Fa.b%2Fc/likes/%F0%9F%98%80");
-        assert_eq!(segment(&uri, 2, "post").unwrap(), "https://a.b/c");
-        assert_eq!(segment(&uri, 4, "user").unwrap(), "\u{1f600}");
+        assert_eq!(POST.segment(&uri).unwrap().unwrap(), "https://a.b/c");
+        assert_eq!(LIKER.segment(&uri).unwrap().unwrap(), "\u{1f600}");
     }
 
     #[test]
     fn invalid_utf_8_in_a_path_names_the_field() {
-        let error = segment(&uri("/v1/posts/%ff"), 2, "post").unwrap_err();
+        let error = POST.segment(&uri("/v1/posts/%ff")).unwrap_err();
         assert!(error.to_string().starts_with("post \"%ff\" is not valid UTF-8"), "{error}");
     }
 
@@ -204,7 +188,7 @@ mod tests {
     fn unknown_repeated_and_invalid_parameters_are_refused() {
         let parse = |query: &str| {
             let uri = uri(&format!("/x?{query}"));
-            let parameters = Parameters::parse(&uri, &["kind", "seen", "limit"])?;
+            let parameters = Parameters::parse(&uri, &[KIND, SEEN, LIMIT])?;
             parameters.kind()?;
             parameters.seen()?;
             parameters.limit(1)?;

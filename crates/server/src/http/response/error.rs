@@ -21,7 +21,7 @@ use crate::http::limits::{
 };
 use crate::http::middleware::access;
 use crate::http::quorum::{self, ConsistencyError};
-use crate::http::response::answers::{BulkAnswer, LineError};
+use crate::http::response::bulk::{BulkAnswer, LineError};
 use crate::http::response::problem::{self, Problem};
 
 /// The media type of every error response.
@@ -37,7 +37,7 @@ pub(crate) enum ApiError {
     #[error("parameter {name:?} {problem}")]
     Parameter { name: &'static str, problem: String },
     #[error("{}", unknown_parameter(name, known))]
-    UnknownParameter { name: String, known: &'static [&'static str] },
+    UnknownParameter { name: String, known: Vec<&'static str> },
     #[error("invalid body: {0}")]
     Body(String),
     #[error("no line was accepted; {}", first_line(.0))]
@@ -219,38 +219,38 @@ impl ApiError {
 /// An error, in the format of RFC 9457.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Problem)]
-pub(crate) struct ProblemDocument {
+pub struct ProblemDocument {
     /// The problem type, stable for programs. The path returns an explanation.
     #[schema(example = "/problems/invalid-parameter")]
-    pub(crate) r#type: String,
+    pub r#type: String,
     /// A summary of the problem type.
-    pub(crate) title: String,
+    pub title: String,
     /// The HTTP status code.
-    pub(crate) status: u16,
+    pub status: u16,
     /// What is wrong with this request, and what to do. For people, not for programs.
-    pub(crate) detail: String,
+    pub detail: String,
     /// How many voters form a majority. Only with `no-majority` and `contended`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) voters_needed: Option<usize>,
+    pub voters_needed: Option<usize>,
     /// How many voters answered in the last round. Only with `no-majority` and `contended`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) voters_answered: Option<usize>,
+    pub voters_answered: Option<usize>,
     /// What each voter did, by name. Only with `no-majority` and `contended`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = json!({"a": "answered", "b": "not reached", "c": "catching up, without a vote"}))]
-    pub(crate) voters: Option<BTreeMap<String, String>>,
+    pub voters: Option<BTreeMap<String, String>>,
     /// 0. Only with `nothing-accepted`, like `changed`, `rejected` and `errors`, which a bulk write returns too.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) accepted: Option<u64>,
+    pub accepted: Option<u64>,
     /// 0. Only with `nothing-accepted`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) changed: Option<u64>,
+    pub changed: Option<u64>,
     /// How many lines were rejected. Only with `nothing-accepted`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) rejected: Option<u64>,
+    pub rejected: Option<u64>,
     /// The first 100 rejected lines. Only with `nothing-accepted`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) errors: Option<Vec<LineError>>,
+    pub errors: Option<Vec<LineError>>,
 }
 
 impl IntoResponse for ApiError {

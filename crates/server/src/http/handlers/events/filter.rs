@@ -7,8 +7,10 @@ use likewise_node::changes::slots::Slots;
 use likewise_replica::query::streams::{NextRound, Position};
 use likewise_state::id::{Kind, PostId, UserId};
 
+use super::{CHANGES, POSTS, VIEWER};
 use crate::api::Api;
 use crate::http::limits::STREAM_POSTS_MAX;
+use crate::http::request::parameter::KIND;
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 
@@ -39,11 +41,11 @@ impl Filter {
         let mut filter = Self {
             posts: None,
             slots: Slots::default(),
-            kind: match parameters.text("kind") {
+            kind: match parameters.text(&KIND) {
                 Some(ALL_KINDS) => None,
                 _ => Some(parameters.kind()?.as_str().to_owned()),
             },
-            user: match parameters.text("user") {
+            user: match parameters.text(&VIEWER) {
                 None => None,
                 Some(text) => Some(UserId::new(text)?.as_str().to_owned()),
             },
@@ -52,20 +54,19 @@ impl Filter {
         for post in named {
             filter.select(PostId::new(post)?, api);
         }
-        let (name, problem) = match named.len() {
+        match named.len() {
             0 if filter.counts_only => {
                 let problem = "can only be \"false\" if posts are named; add post=ID";
-                ("changes", problem.to_owned())
+                Err(CHANGES.error(problem))
             }
             many if many > STREAM_POSTS_MAX => {
                 let problem = format!(
                     "is given {many} times; name at most {STREAM_POSTS_MAX} posts, and open another stream for the rest"
                 );
-                ("post", problem)
+                Err(POSTS.error(problem))
             }
-            _ => return Ok(filter),
-        };
-        Err(ApiError::Parameter { name, problem })
+            _ => Ok(filter),
+        }
     }
 
     /// The filter of a stream whose client is at another node.
@@ -116,12 +117,9 @@ pub(super) fn kind(text: &str) -> Kind<'_> {
 }
 
 fn counts_only<const N: usize>(parameters: &Parameters<'_, N>) -> Result<bool, ApiError> {
-    match parameters.text("changes") {
+    match parameters.text(&CHANGES) {
         None | Some("true") => Ok(false),
         Some("false") => Ok(true),
-        Some(other) => Err(ApiError::Parameter {
-            name: "changes",
-            problem: format!("must be true or false, not {other:?}"),
-        }),
+        Some(other) => Err(CHANGES.error(format!("must be true or false, not {other:?}"))),
     }
 }

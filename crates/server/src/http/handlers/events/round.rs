@@ -15,8 +15,7 @@ use super::filter::{Filter, kind};
 use super::{ChangeData, CountData, GapData};
 use crate::api::Api;
 use crate::http::limits::{ROUND_CHANGES_MAX, ROUND_POSTS_MAX};
-use crate::http::response::answers::non_default;
-use crate::http::response::sse;
+use crate::http::response::{non_default, sse};
 use crate::timestamp::At;
 
 const SLOW_CLIENT: &str =
