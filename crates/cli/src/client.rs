@@ -8,16 +8,19 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use likewise_backup::error::BackupError;
+use likewise_server::http::response::bulk::BulkAnswer;
+use likewise_server::http::response::error::ProblemDocument;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use serde_json::Value;
 use thiserror::Error;
 use ureq::http::{Response, StatusCode};
 use ureq::{Agent, Body, BodyReader};
 
 use crate::args::NodeArgs;
+use crate::client::answer::Answer;
 use crate::client::token::{Token, TokenError};
 use crate::client::trust::Trust;
 
+pub mod answer;
 mod retry_after;
 pub mod token;
 pub(crate) mod trust;
@@ -232,7 +235,7 @@ impl Client {
     ///
     /// # Errors
     /// If the node can't be reached or refuses the request.
-    pub fn get(&self, path: &str) -> Result<Value, ClientError> {
+    pub fn get(&self, path: &str) -> Result<Answer, ClientError> {
         self.json(|| self.agent.get(self.at(path)).call())
     }
 
@@ -240,7 +243,7 @@ impl Client {
     ///
     /// # Errors
     /// If the node can't be reached or refuses the request.
-    pub fn put(&self, path: &str) -> Result<Value, ClientError> {
+    pub fn put(&self, path: &str) -> Result<Answer, ClientError> {
         self.json(|| self.agent.put(self.at(path)).send_empty())
     }
 
@@ -248,7 +251,7 @@ impl Client {
     ///
     /// # Errors
     /// If the node can't be reached or refuses the request.
-    pub fn delete(&self, path: &str) -> Result<Value, ClientError> {
+    pub fn delete(&self, path: &str) -> Result<Answer, ClientError> {
         self.json(|| self.agent.delete(self.at(path)).call())
     }
 
@@ -256,7 +259,7 @@ impl Client {
     ///
     /// # Errors
     /// If the node can't be reached or refuses the request.
-    pub fn post(&self, path: &str, media_type: &str, body: &[u8]) -> Result<Value, ClientError> {
+    pub fn post(&self, path: &str, media_type: &str, body: &[u8]) -> Result<Answer, ClientError> {
         self.json(|| self.agent.post(self.at(path)).header("content-type", media_type).send(body))
     }
 
@@ -264,13 +267,13 @@ impl Client {
     ///
     /// # Errors
     /// If the node can't be reached or refuses the whole request.
-    pub(crate) fn write_lines(&self, lines: &[u8]) -> Result<Value, ClientError> {
+    pub(crate) fn write_lines(&self, lines: &[u8]) -> Result<BulkAnswer, ClientError> {
         let path = self.at("/v1/likes");
         let post = || self.agent.post(&path).header("content-type", "application/x-ndjson");
         let mut response = self.with_retries(|| post().send(lines))?;
         let text = self.text(&mut response)?;
-        match serde_json::from_str::<Value>(&text) {
-            Ok(answer) if answer["rejected"].is_u64() => Ok(answer),
+        match serde_json::from_str(&text) {
+            Ok(answer) => Ok(answer),
             _ if !response.status().is_success() => Err(refused(response.status(), &text)),
             _ => Err(ClientError::Answer { url: self.base.clone(), answer: text }),
         }
@@ -343,14 +346,8 @@ impl Client {
     fn json(
         &self,
         send: impl Fn() -> Result<Response<Body>, ureq::Error>,
-    ) -> Result<Value, ClientError> {
-        let mut response = self.with_retries(send)?;
-        let text = self.text(&mut response)?;
-        if !response.status().is_success() {
-            return Err(refused(response.status(), &text));
-        }
-        serde_json::from_str(&text)
-            .map_err(|_| ClientError::Answer { url: self.base.clone(), answer: text })
+    ) -> Result<Answer, ClientError> {
+        Answer::parse(&self.base, self.whole(Ok(self.with_retries(send)?))?)
     }
 
     /// Sends a request, and again while the node answers 503 or 429 with a time to wait. All requests of this program
@@ -391,11 +388,11 @@ impl Client {
     }
 
     /// The type of the problem that the node reports.
-    fn problem_type(&self, response: &mut Response<Body>) -> Result<Value, ClientError> {
+    fn problem_type(&self, response: &mut Response<Body>) -> Result<String, ClientError> {
         let text = self.text(response)?;
-        let problem: Value = serde_json::from_str(&text).unwrap_or_default();
+        let problem = serde_json::from_str::<ProblemDocument>(&text);
         *response.body_mut() = Body::builder().data(text);
-        Ok(problem["type"].clone())
+        Ok(problem.map(|problem| problem.r#type).unwrap_or_default())
     }
 
     fn text(&self, response: &mut Response<Body>) -> Result<String, ClientError> {
@@ -422,9 +419,9 @@ pub fn encoded(id: &str) -> String {
 
 /// The error for a refusal, with the detail of its problem document, or else the text of the answer.
 fn refused(status: StatusCode, text: &str) -> ClientError {
-    let document: Option<Value> = serde_json::from_str(text).ok();
-    let detail = document.as_ref().and_then(|document| document["detail"].as_str());
-    ClientError::Refused { status, detail: detail.map_or_else(|| excerpt(text), str::to_owned) }
+    let document = serde_json::from_str::<ProblemDocument>(text);
+    let detail = document.map_or_else(|_| excerpt(text), |document| document.detail);
+    ClientError::Refused { status, detail }
 }
 
 impl ClientError {

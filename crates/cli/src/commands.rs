@@ -3,11 +3,20 @@
 use std::io::{self, Write};
 use std::time::{Duration, Instant};
 
-use serde_json::{Value, json};
+use likewise_server::http::handlers::deletion::{ClearedAnswer, DeletedAnswer};
+use likewise_server::http::handlers::feed::FeedAnswer;
+use likewise_server::http::handlers::likes::WrittenAnswer;
+use likewise_server::http::handlers::posts::{LikersAnswer, TopAnswer};
+use likewise_server::http::handlers::users::LikedPostsAnswer;
+use likewise_server::timestamp::At;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::json;
 
 use crate::args::{
     Command, ConsistencyArgs, CountArgs, DeleteArgs, HealthArgs, LikesArgs, UsersArgs, WriteArgs,
 };
+use crate::client::answer::Answer;
 use crate::client::trust::{Trust, is_loopback};
 use crate::client::{Client, ClientError, counted, encoded};
 use crate::{backup, demo, import, load, top, transfer};
@@ -96,23 +105,13 @@ fn write(args: &WriteArgs, like: bool) -> Result<(), ClientError> {
     if args.json {
         return print(format!("{answer}\n"));
     }
+    let WrittenAnswer { post, user, liked, version, changed, likes, .. } = answer.read()?;
     // With an old `seen` the write has no effect if the like has changed since.
-    let does = if answer["liked"] == true { "likes" } else { "does not like" };
-    if answer["likes"].is_null() {
-        // A write on a majority of the voters returns no count.
-        return print(format!(
-            "{} {does} {}: version {}\n",
-            args.user, args.post, answer["version"]
-        ));
-    }
-    let unchanged = if answer["changed"] == true { "" } else { " (unchanged)" };
-    print(format!(
-        "{} {does} {}{unchanged}: {}, version {}\n",
-        args.user,
-        args.post,
-        counted(answer["likes"].as_u64().unwrap_or_default(), "like"),
-        answer["version"],
-    ))
+    let does = if liked { "likes" } else { "does not like" };
+    let unchanged = if changed == Some(false) { " (unchanged)" } else { "" };
+    // A write on a majority of the voters returns no count.
+    let count = likes.map(|likes| counted(likes, "like") + ", ").unwrap_or_default();
+    print(format!("{user} {does} {post}{unchanged}: {count}version {version}\n"))
 }
 
 /// The query parameters for consistency. The node validates them.
@@ -133,7 +132,7 @@ fn count(args: &CountArgs) -> Result<(), ClientError> {
             Some(expected) => expect(&client, expected, answer, request)?,
             None => answer,
         };
-        print(counts(&client, &answer, args.json)?)?;
+        print(counts(&answer, args.json)?)?;
     }
     Ok(())
 }
@@ -142,21 +141,21 @@ fn count(args: &CountArgs) -> Result<(), ClientError> {
 fn expect(
     client: &Client,
     expected: u64,
-    mut answer: Value,
-    request: impl Fn() -> Result<Value, ClientError>,
-) -> Result<Value, ClientError> {
+    mut answer: Answer,
+    request: impl Fn() -> Result<Answer, ClientError>,
+) -> Result<Answer, ClientError> {
     let started = Instant::now();
     loop {
-        let posts = array(client, &answer, "posts")?;
-        let Some(other) = posts.iter().find(|entry| entry["likes"] != expected) else {
+        let FeedAnswer { posts, .. } = answer.read()?;
+        let Some(other) = posts.iter().find(|entry| entry.likes != expected) else {
             return Ok(answer);
         };
         if started.elapsed() > EXPECTED_TIMEOUT {
             return Err(ClientError::Unexpected {
                 url: client.url().to_owned(),
-                post: other["post"].as_str().unwrap_or_default().to_owned(),
+                post: other.post.to_owned(),
                 expected,
-                found: other["likes"].as_u64().unwrap_or_default(),
+                found: other.likes,
             });
         }
         std::thread::sleep(EXPECTED_INTERVAL);
@@ -164,35 +163,27 @@ fn expect(
     }
 }
 
-/// The posts of an answer with their counts, one per line.
-pub(crate) fn counts(
-    client: &Client,
-    answer: &Value,
-    as_json: bool,
-) -> Result<String, ClientError> {
-    let posts = array(client, answer, "posts")?;
-    let line = |entry: &Value| match as_json {
-        true => format!("{entry}\n"),
-        false => {
-            let post = entry["post"].as_str().unwrap_or_default();
-            format!("{:>10}  {post}\n", entry["likes"].as_u64().unwrap_or_default())
-        }
-    };
-    Ok(posts.iter().map(line).collect())
+/// The posts of a feed or a ranking with their counts, one per line.
+pub(crate) fn counts(answer: &Answer, as_json: bool) -> Result<String, ClientError> {
+    let TopAnswer { posts, .. } = answer.read()?;
+    Ok(lines(&posts, as_json, |entry| format!("{:>10}  {}", entry.likes, entry.post)))
+}
+
+/// One line for each item: its JSON, or its `text`.
+fn lines<T: Serialize>(items: &[T], as_json: bool, text: impl Fn(&T) -> String) -> String {
+    let line = |item| if as_json { json!(item).to_string() } else { text(item) };
+    items.iter().map(|item| line(item) + "\n").collect()
 }
 
 fn users(args: &UsersArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let (post, kind) = (encoded(&args.post), encoded(&args.kind));
     let level = consistency(&args.consistency);
-    let path = format!("/v1/posts/{post}/likes?kind={kind}&limit={PAGE_MAX}{level}");
-    if args.newest {
-        let path = format!("{path}&order=newest");
-        return print_pages(&client, &path, "likes", |like| timed(like, "user", args.json));
-    }
-    print_pages(&client, &path, "users", |user| match (args.json, user.as_str()) {
-        (false, Some(user)) => format!("{user}\n"),
-        _ => format!("{user}\n"),
+    let order = if args.newest { "&order=newest" } else { "" };
+    let path = format!("/v1/posts/{post}/likes?kind={kind}&limit={PAGE_MAX}{level}{order}");
+    print_pages(&client, &path, |LikersAnswer { users, likes, next }| match likes {
+        Some(likes) => (lines(&likes, args.json, |like| timed(like.at, &like.user)), next),
+        None => (lines(&users, args.json, String::clone), next),
     })
 }
 
@@ -200,11 +191,13 @@ fn likes(args: &LikesArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let (user, kind) = (encoded(&args.user), encoded(&args.kind));
     let path = format!("/v1/users/{user}/likes?kind={kind}&limit={PAGE_MAX}");
-    print_pages(&client, &path, "likes", |like| timed(like, "post", args.json))
+    print_pages(&client, &path, |LikedPostsAnswer { likes, next }| {
+        (lines(&likes, args.json, |like| timed(like.at, &like.post)), next)
+    })
 }
 
 /// Deletes a post or a user, clears its likes only, or reopens it.
-fn remove(client: &Client, path: &str, likes: bool, reopen: bool) -> Result<Value, ClientError> {
+fn remove(client: &Client, path: &str, likes: bool, reopen: bool) -> Result<Answer, ClientError> {
     match (likes, reopen) {
         (true, _) => client.delete(&format!("{path}/likes")),
         (_, true) => client.put(path),
@@ -219,36 +212,32 @@ fn delete(args: &DeleteArgs) -> Result<(), ClientError> {
     if args.json {
         return print(format!("{answer}\n"));
     }
-    let post = &args.post;
-    print(match answer["removed"].as_u64() {
-        Some(likes) => format!("{post}: removed {}\n", counted(likes, "like")),
-        None if args.reopen => format!("{post} takes likes\n"),
-        None => format!("{post} is deleted\n"),
-    })
-}
-
-/// A line with the time of a like, and the user or post in this field.
-fn timed(like: &Value, field: &str, as_json: bool) -> String {
-    if as_json {
-        return format!("{like}\n");
+    if args.likes {
+        let ClearedAnswer { post, removed, .. } = answer.read()?;
+        return print(format!("{post}: removed {}\n", counted(removed, "like")));
     }
-    let at = like["at"].as_str().unwrap_or("-");
-    format!("{at:<20}  {}\n", like[field].as_str().unwrap_or_default())
+    let DeletedAnswer { post, deleted, .. } = answer.read()?;
+    print(format!("{post} {}\n", if deleted { "is deleted" } else { "takes likes" }))
 }
 
-/// Prints the items in this field of all pages.
-fn print_pages(
+/// The time of a like, and its user or post.
+fn timed(at: Option<At>, id: &str) -> String {
+    let at = at.map_or_else(|| "-".to_owned(), |at| at.to_string());
+    format!("{at:<20}  {id}")
+}
+
+/// Prints all pages of a list. `show` returns the lines of a page, and the cursor of the next page.
+fn print_pages<P: DeserializeOwned>(
     client: &Client,
     first: &str,
-    field: &str,
-    line: impl Fn(&Value) -> String,
+    show: impl Fn(P) -> (String, Option<String>),
 ) -> Result<(), ClientError> {
     let mut path = first.to_owned();
     loop {
-        let answer = client.get(&path)?;
-        print(array(client, &answer, field)?.iter().map(&line).collect::<String>())?;
-        let Some(cursor) = answer["next"].as_str() else { return Ok(()) };
-        path = format!("{first}&cursor={}", encoded(cursor));
+        let (lines, next) = show(client.get(&path)?.read()?);
+        print(lines)?;
+        let Some(cursor) = next else { return Ok(()) };
+        path = format!("{first}&cursor={}", encoded(&cursor));
     }
 }
 
@@ -261,12 +250,4 @@ fn health(args: &HealthArgs) -> Result<(), ClientError> {
     };
     let answer = Client::trusting(&args.node.url, &trust)?.once("/readyz")?;
     print(format!("{}\n", answer.trim_end()))
-}
-
-fn array<'a>(client: &Client, answer: &'a Value, field: &str) -> Result<&'a [Value], ClientError> {
-    let array = answer[field].as_array().map(Vec::as_slice);
-    array.ok_or_else(|| ClientError::Answer {
-        url: client.url().to_owned(),
-        answer: answer.to_string(),
-    })
 }

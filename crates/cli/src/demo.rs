@@ -14,7 +14,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use likewise_node::signals;
-use serde_json::Value;
+use likewise_server::http::handlers::cluster::ClusterAnswer;
+use likewise_server::http::handlers::posts::PostAnswer;
 use tempfile::TempDir;
 
 use crate::args::DemoArgs;
@@ -123,11 +124,11 @@ impl Cluster {
     }
 
     /// Waits until each node says that the cluster is as it should be, and lists the nodes.
-    fn connect(&self, is_formed: impl Fn(&Value) -> bool) -> Result<(), ClientError> {
+    fn connect(&self, is_formed: impl Fn(&ClusterAnswer<'_>) -> bool) -> Result<(), ClientError> {
         let began = Instant::now();
         wait(|| {
             let mut views = self.nodes.iter().map(|node| node.client.get("/v1/cluster"));
-            views.try_fold(true, |formed, view| Ok(formed && is_formed(&view?)))
+            views.try_fold(true, |formed, view| Ok(formed && is_formed(&view?.read()?)))
         })?;
         let all = counted(self.nodes.len() as u64, "node");
         print(format!("{all} connected in {:.1?}\n\n", began.elapsed()))?;
@@ -151,7 +152,9 @@ impl Cluster {
             first.name()
         ))?;
         for node in &self.nodes {
-            wait(|| Ok(node.client.get("/v1/posts/hello")?["likes"] == LIKES))?;
+            wait(|| {
+                Ok(node.client.get("/v1/posts/hello")?.read::<PostAnswer<'_>>()?.likes == LIKES)
+            })?;
             print(format!("  {}  {LIKES} likes after {:.1?}\n", node.name(), sent.elapsed()))?;
         }
         self.show_quorum()?;
@@ -169,7 +172,7 @@ impl Cluster {
         let (first, last) = (&self.nodes[0], &self.nodes[self.nodes.len() - 1]);
         wait(|| {
             let mut views = self.nodes.iter().map(|node| node.client.get("/v1/cluster"));
-            views.try_fold(true, |active, view| Ok(active && voters_are_active(&view?)))
+            views.try_fold(true, |active, view| Ok(active && voters_are_active(&view?.read()?)))
         })?;
         first.client.put("/v1/posts/hello/likes/one-more?consistency=linearizable")?;
         let began = Instant::now();
@@ -179,7 +182,7 @@ impl Cluster {
              for replication:\n\n  {} likes after {:.1?}\n",
             first.name(),
             last.name(),
-            count["likes"],
+            count.read::<PostAnswer<'_>>()?.likes,
             began.elapsed()
         ))
     }
@@ -209,16 +212,13 @@ fn voters(nodes: u32) -> Vec<Member> {
 }
 
 /// Whether all voters are active, as one node sees them.
-fn voters_are_active(view: &Value) -> bool {
-    let voters = view["voters"].as_array().map(Vec::as_slice).unwrap_or_default();
-    !voters.is_empty() && voters.iter().all(|voter| voter["state"] == "active")
+fn voters_are_active(view: &ClusterAnswer<'_>) -> bool {
+    !view.voters.is_empty() && view.voters.iter().all(|voter| voter.state == "active")
 }
 
 /// The number of members that a node has links to, including itself.
-fn linked(view: &Value) -> usize {
-    let members = view["members"].as_array().map(Vec::as_slice).unwrap_or_default();
-    let is_linked = |member: &&Value| member["state"] == "alive" && member["linked"] == true;
-    members.iter().filter(is_linked).count()
+fn linked(view: &ClusterAnswer<'_>) -> usize {
+    view.members.iter().filter(|member| member.state == "alive" && member.linked).count()
 }
 
 /// Fails if the process has been asked to stop.

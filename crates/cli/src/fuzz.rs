@@ -1,8 +1,9 @@
 //! Entry points for the command line: files to import, and responses of servers.
 
-use serde_json::Value;
+use likewise_server::http::handlers::cluster::ClusterAnswer;
 
-use crate::client::{Client, ClientError};
+use crate::client::ClientError;
+use crate::client::answer::Answer;
 use crate::import::progress::Imported;
 use crate::{commands, import};
 
@@ -14,24 +15,32 @@ pub fn import_requests(file: &[u8]) -> Result<Vec<(usize, Vec<u8>)>, ClientError
     import::requests(file)
 }
 
-/// Returns what an import reports after these responses: the number of rejected lines, and the errors it describes.
-#[must_use]
-pub fn import_answer(answers: &[Value]) -> (u64, Vec<(u64, String)>) {
+/// Returns the errors that an import describes after it has received this response twice.
+///
+/// # Errors
+/// If the response is invalid.
+pub fn import_errors(response: &str) -> Result<Vec<(u64, String)>, ClientError> {
+    let answer = Answer::parse("URL", response.to_owned())?.read()?;
     let mut imported = Imported::default();
-    answers.iter().for_each(|answer| imported.add(answer, &[1, 2]));
-    (imported.rejected, imported.errors)
+    imported.add(&answer, &[1, 2]);
+    imported.add(&answer, &[3, 4]);
+    Ok(imported.errors)
 }
 
-/// The output of `likewise members` for a response.
-#[must_use]
-pub fn cluster_table(members: &[Value]) -> String {
-    commands::members::listing(members)
+/// The number of members in a response, and the output of `likewise members`.
+///
+/// # Errors
+/// If the response is invalid.
+pub fn cluster_table(response: &str) -> Result<(usize, String), ClientError> {
+    let answer = Answer::parse("URL", response.to_owned())?;
+    let ClusterAnswer { members, .. } = answer.read()?;
+    Ok((members.len(), commands::members::listing(&members)))
 }
 
 /// The output of `likewise count` and `likewise top` for a response.
 ///
 /// # Errors
 /// If the response is invalid.
-pub fn counts(answer: &Value, as_json: bool) -> Result<String, ClientError> {
-    commands::counts(&Client::new("http://127.0.0.1:1")?, answer, as_json)
+pub fn counts(response: &str, as_json: bool) -> Result<String, ClientError> {
+    commands::counts(&Answer::parse("URL", response.to_owned())?, as_json)
 }

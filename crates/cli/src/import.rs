@@ -10,7 +10,7 @@
 use std::io::BufRead;
 use std::path::Path;
 
-use serde_json::{Value, json};
+use likewise_server::http::response::bulk::BulkAnswer;
 
 use crate::args::{DateOrder, ImportArgs};
 use crate::client::{Client, ClientError, counted};
@@ -90,7 +90,7 @@ pub(crate) fn requests(file: &[u8]) -> Result<Vec<(usize, Vec<u8>)>, ClientError
     let mut requests = Vec::new();
     import.all(text, &mut Imported::default(), |batch| {
         requests.push((batch.numbers.len(), batch.lines.clone()));
-        Ok(json!({ "rejected": 0 }))
+        Ok(BulkAnswer::default())
     })?;
     Ok(requests)
 }
@@ -133,7 +133,7 @@ impl Import {
         &mut self,
         text: Text,
         imported: &mut Imported,
-        mut send: impl FnMut(&Batch) -> Result<Value, ClientError>,
+        mut send: impl FnMut(&Batch) -> Result<BulkAnswer, ClientError>,
     ) -> Result<(), ClientError> {
         let mut rows = Rows::new(&self.layout, text.whole);
         imported.unit = rows.unit();

@@ -57,7 +57,7 @@ fn list(args: &TopArgs) -> Result<(), ClientError> {
         args.since.as_ref().map_or_else(String::new, |it| format!("&since={}", encoded(it)));
     let path = format!("/v1/top?kind={}&limit={limit}{since}", encoded(&args.kind));
     let answer = client.get(&path)?;
-    print(counts(&client, &answer, args.json)?)
+    print(counts(&answer, args.json)?)
 }
 
 fn run_screen(args: &TopArgs) -> Result<(), ClientError> {

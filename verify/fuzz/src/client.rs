@@ -63,24 +63,25 @@ fn import_seeds() -> Vec<Vec<u8>> {
 
 /// Responses to the requests of client commands.
 pub fn answers(data: &[u8]) {
-    let Ok(answer) = serde_json::from_slice::<Value>(data) else { return };
+    let Ok(answer) = std::str::from_utf8(data) else { return };
     for as_json in [false, true] {
-        if let Err(error) = fuzz::counts(&answer, as_json) {
+        if let Err(error) = fuzz::counts(answer, as_json) {
             assert_has_message(&error);
         }
     }
-    let members = answer["members"].as_array().map(Vec::as_slice).unwrap_or_default();
-    let table = fuzz::cluster_table(members);
-    assert!(table.lines().count() > members.len(), "a member has no line");
-    let (_, errors) = fuzz::import_answer(&[answer.clone(), answer]);
-    assert!(errors.len() <= 100, "{} errors are printed", errors.len());
+    if let Ok((members, table)) = fuzz::cluster_table(answer) {
+        assert!(table.lines().count() > members, "a member has no line");
+    }
+    if let Ok(errors) = fuzz::import_errors(answer) {
+        assert!(errors.len() <= 100, "{} errors are printed", errors.len());
+    }
 }
 
 fn answer_seeds() -> Vec<Vec<u8>> {
     let texts = [
         r#"{"posts":[{"post":"p","likes":3},{"post":"\u00e9","likes":18446744073709551615}]}"#,
         r#"{"accepted":3,"changed":2,"rejected":1,"errors":[{"line":2,"detail":"no"}]}"#,
-        r#"{"cluster":"c","node":"n","members":[{"name":"n","id":"0000000000000001","self":true,"address":null,"http":"127.0.0.1:1","state":"alive","since":"2026-01-01T00:00:00.000Z","incarnation":1,"linked":true,"outbox":0,"lag_ms":1.5,"lag_entries":3,"overflows":0,"equal":null},{}]}"#,
+        r#"{"cluster":"c","node":"n","id":"1","digest":"d","equal":true,"voters":[],"members":[{"name":"n","id":"0000000000000001","self":true,"address":null,"http":"127.0.0.1:1","state":"alive","since":"2026-01-01T00:00:00.000Z","incarnation":1,"linked":true,"outbox":0,"lag_ms":1.5,"lag_entries":3,"overflows":0,"equal":null,"owed":false}]}"#,
     ];
     texts.map(|text| text.as_bytes().to_vec()).to_vec()
 }

@@ -8,6 +8,7 @@ use indicatif::ProgressBar;
 use likewise_backup::error::BackupError;
 use likewise_backup::format::{Footer, Header, MEDIA_TYPE};
 use likewise_backup::reader::{Content, Part, Reader};
+use likewise_server::http::handlers::restore::RestoredAnswer;
 use serde_json::json;
 
 use crate::args::RestoreArgs;
@@ -127,11 +128,7 @@ impl<'a> Sent<'a> {
         }
         let body = [&self.head[..], &self.request].concat();
         let answer = self.client.post("/v1/restore", MEDIA_TYPE, &body)?;
-        let number = |field: &str| answer[field].as_u64();
-        let (Some(entries), Some(changed)) = (number("entries"), number("changed")) else {
-            let (url, answer) = (self.client.url().to_owned(), answer.to_string());
-            return Err(ClientError::Answer { url, answer });
-        };
+        let RestoredAnswer { entries, changed } = answer.read()?;
         self.entries = self.entries.saturating_add(entries);
         self.changed = self.changed.saturating_add(changed);
         self.answered = self.blocks;

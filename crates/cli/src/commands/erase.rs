@@ -5,6 +5,8 @@ use std::io::{self, Write};
 use std::thread::sleep;
 use std::time::Duration;
 
+use likewise_server::http::handlers::erasure::ClearedUserAnswer;
+use likewise_server::http::handlers::users::UserAnswer;
 use serde::Deserialize;
 
 use crate::args::{EraseArgs, NodeArgs};
@@ -18,7 +20,8 @@ pub(super) fn run(args: &EraseArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let path = format!("/v1/users/{}", encoded(&args.user));
     let answer = super::remove(&client, &path, args.likes, args.reopen)?;
-    let (user, removed) = (&args.user, answer["removed"].as_u64().unwrap_or_default());
+    // The response to an erasure has these fields too.
+    let ClearedUserAnswer { user, removed } = answer.read()?;
     let removed = counted(removed, "like");
     super::print_and_go_on(match (args.json, args.reopen, args.likes) {
         (true, ..) => format!("{answer}\n"),
@@ -86,8 +89,9 @@ impl Erasure<'_> {
         let listed = self.view(self.client)?;
         // A node that has just started may not know the other members yet.
         self.client.once("/readyz")?;
-        let user = self.client.get(self.path)?;
-        if user["erased"] != true || user["likes"] != 0 {
+        let answer = self.client.get(self.path)?;
+        let user: UserAnswer<'_> = answer.read()?;
+        if !user.erased || user.likes != 0 {
             // The node that took the erasure had missed a reopening, which wins.
             let _ = writeln!(io::stderr(), "the erasure was superseded; erasing the user again");
             self.client.delete(self.path)?;
@@ -125,12 +129,13 @@ impl Erasure<'_> {
             })?,
             None => return Ok(Some("its address is unknown")),
         };
-        let user = client.get(self.path)?;
+        let answer = client.get(self.path)?;
+        let user: UserAnswer<'_> = answer.read()?;
         Ok(if self.view(client)?.id != member.id {
             Some("another node answers at its address")
-        } else if user["erased"] != true {
+        } else if !user.erased {
             Some("not told yet")
-        } else if user["on_disk"] != false {
+        } else if user.on_disk != Some(false) {
             Some("on its disk")
         } else {
             None
@@ -139,11 +144,7 @@ impl Erasure<'_> {
 
     /// Reads which members a node knows, and remembers them.
     fn view(&mut self, client: &Client) -> Result<View, ClientError> {
-        let answer = client.get("/v1/cluster")?;
-        let view = View::deserialize(&answer).map_err(|_| ClientError::Answer {
-            url: client.url().to_owned(),
-            answer: answer.to_string(),
-        })?;
+        let view: View = client.get("/v1/cluster")?.read()?;
         for member in &view.members {
             if member.http.is_some() || !self.members.contains_key(&member.id) {
                 self.members.insert(member.id.clone(), member.clone());

@@ -1,6 +1,8 @@
 //! The commands that show the members of a cluster and remove some.
 
-use serde_json::Value;
+use likewise_server::http::handlers::cluster::{
+    ClusterAnswer, LeaveAnswer, MemberAnswer, VoterAnswer,
+};
 
 use crate::args::{ForgetArgs, LeaveArgs, MembersArgs};
 use crate::client::{Client, ClientError, encoded};
@@ -16,30 +18,26 @@ pub(super) fn show(args: &MembersArgs) -> Result<(), ClientError> {
     if args.json {
         return super::print(format!("{answer}\n"));
     }
-    let members = super::array(&client, &answer, "members")?;
-    let verdict = answer["verdict"].as_str().map(|verdict| format!("{}\n\n", sanitized(verdict)));
-    super::print(verdict.unwrap_or_default() + &listing(members) + &voters(&answer))
+    let cluster: ClusterAnswer<'_> = answer.read()?;
+    // Release 0.1.0 has no verdict.
+    let gap = if cluster.verdict.is_empty() { "" } else { "\n\n" };
+    super::print(sanitized(&cluster.verdict) + gap + &listing(&cluster.members) + &voters(&cluster))
 }
 
-/// The voters of an answer, in one line, if there are any.
-pub(crate) fn voters(answer: &Value) -> String {
-    let voters = answer["voters"].as_array().map(Vec::as_slice).unwrap_or_default();
-    let text = |value: &Value| value.as_str().unwrap_or("?").to_owned();
-    let state = |voter: &Value| format!("{} {}", text(&voter["name"]), text(&voter["state"]));
-    let states: Vec<String> = voters.iter().map(state).collect();
-    if states.is_empty() {
-        return String::new();
-    }
-    let own = answer["standing"].as_str().map(|standing| format!("; this node is {standing}"));
-    let majority = answer["majority"].as_u64().unwrap_or_default();
+/// The voters in one line, if there are any.
+fn voters(cluster: &ClusterAnswer<'_>) -> String {
+    let Some(majority) = cluster.majority else { return String::new() };
+    let state = |voter: &VoterAnswer<'_>| format!("{} {}", voter.name, voter.state);
+    let states: Vec<String> = cluster.voters.iter().map(state).collect();
+    let own = cluster.standing.map(|standing| format!("; this node is {standing}"));
     format!("\nvoters: {}; majority: {majority}{}\n", states.join(", "), own.unwrap_or_default())
 }
 
 /// The members of an answer, one per line, with their shards if there are any.
-pub(crate) fn listing(members: &[Value]) -> String {
+pub(crate) fn listing(members: &[MemberAnswer<'_>]) -> String {
     let rows = members.iter().map(row);
     let mut rows: Vec<_> = [HEADINGS.map(str::to_owned).to_vec()].into_iter().chain(rows).collect();
-    let shards = || members.iter().map(|member| member["shard"].as_str());
+    let shards = || members.iter().map(|member| member.shard.as_deref());
     if shards().any(|shard| shard.is_some()) {
         let cells = [Some("SHARD")].into_iter().chain(shards());
         for (row, cell) in rows.iter_mut().zip(cells) {
@@ -49,19 +47,18 @@ pub(crate) fn listing(members: &[Value]) -> String {
     table(&rows)
 }
 
-fn row(member: &Value) -> Vec<String> {
-    let text = |field: &str| member[field].as_str().unwrap_or("?").to_owned();
-    let name = member["name"].as_str().or_else(|| member["id"].as_str()).unwrap_or("?");
-    let mark = if member["self"] == true { " *" } else { "" };
+fn row(member: &MemberAnswer<'_>) -> Vec<String> {
+    let address = member.address.as_deref().unwrap_or("?").to_owned();
+    let mark = if member.is_self { " *" } else { "" };
     // Without seconds, and with a space between day and time.
-    let since = text("since").chars().take(16).collect::<String>().replace('T', " ");
-    let sync = match (member["sync"].as_str(), member["missing"].as_u64()) {
+    let since = member.since.chars().take(16).collect::<String>().replace('T', " ");
+    let sync = match (member.sync, member.missing) {
         (Some("catching-up" | "unreachable"), Some(changes)) if changes > 0 => {
             format!("{changes} behind")
         }
         (sync, _) => sync.unwrap_or("-").to_owned(),
     };
-    vec![format!("{name}{mark}"), text("state"), sync, since, text("address")]
+    vec![format!("{}{mark}", member.label()), member.state.to_owned(), sync, since, address]
 }
 
 /// The maximum width of a column, in characters. A longer cell is printed in full and shifts the rest of its row, so
@@ -84,7 +81,7 @@ fn table(rows: &[Vec<String>]) -> String {
 pub(super) fn leave(args: &LeaveArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let answer = client.post("/v1/cluster/leave", "application/json", b"")?;
-    let name = answer["leaving"].as_str().unwrap_or("?").to_owned();
+    let LeaveAnswer { leaving: name } = answer.read()?;
     super::print(format!("{name} is leaving: it replicates its last changes and then stops\n"))
 }
 
@@ -97,35 +94,36 @@ pub(super) fn forget(args: &ForgetArgs) -> Result<(), ClientError> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
+
+    fn member(name: &str) -> MemberAnswer<'static> {
+        MemberAnswer {
+            name: Some(name.to_owned()),
+            state: "alive",
+            since: "2026-03-01T08:15:00.123Z".to_owned(),
+            address: Some("192.168.100.101:9293".to_owned()),
+            ..MemberAnswer::default()
+        }
+    }
 
     #[test]
     fn voters_are_shown_in_one_line_if_there_are_any() {
-        let answer = json!({
-            "voters": [{ "name": "a", "state": "active" }, { "name": "b", "state": "fresh" }],
-            "majority": 2, "standing": "active",
-        });
+        let voter = |name: &str, state| VoterAnswer { name: name.to_owned(), state };
+        let mut answer = ClusterAnswer::default();
+        assert_eq!(voters(&answer), "");
+        answer.voters = vec![voter("a", "active"), voter("b", "fresh")];
+        answer.majority = Some(2);
+        answer.standing = Some("active");
         let line = "\nvoters: a active, b fresh; majority: 2; this node is active\n";
         assert_eq!(voters(&answer), line);
-        assert_eq!(voters(&json!({ "voters": [] })), "");
-        assert_eq!(voters(&json!({ "voters": [1] })), "\nvoters: ? ?; majority: 0\n");
     }
 
     #[test]
     fn a_member_takes_one_line_of_80_characters() {
-        let member = |name: &str, more: Value| {
-            let mut member = json!({
-                "name": name, "state": "alive", "since": "2026-03-01T08:15:00.123Z", "address": "192.168.100.101:9293",
-            });
-            member.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
-            member
-        };
         let members = [
-            member("likewise-10", json!({ "self": true, "sync": "in-sync" })),
-            member("b", json!({ "sync": "unreachable", "missing": 1_234 })),
-            member("c", json!({ "state": "left", "sync": null })),
+            MemberAnswer { is_self: true, sync: Some("in-sync"), ..member("likewise-10") },
+            MemberAnswer { sync: Some("unreachable"), missing: Some(1_234), ..member("b") },
+            MemberAnswer { state: "left", ..member("c") },
         ];
         let table = listing(&members);
         assert!(table.lines().all(|line| line.len() <= 80), "{table}");
@@ -149,17 +147,17 @@ mod tests {
 
     #[test]
     fn shards_have_a_column_if_there_are_any() {
-        let member = |name: &str, shard: Option<&str>| json!({ "name": name, "shard": shard });
-        let table = listing(&[member("a1", Some("a")), member("b1", None)]);
+        let table =
+            listing(&[MemberAnswer { shard: Some("a".into()), ..member("a1") }, member("b1")]);
         let cells = table.lines().map(|line| line.split_whitespace().take(2).collect::<Vec<_>>());
         assert_eq!(cells.collect::<Vec<_>>(), [["NAME", "SHARD"], ["a1", "a"], ["b1", "?"]]);
-        assert!(!listing(&[member("a1", None)]).contains("SHARD"));
+        assert!(!listing(&[member("a1")]).contains("SHARD"));
     }
 
     #[test]
     fn one_long_name_does_not_widen_other_rows() {
         let long = "n".repeat(70_000);
-        let table = listing(&[json!({ "name": long }), json!({ "name": "a", "state": "alive" })]);
+        let table = listing(&[member(&long), member("a")]);
         let lines: Vec<&str> = table.lines().collect();
         assert!(lines[1].starts_with(&long) && lines[2].len() < 200, "{}", lines[2].len());
         assert!(lines[2].starts_with("a ") && lines[2].contains("  alive"));

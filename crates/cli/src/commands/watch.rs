@@ -3,6 +3,8 @@
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::time::{Duration, Instant};
 
+use likewise_server::http::handlers::events::{ChangeData, CountData, GapData};
+use serde::Deserialize;
 use serde_json::Value;
 use ureq::BodyReader;
 
@@ -111,24 +113,30 @@ impl Watch {
             object.insert("event".to_owned(), name.into());
             return format!("{}\n", Value::Object(object));
         }
-        let text = |field: &str| sanitized(data[field].as_str().unwrap_or_default());
-        let kind = Some(text("kind")).filter(|kind| !kind.is_empty());
-        let of_kind = kind.map(|kind| format!(" ({kind})")).unwrap_or_default();
-        let post = text("post");
-        match name {
-            "change" => {
-                let does = if data["liked"] == true { "likes" } else { "no longer likes" };
-                format!("{} {does} {post}{of_kind}\n", text("user"))
-            }
-            "count" => format!("{post}{of_kind}: {}\n", data["likes"]),
-            "gap" => {
-                let missed = data["missed"].as_u64();
-                let missed =
-                    missed.map_or_else(|| "some changes".to_owned(), |it| counted(it, "change"));
-                format!("(missed {missed}: {})\n", text("reason"))
-            }
-            _ => format!("{} {data}\n", sanitized(name)),
+        let sentence = sentence(name, data).unwrap_or_else(|| format!("{name} {data}"));
+        sanitized(&sentence) + "\n"
+    }
+}
+
+/// An event in words; `None` for an unknown event.
+fn sentence(name: &str, data: &Value) -> Option<String> {
+    let of_kind = |kind: Option<&str>| kind.map(|kind| format!(" ({kind})")).unwrap_or_default();
+    match name {
+        "change" => {
+            let ChangeData { post, kind, user, liked, .. } = ChangeData::deserialize(data).ok()?;
+            let does = if liked { "likes" } else { "no longer likes" };
+            Some(format!("{user} {does} {post}{}", of_kind(kind)))
         }
+        "count" => {
+            let CountData { post, kind, likes, .. } = CountData::deserialize(data).ok()?;
+            Some(format!("{post}{}: {likes}", of_kind(kind)))
+        }
+        "gap" => {
+            let GapData { missed, reason } = GapData::deserialize(data).ok()?;
+            let missed = missed.map_or_else(|| "some changes".into(), |it| counted(it, "change"));
+            Some(format!("(missed {missed}: {reason})"))
+        }
+        _ => None,
     }
 }
 
@@ -142,16 +150,20 @@ mod tests {
     fn events_are_printed_as_sentences_or_json() {
         let mut watch = Watch { as_json: false, id: None };
         for (name, data, expected) in [
-            ("change", json!({"post": "p", "user": "ann", "liked": true}), "ann likes p\n"),
             (
                 "change",
-                json!({"post": "p", "kind": "heart", "user": "ann", "liked": false}),
+                json!({"post": "p", "user": "ann", "liked": true, "version": 1, "new": 7}),
+                "ann likes p\n",
+            ),
+            (
+                "change",
+                json!({"post": "p", "kind": "heart", "user": "ann", "liked": false, "version": 2}),
                 "ann no longer likes p (heart)\n",
             ),
             ("count", json!({"post": "p", "likes": 3, "changes": 1}), "p: 3\n"),
             (
                 "change",
-                json!({"post": "p\n", "user": "\u{1b}[2J"}),
+                json!({"post": "p\n", "user": "\u{1b}[2J", "liked": false, "version": 2}),
                 "\u{fffd}[2J no longer likes p\u{fffd}\n",
             ),
             ("gap", json!({"missed": 7, "reason": "why"}), "(missed 7 changes: why)\n"),

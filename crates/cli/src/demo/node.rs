@@ -10,8 +10,8 @@ use std::time::{Duration, Instant};
 use likewise_node::cluster::faults::FAULTS_APPLIED;
 use parking_lot::Mutex;
 use rustix::process::{Pid, Signal, kill_process};
-use serde::Serialize;
-use serde_json::{Value, json};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use crate::client::{Client, ClientError};
 use crate::demo::{TIMEOUT, check_stopping};
@@ -308,26 +308,38 @@ impl Launch {
 /// expected.
 fn follow_log(name: &str, has_faults: bool, log: impl io::Read, events: &Sender<LogEvent>) {
     for line in BufReader::new(log).lines().map_while(Result::ok) {
-        let event: Value = serde_json::from_str(&line).unwrap_or_default();
-        match (event["message"].as_str(), event["level"].as_str()) {
-            (Some("ready"), _) => {
-                let text = |field: &str| event[field].as_str().unwrap_or_default().to_owned();
-                let _ = events.send(LogEvent::Ready { url: text("url"), address: text("cluster") });
+        let Ok(event) = serde_json::from_str::<LogLine>(&line) else {
+            // A line that is not an event is part of a panic message.
+            let _ = writeln!(io::stderr(), "{name}: {line}");
+            continue;
+        };
+        match (event.message.as_str(), event.level.as_str()) {
+            ("ready", _) => {
+                let _ = events.send(LogEvent::Ready { url: event.url, address: event.cluster });
             }
-            (Some(FAULTS_APPLIED), _) => {
-                let _ =
-                    events.send(LogEvent::Applied(event["number"].as_u64().unwrap_or_default()));
+            (FAULTS_APPLIED, _) => {
+                let _ = events.send(LogEvent::Applied(event.number));
             }
             // Users of the playground cause warnings all the time, and see the effects in the browser.
-            (Some(_), Some("WARN")) if has_faults => {}
-            (Some(message), Some("WARN" | "ERROR")) => {
-                let member = event["member"].as_str().map(|member| format!(" ({member})"));
+            (_, "WARN") if has_faults => {}
+            (message, "WARN" | "ERROR") => {
+                let member = event.member.map(|member| format!(" ({member})"));
                 // Fails only if standard error is closed.
                 let _ = writeln!(io::stderr(), "{name}: {message}{}", member.unwrap_or_default());
             }
-            // A line that is not an event is part of a panic message.
-            (None, _) => drop(writeln!(io::stderr(), "{name}: {line}")),
             _ => {}
         }
     }
+}
+
+/// The fields of a node's log that the demo reads.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct LogLine {
+    message: String,
+    level: String,
+    url: String,
+    cluster: String,
+    number: u64,
+    member: Option<String>,
 }

@@ -6,11 +6,14 @@ use std::time::{Duration, Instant};
 use axum::body::Body;
 use http_body_util::{BodyExt, Limited};
 use hyper::Request;
+use likewise_server::http::handlers::cluster::{ClusterAnswer, MemberAnswer};
+use likewise_server::http::handlers::posts::{LikersAnswer, PostAnswer};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
+use crate::client::answer::Answer;
 use crate::client::encoded;
 use crate::demo::node::{Condition, Node};
 use crate::demo::proxy::{HttpClient, http_client};
@@ -192,17 +195,18 @@ where
 async fn state_of(client: HttpClient, node: Arc<Node>, [post, newest]: [String; 2]) -> NodeState {
     let read = async |path: &str| {
         let text = ask(&client, &node, path).await?;
-        serde_json::from_str::<Value>(&text).ok()
+        Answer::parse(node.client.url(), text).ok()
     };
-    let answers = tokio::join!(read(&post), read(&newest), read("/v1/cluster"));
-    let [post, newest, cluster] = [answers.0, answers.1, answers.2].map(Option::unwrap_or_default);
-    let users = newest["users"].as_array().map(Vec::as_slice).unwrap_or_default();
-    let is_alive = |member: &&Value| member["state"] == "alive";
+    let (post, newest, cluster) = tokio::join!(read(&post), read(&newest), read("/v1/cluster"));
+    let post: Option<PostAnswer<'_>> = post.as_ref().and_then(|answer| answer.read().ok());
+    let newest: Option<LikersAnswer> = newest.and_then(|answer| answer.read().ok());
+    let cluster: Option<ClusterAnswer<'_>> = cluster.as_ref().and_then(|answer| answer.read().ok());
+    let is_alive = |member: &&MemberAnswer<'_>| member.state == "alive";
     NodeState {
-        likes: post["likes"].as_u64(),
-        newest: users.iter().filter_map(Value::as_str).map(str::to_owned).collect(),
-        digest: cluster["digest"].as_str().map(str::to_owned),
-        sees: cluster["members"].as_array().map(|all| all.iter().filter(is_alive).count()),
+        likes: post.map(|post| post.likes),
+        newest: newest.map(|page| page.users).unwrap_or_default(),
+        sees: cluster.as_ref().map(|cluster| cluster.members.iter().filter(is_alive).count()),
+        digest: cluster.map(|cluster| cluster.digest),
     }
 }
 

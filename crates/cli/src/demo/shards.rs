@@ -38,7 +38,7 @@ pub(super) fn members(shards: u32, nodes: Option<u32>) -> Result<Vec<Member>, Cl
 pub(super) fn show(cluster: &Cluster) -> Result<(), ClientError> {
     print("The nodes of a new shard wait 10 s for others that may hold its likes.\n\n")?;
     // A node that is in sync is ready, and can reach all shards.
-    cluster.connect(|view| view["sync"] == "in-sync")?;
+    cluster.connect(|view| view.sync == "in-sync")?;
     let (first, last) = (&cluster.nodes[0], &cluster.nodes[cluster.nodes.len() - 1]);
     for post in 0..LIKES {
         first.client.put(&format!("/v1/posts/post-{post}/likes/ann"))?;

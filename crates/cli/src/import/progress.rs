@@ -2,7 +2,8 @@
 
 use std::io::{self, Write};
 
-use serde_json::{Value, json};
+use likewise_server::http::response::bulk::BulkAnswer;
+use serde_json::json;
 
 use crate::client::{ClientError, counted};
 use crate::commands::print_and_go_on;
@@ -30,17 +31,16 @@ pub(crate) struct Imported {
 
 impl Imported {
     /// Adds the answer to a request with the lines of these numbers.
-    pub(crate) fn add(&mut self, answer: &Value, numbers: &[u64]) {
-        let number = |field: &str| answer[field].as_u64().unwrap_or_default();
+    pub(crate) fn add(&mut self, answer: &BulkAnswer, numbers: &[u64]) {
         // The numbers may come from a server that is not a node.
-        self.accepted = self.accepted.saturating_add(number("accepted"));
-        self.changed = self.changed.saturating_add(number("changed"));
-        self.rejected = self.rejected.saturating_add(number("rejected"));
-        for error in answer["errors"].as_array().into_iter().flatten() {
-            let line = error["line"].as_u64().unwrap_or_default();
+        self.accepted = self.accepted.saturating_add(answer.accepted);
+        self.changed = self.changed.saturating_add(answer.changed);
+        self.rejected = self.rejected.saturating_add(answer.rejected);
+        for error in &answer.errors {
+            let line = error.line;
             let index = usize::try_from(line).ok().and_then(|line| line.checked_sub(1));
             let number = index.and_then(|index| numbers.get(index)).copied().unwrap_or(line);
-            self.describe(number, error["detail"].as_str().unwrap_or_default().to_owned());
+            self.describe(number, error.detail.clone());
         }
         self.lines += numbers.len() as u64;
     }
@@ -101,18 +101,20 @@ impl Imported {
 
 #[cfg(test)]
 mod tests {
+    use likewise_server::http::response::bulk::LineError;
+
     use super::*;
 
     #[test]
     fn rejected_lines_are_numbered_within_the_file() {
         let mut imported = Imported::default();
-        let errors = json!([{ "line": 2, "detail": "no" }]);
-        let answer = json!({ "accepted": 4, "changed": 1, "rejected": 1, "errors": errors });
+        let error = |line| vec![LineError { line, detail: "no".to_owned() }];
+        let answer = BulkAnswer { accepted: 4, changed: 1, rejected: 1, errors: error(2) };
         imported.add(&answer, &[11, 12, 14, 15, 16]);
         assert_eq!(imported.errors, [(12, "no".to_owned())]);
         assert_eq!((imported.lines, imported.accepted, imported.rejected), (5, 4, 1));
         // A server that is not a node can send any number.
-        let answer = json!({ "accepted": u64::MAX, "errors": [{ "line": u64::MAX }, {}] });
+        let answer = BulkAnswer { accepted: u64::MAX, errors: error(u64::MAX), ..answer };
         imported.add(&answer, &[17]);
         assert_eq!((imported.lines, imported.accepted), (6, u64::MAX));
     }

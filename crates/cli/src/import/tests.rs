@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use serde_json::{Value, json};
+
 use super::*;
 
 /// The likes of a file, or its error.
@@ -16,7 +18,7 @@ fn likes_with(file: &[u8], named: Named, order: Option<DateOrder>) -> Result<Vec
         let (mut found, mut imported) = (Vec::new(), Imported::default());
         import.all(text, &mut imported, |batch| {
             found.extend(String::from_utf8_lossy(&batch.lines).lines().map(str::to_owned));
-            Ok(json!({}))
+            Ok(BulkAnswer::default())
         })?;
         found.extend(imported.errors.iter().map(|(number, error)| format!("{number}: {error}")));
         Ok::<_, ClientError>(found)

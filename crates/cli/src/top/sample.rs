@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender};
 use std::time::{Duration, Instant};
 
-use serde_json::Value;
+use likewise_server::http::handlers::cluster::{ClusterAnswer, MemberAnswer};
+use likewise_server::http::handlers::posts::{LikersAnswer, PostAnswer, TopAnswer};
 
 use crate::args::{NodeArgs, TopArgs};
+use crate::client::answer::Answer;
 use crate::client::trust::Trust;
 use crate::client::{Client, ClientError, encoded};
 use crate::top::keys::Action;
@@ -174,7 +176,7 @@ impl Sampler {
     fn snapshot(&mut self) -> Result<Snapshot, ClientError> {
         let cluster = self.json("/v1/cluster")?;
         let mut path = format!("/v1/top?kind={}&limit={}", encoded(&self.kind), self.limit);
-        // Nodes of the first release don't know the parameter.
+        // Nodes of release 0.1.0 don't know the parameter.
         if !self.prefix.is_empty() {
             path += &format!("&prefix={}", encoded(&self.prefix));
         }
@@ -182,21 +184,18 @@ impl Sampler {
         let opened = self.opened.as_ref().map(|post| self.open(post)).transpose()?;
         let at = Instant::now();
         let metrics = Metrics::parse(&self.client.within(ANSWER_TIMEOUT, "/metrics")?);
-        let wrong =
-            |answer: &Value| ClientError::Answer { url: self.url(), answer: answer.to_string() };
-        let members = cluster["members"].as_array().ok_or_else(|| wrong(&cluster))?;
-        let posts = top["posts"].as_array().ok_or_else(|| wrong(&top))?;
+        let ClusterAnswer { node, cluster, sync, verdict, members, .. } = cluster.read()?;
+        let posts = top.read::<TopAnswer<'_>>()?.posts.into_iter().take(self.limit as usize);
         let mut snapshot = Snapshot {
             at,
             kind: self.kind.clone(),
-            node: text(&cluster["node"]),
-            cluster: text(&cluster["cluster"]),
-            in_sync: cluster["sync"] == "in-sync",
-            // Nodes of the first release have none.
-            verdict: cluster["verdict"].as_str().unwrap_or_default().to_owned(),
-            members: members.iter().take(MEMBERS_MAX).map(member).collect(),
+            node,
+            cluster,
+            in_sync: sync == "in-sync",
+            verdict,
             members_count: members.len(),
-            posts: posts.iter().take(self.limit as usize).map(post).collect(),
+            members: members.into_iter().take(MEMBERS_MAX).map(member).collect(),
+            posts: posts.map(|entry| (entry.post, entry.likes)).collect(),
             opened,
             metrics,
         };
@@ -210,17 +209,15 @@ impl Sampler {
         let count = self.json(&format!("{path}?kind={kind}"))?;
         let list =
             self.json(&format!("{path}/likes?kind={kind}&order=newest&limit={NEWEST_MAX}"))?;
-        let newest = list["likes"].as_array().into_iter().flatten().map(|like| {
-            let at = like["at"].as_str().map(|at| at.chars().take(19).collect());
-            (text(&like["user"]), at)
-        });
-        let likes = count["likes"].as_u64().unwrap_or_default();
+        let newest = list.read::<LikersAnswer>()?.likes.unwrap_or_default().into_iter();
+        let newest =
+            newest.map(|like| (like.user, like.at.map(|at| at.to_string().replace('Z', ""))));
+        let PostAnswer { likes, .. } = count.read()?;
         Ok(Opened { post: post.to_owned(), likes, newest: newest.collect() })
     }
 
-    fn json(&self, path: &str) -> Result<Value, ClientError> {
-        let answer = self.client.within(ANSWER_TIMEOUT, path)?;
-        serde_json::from_str(&answer).map_err(|_| ClientError::Answer { url: self.url(), answer })
+    fn json(&self, path: &str) -> Result<Answer, ClientError> {
+        Answer::parse(self.client.url(), self.client.within(ANSWER_TIMEOUT, path)?)
     }
 
     /// Requests the number of likes from the other members.
@@ -264,26 +261,17 @@ fn backoff(failures: u32) -> Duration {
     BACKOFF.0.saturating_mul(1 << failures.min(10)).min(BACKOFF.1)
 }
 
-fn text(value: &Value) -> String {
-    value.as_str().unwrap_or("?").to_owned()
-}
-
-fn post(entry: &Value) -> (String, u64) {
-    (text(&entry["post"]), entry["likes"].as_u64().unwrap_or_default())
-}
-
-fn member(entry: &Value) -> Member {
-    let name = entry["name"].as_str().or_else(|| entry["id"].as_str());
+fn member(entry: MemberAnswer<'_>) -> Member {
     Member {
-        name: name.unwrap_or("?").to_owned(),
-        is_self: entry["self"] == true,
-        state: text(&entry["state"]),
-        since: text(&entry["since"]).chars().take(19).collect(),
-        address: text(&entry["address"]),
-        http: entry["http"].as_str().map(str::to_owned),
-        lag_entries: entry["lag_entries"].as_u64().unwrap_or_default(),
-        lag_ms: entry["lag_ms"].as_f64().unwrap_or_default(),
-        sync: entry["sync"].as_str().map(str::to_owned),
+        name: entry.label().to_owned(),
+        is_self: entry.is_self,
+        state: entry.state.to_owned(),
+        since: entry.since.chars().take(19).collect(),
+        address: entry.address.unwrap_or_else(|| "?".to_owned()),
+        http: entry.http,
+        lag_entries: entry.lag_entries,
+        lag_ms: entry.lag_ms,
+        sync: entry.sync.map(str::to_owned),
         likes: None,
     }
 }
