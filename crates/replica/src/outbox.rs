@@ -2,11 +2,11 @@
 //! acknowledged.
 //!
 //! Changes are stored as references to entries. Each entry is read when a frame is made, so a like that changes while
-//! it waits is sent once, with its latest causal length.
+//! it waits is sent with its latest causal length.
 //!
 //! An outbox is bounded: when it is full it is emptied, and repair finds what was in it.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use likewise_state::chunk::ChunkWriter;
@@ -91,6 +91,15 @@ impl Outbox {
         if !self.entries.is_empty() {
             self.contexts.push(self.entries.len(), context);
         }
+    }
+
+    /// Those of these entries that don't wait here already. O(waiting entries).
+    pub(crate) fn not_waiting(&self, entries: Vec<EntryRef>) -> Vec<EntryRef> {
+        let mut entries = BTreeSet::from_iter(entries);
+        for waiting in &self.entries {
+            entries.remove(waiting);
+        }
+        entries.into_iter().collect()
     }
 
     /// How many more entries it can hold.

@@ -422,8 +422,11 @@ impl Peers {
     ///
     /// The same goes for entries that the outbox has no room for. To let them overflow it would empty it, and repair
     /// would begin anew forever.
-    fn send_missing(&mut self, node: NodeId, mut entries: Vec<EntryRef>) {
+    fn send_missing(&mut self, node: NodeId, entries: Vec<EntryRef>) {
         let Some(receiver) = self.receivers.get(&node) else { return };
+        // On a slow link, each round finds the entries of the last one again. Copies would delay all later changes, which
+        // the next round would find too, and the outbox would grow faster than the link empties it.
+        let mut entries = receiver.outbox.not_waiting(entries);
         let room = receiver.outbox.room();
         if entries.len() > room {
             // Not the same ones first each time: entries that the peer has a later length of would be sent again and

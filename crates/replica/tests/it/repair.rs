@@ -355,3 +355,19 @@ proptest::proptest! {
         proptest::prop_assert!(cluster.closed.is_empty(), "{:?}", cluster.closed);
     }
 }
+
+#[test]
+fn repair_queues_an_entry_once_however_slow_the_peer_is() {
+    let bounds = Bounds { frame_entries: 1, frames_in_flight: 1, ..Bounds::default() };
+    let mut cluster = Cluster::with_bounds(2, bounds);
+    (0..30).for_each(|user| cluster.recover(0, 0, user));
+    cluster.nodes[1].disk_is_paused = true;
+    cluster.connect(0, 1);
+    cluster.run_for(REPAIR_INTERVAL * 4);
+    let replica = &cluster.nodes[0].replica;
+    assert!(replica.repair_metrics().repaired > 3, "{:?}", replica.repair_metrics());
+    assert_eq!(replica.backlog().outbox, 29, "one entry has arrived");
+    cluster.nodes[1].disk_is_paused = false;
+    cluster.persist(1);
+    cluster.run_until_equal();
+}
