@@ -24,13 +24,12 @@ use crate::memory::Memory;
 use crate::message::Message;
 use crate::outbox::Outbox;
 use crate::output::Output;
-use crate::repair::Repair;
-use crate::repair::responder::Response;
 use crate::shards::Shard;
 use crate::trace::TraceContext;
 
 pub(crate) mod scope;
 mod schedule;
+mod missing;
 mod progress;
 mod readiness;
 mod status;
@@ -39,7 +38,7 @@ use progress::Progress;
 use scope::{Scope, View};
 pub use status::{PeerStatus, RepairMetrics};
 
-/// Everything that a replica knows of its peers.
+/// Everything that a replica knows of its peers. Other modules read some of the fields, and only methods change them.
 pub(crate) struct Peers {
     pub(crate) state: Arc<State>,
     me: NodeId,
@@ -48,7 +47,7 @@ pub(crate) struct Peers {
     pub(crate) bounds: Bounds,
     pub(crate) now: Duration,
     /// Whether a piece of long work may be done before the next input.
-    pub(crate) may_work: bool,
+    may_work: bool,
     pub(crate) links: BTreeMap<LinkId, Link>,
     /// The peers that this node sends its changes to, because it has opened a link to them.
     pub(crate) receivers: BTreeMap<NodeId, Receiver>,
@@ -58,45 +57,41 @@ pub(crate) struct Peers {
     next_status: Duration,
     /// What the last status had in place of the digest: see [`readiness`].
     last_unfit: Option<Digest>,
-    /// The repair that this node has begun.
-    pub(crate) repair: Option<Repair>,
-    /// The repair of a peer that this node responds to.
-    pub(crate) response: Option<Response>,
-    pub(crate) repairs: u64,
+    repairs: u64,
     next_repair: Duration,
     /// Peers to compare states with ahead of their turn, and when.
-    pub(crate) repairs_due: BTreeMap<NodeId, Duration>,
+    repairs_due: BTreeMap<NodeId, Duration>,
     last_repaired: Option<NodeId>,
     /// When an entry has last changed here.
-    pub(crate) last_change: Duration,
+    last_change: Duration,
     progress: Progress,
     /// Whether this node had any entries when it started.
     came_with_data: bool,
     /// Whether this node holds what a peer held when this node started.
-    pub(crate) caught_up: bool,
+    caught_up: bool,
     /// The peers of its shard that a new node must have links to. Zero once it had them.
     expected_peers: usize,
     /// What was missing here at the last comparison.
-    pub(crate) awaited: Option<Awaited>,
+    awaited: Option<Awaited>,
     /// Comparisons after which everything has arrived that was missing.
-    pub(crate) completed_rounds: u32,
+    completed_rounds: u32,
     /// Whether the journal takes writes.
-    pub(crate) writable: bool,
+    writable: bool,
     pub(crate) memory: Memory,
     /// The peer that sends whole slots, and when it last did. One at a time, or every peer would send the same to an
     /// empty node.
     transfer: Option<(NodeId, Duration)>,
-    pub(crate) outputs: VecDeque<Output>,
-    pub(crate) metrics: RepairMetrics,
+    outputs: VecDeque<Output>,
+    metrics: RepairMetrics,
 }
 
 /// Entries that a peer holds and that were missing here. Entries from other peers don't count, because they may be
 /// different ones.
 #[derive(Clone, Copy)]
-pub(crate) struct Awaited {
-    pub(crate) from: NodeId,
+struct Awaited {
+    from: NodeId,
     /// How many are still to come.
-    pub(crate) entries: u64,
+    entries: u64,
 }
 
 /// A peer that this node sends its changes to.
@@ -106,12 +101,12 @@ pub(crate) struct Receiver {
     pub(crate) outbox: Outbox,
     pub(crate) overflows: u64,
     /// Rounds of repair until this node is sure that the peer lacks nothing but what is in its outbox.
-    pub(crate) pending_rounds: u32,
+    pending_rounds: u32,
     /// What it said when states were last compared: see [`PeerStatus::bootstrapped`].
-    pub(crate) bootstrapped: Option<bool>,
+    bootstrapped: Option<bool>,
     takes_contexts: bool,
     /// How long to wait before the next repair, because it said that it is busy.
-    pub(crate) busy_delay: Duration,
+    busy_delay: Duration,
 }
 
 /// An open link.
@@ -120,7 +115,7 @@ pub(crate) struct Link {
     pub(crate) direction: Direction,
     /// What is sent and compared on it.
     pub(crate) view: View,
-    pub(crate) chunks: ChunkLoader,
+    chunks: ChunkLoader,
     /// Trace contexts of frames that have not been acknowledged.
     traced: VecDeque<TracedFrame>,
     /// Frames that have come in and have not been acknowledged.
@@ -159,8 +154,6 @@ impl Peers {
             frames_due: Duration::MAX,
             next_status: Duration::ZERO,
             last_unfit: None,
-            repair: None,
-            response: None,
             repairs: 0,
             next_repair: REPAIR_INTERVAL,
             repairs_due: BTreeMap::new(),
@@ -186,6 +179,45 @@ impl Peers {
         self.may_work = true;
     }
 
+    /// Whether a piece of long work may be done: true once for each input.
+    pub(crate) fn take_time_for_work(&mut self) -> bool {
+        std::mem::take(&mut self.may_work)
+    }
+
+    pub(crate) const fn set_shard(&mut self, shard: Shard) {
+        self.shard = shard;
+    }
+
+    /// Closes a link, because of what came in on it.
+    pub(crate) fn close(&mut self, link: LinkId, reason: String) {
+        self.outputs.push_back(Output::Close { link, reason });
+    }
+
+    #[inline]
+    pub(crate) fn poll(&mut self) -> Option<Output> {
+        self.outputs.pop_front()
+    }
+
+    /// An entry of another node has changed the state.
+    pub(crate) const fn note_change(&mut self) {
+        self.last_change = self.now;
+    }
+
+    /// The time since an entry has last changed here.
+    pub(crate) const fn quiet_time(&self) -> Duration {
+        self.now.saturating_sub(self.last_change)
+    }
+
+    /// A part of a bulk transfer has come in on a link. Returns the loader of that transfer.
+    pub(crate) fn chunk_received(&mut self, link: LinkId, first: bool) -> Option<&mut ChunkLoader> {
+        self.transfer_from(self.links.get(&link)?.peer.node);
+        let loader = &mut self.links.get_mut(&link)?.chunks;
+        if first {
+            *loader = ChunkLoader::default();
+        }
+        Some(loader)
+    }
+
     pub(crate) fn opened(
         &mut self,
         link: LinkId,
@@ -195,7 +227,7 @@ impl Peers {
     ) {
         if format == Format::V1 && self.state.has_floors() {
             let reason = "the peer can't take part since posts were deleted; update it".to_owned();
-            return self.outputs.push_back(Output::Close { link, reason });
+            return self.close(link, reason);
         }
         let is_same_shard = peer.shard == self.shard;
         let scope = if is_same_shard { Scope::Everything } else { Scope::UserFloors };
@@ -204,7 +236,7 @@ impl Peers {
             let is_known = self.receivers.contains_key(&peer.node);
             if !is_known && self.receivers.len() >= PEERS_MAX {
                 let reason = format!("this node replicates to {PEERS_MAX} peers already");
-                return self.outputs.push_back(Output::Close { link, reason });
+                return self.close(link, reason);
             }
             let delay = if self.me < peer.node { Duration::ZERO } else { REPAIR_START_DELAY };
             let receiver = Receiver {
@@ -239,10 +271,6 @@ impl Peers {
         if closed.direction == Direction::Incoming {
             self.transfer.take_if(|(node, _)| *node == closed.peer.node);
         }
-        if self.repair.take_if(|repair| repair.link == link).is_some() {
-            self.metrics.failed += 1;
-        }
-        self.response.take_if(|response| response.link == link);
     }
 
     /// Puts a change into the outbox of every peer of this shard. Other shards get the floors of users from the node that a
@@ -266,7 +294,7 @@ impl Peers {
     }
 
     /// Changes the outbox of a peer, if this node sends to it.
-    pub(crate) fn with_outbox(&mut self, node: NodeId, change: impl FnOnce(&mut Outbox)) {
+    fn with_outbox(&mut self, node: NodeId, change: impl FnOnce(&mut Outbox)) {
         if let Some(receiver) = self.receivers.get_mut(&node) {
             change(&mut receiver.outbox);
             mistake!("no deadline for a changed outbox" => return);
@@ -311,7 +339,7 @@ impl Peers {
         }
     }
 
-    /// A message has come in that is neither a frame nor about quorums.
+    /// A message has come in that is about frames, or the status of a peer.
     pub(crate) fn received(&mut self, link: LinkId, message: Message) {
         let Some(known) = self.links.get_mut(&link) else { return };
         match (known.direction, message) {
@@ -328,20 +356,7 @@ impl Peers {
                     known.traced.push_back(TracedFrame { frame, contexts, since: self.now });
                 }
             }
-            (Direction::Incoming, Message::Compare { salt, root, marks }) => {
-                self.compare(link, salt, root, &marks);
-            }
-            (Direction::Incoming, Message::SketchSlots { salt, slots, entries }) => {
-                self.begin_response(link, salt, slots, entries);
-            }
-            (Direction::Incoming, Message::Sketch { first, symbols }) => {
-                self.symbols_received(link, first, symbols);
-            }
-            (Direction::Outgoing, reply) => self.repair_reply(link, reply),
-            (Direction::Incoming, message) => {
-                let reason = format!("{} without a request", message.name());
-                self.outputs.push_back(Output::Close { link, reason });
-            }
+            (_, message) => self.close(link, format!("{} in the wrong direction", message.name())),
         }
     }
 
@@ -393,14 +408,6 @@ impl Peers {
         if !self.receivers.is_empty() {
             self.send_status();
         }
-        self.advance_repair();
-        if self.repair.is_none() {
-            self.begin_due_repair();
-        }
-        if std::mem::take(&mut self.may_work) {
-            self.advance_sketch();
-            self.advance_response();
-        }
     }
 
     fn send_frames(&mut self) {
@@ -419,11 +426,6 @@ impl Peers {
         }
     }
 
-    /// Whether other nodes can catch up with this one.
-    pub(crate) fn is_bootstrapped(&self) -> bool {
-        self.caught_up || self.came_with_data
-    }
-
     /// The state of a peer is equal to this one.
     pub(crate) fn found_equal(&mut self, node: NodeId) {
         if let Some(receiver) = self.receivers.get_mut(&node) {
@@ -434,21 +436,7 @@ impl Peers {
 
     /// When [`Self::advance`] has something to do, if nothing else happens before.
     pub(crate) fn next_deadline(&self) -> Option<Duration> {
-        let response = self.response.as_ref().filter(|response| response.has_work());
-        let work = response.map(|_| Duration::ZERO);
-        if self.receivers.is_empty() {
-            return work;
-        }
-        let repair = match &self.repair {
-            Some(repair) => Some(repair.deadline()),
-            // An input will say when there is room again.
-            None if self.is_stalled() => None,
-            None => {
-                let due = self.repairs_due.values().copied();
-                due.chain([self.next_repair]).min().max(self.transfer_until())
-            }
-        };
-        [self.frames_due, self.next_status].into_iter().chain(repair).chain(work).min()
+        (!self.receivers.is_empty()).then(|| self.frames_due.min(self.next_status))
     }
 
     pub(crate) fn is_flushed(&self) -> bool {

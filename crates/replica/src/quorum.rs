@@ -221,7 +221,7 @@ impl Quorum {
             }
             Input::Received(link, message) => {
                 if let Err(reason) = self.received(link, message, replication) {
-                    replication.close(link, reason);
+                    replication.peers.close(link, reason);
                 }
             }
             Input::Persisted(batch) => self.persisted(batch, replication),

@@ -28,29 +28,38 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use likewise_state::digest::Digest;
-use likewise_state::entry_ref::EntryRef;
 use likewise_state::sketch::salted;
 use likewise_state::slot::SLOTS;
 use likewise_state::state::State;
 
 use crate::limits::{
-    REPAIR_CHECK_DELAY, REPAIR_COMPARISONS_MAX, REPAIR_INTERVAL, REPAIR_RETRY_INTERVAL,
-    REPAIR_TIMEOUT, ROUNDS_TO_CATCH_UP, SYMBOLS_FIRST, SYMBOLS_MAX, SYMBOLS_PER_DIFFERENCE,
+    REPAIR_CHECK_DELAY, REPAIR_COMPARISONS_MAX, REPAIR_RETRY_INTERVAL, REPAIR_TIMEOUT,
+    SYMBOLS_FIRST, SYMBOLS_MAX, SYMBOLS_PER_DIFFERENCE,
 };
-use crate::member::{LinkId, NodeId};
+use crate::member::{Direction, LinkId, NodeId};
 use crate::message::{GROUP_SLOTS, GROUPS, Message};
-use crate::output::Output;
-use crate::peers::scope::{Scope, View};
-use crate::peers::{Awaited, Peers};
+use crate::peers::scope::View;
+use crate::peers::{Peers, RepairMetrics};
 
-pub(crate) mod responder;
-pub(crate) mod sketch;
+mod responder;
+mod sketch;
 
+use responder::{Response, compare};
 use sketch::SlotSketch;
 
-/// A repair that this node has begun.
+/// Both sides of repair at one node. [`Peers`] decides whose turn it is, and sends the entries that repair finds.
+#[derive(Default)]
 pub(crate) struct Repair {
-    pub(crate) link: LinkId,
+    round: Option<Round>,
+    /// The repair of a peer that this node responds to.
+    response: Option<Response>,
+    /// How the rounds have ended. [`Peers`] counts the traffic.
+    metrics: RepairMetrics,
+}
+
+/// A repair that this node has begun.
+struct Round {
+    link: LinkId,
     node: NodeId,
     salt: u64,
     stage: Stage,
@@ -82,9 +91,38 @@ enum Stage {
     Sent(SlotSketch),
 }
 
-impl Repair {
+impl Round {
+    fn send_compare(&self, peers: &mut Peers) {
+        let view = peers.view(self.link);
+        let mut marks = Box::new([0; GROUPS]);
+        let mut root = Digest::default();
+        for (number, group) in marks.iter_mut().enumerate() {
+            let digest = group_digest(&peers.state, view, number);
+            root += digest;
+            *group = mark(digest, self.salt);
+        }
+        peers.send(self.link, &Message::Compare { salt: self.salt, root, marks });
+    }
+
+    /// All missing entries are on their way. A node that has not caught up waits for them, and compares again. Otherwise
+    /// another round checks the result: soon if repair is pending, later if nothing else is going on.
+    fn end(self, peers: &mut Peers) {
+        peers.round_done(self.node);
+        if peers.catches_up_on(self.link) {
+            // To hold what another new node holds is not enough.
+            if self.bootstrapped {
+                peers.await_missing(self.node, self.missing);
+            }
+            peers.repair_again(self.node, REPAIR_RETRY_INTERVAL);
+        } else if peers.is_repair_pending(self.node) {
+            peers.repair_again(self.node, REPAIR_RETRY_INTERVAL);
+        } else if self.is_quiet {
+            peers.repair_again(self.node, REPAIR_CHECK_DELAY);
+        }
+    }
+
     /// When there is something to do.
-    pub(crate) fn deadline(&self) -> Duration {
+    fn deadline(&self) -> Duration {
         match self.stage {
             Stage::Confirming(at) => at,
             Stage::Sketching(..) => Duration::ZERO,
@@ -122,24 +160,79 @@ fn mark(digest: Digest, salt: u64) -> u8 {
     salted(digest.low(), salt) as u8
 }
 
-impl Peers {
-    pub(crate) fn begin_repair(&mut self, node: NodeId) {
-        let Some(receiver) = self.receivers.get(&node) else { return };
-        // Repair would only find what is on its way.
-        if receiver.outbox.is_transferring() {
-            self.repairs_due.insert(node, self.now + REPAIR_RETRY_INTERVAL);
-            return;
+/// Divides slots into batches of a bounded number of entries.
+fn batches(peers: &Peers, view: View, slots: Vec<u16>) -> VecDeque<Vec<u16>> {
+    let mut batches = VecDeque::new();
+    let (mut batch, mut entries) = (Vec::new(), 0);
+    for slot in slots {
+        let more = view.entries_in(&peers.state, slot);
+        if !batch.is_empty() && entries + more > peers.bounds.sketch_entries {
+            batches.push_back(std::mem::take(&mut batch));
+            entries = 0;
         }
-        self.repairs_due.remove(&node);
-        let link = receiver.link;
-        self.repairs += 1;
-        let salt = salted(self.repairs, self.now.as_nanos() as u64);
-        self.repair = Some(Repair {
+        batch.push(slot);
+        entries += more;
+    }
+    batches.extend((!batch.is_empty()).then_some(batch));
+    batches
+}
+
+impl Repair {
+    /// A [message of repair](Message::is_repair) has come in.
+    pub(crate) fn received(&mut self, link: LinkId, message: Message, peers: &mut Peers) {
+        let Some(known) = peers.links.get(&link) else { return };
+        match message {
+            reply if known.direction == Direction::Outgoing => self.replied(link, reply, peers),
+            Message::Compare { salt, root, marks } => compare(link, salt, root, &marks, peers),
+            Message::SketchSlots { salt, slots, entries } => {
+                self.begin_response(link, salt, slots, entries, peers);
+            }
+            Message::Sketch { first, symbols } => self.add_symbols(link, first, symbols, peers),
+            reply => peers.close(link, format!("{} without a request", reply.name())),
+        }
+    }
+
+    pub(crate) fn link_closed(&mut self, link: LinkId) {
+        if self.round.take_if(|round| round.link == link).is_some() {
+            self.metrics.failed += 1;
+        }
+        self.response.take_if(|response| response.link == link);
+    }
+
+    /// Does what is due, and one piece of long work for each input.
+    #[inline]
+    pub(crate) fn advance(&mut self, peers: &mut Peers) {
+        self.advance_round(peers);
+        if self.round.is_none() {
+            self.begin_round(peers);
+        }
+        if peers.take_time_for_work() {
+            self.advance_sketch(peers);
+            self.advance_response(peers);
+        }
+    }
+
+    /// When [`Self::advance`] has something to do, if nothing else happens before.
+    pub(crate) fn next_deadline(&self, peers: &Peers) -> Option<Duration> {
+        if self.response.as_ref().is_some_and(Response::has_work) {
+            return Some(Duration::ZERO);
+        }
+        self.round.as_ref().map(Round::deadline).or_else(|| peers.next_repair_at())
+    }
+
+    pub(crate) const fn metrics(&self, peers: &Peers) -> RepairMetrics {
+        let RepairMetrics { equal, repaired, busy, failed, .. } = self.metrics;
+        RepairMetrics { equal, repaired, busy, failed, ..peers.metrics() }
+    }
+
+    fn begin_round(&mut self, peers: &mut Peers) {
+        let Some((node, link, salt)) = peers.take_due_repair() else { return };
+        let round = Round {
             link,
             node,
             salt,
             stage: Stage::Comparing,
-            is_quiet: self.now.saturating_sub(self.last_change) > REPAIR_RETRY_INTERVAL,
+            is_quiet: peers.quiet_time() > REPAIR_RETRY_INTERVAL,
             suspected: None,
             comparisons: 0,
             batches: VecDeque::new(),
@@ -148,312 +241,174 @@ impl Peers {
             differences_per_slot: 0.0,
             bootstrapped: false,
             missing: 0,
-            last_heard: self.now,
-        });
-        self.send_compare(link, salt);
-    }
-
-    fn send_compare(&mut self, link: LinkId, salt: u64) {
-        let view = self.view(link);
-        let mut marks = Box::new([0; GROUPS]);
-        let mut root = Digest::default();
-        for (number, group) in marks.iter_mut().enumerate() {
-            let digest = group_digest(&self.state, view, number);
-            root += digest;
-            *group = mark(digest, salt);
-        }
-        self.send(link, &Message::Compare { salt, root, marks });
+            last_heard: peers.now,
+        };
+        round.send_compare(peers);
+        self.round = Some(round);
     }
 
     /// Compares again if it is time to, and gives up if no reply has come.
-    pub(crate) fn advance_repair(&mut self) {
-        let Some(repair) = self.repair.as_mut().filter(|repair| repair.deadline() <= self.now)
-        else {
+    fn advance_round(&mut self, peers: &mut Peers) {
+        let Some(round) = self.round.as_mut().filter(|round| round.deadline() <= peers.now) else {
             return;
         };
-        match repair.stage {
+        match round.stage {
             Stage::Confirming(_) => {
-                repair.stage = Stage::Comparing;
-                repair.last_heard = self.now;
-                let (link, salt) = (repair.link, repair.salt);
-                self.send_compare(link, salt);
+                round.stage = Stage::Comparing;
+                round.last_heard = peers.now;
+                round.send_compare(peers);
             }
             Stage::Sketching(..) => {}
             Stage::Comparing | Stage::Sent(_) => {
-                let (link, node) = (repair.link, repair.node);
-                self.repair = None;
+                let (link, node) = (round.link, round.node);
+                self.round = None;
                 self.metrics.failed += 1;
                 let reason = format!("node {node} did not answer a repair for {REPAIR_TIMEOUT:?}");
-                self.outputs.push_back(Output::Close { link, reason });
+                peers.close(link, reason);
             }
         }
     }
 
     /// The other side has replied.
-    pub(crate) fn repair_reply(&mut self, link: LinkId, reply: Message) {
+    fn replied(&mut self, link: LinkId, reply: Message, peers: &mut Peers) {
         // If there is none, the reply is to a repair that has been given up.
-        let Some(mut repair) = self.repair.take_if(|repair| repair.link == link) else { return };
-        repair.last_heard = self.now;
-        let stage = std::mem::replace(&mut repair.stage, Stage::Comparing);
+        let Some(mut round) = self.round.take_if(|round| round.link == link) else { return };
+        round.last_heard = peers.now;
+        let stage = std::mem::replace(&mut round.stage, Stage::Comparing);
         match (stage, reply) {
             (_, Message::Busy) => {
                 self.metrics.busy += 1;
-                // It may stay busy for long: the delay doubles each time in a row.
-                let receiver = self.receivers.get_mut(&repair.node);
-                let delay = receiver.map_or(REPAIR_RETRY_INTERVAL, |receiver| {
-                    let doubled = receiver.busy_delay * 2;
-                    receiver.busy_delay = doubled.clamp(REPAIR_RETRY_INTERVAL, REPAIR_INTERVAL);
-                    receiver.busy_delay
-                });
-                self.repair_again(&repair, delay);
+                peers.found_busy(round.node);
             }
             (Stage::Comparing, Message::Equal { bootstrapped }) => {
                 self.metrics.equal += 1;
-                self.caught_up |= bootstrapped;
-                self.round_done(repair.node);
-                self.found_equal(repair.node);
-                self.heard_bootstrapped(&mut repair, bootstrapped);
-                if self.catches_up_with(&repair) {
-                    self.repair_again(&repair, REPAIR_RETRY_INTERVAL);
+                if bootstrapped {
+                    peers.set_caught_up();
+                }
+                peers.round_done(round.node);
+                peers.found_equal(round.node);
+                peers.heard_bootstrapped(round.node, bootstrapped);
+                if peers.catches_up_on(link) {
+                    peers.repair_again(round.node, REPAIR_RETRY_INTERVAL);
                 }
             }
             (Stage::Comparing, Message::Slots { bootstrapped, groups }) => {
-                self.heard_bootstrapped(&mut repair, bootstrapped);
-                self.compare_slots(repair, &groups);
+                round.bootstrapped = bootstrapped;
+                peers.heard_bootstrapped(round.node, bootstrapped);
+                self.compare_slots(round, &groups, peers);
             }
             (Stage::Sent(sketch), Message::More { until })
                 if until > sketch.symbols_made() as u64 =>
             {
-                repair.stage = Stage::Sketching(sketch, (until as usize).min(SYMBOLS_MAX));
-                self.repair = Some(repair);
+                round.stage = Stage::Sketching(sketch, (until as usize).min(SYMBOLS_MAX));
+                self.round = Some(round);
             }
             (Stage::Sent(sketch), Message::Want { mut elements, missing }) => {
-                repair.found =
-                    repair.found.saturating_add(elements.len() as u64).saturating_add(missing);
-                repair.slots_done += sketch.slots().len();
+                round.found =
+                    round.found.saturating_add(elements.len() as u64).saturating_add(missing);
+                round.slots_done += sketch.slots().len();
                 elements.sort_unstable();
                 let found =
                     sketch.find(|element| elements.binary_search(&(element as u32)).is_ok());
-                self.send_missing(repair.node, found.map(|(_, entry)| entry).collect());
-                repair.missing = repair.missing.saturating_add(missing);
-                self.next_batch(repair);
+                peers.send_missing(round.node, found.map(|(_, entry)| entry).collect());
+                round.missing = round.missing.saturating_add(missing);
+                self.next_batch(round, peers);
             }
             (
                 Stage::Sent(sketch) | Stage::Sketching(sketch, _),
                 Message::TransferSlots { missing },
             ) => {
-                let (view, mut slots) = (self.view(link), sketch.slots().iter());
-                if slots.any(|&slot| view.entries_in(&self.state, slot) > 0) {
-                    self.transfer_slots(repair.node, sketch.slots());
+                let (view, mut slots) = (peers.view(link), sketch.slots().iter());
+                if slots.any(|&slot| view.entries_in(&peers.state, slot) > 0) {
+                    peers.transfer_slots(round.node, sketch.slots());
                 }
                 if missing > 0 {
-                    self.transfer_from(repair.node);
+                    peers.transfer_from(round.node);
                 }
-                repair.missing = repair.missing.saturating_add(missing);
-                self.next_batch(repair);
+                round.missing = round.missing.saturating_add(missing);
+                self.next_batch(round, peers);
             }
             (_, reply) => {
                 self.metrics.failed += 1;
                 let reason = format!("unexpected reply to a repair: {}", reply.name());
-                self.outputs.push_back(Output::Close { link, reason });
+                peers.close(link, reason);
             }
         }
     }
 
     /// The other side has sent the marks of the slots in all groups that differ.
-    fn compare_slots(&mut self, mut repair: Repair, groups: &[(u8, [u8; GROUP_SLOTS])]) {
-        let (mut differing, view) = (Vec::new(), self.view(repair.link));
+    fn compare_slots(
+        &mut self,
+        mut round: Round,
+        groups: &[(u8, [u8; GROUP_SLOTS])],
+        peers: &mut Peers,
+    ) {
+        let (mut differing, view) = (Vec::new(), peers.view(round.link));
         for (group, marks) in groups {
             let first = usize::from(*group) * GROUP_SLOTS;
             let slots = (first..).zip(marks);
-            let digest = |slot| view.slot_digest(&self.state, slot);
-            let other = slots.filter(|&(slot, &theirs)| mark(digest(slot), repair.salt) != theirs);
+            let digest = |slot| view.slot_digest(&peers.state, slot);
+            let other = slots.filter(|&(slot, &theirs)| mark(digest(slot), round.salt) != theirs);
             differing.extend(other.map(|(slot, _)| slot as u16));
         }
         let mut is_narrowing = true;
-        if let Some(suspected) = repair.suspected.take() {
+        if let Some(suspected) = round.suspected.take() {
             differing.retain(|slot| suspected.binary_search(slot).is_ok());
             is_narrowing = differing.len() * 8 < suspected.len() * 7;
         }
-        repair.comparisons += 1;
+        round.comparisons += 1;
         if differing.is_empty() {
             self.metrics.equal += 1;
-            self.round_done(repair.node);
-            if self.catches_up_with(&repair) {
-                return self.await_missing(&repair);
-            }
-            return self.schedule_check(&repair);
+            return round.end(peers);
         }
         // A node that has not caught up loses nothing by sketching slots that differ only for a moment.
-        let is_in_doubt = !repair.is_quiet && self.caught_up;
-        if is_in_doubt && is_narrowing && repair.comparisons < REPAIR_COMPARISONS_MAX {
-            repair.suspected = Some(differing);
-            repair.stage = Stage::Confirming(self.now + REPAIR_RETRY_INTERVAL);
-            self.repair = Some(repair);
+        let is_in_doubt = !round.is_quiet && peers.has_likes_of_a_peer();
+        if is_in_doubt && is_narrowing && round.comparisons < REPAIR_COMPARISONS_MAX {
+            round.suspected = Some(differing);
+            round.stage = Stage::Confirming(peers.now + REPAIR_RETRY_INTERVAL);
+            self.round = Some(round);
             return;
         }
-        repair.differences_per_slot = differences_per_slot(differing.len());
-        repair.batches = self.batches(view, differing);
-        self.next_batch(repair);
+        round.differences_per_slot = differences_per_slot(differing.len());
+        round.batches = batches(peers, view, differing);
+        self.next_batch(round, peers);
     }
 
-    /// Divides slots into batches of a bounded number of entries.
-    fn batches(&self, view: View, slots: Vec<u16>) -> VecDeque<Vec<u16>> {
-        let mut batches = VecDeque::new();
-        let (mut batch, mut entries) = (Vec::new(), 0);
-        for slot in slots {
-            let more = view.entries_in(&self.state, slot);
-            if !batch.is_empty() && entries + more > self.bounds.sketch_entries {
-                batches.push_back(std::mem::take(&mut batch));
-                entries = 0;
-            }
-            batch.push(slot);
-            entries += more;
-        }
-        batches.extend((!batch.is_empty()).then_some(batch));
-        batches
-    }
-
-    fn next_batch(&mut self, mut repair: Repair) {
-        let Some(slots) = repair.batches.pop_front() else { return self.repaired(&repair) };
+    fn next_batch(&mut self, mut round: Round, peers: &mut Peers) {
+        let Some(slots) = round.batches.pop_front() else {
+            self.metrics.repaired += 1;
+            return round.end(peers);
+        };
         // Slots may have grown since they were divided, and the other side refuses too many entries at once.
-        let view = self.view(repair.link);
-        let mut parts = self.batches(view, slots);
+        let view = peers.view(round.link);
+        let mut parts = batches(peers, view, slots);
         let slots = parts.pop_front().expect("no batch is empty");
-        parts.into_iter().rev().for_each(|part| repair.batches.push_front(part));
-        let entries = slots.iter().map(|&slot| view.entries_in(&self.state, slot) as u64);
-        let (salt, entries) = (repair.salt, entries.sum());
-        self.send(repair.link, &Message::SketchSlots { salt, entries, slots: slots.clone() });
-        let until = repair.symbols_for(&slots);
-        let sketch = SlotSketch::new(slots, view, salt, self.bounds.sketch_step);
-        repair.stage = Stage::Sketching(sketch, until);
-        self.repair = Some(repair);
+        parts.into_iter().rev().for_each(|part| round.batches.push_front(part));
+        let entries = slots.iter().map(|&slot| view.entries_in(&peers.state, slot) as u64);
+        let (salt, entries) = (round.salt, entries.sum());
+        peers.send(round.link, &Message::SketchSlots { salt, entries, slots: slots.clone() });
+        let until = round.symbols_for(&slots);
+        let sketch = SlotSketch::new(slots, view, salt, peers.bounds.sketch_step);
+        round.stage = Stage::Sketching(sketch, until);
+        self.round = Some(round);
     }
 
     /// Does a part of the work on a sketch, and sends its symbols after the last part.
-    pub(crate) fn advance_sketch(&mut self) {
-        let Some(repair) = &mut self.repair else { return };
-        let Stage::Sketching(sketch, until) = &mut repair.stage else { return };
+    fn advance_sketch(&mut self, peers: &mut Peers) {
+        let Some(round) = &mut self.round else { return };
+        let Stage::Sketching(sketch, until) = &mut round.stage else { return };
         let until = *until;
-        if !sketch.advance(&self.state, Some(until)) {
+        if !sketch.advance(&peers.state, Some(until)) {
             return;
         }
         let first = sketch.symbols_made() as u64;
         let message = Message::Sketch { first, symbols: sketch.symbols(until) };
-        let link = repair.link;
-        repair.last_heard = self.now;
-        let stage = std::mem::replace(&mut repair.stage, Stage::Comparing);
+        let link = round.link;
+        round.last_heard = peers.now;
+        let stage = std::mem::replace(&mut round.stage, Stage::Comparing);
         if let Stage::Sketching(sketch, _) = stage {
-            repair.stage = Stage::Sent(sketch);
+            round.stage = Stage::Sent(sketch);
         }
-        self.send(link, &message);
-    }
-
-    /// All batches are done: what was missing is on its way.
-    fn repaired(&mut self, repair: &Repair) {
-        self.metrics.repaired += 1;
-        self.round_done(repair.node);
-        if self.catches_up_with(repair) {
-            self.await_missing(repair);
-        } else {
-            self.schedule_check(repair);
-        }
-    }
-
-    /// Whether this node has not caught up yet, and could with the other side.
-    fn catches_up_with(&self, repair: &Repair) -> bool {
-        !self.caught_up && self.view(repair.link).scope == Scope::Everything
-    }
-
-    /// This node has not caught up yet: it waits for what the other side is sending, and compares again.
-    fn await_missing(&mut self, repair: &Repair) {
-        // To hold what another new node holds is not enough.
-        if repair.bootstrapped {
-            self.awaited = Some(Awaited { from: repair.node, entries: repair.missing });
-        }
-        self.repair_again(repair, REPAIR_RETRY_INTERVAL);
-        self.check_caught_up();
-    }
-
-    fn heard_bootstrapped(&mut self, repair: &mut Repair, bootstrapped: bool) {
-        repair.bootstrapped = bootstrapped;
-        if let Some(receiver) = self.receivers.get_mut(&repair.node) {
-            receiver.bootstrapped = Some(bootstrapped);
-        }
-    }
-
-    /// This node has caught up after enough rounds in which everything arrived that was missing.
-    pub(crate) fn check_caught_up(&mut self) {
-        if self.awaited.take_if(|awaited| awaited.entries == 0).is_some() {
-            self.completed_rounds += 1;
-            self.caught_up |= self.completed_rounds >= ROUNDS_TO_CATCH_UP;
-        }
-    }
-
-    /// A round is over, and everything that it found missing at a peer is in the outbox.
-    fn round_done(&mut self, node: NodeId) {
-        let Some(receiver) = self.receivers.get_mut(&node) else { return };
-        receiver.busy_delay = Duration::ZERO;
-        // If the outbox could not hold all of it, another repair is due already.
-        if !self.repairs_due.contains_key(&node) {
-            receiver.pending_rounds = receiver.pending_rounds.saturating_sub(1);
-        }
-    }
-
-    /// Lets another round check that this one has found everything: soon if repair is pending, later if nothing else
-    /// is going on.
-    fn schedule_check(&mut self, repair: &Repair) {
-        let receiver = self.receivers.get(&repair.node);
-        if receiver.is_some_and(|receiver| receiver.pending_rounds > 0) {
-            self.repair_again(repair, REPAIR_RETRY_INTERVAL);
-        } else if repair.is_quiet {
-            self.repair_again(repair, REPAIR_CHECK_DELAY);
-        }
-    }
-
-    fn repair_again(&mut self, repair: &Repair, delay: Duration) {
-        // The link may have been replaced and closed by now.
-        if self.receivers.contains_key(&repair.node) {
-            self.repairs_due.insert(repair.node, self.now + delay);
-        }
-    }
-
-    /// Puts entries that a peer lacks into its outbox. Without a link to it, another repair will find them.
-    ///
-    /// The same goes for entries that the outbox has no room for. To let them overflow it would empty it, and repair
-    /// would begin anew forever.
-    fn send_missing(&mut self, node: NodeId, entries: Vec<EntryRef>) {
-        let Some(receiver) = self.receivers.get(&node) else { return };
-        // On a slow link, each round finds the entries of the last one again. Copies would delay all later changes, which
-        // the next round would find too, and the outbox would grow faster than the link empties it.
-        let mut entries = receiver.outbox.not_waiting(entries);
-        let room = receiver.outbox.room();
-        if entries.len() > room {
-            // Not the same ones first each time: entries that the peer has a later length of would be sent again and
-            // again.
-            let chance = salted(self.repairs, self.now.as_nanos() as u64) as usize;
-            let first = chance % entries.len();
-            entries.rotate_left(first);
-            entries.truncate(room);
-            self.needs_repair(node, self.now + REPAIR_RETRY_INTERVAL);
-        }
-        self.metrics.entries_sent += entries.len() as u64;
-        let now = self.now;
-        self.with_outbox(node, |outbox| {
-            let all_fit = entries.into_iter().all(|entry| outbox.push(entry, now));
-            assert!(all_fit, "there was room for them");
-        });
-    }
-
-    /// Puts whole slots into the outbox of a peer, or all floors of users for one of another shard.
-    pub(crate) fn transfer_slots(&mut self, node: NodeId, slots: &[u16]) {
-        match self.receivers.get(&node).map(|receiver| receiver.view.scope) {
-            None => {}
-            Some(Scope::UserFloors) => self.send_missing(node, self.state.user_floor_refs()),
-            Some(Scope::Everything) => {
-                self.metrics.transferred_slots += slots.len() as u64;
-                self.with_outbox(node, |outbox| outbox.push_slots(slots.iter().copied()));
-            }
-        }
+        peers.send(link, &message);
     }
 }

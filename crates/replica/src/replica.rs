@@ -70,7 +70,7 @@ impl Replica {
     /// The same for a node of this shard, one of several.
     #[must_use]
     pub fn with_shard(mut self, me: NodeId, shard: Shard) -> Self {
-        self.replication.peers.shard = shard;
+        self.replication.peers.set_shard(shard);
         self.forwarding = Some(Box::new(Forwarding::new(me, self.replication.bounds().forwarded)));
         self
     }
@@ -112,9 +112,9 @@ impl Replica {
                 self.link_to_shard_closed(link);
             }
             Input::Tick => {}
-            Input::Alone => self.replication.peers.caught_up = true,
+            Input::Alone => self.replication.peers.set_caught_up(),
             Input::Joining { peers } => self.replication.peers.expect(peers),
-            Input::Memory(memory) => self.replication.peers.memory = memory,
+            Input::Memory(memory) => self.replication.peers.set_memory(memory),
             Input::JournalStalled => self.replication.journal_stopped(Journal::Stalled),
             Input::JournalFailed => self.replication.journal_stopped(Journal::Failed),
         }
@@ -176,8 +176,14 @@ impl Replica {
             Ok(message @ (Message::Forward { .. } | Message::Forwarded { .. })) => {
                 return self.shard_message(link, &message);
             }
+            Ok(message) if message.is_repair() => {
+                let Replication { repair, peers, .. } = &mut self.replication;
+                return repair.received(link, message, peers);
+            }
             Ok(message) => return self.replication.peers.received(link, message),
-            Err(error) => return self.replication.close(link, format!("invalid message: {error}")),
+            Err(error) => {
+                return self.replication.peers.close(link, format!("invalid message: {error}"));
+            }
         };
         self.replication.frame_received(link, Frame { number, entries });
     }
@@ -189,7 +195,7 @@ impl Replica {
             }
             Some(_) => {
                 let reason = format!("{} in the wrong direction", message.name());
-                self.replication.close(link, reason);
+                self.replication.peers.close(link, reason);
             }
             None => {}
         }
@@ -290,7 +296,7 @@ impl Replica {
     /// What repair has done so far.
     #[must_use]
     pub const fn repair_metrics(&self) -> RepairMetrics {
-        self.replication.peers.metrics
+        self.replication.repair.metrics(&self.replication.peers)
     }
 
     /// How much waits in this replica. All of it is bounded. O(peers and waiting requests).

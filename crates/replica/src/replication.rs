@@ -15,7 +15,6 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_state::chunk::ChunkLoader;
 use likewise_state::codec::DecodeError;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
@@ -33,6 +32,7 @@ use crate::output::{Answer, BatchId, Output};
 use crate::peers::Peers;
 use crate::quorum::request::PostKey;
 use crate::recent::RecentChanges;
+use crate::repair::Repair;
 use crate::shared_batch::SharedBatch;
 use crate::trace::TraceContext;
 use crate::write::{Merged, Refusal, RequestId, Writes};
@@ -43,6 +43,7 @@ pub(crate) struct Replication {
     pub(crate) state: Arc<State>,
     pub(crate) commit: GroupCommit,
     pub(crate) peers: Peers,
+    pub(crate) repair: Repair,
     /// Frames of peers that have not been merged yet, in order: at most [`Bounds::frames_in_flight`] a link.
     frames: VecDeque<(LinkId, Frame)>,
     pub(crate) pauses: WritePauses,
@@ -71,6 +72,7 @@ impl Replication {
         let shared = SharedBatch::new(state.clone(), bounds);
         Self {
             peers: Peers::new(me, state.clone(), bounds),
+            repair: Repair::default(),
             state,
             commit: GroupCommit::new(shared),
             frames: VecDeque::new(),
@@ -92,11 +94,6 @@ impl Replication {
 
     pub(crate) fn answer(&mut self, request: RequestId, answer: Answer) {
         self.answers.push_back((request, answer));
-    }
-
-    /// Closes a link, because of what came in on it.
-    pub(crate) fn close(&mut self, link: LinkId, reason: String) {
-        self.peers.outputs.push_back(Output::Close { link, reason });
     }
 
     /// Forgets the ids of erased users if it is time to.
@@ -211,7 +208,7 @@ impl Replication {
         for (entry, value) in state.prefetch(entries.entries()) {
             state.merge_entry(entry, value, |entry, value, at| {
                 self.commit_entry(entry, value, at);
-                self.peers.last_change = self.peers.now;
+                self.peers.note_change();
             });
         }
         state.settle();
@@ -229,7 +226,7 @@ impl Replication {
     pub(crate) fn frame_received(&mut self, link: LinkId, frame: Frame) {
         match self.peers.frame_received(link) {
             Ok(()) => self.frames.push_back((link, frame)),
-            Err(reason) => self.close(link, reason),
+            Err(reason) => self.peers.close(link, reason),
         }
     }
 
@@ -295,27 +292,21 @@ impl Replication {
         mistake!("frames are acknowledged before the sync" => return self.peers.acknowledge(link, frame.number));
         match merged {
             Ok(_) => self.commit.wait(Waiter::Peer(link, frame.number)),
-            Err(error) => self.close(link, format!("invalid entries: {error}")),
+            Err(error) => self.peers.close(link, format!("invalid entries: {error}")),
         }
     }
 
     fn merge_chunk(&mut self, link: LinkId, first: bool, chunk: &[u8]) -> Result<(), DecodeError> {
         let batch = self.commit.next();
-        let Some(known) = self.peers.links.get_mut(&link) else { return Ok(()) };
-        let node = known.peer.node;
-        if first {
-            known.chunks = ChunkLoader::default();
-        }
+        let Some(loader) = self.peers.chunk_received(link, first) else { return Ok(()) };
         let on_change = |entry: Entry<'_>, value| {
             self.commit.push(entry, value);
             if let Some(recent) = &mut self.recent {
                 recent.slot_changed(self.state.slot_of(entry), batch);
             }
         };
-        mistake!("chunks are not merged" => self.peers.transfer_from(node); return Ok(()));
-        let loaded = known.chunks.load_with(&self.state, chunk, on_change).map(drop);
-        self.peers.transfer_from(node);
-        loaded
+        mistake!("chunks are not merged" => return Ok(()));
+        loader.load_with(&self.state, chunk, on_change).map(drop)
     }
 
     /// Whether entries of other nodes can be merged: memory and disk take them, and not too many wait for the disk.
@@ -331,7 +322,7 @@ impl Replication {
     /// they become durable when it goes on. Until it does, or after a failure until the restart, a repeated request
     /// gets the same error. Peers wait for their acknowledgements, and send no more than fits their window.
     pub(crate) fn journal_stopped(&mut self, journal: Journal) {
-        self.peers.writable = false;
+        self.peers.set_writable(false);
         for request in self.commit.stop(journal) {
             self.answer(request, Answer::Unavailable);
         }
@@ -341,7 +332,7 @@ impl Replication {
     pub(crate) fn journal_resumed(&mut self) {
         if self.commit.resume() {
             mistake!("no repair after a stall" => return);
-            self.peers.writable = true;
+            self.peers.set_writable(true);
         }
     }
 
@@ -349,6 +340,7 @@ impl Replication {
         self.frames.retain(|&(of, _)| of != link);
         self.commit.link_closed(link);
         self.peers.closed(link);
+        self.repair.link_closed(link);
     }
 
     /// The next answer to a client or message to a peer.
@@ -357,10 +349,11 @@ impl Replication {
         if let Some((request, answer)) = self.answers.pop_front() {
             return Some(Output::Answer { request, answer });
         }
-        if self.peers.outputs.is_empty() {
+        self.peers.poll().or_else(|| {
             self.peers.advance();
-        }
-        self.peers.outputs.pop_front()
+            self.repair.advance(&mut self.peers);
+            self.peers.poll()
+        })
     }
 
     /// The time of the next timer.
@@ -370,7 +363,8 @@ impl Replication {
             Entries::Chunk { .. } => None,
         });
         let pause = self.pauses.next_deadline();
-        let timers = [pause, frame, self.forget_ids_at].into_iter().flatten();
+        let repair = self.repair.next_deadline(&self.peers);
+        let timers = [repair, pause, frame, self.forget_ids_at].into_iter().flatten();
         self.peers.next_deadline().into_iter().chain(timers).min()
     }
 

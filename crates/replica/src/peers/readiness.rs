@@ -7,10 +7,11 @@
 //! one of two reserved values, which older releases take for a digest that differs from theirs.
 
 use likewise_state::digest::Digest;
+use likewise_state::mistake;
 
 use super::scope::Scope;
-use super::{Peers, root_digests};
-use crate::limits::STATUS_INTERVAL;
+use super::{Awaited, Peers, root_digests};
+use crate::limits::{ROUNDS_TO_CATCH_UP, STATUS_INTERVAL};
 use crate::member::{LinkId, NodeId};
 use crate::memory::Memory;
 use crate::message::Message;
@@ -34,6 +35,63 @@ impl Peers {
 
     pub(crate) const fn has_caught_up(&self) -> bool {
         self.caught_up && self.has_met_peers()
+    }
+
+    /// Whether this node holds what a peer held when this node started, or has no peer to catch up with.
+    pub(crate) const fn has_likes_of_a_peer(&self) -> bool {
+        self.caught_up
+    }
+
+    pub(crate) const fn set_caught_up(&mut self) {
+        self.caught_up = true;
+    }
+
+    /// Whether this node has not caught up yet, and the peer on this link is of the same shard.
+    pub(crate) fn catches_up_on(&self, link: LinkId) -> bool {
+        !self.caught_up && self.view(link).scope == Scope::Everything
+    }
+
+    /// A peer is sending so many entries that this node needs to catch up.
+    pub(crate) fn await_missing(&mut self, from: NodeId, entries: u64) {
+        self.awaited = Some(Awaited { from, entries });
+        self.check_caught_up();
+    }
+
+    /// This node has caught up after enough rounds in which everything arrived that was missing.
+    pub(super) fn check_caught_up(&mut self) {
+        if self.awaited.take_if(|awaited| awaited.entries == 0).is_some() {
+            self.completed_rounds += 1;
+            self.caught_up |= self.completed_rounds >= ROUNDS_TO_CATCH_UP;
+        }
+    }
+
+    /// Whether other nodes can catch up with this one.
+    fn is_bootstrapped(&self) -> bool {
+        self.caught_up || self.came_with_data
+    }
+
+    /// Whether the peer can catch up with this node. One of another shard can't.
+    pub(crate) fn helps_to_catch_up(&self, link: LinkId) -> bool {
+        mistake!("a node catches up with another shard" => return self.is_bootstrapped());
+        self.is_bootstrapped() && self.view(link).scope == Scope::Everything
+    }
+
+    pub(crate) fn heard_bootstrapped(&mut self, node: NodeId, bootstrapped: bool) {
+        if let Some(receiver) = self.receivers.get_mut(&node) {
+            receiver.bootstrapped = Some(bootstrapped);
+        }
+    }
+
+    pub(crate) const fn is_writable(&self) -> bool {
+        self.writable
+    }
+
+    pub(crate) const fn set_writable(&mut self, writable: bool) {
+        self.writable = writable;
+    }
+
+    pub(crate) const fn set_memory(&mut self, memory: Memory) {
+        self.memory = memory;
     }
 
     /// Whether the changes of peers have to wait. Then there is no use in finding out what is missing here.

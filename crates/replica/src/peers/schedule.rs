@@ -6,8 +6,8 @@ use std::time::Duration;
 use likewise_state::mistake;
 use likewise_state::sketch::salted;
 
-use super::Peers;
 use super::scope::Scope;
+use super::{Peers, Receiver};
 use crate::limits::{
     PENDING_REPAIR_ROUNDS, REPAIR_INTERVAL, REPAIR_RETRY_INTERVAL, SETTLING_TIME,
     TRANSFER_IDLE_TIME,
@@ -59,34 +59,93 @@ impl Peers {
     }
 
     /// Whether another peer than this one sends whole slots.
-    pub(crate) fn has_other_transfer(&self, node: NodeId) -> bool {
+    fn has_other_transfer(&self, node: NodeId) -> bool {
         let from = self.transfer.filter(|_| self.transfer_until().is_some());
         from.is_some_and(|(from, _)| from != node)
     }
 
-    pub(super) fn begin_due_repair(&mut self) {
+    /// The peer whose repair begins now, the link to the peer, and the salt of the round.
+    #[inline]
+    pub(crate) fn take_due_repair(&mut self) -> Option<(NodeId, LinkId, u64)> {
+        let node = self.next_to_repair()?;
+        let receiver = self.receivers.get(&node)?;
+        // Repair would only find what is on its way.
+        if receiver.outbox.is_transferring() {
+            self.repair_again(node, REPAIR_RETRY_INTERVAL);
+            return None;
+        }
+        self.repairs_due.remove(&node);
+        self.repairs += 1;
+        Some((node, receiver.link, salted(self.repairs, self.now.as_nanos() as u64)))
+    }
+
+    /// When the next repair is due. A stalled node waits for the input that there is room again.
+    pub(crate) fn next_repair_at(&self) -> Option<Duration> {
+        if self.receivers.is_empty() || self.is_stalled() {
+            return None;
+        }
+        let due = self.repairs_due.values().copied();
+        due.chain([self.next_repair]).min().max(self.transfer_until())
+    }
+
+    fn next_to_repair(&mut self) -> Option<NodeId> {
         mistake!("no repair after an overflow" => if self.metrics.overflows > 0 {
             self.repairs_due.clear();
             self.next_repair = self.now + REPAIR_INTERVAL;
         });
         if self.is_stalled() || self.transfer_until().is_some() {
-            return;
+            return None;
         }
         let due = self.repairs_due.iter().find(|&(_, &due)| due <= self.now);
         if let Some((&node, _)) = due {
-            return self.begin_repair(node);
+            return Some(node);
         }
         if self.now < self.next_repair {
-            return;
+            return None;
         }
         self.next_repair = self.now + self.repair_interval();
         // In turn: when every node does that, it is as good as a random choice.
         let after = self.of_this_shard().find(|&node| Some(node) > self.last_repaired);
-        let next = after.or_else(|| self.of_this_shard().next());
-        if let Some(node) = next {
-            self.last_repaired = Some(node);
-            self.begin_repair(node);
+        let next = after.or_else(|| self.of_this_shard().next())?;
+        self.last_repaired = Some(next);
+        Some(next)
+    }
+
+    /// Whether a comparison would only find what is on its way, or what this node has no room for.
+    pub(crate) fn is_busy_for(&self, link: LinkId) -> bool {
+        let node = self.links[&link].peer.node;
+        let receiver = self.receivers.get(&node);
+        let is_transferring = receiver.is_some_and(|receiver| receiver.outbox.is_transferring());
+        is_transferring || self.is_stalled() || self.has_other_transfer(node)
+    }
+
+    /// A round is over, and everything that it found missing at a peer is in the outbox.
+    pub(crate) fn round_done(&mut self, node: NodeId) {
+        let Some(receiver) = self.receivers.get_mut(&node) else { return };
+        receiver.busy_delay = Duration::ZERO;
+        // If the outbox could not hold all of it, another repair is due already.
+        if !self.repairs_due.contains_key(&node) {
+            receiver.pending_rounds = receiver.pending_rounds.saturating_sub(1);
         }
+    }
+
+    /// Whether a peer may lack entries that are not in its outbox.
+    pub(crate) fn is_repair_pending(&self, node: NodeId) -> bool {
+        self.receivers.get(&node).is_some_and(|receiver| receiver.pending_rounds > 0)
+    }
+
+    pub(crate) fn repair_again(&mut self, node: NodeId, delay: Duration) {
+        // The link may have been replaced and closed by now.
+        if self.receivers.contains_key(&node) {
+            self.repairs_due.insert(node, self.now + delay);
+        }
+    }
+
+    /// A peer is too busy for a repair. The peer may stay busy for long, so the delay doubles each time in a row.
+    pub(crate) fn found_busy(&mut self, node: NodeId) {
+        let Some(Receiver { busy_delay, .. }) = self.receivers.get_mut(&node) else { return };
+        *busy_delay = (*busy_delay * 2).clamp(REPAIR_RETRY_INTERVAL, REPAIR_INTERVAL);
+        self.repairs_due.insert(node, self.now + *busy_delay);
     }
 
     /// [`REPAIR_INTERVAL`], shorter or longer by up to a quarter, so that nodes that started together drift apart.

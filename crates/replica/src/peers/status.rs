@@ -84,6 +84,10 @@ impl PeerStatus {
 }
 
 impl Peers {
+    pub(crate) const fn metrics(&self) -> RepairMetrics {
+        self.metrics
+    }
+
     /// The peers that there is a link with.
     pub(crate) fn statuses(&self) -> Vec<PeerStatus> {
         let mut root = root_digests(&self.state);

@@ -8,17 +8,15 @@ use likewise_state::mistake;
 use likewise_state::sketch::decode;
 
 use super::sketch::SlotSketch;
-use super::{group_digest, mark};
+use super::{Repair, group_digest, mark};
 use crate::limits::{REPAIR_TIMEOUT, SYMBOLS_MAX, SYMBOLS_PER_DIFFERENCE};
 use crate::member::LinkId;
 use crate::message::{GROUP_SLOTS, GROUPS, Message};
-use crate::output::Output;
 use crate::peers::Peers;
-use crate::peers::scope::Scope;
 
 /// A batch of slots that is being compared. There is one at a time, because it takes memory for each entry.
-pub(crate) struct Response {
-    pub(crate) link: LinkId,
+pub(super) struct Response {
+    pub(super) link: LinkId,
     sketch: SlotSketch,
     /// How many entries the other side has in these slots.
     theirs: u64,
@@ -31,119 +29,133 @@ pub(crate) struct Response {
 
 impl Response {
     /// Whether there is something to do before anything else arrives.
-    pub(crate) fn has_work(&self) -> bool {
+    pub(super) fn has_work(&self) -> bool {
         !self.sketch.is_read() || self.received.is_some()
     }
 }
 
-impl Peers {
-    /// A peer asks whether the states are equal.
-    pub(crate) fn compare(&mut self, link: LinkId, salt: u64, root: Digest, theirs: &[u8; GROUPS]) {
-        let view = self.view(link);
-        mistake!("only roots are compared" => let root = view.root_digest(&self.state));
-        // What the disk could not take may be gone after the next start, so then this node is equal to none.
-        if self.writable && view.root_digest(&self.state) == root {
-            self.found_equal(self.links[&link].peer.node);
-            let bootstrapped = self.helps_to_catch_up(link);
-            return self.send(link, &Message::Equal { bootstrapped });
-        }
-        if self.is_busy_for(link) {
-            return self.send(link, &Message::Busy);
-        }
-        let numbered = (0u8..).zip(theirs);
-        let differing = numbered.filter(|&(number, &theirs)| {
-            mark(group_digest(&self.state, view, usize::from(number)), salt) != theirs
-        });
-        let groups = differing.map(|(number, _)| {
-            let first = usize::from(number) * GROUP_SLOTS;
-            let digest = |slot| view.slot_digest(&self.state, first + slot);
-            (number, std::array::from_fn(|slot| mark(digest(slot), salt)))
-        });
-        let (bootstrapped, groups) = (self.helps_to_catch_up(link), groups.collect());
-        self.send(link, &Message::Slots { bootstrapped, groups });
+/// A peer asks whether the states are equal.
+pub(super) fn compare(
+    link: LinkId,
+    salt: u64,
+    root: Digest,
+    theirs: &[u8; GROUPS],
+    peers: &mut Peers,
+) {
+    let view = peers.view(link);
+    mistake!("only roots are compared" => let root = view.root_digest(&peers.state));
+    // What the disk could not take may be gone after the next start, so then this node is equal to none.
+    if peers.is_writable() && view.root_digest(&peers.state) == root {
+        peers.found_equal(peers.links[&link].peer.node);
+        let bootstrapped = peers.helps_to_catch_up(link);
+        return peers.send(link, &Message::Equal { bootstrapped });
     }
-
-    /// Whether the peer can catch up with this node. One of another shard can't.
-    fn helps_to_catch_up(&self, link: LinkId) -> bool {
-        mistake!("a node catches up with another shard" => return self.is_bootstrapped());
-        self.is_bootstrapped() && self.view(link).scope == Scope::Everything
+    if peers.is_busy_for(link) {
+        return peers.send(link, &Message::Busy);
     }
+    let numbered = (0u8..).zip(theirs);
+    let differing = numbered.filter(|&(number, &theirs)| {
+        mark(group_digest(&peers.state, view, usize::from(number)), salt) != theirs
+    });
+    let groups = differing.map(|(number, _)| {
+        let first = usize::from(number) * GROUP_SLOTS;
+        let digest = |slot| view.slot_digest(&peers.state, first + slot);
+        (number, std::array::from_fn(|slot| mark(digest(slot), salt)))
+    });
+    let (bootstrapped, groups) = (peers.helps_to_catch_up(link), groups.collect());
+    peers.send(link, &Message::Slots { bootstrapped, groups });
+}
 
-    /// Whether a comparison would only find what is on its way, or what this node has no room for.
-    fn is_busy_for(&self, link: LinkId) -> bool {
-        let node = self.links[&link].peer.node;
-        let receiver = self.receivers.get(&node);
-        let is_transferring = receiver.is_some_and(|receiver| receiver.outbox.is_transferring());
-        is_transferring || self.is_stalled() || self.has_other_transfer(node)
+/// Both sides send these slots as a whole.
+fn exchange_slots(link: LinkId, slots: &[u16], ours: u64, peers: &mut Peers) {
+    if ours > 0 {
+        let node = peers.links[&link].peer.node;
+        peers.transfer_slots(node, slots);
     }
+    peers.send(link, &Message::TransferSlots { missing: ours });
+}
 
+impl Repair {
     /// A peer wants some slots compared, and makes its sketch of them. This node makes its own meanwhile.
-    pub(crate) fn begin_response(&mut self, link: LinkId, salt: u64, slots: Vec<u16>, theirs: u64) {
+    pub(super) fn begin_response(
+        &mut self,
+        link: LinkId,
+        salt: u64,
+        slots: Vec<u16>,
+        theirs: u64,
+        peers: &mut Peers,
+    ) {
         let is_taken = self.response.as_ref().is_some_and(|response| {
-            response.link != link && self.now < response.last_heard + REPAIR_TIMEOUT
+            response.link != link && peers.now < response.last_heard + REPAIR_TIMEOUT
         });
-        if is_taken || self.is_busy_for(link) {
-            return self.send(link, &Message::Busy);
+        if is_taken || peers.is_busy_for(link) {
+            return peers.send(link, &Message::Busy);
         }
         self.response = None;
-        let view = self.view(link);
-        let entries = slots.iter().map(|&slot| view.entries_in(&self.state, slot) as u64);
+        let view = peers.view(link);
+        let entries = slots.iter().map(|&slot| view.entries_in(&peers.state, slot) as u64);
         let ours = entries.sum();
         if is_transfer_cheaper(ours, theirs, 0) {
             if theirs > 0 {
-                self.transfer_from(self.links[&link].peer.node);
+                peers.transfer_from(peers.links[&link].peer.node);
             }
-            return self.exchange_slots(link, &slots, ours);
+            return exchange_slots(link, &slots, ours, peers);
         }
         // The peer has chosen slots in which it has few enough entries, and there are not many times more here.
-        if slots.len() > 1 && ours > 4 * self.bounds.sketch_entries as u64 {
+        if slots.len() > 1 && ours > 4 * peers.bounds.sketch_entries as u64 {
             let reason = format!("a repair of {ours} entries at once");
-            return self.outputs.push_back(Output::Close { link, reason });
+            return peers.close(link, reason);
         }
         self.response = Some(Response {
             link,
-            sketch: SlotSketch::new(slots, view, salt, self.bounds.sketch_step),
+            sketch: SlotSketch::new(slots, view, salt, peers.bounds.sketch_step),
             theirs,
             received: None,
             difference: Vec::new(),
-            last_heard: self.now,
+            last_heard: peers.now,
         });
     }
 
     /// A peer has sent symbols of its sketch.
-    pub(crate) fn symbols_received(&mut self, link: LinkId, first: u64, symbols: Vec<u64>) {
+    pub(super) fn add_symbols(
+        &mut self,
+        link: LinkId,
+        first: u64,
+        symbols: Vec<u64>,
+        peers: &mut Peers,
+    ) {
         let response = self.response.as_mut().filter(|response| response.link == link);
         // If there is none, the symbols have crossed with `TransferSlots`.
         let Some(response) = response else { return };
         if response.received.is_some() || response.difference.len() as u64 != first {
             self.response = None;
             let reason = "symbols of a sketch out of order".to_owned();
-            return self.outputs.push_back(Output::Close { link, reason });
+            return peers.close(link, reason);
         }
-        response.last_heard = self.now;
+        response.last_heard = peers.now;
         response.received = Some(symbols);
     }
 
     /// Does a part of the work on the sketch, and compares after the last part.
-    pub(crate) fn advance_response(&mut self) {
+    pub(super) fn advance_response(&mut self, peers: &mut Peers) {
         let Some(response) = self.response.as_mut().filter(|it| it.has_work()) else { return };
         let received = response.received.as_ref().map(Vec::len);
         let until = received.map(|more| response.difference.len() + more);
-        if response.sketch.advance(&self.state, until) && until.is_some() {
+        if response.sketch.advance(&peers.state, until) && until.is_some() {
             let response = self.response.take();
-            self.compare_symbols(response.expect("it has just been looked at"));
+            self.compare_symbols(response.expect("it has just been looked at"), peers);
         }
     }
 
     /// Replies with the difference if the symbols show it, or else asks for more of them.
-    fn compare_symbols(&mut self, mut response: Response) {
+    fn compare_symbols(&mut self, mut response: Response, peers: &mut Peers) {
         let theirs = response.received.take().unwrap_or_default();
         let until = response.difference.len() + theirs.len();
         let ours = response.sketch.symbols(until);
         response.difference.extend(ours.iter().zip(theirs).map(|(ours, theirs)| ours ^ theirs));
         let (link, ours) = (response.link, response.sketch.len() as u64);
         if is_transfer_cheaper(ours, response.theirs, until) {
-            return self.exchange_slots(link, response.sketch.slots(), ours);
+            return exchange_slots(link, response.sketch.slots(), ours, peers);
         }
         let found = match decode(response.difference.clone()) {
             Ok(found) => found,
@@ -151,7 +163,7 @@ impl Peers {
                 let least = symbols_at_least(ours, response.theirs);
                 let until = next_symbols(until, revealed).max(least).min(SYMBOLS_MAX) as u64;
                 self.response = Some(response);
-                return self.send(link, &Message::More { until });
+                return peers.send(link, &Message::More { until });
             }
         };
         let is_ours = |element| found.binary_search(&element).is_ok();
@@ -160,17 +172,8 @@ impl Peers {
         let theirs = found.iter().filter(|element| ours.binary_search(element).is_err());
         let elements = theirs.map(|&element| element as u32).collect();
         let missing = entries.len() as u64;
-        self.send_missing(self.links[&link].peer.node, entries);
-        self.send(link, &Message::Want { elements, missing });
-    }
-
-    /// Both sides send these slots as a whole.
-    fn exchange_slots(&mut self, link: LinkId, slots: &[u16], ours: u64) {
-        if ours > 0 {
-            let node = self.links[&link].peer.node;
-            self.transfer_slots(node, slots);
-        }
-        self.send(link, &Message::TransferSlots { missing: ours });
+        peers.send_missing(peers.links[&link].peer.node, entries);
+        peers.send(link, &Message::Want { elements, missing });
     }
 }
 

@@ -92,7 +92,7 @@ impl Replica {
             _ => false,
         };
         if !is_valid {
-            self.replication.close(link, format!("invalid message: {}", message.name()));
+            self.replication.peers.close(link, format!("invalid message: {}", message.name()));
         }
     }
 
