@@ -1,8 +1,8 @@
-//! One node: a [`Node`] handle for the async tasks, and a single thread that owns the replica.
+//! One node: a [`Node`] handle for the async tasks, and the event loop that drives the replica.
 //!
-//! HTTP handlers, the Redis port and the links to peers run as tokio tasks. The replica is a state machine without locks,
-//! so one thread at a time drives it: the event loop in [`event_loop`]. A task sends it an event through a bounded queue
-//! and awaits the reply. This is how a like travels:
+//! HTTP handlers, the Redis port and the links to peers run as tokio tasks. The replica is a state machine behind one
+//! mutex, so one thread at a time runs the [`event_loop`]. A task sends the loop an event through a bounded queue, and
+//! awaits the reply. Every write enters through [`Node::write`]. This is how a like travels:
 //!
 //! ```text
 //! request handler             node thread                 journal thread
@@ -31,17 +31,18 @@ use likewise_journal::journal::{Durability, Journal};
 use likewise_journal::stats::{SharedStats, Stats};
 use likewise_journal::writer::{self, Writer};
 use likewise_replica::forwarding::{Question, ShardStatus};
+use likewise_replica::input::Input;
 use likewise_replica::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::memory::Memory;
-use likewise_replica::output::Answer;
+use likewise_replica::output::Durable;
 use likewise_replica::peers::{PeerStatus, RepairMetrics};
 use likewise_replica::quorum::QuorumConfig;
-use likewise_replica::quorum::request::Operation;
+use likewise_replica::quorum::request::{Agreed, Operation};
 use likewise_replica::quorum::status::QuorumStatus;
 use likewise_replica::replica::Replica;
 use likewise_replica::shards::{OwnShard, Shard};
 use likewise_replica::shared_batch::SharedBatch;
-use likewise_replica::write::{Merged, RequestId, Writes};
+use likewise_replica::write::{Merged, Writes};
 use likewise_state::codec::Format;
 use likewise_state::id::UserId;
 use likewise_state::state::State;
@@ -67,18 +68,19 @@ mod turns;
 
 use clock::Clock;
 use event_loop::EventLoop;
+pub use likewise_replica::error::RequestError;
 pub use other_shards::OtherShards;
 use persisting::Persisting;
 use readiness::Readiness;
 pub use readiness::Status;
 pub use reads::ShortAnswer;
-pub use requests::{QuorumError, WriteError};
-pub use shards::{Asked, ReadError};
+use requests::Reply;
+pub use shards::Asked;
 use streams::Streams;
 pub use streams::{PendingRound, ROUND_WAIT};
 use turns::{EventSender, Turns};
 
-/// Peer messages in that queue. When there are as many, links stop reading, and TCP flow control slows the peers down.
+/// Peer messages in the queue of the event loop. When there are as many, links stop reading, and TCP flow control slows the peers down.
 const RECEIVED_MAX: usize = 256;
 
 /// A handle to the node. Cheap to clone.
@@ -135,19 +137,15 @@ pub struct ClusterView {
 /// What tasks and other threads tell the event loop. `Received` carries its permit until the message is handled:
 /// see [`RECEIVED_MAX`].
 enum Event {
-    Write { writes: Writes, reply: oneshot::Sender<Answer> },
-    Merged { merged: Merged, reply: oneshot::Sender<Answer> },
-    Coordinate { operation: Operation, timeout: Duration, reply: oneshot::Sender<Answer> },
-    Ask { shard: Shard, question: Question, reply: oneshot::Sender<Answer> },
-    Read { request: RequestId, answer: Vec<u8> },
-    Leaving,
+    Write { writes: Writes, reply: Reply<Durable> },
+    Merged { merged: Merged, reply: Reply<Durable> },
+    Coordinate { operation: Operation, timeout: Duration, reply: Reply<Agreed> },
+    Ask { shard: Shard, question: Question, reply: Reply<Vec<u8>> },
+    Input(Input),
     Journal(writer::Event),
     LinkOpened(OpenedLink),
     Received { link: LinkId, message: Vec<u8>, _permit: OwnedSemaphorePermit },
     LinkClosed { link: LinkId },
-    Alone,
-    Joining { peers: usize },
-    Tick,
     Flush { done: oneshot::Sender<()> },
     Stop,
 }
@@ -220,7 +218,7 @@ impl Node {
             None => replica,
         };
         let replica = match &own_shard {
-            Some(own) => replica.with_shard(me, own.shard),
+            Some(own) => replica.with_shard(me, own.clone()),
             None => replica,
         };
         let node = Self(Arc::new(Shared {
@@ -253,8 +251,7 @@ impl Node {
         (node.clone(), NodeThread { node, thread })
     }
 
-    /// The likes that this node holds. Change them only with [`Self::write`] and [`Self::coordinate`]. Handlers read them
-    /// with [`Self::read`].
+    /// The likes that this node holds. Change them only with [`Self::write`]. Handlers read them with [`Self::read`].
     #[must_use]
     pub fn state(&self) -> &Arc<State> {
         &self.0.state
@@ -291,7 +288,7 @@ impl Node {
 
     /// Takes no more requests of other shards. Their nodes ask others instead.
     pub fn refuse_other_shards(&self) {
-        self.0.turns.events.send(Event::Leaving);
+        self.0.turns.events.send(Event::Input(Input::Leaving));
     }
 
     /// Waits until the peers have acknowledged every change that was sent to them, and requests of other shards have their
@@ -356,10 +353,6 @@ impl Node {
 
     fn read_only(&self) -> Option<String> {
         self.0.read_only.lock().clone()
-    }
-
-    fn read_only_detail(&self) -> String {
-        self.read_only().unwrap_or_else(|| "the disk has just recovered".to_owned())
     }
 
     fn set_read_only(&self, detail: Option<String>) {

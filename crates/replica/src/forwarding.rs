@@ -12,12 +12,12 @@
 //! | what happens | a read, or a write that can be repeated | another write |
 //! |---|---|---|
 //! | the node answers that it is not ready | the next node gets it | the next node gets it |
-//! | the link closes, or the disk of the node has failed or hangs | the next node gets it | [`OutcomeUnknown`](crate::output::Answer::OutcomeUnknown) |
-//! | no other node is left | [`Unreachable`](crate::output::Answer::Unreachable), or `OutcomeUnknown` for a write that was sent before | [`Unreachable`](crate::output::Answer::Unreachable) |
+//! | the link closes, or the disk of the node has failed or hangs | the next node gets it | [`RequestError::OutcomeUnknown`] |
+//! | no other node is left | [`RequestError::ShardUnreachable`], or `OutcomeUnknown` for a write that was sent before | [`RequestError::ShardUnreachable`] |
 //!
 //! A node whose disk can't write still answers reads.
 //!
-//! `asking` is the side of the client, `serving` the other one. [`division`](crate::write::division) divides the writes of a request between
+//! `asking` is the side of the client, `serving` the other one. `write::division` divides the writes of a request between
 //! the shards, and puts their outcomes in order.
 
 use std::sync::Arc;
@@ -26,6 +26,8 @@ use std::time::Duration;
 use likewise_state::codec::{DecodeCause, DecodeError, Reader};
 use likewise_state::mistake;
 
+use crate::error::RequestError;
+use crate::output::Durable;
 use crate::query::streams::NextRound;
 use crate::query::{self, Query};
 use crate::write::{Outcome, Writes};
@@ -56,12 +58,6 @@ impl Question {
         self.bytes[0] == WRITE
     }
 
-    /// The question as it is sent.
-    #[must_use]
-    pub fn as_bytes(&self) -> &[u8] {
-        &self.bytes
-    }
-
     /// A query for a node that holds the likes.
     #[must_use]
     pub fn read<Q: Query>(query: &Q) -> Self {
@@ -70,8 +66,7 @@ impl Question {
     }
 
     /// Writes for a node that holds all their posts.
-    #[must_use]
-    pub fn write(writes: &Writes) -> Self {
+    pub(crate) fn write(writes: &Writes) -> Self {
         let mut bytes = vec![WRITE];
         writes.put(&mut bytes);
         mistake!("a write without a version is sent again" => return Self { bytes: bytes.into(), is_repeatable: true });
@@ -100,13 +95,16 @@ pub struct ShardStatus {
 
 /// A question as the other node reads it.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Received<'a> {
+pub enum Received<'a> {
+    /// An encoded query.
     Read(&'a [u8]),
+    /// Writes whose posts the node holds.
     Write(Writes),
 }
 
 impl<'a> Received<'a> {
-    pub(crate) fn decode(bytes: &'a [u8]) -> Result<Self, DecodeError> {
+    /// Reads a question, or says why it is invalid.
+    pub fn decode(bytes: &'a [u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         match reader.byte()? {
             READ => Ok(Self::Read(reader.rest())),
@@ -131,6 +129,17 @@ pub(crate) enum Reply {
     Unavailable,
     /// The node is of an older release and does not know the question, or the answer is too long.
     Unanswerable,
+}
+
+impl From<Result<Durable, RequestError>> for Reply {
+    fn from(result: Result<Durable, RequestError>) -> Self {
+        match result {
+            Ok(durable) => Self::Written(durable.outcomes),
+            Err(RequestError::Overloaded) => Self::Overloaded,
+            Err(RequestError::ReadOnly(_)) => Self::Unavailable,
+            Err(error) => unreachable!("a forwarded write takes one step, on this node: {error}"),
+        }
+    }
 }
 
 impl Reply {

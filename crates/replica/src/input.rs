@@ -15,7 +15,7 @@ use crate::write::{Merged, RequestId, Writes};
 /// Something that has happened.
 #[derive(Debug)]
 pub enum Input {
-    /// A client wants to write.
+    /// A client wants to write, to any shards and with any consistency.
     Write {
         /// Comes back in the answer. Each request needs its own.
         request: RequestId,
@@ -29,7 +29,7 @@ pub enum Input {
         /// The result.
         merged: Merged,
     },
-    /// A client wants an answer that a majority of the voters stands behind.
+    /// A client reads from a majority of the voters.
     Coordinate {
         /// Comes back in the answer. Each request needs its own.
         request: RequestId,
@@ -38,7 +38,7 @@ pub enum Input {
         /// How long it may take.
         timeout: Duration,
     },
-    /// A client wants something of another shard.
+    /// A client reads from another shard.
     Ask {
         /// Comes back in the answer. Each request needs its own.
         request: RequestId,

@@ -36,8 +36,8 @@
 //!
 //! # Reading order
 //!
-//! 1. [`input`], [`output`], [`write`], [`condition`], [`memory`], [`query`] and [`member`]: the vocabulary.
-//! 2. [`replica`]: hands each input to a state machine.
+//! 1. [`input`], [`output`], [`error`], [`write`], [`condition`], [`memory`], [`query`] and [`member`]: the vocabulary.
+//! 2. [`replica`]: hands each input to a state machine. `replica/writes.rs` is the way of every write.
 //! 3. `replication` merges writes and frames; `group_commit` makes batches of them, [`shared_batch`] also of those that
 //!    clients merge on their own threads; [`peers`] and `outbox` send them.
 //! 4. [`message`]: everything that replicas say to each other.
@@ -49,6 +49,7 @@
 
 pub mod input;
 pub mod output;
+pub mod error;
 pub mod write;
 pub mod condition;
 pub mod memory;

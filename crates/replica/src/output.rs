@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use likewise_state::delta::Delta;
 
+use crate::error::RequestError;
 use crate::member::LinkId;
-use crate::quorum::request::{Agreed, NoMajority};
+use crate::quorum::request::Agreed;
 use crate::trace::TraceContext;
-use crate::write::{Outcome, Refusal, RequestId};
+use crate::write::{Outcome, RequestId};
 
 /// The number of a batch: 1, 2, 3 and so on.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -68,30 +69,29 @@ pub enum Output {
     },
 }
 
-/// The answer to a request.
+/// The answer to a request. Each kind of request has its own.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// The outcome of each write, in their order. All of them are durable.
-    Done(Vec<Outcome>),
-    /// The encoded answer of another shard to a query.
-    Read(Vec<u8>),
-    /// What a majority of the voters has agreed on.
-    Agreed(Agreed),
-    /// No majority of the voters has agreed in time.
-    NoMajority(NoMajority),
-    /// The write was not done, and will not be.
-    Refused(Refusal),
-    /// This cluster has no voters.
-    NoVoters,
-    /// Too much is waiting already. Nothing was done, and the client can try again.
-    Overloaded,
-    /// The journal can't write. Either the write was refused, or it is not durable yet and may be lost. The client
-    /// should repeat the request, which is safe.
-    Unavailable,
-    /// No node of the other shard can be reached, or none is ready. Nothing was done.
-    Unreachable,
-    /// The link to the other shard broke after the writes were sent, or its disk hangs. They may be done or not.
-    OutcomeUnknown,
-    /// The other shard can't answer: its nodes are of an older release, or the answer is too long.
-    Unanswerable,
+    /// To `Input::Write` and `Input::Merged`.
+    Write(Result<Durable, RequestError>),
+    /// To `Input::Coordinate`.
+    Quorum(Result<Agreed, RequestError>),
+    /// To `Input::Ask`: the encoded answer of another shard.
+    Query(Result<Vec<u8>, RequestError>),
+}
+
+/// Writes that are as durable as their consistency promises.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Durable {
+    /// The outcome of each write, in order.
+    pub outcomes: Vec<Outcome>,
+    /// How often the voters were asked.
+    pub rounds: u32,
+}
+
+impl Answer {
+    /// The answer to writes that no voter was asked for.
+    pub(crate) const fn written(outcomes: Vec<Outcome>) -> Self {
+        Self::Write(Ok(Durable { outcomes, rounds: 0 }))
+    }
 }

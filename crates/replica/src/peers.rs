@@ -43,7 +43,7 @@ pub(crate) struct Peers {
     pub(crate) state: Arc<State>,
     me: NodeId,
     /// The shard of this node.
-    pub(crate) shard: Shard,
+    shard: Shard,
     pub(crate) bounds: Bounds,
     pub(crate) now: Duration,
     /// Whether a piece of long work may be done before the next input.

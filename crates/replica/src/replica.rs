@@ -17,6 +17,8 @@ use std::time::Duration;
 use likewise_state::mistake;
 use likewise_state::state::State;
 
+use crate::error::RequestError;
+use crate::forwarding::Reply;
 use crate::group_commit::{Journal, Waiter};
 use crate::input::Input;
 use crate::limits::Bounds;
@@ -25,23 +27,31 @@ use crate::message::Message;
 use crate::outbox::Outbox;
 use crate::output::{Answer, BatchId, Output};
 use crate::peers::{PeerStatus, RepairMetrics};
+use crate::quorum::request::Operation;
 use crate::quorum::status::{QuorumStatus, VoterStatus};
 use crate::quorum::{self, Quorum, QuorumConfig};
 use crate::recent::RecentChanges;
 use crate::replication::{Entries, Frame, Replication};
-use crate::shards::Shard;
+use crate::shards::OwnShard;
 use crate::shared_batch::SharedBatch;
+use crate::write::RequestId;
+use crate::write::division::Division;
 use crate::write_pause::Paused;
 
+mod writes;
 mod forwarding;
 
 use forwarding::Forwarding;
+use writes::MajorityWrite;
 
 /// One node's part of the protocol. [`crate`] says how to drive it.
 pub struct Replica {
     replication: Replication,
     quorum: Option<Box<Quorum>>,
     forwarding: Option<Box<Forwarding>>,
+    /// Writes of several steps. Each waits in one of the three state machines, whose limits bound them.
+    divided: BTreeMap<RequestId, Division>,
+    by_majority: BTreeMap<RequestId, MajorityWrite>,
 }
 
 impl Replica {
@@ -54,7 +64,13 @@ impl Replica {
     /// The same with other bounds than the usual ones.
     #[must_use]
     pub fn with_bounds(me: NodeId, state: Arc<State>, bounds: Bounds) -> Self {
-        Self { replication: Replication::new(me, state, bounds), quorum: None, forwarding: None }
+        Self {
+            replication: Replication::new(me, state, bounds),
+            quorum: None,
+            forwarding: None,
+            divided: BTreeMap::new(),
+            by_majority: BTreeMap::new(),
+        }
     }
 
     /// The same in a cluster with voters. This node may be one of them or not.
@@ -67,11 +83,14 @@ impl Replica {
         self
     }
 
-    /// The same for a node of this shard, one of several.
+    /// The same for a node of this shard, one of several. Such a cluster has no voters.
     #[must_use]
-    pub fn with_shard(mut self, me: NodeId, shard: Shard) -> Self {
-        self.replication.peers.set_shard(shard);
-        self.forwarding = Some(Box::new(Forwarding::new(me, self.replication.bounds().forwarded)));
+    pub fn with_shard(mut self, me: NodeId, own: OwnShard) -> Self {
+        let bounds = *self.replication.bounds();
+        let shared = SharedBatch::new(self.replication.state.clone(), bounds, Some(own.clone()));
+        self.replication.commit.shared = Some(Arc::new(shared));
+        self.replication.peers.set_shard(own.shard);
+        self.forwarding = Some(Box::new(Forwarding::new(me, own, bounds.forwarded)));
         self
     }
 
@@ -91,13 +110,13 @@ impl Replica {
             forwarding.asking.expire(now);
         }
         match input {
-            Input::Write { request, writes } => self.replication.write_or_wait(request, writes),
-            Input::Merged { request, merged } => self.replication.merged(request, merged),
+            Input::Write { request, writes } => self.write(request, writes),
+            Input::Merged { request, merged } => self.merged(request, merged),
             Input::Coordinate { request, operation, timeout } => {
-                self.route_to_quorum(quorum::Input::Begin { request, operation, timeout });
+                self.coordinate(request, operation, timeout);
             }
-            Input::Ask { request, shard, question } => self.ask(request, shard, question),
-            Input::Read { request, answer } => self.forwarded(request, Answer::Read(answer)),
+            Input::Ask { request, shard, question } => self.ask(request, 0, shard, question),
+            Input::Read { request, answer } => self.forwarded(request, Reply::Read(answer)),
             Input::Leaving => self.leave(),
             Input::Persisted { batch } => self.persisted(batch),
             Input::LinkOpened { link, peer, direction, format } => {
@@ -123,6 +142,9 @@ impl Replica {
 
     /// The next thing to do, if there is any.
     pub fn poll_output(&mut self) -> Option<Output> {
+        if let Some(answer) = self.next_answer() {
+            return Some(answer);
+        }
         self.replication.merge_frames();
         if let Some(quorum) = &mut self.quorum {
             quorum.poll(&mut self.replication);
@@ -131,9 +153,7 @@ impl Replica {
             self.replication.send_merged();
         }
         let output = self.replication.poll().or_else(|| self.next_batch());
-        if self.forwarding.is_some() {
-            return self.poll_forwarding(output);
-        }
+        let output = output.or_else(|| self.poll_forwarding());
         if output.is_none() {
             self.replication.commit.publish_pending(self.replication.peers.memory);
         }
@@ -147,9 +167,15 @@ impl Replica {
     fn route_to_quorum(&mut self, input: quorum::Input) {
         if let Some(quorum) = &mut self.quorum {
             quorum.handle(input, &mut self.replication);
-        } else if let quorum::Input::Begin { request, .. } = input {
-            self.replication.answer(request, Answer::NoVoters);
         }
+    }
+
+    /// Asks the voters for a client.
+    fn coordinate(&mut self, request: RequestId, operation: Operation, timeout: Duration) {
+        if self.quorum.is_none() {
+            return self.replication.answer(request, Answer::Quorum(Err(RequestError::NoVoters)));
+        }
+        self.route_to_quorum(quorum::Input::Begin { request, operation, timeout });
     }
 
     /// Goes on with writes whose pause has ended.
@@ -214,7 +240,7 @@ impl Replica {
         for waiter in self.replication.commit.persisted(batch) {
             match waiter {
                 Waiter::Client(request, outcomes) => {
-                    self.replication.answer(request, Answer::Done(outcomes));
+                    self.replication.answer(request, Answer::written(outcomes));
                 }
                 Waiter::Peer(link, frame) => self.replication.peers.acknowledge(link, frame),
                 Waiter::Coordinator(link, reply) => {

@@ -24,6 +24,7 @@ use likewise_state::mistake;
 use likewise_state::state::State;
 use likewise_state::value::Value;
 
+use crate::error::RequestError;
 use crate::group_commit::{GroupCommit, Journal, Waiter};
 use crate::limits::{BATCH_BYTES_WHEN_FULL, Bounds, ERASED_ID_TIME, WRITE_PAUSE, WRITES_MAX};
 use crate::member::{LinkId, NodeId};
@@ -49,7 +50,7 @@ pub(crate) struct Replication {
     pub(crate) pauses: WritePauses,
     /// Kept where there are voters.
     pub(crate) recent: Option<RecentChanges>,
-    answers: VecDeque<(RequestId, Answer)>,
+    pub(crate) answers: VecDeque<(RequestId, Answer)>,
     /// When the ids of users who were erased here are forgotten.
     forget_ids_at: Option<Duration>,
 }
@@ -69,7 +70,7 @@ pub(crate) enum Entries {
 
 impl Replication {
     pub(crate) fn new(me: NodeId, state: Arc<State>, bounds: Bounds) -> Self {
-        let shared = SharedBatch::new(state.clone(), bounds);
+        let shared = SharedBatch::new(state.clone(), bounds, None);
         Self {
             peers: Peers::new(me, state.clone(), bounds),
             repair: Repair::default(),
@@ -112,7 +113,7 @@ impl Replication {
         } else if self.may_pause() {
             self.pauses.wait(Paused::Client(request, writes));
         } else {
-            self.answer(request, Answer::Overloaded);
+            self.answer(request, Answer::Write(Err(RequestError::Overloaded)));
         }
     }
 
@@ -126,12 +127,12 @@ impl Replication {
     /// it found may not be durable yet.
     pub(crate) fn write(&mut self, request: RequestId, writes: &Writes) {
         if !self.commit.is_writable() {
-            return self.answer(request, Answer::Unavailable);
+            return self.answer(request, Answer::Write(Err(RequestError::ReadOnly(None))));
         }
         let bounds = self.bounds();
         let is_full = self.commit.bytes() + writes.bytes() > bounds.batch_bytes;
         if is_full || self.commit.waiting() >= bounds.batch_requests {
-            return self.answer(request, Answer::Overloaded);
+            return self.answer(request, Answer::Write(Err(RequestError::Overloaded)));
         }
         let state = self.state.clone();
         let has_older = writes.raises_floors() && self.peers.has_older();
@@ -140,20 +141,20 @@ impl Replication {
             .merge(&state, has_older, memory, |entry, value, at| self.changed(entry, value, at));
         state.settle();
         let batch = self.commit.next();
-        self.wait_for_disk(request, Merged { outcomes, trace, batch });
+        self.wait_for_disk(request, Merged { outcomes, trace, batch, division: None });
     }
 
     /// A client has merged its writes on its own thread.
     pub(crate) fn merged(&mut self, request: RequestId, merged: Merged) {
         if !self.commit.is_writable() && !self.commit.is_durable(merged.batch) {
-            return self.answer(request, Answer::Unavailable);
+            return self.answer(request, Answer::Write(Err(RequestError::ReadOnly(None))));
         }
         self.wait_for_disk(request, merged);
     }
 
     /// Answers a client when its writes are durable.
     fn wait_for_disk(&mut self, request: RequestId, merged: Merged) {
-        let Merged { outcomes, trace, batch } = merged;
+        let Merged { outcomes, trace, batch, .. } = merged;
         if outcomes.contains(&Err(Refusal::Behind)) {
             self.peers.look_for_deletions();
         }
@@ -163,9 +164,9 @@ impl Replication {
             self.peers.trace(context);
         }
         if self.commit.is_durable(batch) {
-            return self.answer(request, Answer::Done(outcomes));
+            return self.answer(request, Answer::written(outcomes));
         }
-        mistake!("writes are acknowledged before the sync" => return self.answer(request, Answer::Done(outcomes)));
+        mistake!("writes are acknowledged before the sync" => return self.answer(request, Answer::written(outcomes)));
         self.commit.add_client(batch, request, outcomes);
     }
 
@@ -324,7 +325,7 @@ impl Replication {
     pub(crate) fn journal_stopped(&mut self, journal: Journal) {
         self.peers.set_writable(false);
         for request in self.commit.stop(journal) {
-            self.answer(request, Answer::Unavailable);
+            self.answer(request, Answer::Write(Err(RequestError::ReadOnly(None))));
         }
     }
 
@@ -343,12 +344,9 @@ impl Replication {
         self.repair.link_closed(link);
     }
 
-    /// The next answer to a client or message to a peer.
+    /// The next message to a peer.
     #[inline]
     pub(crate) fn poll(&mut self) -> Option<Output> {
-        if let Some((request, answer)) = self.answers.pop_front() {
-            return Some(Output::Answer { request, answer });
-        }
         self.peers.poll().or_else(|| {
             self.peers.advance();
             self.repair.advance(&mut self.peers);

@@ -30,12 +30,16 @@ use parking_lot::Mutex;
 use crate::limits::{Bounds, WRITES_MAX};
 use crate::memory::Memory;
 use crate::output::BatchId;
+use crate::quorum::request::Consistency;
+use crate::shards::OwnShard;
+use crate::write::division::Division;
 use crate::write::{Merged, Writes};
 
 /// Takes the writes of clients on their own threads.
 pub struct SharedBatch {
     state: Arc<State>,
     bounds: Bounds,
+    own_shard: Option<OwnShard>,
     /// Locked last, and only for a moment.
     changes: Mutex<Changes>,
     /// Whether there are any. It is written only while they are locked, so a thread that has heard of a change sees it.
@@ -66,23 +70,30 @@ pub(crate) struct Pending {
 }
 
 impl SharedBatch {
-    pub(crate) fn new(state: Arc<State>, bounds: Bounds) -> Self {
+    pub(crate) fn new(state: Arc<State>, bounds: Bounds, own_shard: Option<OwnShard>) -> Self {
         let (changes, has_changes) = (Mutex::default(), AtomicBool::new(false));
-        Self { state, bounds, changes, has_changes, next: AtomicU64::new(1) }
+        Self { state, bounds, own_shard, changes, has_changes, next: AtomicU64::new(1) }
     }
 
     /// Merges the writes of a client into the state, on this thread. Pass the result to the replica as
     /// [`Input::Merged`](crate::input::Input::Merged), and the client is answered when they are durable.
     ///
-    /// `None` if nothing was done because only the replica can decide: about floors, and while a user is erased, the
+    /// `None` if nothing was done because only the replica can decide: about floors and voters, and while a user is erased, the
     /// memory is full, the journal can't write or too much waits for it. Then pass in
     /// [`Input::Write`](crate::input::Input::Write).
     #[must_use]
     pub fn merge(&self, writes: &Writes) -> Option<Merged> {
         assert!(writes.len() <= WRITES_MAX, "a request of {} writes", writes.len());
-        if writes.raises_floors() {
+        if writes.raises_floors() || writes.consistency != Consistency::Local {
             return None;
         }
+        match self.own_shard.as_ref().and_then(|own| Division::new(writes, &self.state, own)) {
+            Some((here, division)) => self.merge_here(&here, Some(Box::new(division))),
+            None => self.merge_here(writes, None),
+        }
+    }
+
+    fn merge_here(&self, writes: &Writes, division: Option<Box<Division>>) -> Option<Merged> {
         let _floors = self.state.keep_user_floors()?;
         if !self.changes.lock().admit(writes, &self.bounds) {
             return None;
@@ -92,7 +103,8 @@ impl SharedBatch {
                 self.push(entry, value, at)
             });
         // All that was changed or found is in this batch at the latest.
-        Some(Merged { outcomes, trace, batch: BatchId(self.next.load(Ordering::Relaxed)) })
+        let batch = BatchId(self.next.load(Ordering::Relaxed));
+        Some(Merged { outcomes, trace, batch, division })
     }
 
     fn push(&self, entry: Entry<'_>, value: Value, at: EntryRef) {
@@ -137,7 +149,7 @@ impl Changes {
         let is_full =
             bytes > bounds.batch_bytes || requests + self.requests >= bounds.batch_requests;
         let is_admitted = !is_blocked && !is_full;
-        self.requests += usize::from(is_admitted);
+        self.requests += usize::from(is_admitted && !writes.is_empty());
         is_admitted
     }
 }

@@ -14,10 +14,13 @@ use crate::condition::Condition;
 use crate::limits::SEEN_AHEAD_MAX;
 use crate::memory::Memory;
 use crate::output::BatchId;
+use crate::quorum::request::Consistency;
 use crate::trace::TraceContext;
 
-pub mod division;
+pub(crate) mod division;
 mod wire;
+
+use division::Division;
 
 /// The caller's number for a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -103,13 +106,17 @@ impl Change {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Writes {
     packed: Packed,
-    now: Option<Time>,
-    trace: Option<TraceContext>,
+    pub(crate) now: Option<Time>,
+    pub(crate) trace: Option<TraceContext>,
+    pub(crate) consistency: Consistency,
     /// Whether any of them can raise a floor.
     raises_floors: bool,
 }
 
 impl Writes {
+    /// In [`Self::push_floor`], leaves the time to [`Self::made_at_micros`].
+    pub const NOW: u64 = 0;
+
     /// A list of one write.
     #[must_use]
     pub fn one(like: Like<'_>, action: Action, seen: Option<CausalLength>) -> Self {
@@ -122,6 +129,27 @@ impl Writes {
     #[must_use]
     pub const fn made_at(mut self, now: Option<Time>) -> Self {
         self.now = now;
+        self
+    }
+
+    /// Like [`Self::made_at`], in microseconds since 1970. Changes of floors that have no time get this one.
+    #[must_use]
+    pub fn made_at_micros(mut self, now: u64) -> Self {
+        if self.raises_floors {
+            for write in std::mem::take(&mut self.packed).iter().filter_map(Write::decode) {
+                match write {
+                    Write::Floor(floor, change, Self::NOW) => self.push_floor(floor, change, now),
+                    write => self.add(write),
+                }
+            }
+        }
+        self.made_at(u32::try_from(now / 1_000_000).ok().and_then(Time::new))
+    }
+
+    /// The same writes, with another consistency than `local`.
+    #[must_use]
+    pub const fn with_consistency(mut self, consistency: Consistency) -> Self {
+        self.consistency = consistency;
         self
     }
 
@@ -272,6 +300,12 @@ impl Writes {
         }
     }
 
+    /// The write of a request to the voters.
+    pub(crate) fn only(&self) -> Write<'_> {
+        assert!(self.len() == 1, "{} writes in one request to the voters", self.len());
+        self.iter().next().expect("there is one")
+    }
+
     /// The writes, in the order in which they were pushed.
     pub(crate) fn iter(&self) -> impl Iterator<Item = Write<'_>> {
         self.packed.iter().map(|item| Write::decode(item).expect("the writes were checked"))
@@ -290,13 +324,15 @@ pub struct Merged {
     pub(crate) trace: Option<TraceContext>,
     /// The batch that makes all of them durable, and all that they have found.
     pub(crate) batch: BatchId,
+    /// The rest of the request, if other shards hold some of its posts.
+    pub(crate) division: Option<Box<Division>>,
 }
 
 /// The outcome of one write.
 pub type Outcome = Result<Written, Refusal>;
 
-/// A write that was done.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// A write that was done. Of a like or unlike by a majority of the voters, only `value` is known.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Written {
     /// The value of the like now. If its length is beyond the target, the user has changed their mind since.
     pub value: Value,
@@ -375,18 +411,13 @@ impl Refusal {
     /// Whether the write itself is fine, and the client should send it again later.
     #[must_use]
     pub const fn is_temporary(self) -> bool {
-        self.is_of_shard() || matches!(self, Self::MemoryFull)
-    }
-
-    /// Whether the write itself is fine, but another shard has not done it, or not said so.
-    #[must_use]
-    pub const fn is_of_shard(self) -> bool {
         matches!(
             self,
             Self::ShardUnreachable
                 | Self::ShardOverloaded
                 | Self::OutcomeUnknown
                 | Self::ShardReadOnly
+                | Self::MemoryFull
         )
     }
 }

@@ -319,21 +319,18 @@ impl QuorumClients {
         self.callers.get_mut(caller).is_some_and(|it| it.rng.chance(loss))
     }
 
-    /// The operation that a node is asked for.
+    /// The read that a node is asked for.
     pub(crate) fn operation(&self, call_id: usize, model: &Model) -> Operation {
-        let QuorumCall { session, call, write, .. } = &self.calls[call_id];
+        let QuorumCall { session, call, .. } = &self.calls[call_id];
         let Session { post, level, .. } = self.sessions[*session];
         let like = |user: usize| -> Like<'_> { model.like((post, user)) };
         let (id, kind): (PostId<'_>, Kind<'_>) = (like(0).post, like(0).kind);
         debug_assert_eq!(kind.as_str(), KIND);
-        match (*call, *write) {
-            (Call::Raise { user, .. } | Call::Set { user, .. }, Some((action, seen))) => {
-                Operation::write(level, like(user), action, seen)
-            }
-            (Call::Count, _) => Operation::count(id, kind, None),
-            (Call::List, _) => Operation::list(id, kind),
-            (Call::Version { user }, _) => Operation::length(level, like(user)),
-            (Call::Raise { .. } | Call::Set { .. }, None) => unreachable!("it is a write"),
+        match *call {
+            Call::Count => Operation::count(id, kind, None),
+            Call::List => Operation::list(id, kind),
+            Call::Version { user } => Operation::length(level, like(user)),
+            Call::Raise { .. } | Call::Set { .. } => unreachable!("it is a read"),
         }
     }
 

@@ -8,8 +8,9 @@ use likewise_journal::disk::memory::{Faults, MemoryDisk};
 use likewise_journal::journal::{Journal, Options};
 use likewise_journal::limits::SEGMENT_BYTES_MIN;
 use likewise_journal::store::StoreId;
-use likewise_node::node::{Node, NodeThread, WriteError};
+use likewise_node::node::{Node, NodeThread, RequestError};
 use likewise_replica::member::NodeId;
+use likewise_replica::quorum::request::Consistency;
 use likewise_replica::write::Writes;
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
@@ -26,16 +27,18 @@ fn start(disk: &MemoryDisk) -> (Node, NodeThread) {
     (node, thread)
 }
 
-async fn like(node: &Node, user: usize) -> Result<(), WriteError> {
+async fn like(node: &Node, user: usize) -> Result<(), RequestError> {
     let user = format!("user-{user:0>100}");
     let like = Like::new("post", "like", &user).unwrap();
-    let outcomes = node.write(Writes::one(like, Action::Like, CausalLength::new(0))).await?;
+    let outcomes = node
+        .write(Writes::one(like, Action::Like, CausalLength::new(0)), Consistency::Local)
+        .await?;
     assert_eq!(outcomes.len(), 1);
     Ok(())
 }
 
 /// Writes likes of new users until a write fails, and returns how many were acknowledged before.
-async fn like_until_refused(node: &Node) -> (usize, WriteError) {
+async fn like_until_refused(node: &Node) -> (usize, RequestError) {
     for user in 0..10_000 {
         if let Err(error) = like(node, user).await {
             return (user, error);
@@ -65,7 +68,7 @@ async fn a_full_disk_refuses_writes_and_serves_reads_until_there_is_space() {
     let (node, thread) = start(&disk);
     disk.set_faults(Faults { bytes_max: Some(64 << 10), ..Faults::default() });
     let (acknowledged, error) = like_until_refused(&node).await;
-    assert!(matches!(error, WriteError::ReadOnly { .. }), "{error}");
+    assert!(matches!(error, RequestError::ReadOnly(_)), "{error}");
     assert!(acknowledged > 100, "{acknowledged}");
     assert!(!node.status().ready);
     assert!(node.metrics().read_only);
@@ -91,7 +94,7 @@ async fn after_a_failed_sync_nothing_is_acknowledged_until_a_restart() {
     let (node, thread) = start(&disk);
     like(&node, 0).await.unwrap();
     disk.set_faults(Faults { sync: true, ..Faults::default() });
-    assert!(matches!(like(&node, 1).await, Err(WriteError::ReadOnly { .. })));
+    assert!(matches!(like(&node, 1).await, Err(RequestError::ReadOnly(_))));
     disk.set_faults(Faults::default());
     assert!(like(&node, 0).await.is_err(), "a repeated write must fail too");
     assert!(!node.status().ready);

@@ -1,52 +1,51 @@
-//! The wall clock, from which likes get their times.
+//! The wall clock, from which likes and floors get their times.
 //!
-//! Only what users see depends on it: the order of lists, and counts by time. The node follows the clock in
+//! The node follows the clock in
 //! both directions, because it can't tell a correction from a mistake. Only a date at which no node ran is replaced by
 //! the last valid time: some machines start in 1970, and are right a few seconds later.
 
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use likewise_state::value::Time;
-
-/// 2005-01-01, in seconds since 1970. No node ran before.
-const EARLIEST: u32 = 1_104_537_600;
+/// 2005-01-01, in microseconds since 1970. No node ran before.
+const EARLIEST: u64 = 1_104_537_600_000_000;
 
 /// If the wall clock and the monotonic clock differ by more than this, the wall clock was set.
 const STEP_MIN: Duration = Duration::from_secs(2);
 
 /// The wall clock of a node.
 pub(super) struct Clock {
-    last: AtomicU32,
+    last: AtomicU64,
     is_wrong: AtomicBool,
 }
 
 impl Clock {
     /// The clock of a node that starts now.
     pub(super) const fn start() -> Self {
-        Self { last: AtomicU32::new(0), is_wrong: AtomicBool::new(false) }
+        Self { last: AtomicU64::new(0), is_wrong: AtomicBool::new(false) }
     }
 
-    /// The present time. `None` if the clock has been wrong since the start.
-    pub(super) fn now(&self) -> Option<Time> {
+    /// Microseconds since 1970. 0 if the clock has been wrong since the start.
+    pub(super) fn now(&self) -> u64 {
         self.check(read())
     }
 
-    fn check(&self, now: u32) -> Option<Time> {
+    fn check(&self, now: u64) -> u64 {
         let is_wrong = now < EARLIEST;
         if is_wrong != self.is_wrong.load(Ordering::Relaxed) {
             self.is_wrong.store(is_wrong, Ordering::Relaxed);
             if is_wrong {
                 tracing::warn!(
-                    clock = now,
+                    clock = now / 1_000_000,
                     "the clock is before 2005; new likes get the last valid time until it is set"
                 );
             }
         }
         if !is_wrong {
             self.last.store(now, Ordering::Relaxed);
+            return now;
         }
-        Time::new(self.last.load(Ordering::Relaxed))
+        self.last.load(Ordering::Relaxed)
     }
 }
 
@@ -57,10 +56,10 @@ pub(crate) fn corrected(then: SystemTime, elapsed: Duration) -> SystemTime {
     if step > STEP_MIN { by_now } else { then }
 }
 
-/// Seconds since 1970. 0 before that, and after 2106.
-fn read() -> u32 {
+/// Microseconds since 1970. 0 before that, and after 2106.
+fn read() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u32::try_from(since.as_secs()).unwrap_or(0)
+    if since.as_secs() > u64::from(u32::MAX) { 0 } else { since.as_micros() as u64 }
 }
 
 #[cfg(test)]
@@ -69,21 +68,20 @@ mod tests {
 
     #[test]
     fn a_clock_that_is_plainly_wrong_gives_the_last_valid_time() {
-        let time = |seconds| Time::new(EARLIEST + seconds);
         let clock = Clock::start();
-        assert_eq!(clock.check(31), None);
-        assert_eq!(clock.check(EARLIEST + 200), time(200));
-        assert_eq!(clock.check(7), time(200));
-        assert_eq!(clock.check(EARLIEST + 205), time(205));
+        assert_eq!(clock.check(31), 0);
+        assert_eq!(clock.check(EARLIEST + 200), EARLIEST + 200);
+        assert_eq!(clock.check(7), EARLIEST + 200);
+        assert_eq!(clock.check(EARLIEST + 205), EARLIEST + 205);
     }
 
     #[test]
     fn a_clock_that_is_set_back_to_before_the_start_is_followed() {
         for ahead in [2 * 3_600, 365 * 86_400] {
             let clock = Clock::start();
-            let corrected = clock.now().unwrap().seconds() - ahead;
-            assert_eq!(clock.check(corrected), Time::new(corrected));
-            assert_eq!(Clock::start().check(corrected), Time::new(corrected));
+            let corrected = clock.now() - ahead * 1_000_000;
+            assert_eq!(clock.check(corrected), corrected);
+            assert_eq!(Clock::start().check(corrected), corrected);
         }
     }
 

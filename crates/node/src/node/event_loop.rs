@@ -26,16 +26,18 @@ use likewise_journal::error::JournalError;
 use likewise_journal::writer::{self, Writer};
 use likewise_replica::input::Input;
 use likewise_replica::member::LinkId;
-use likewise_replica::output::{Answer, BatchId, Output};
+use likewise_replica::output::{Answer, BatchId, Durable, Output};
 use likewise_replica::peers::RepairMetrics;
+use likewise_replica::quorum::request::Agreed;
 use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::replica::Replica;
 use likewise_replica::write::RequestId;
 use likewise_state::delta::Delta;
 use tokio::sync::{mpsc, oneshot};
 
+use super::requests::Reply;
 use super::turns::{Loop, Next};
-use super::{ClusterView, Event, Node, OpenedLink};
+use super::{ClusterView, Event, Node, OpenedLink, RequestError};
 use crate::memory;
 
 /// Time between two updates of the [`ClusterView`].
@@ -50,6 +52,8 @@ const RESERVE_INTERVAL: Duration = Duration::from_millis(50);
 /// The longest time between two turns, so that an idle node measures its memory too.
 const IDLE_TIME_MAX: Duration = Duration::from_secs(1);
 
+type Replies<T> = HashMap<u64, Reply<T>>;
+
 /// The state of the event loop. [`turns`](super::turns) says which thread runs it.
 pub(super) struct EventLoop {
     pub(super) node: Node,
@@ -58,8 +62,10 @@ pub(super) struct EventLoop {
     /// Zero of the replica's clock.
     started: Instant,
     last_request: u64,
-    /// Where the answer to each open request goes.
-    replies: HashMap<u64, oneshot::Sender<Answer>>,
+    /// Where the answer to each open request goes, by the kind of the request.
+    writes: Replies<Durable>,
+    quorum_reads: Replies<Agreed>,
+    queries: Replies<Vec<u8>>,
     links: HashMap<LinkId, mpsc::Sender<Vec<u8>>>,
     links_overflowed: u64,
     /// Callers of [`Node::flushed`].
@@ -111,7 +117,9 @@ impl EventLoop {
             writer,
             started: Instant::now(),
             last_request: 0,
-            replies: HashMap::new(),
+            writes: HashMap::new(),
+            quorum_reads: HashMap::new(),
+            queries: HashMap::new(),
             links: HashMap::new(),
             links_overflowed: 0,
             flushes: Vec::new(),
@@ -132,7 +140,10 @@ impl EventLoop {
     /// Whether the node is stopped and all requests are answered. A request whose client has disconnected does not count:
     /// it may wait for voters that never answer, and must not keep the node from stopping.
     fn is_over(&self) -> bool {
-        self.stopping && self.replies.values().all(oneshot::Sender::is_closed)
+        self.stopping
+            && self.writes.values().all(Reply::is_closed)
+            && self.quorum_reads.values().all(Reply::is_closed)
+            && self.queries.values().all(Reply::is_closed)
     }
 
     fn handle(&mut self, input: Input) {
@@ -216,23 +227,26 @@ impl EventLoop {
     fn handle_event(&mut self, event: Event) {
         match event {
             Event::Write { writes, reply } => {
-                let request = self.register(reply);
+                let request = self.next_request();
+                self.writes.insert(request.0, reply);
                 self.handle(Input::Write { request, writes });
             }
             Event::Merged { merged, reply } => {
-                let request = self.register(reply);
+                let request = self.next_request();
+                self.writes.insert(request.0, reply);
                 self.handle(Input::Merged { request, merged });
             }
             Event::Coordinate { operation, timeout, reply } => {
-                let request = self.register(reply);
+                let request = self.next_request();
+                self.quorum_reads.insert(request.0, reply);
                 self.handle(Input::Coordinate { request, operation, timeout });
             }
             Event::Ask { shard, question, reply } => {
-                let request = self.register(reply);
+                let request = self.next_request();
+                self.queries.insert(request.0, reply);
                 self.handle(Input::Ask { request, shard, question });
             }
-            Event::Read { request, answer } => self.handle(Input::Read { request, answer }),
-            Event::Leaving => self.handle(Input::Leaving),
+            Event::Input(input) => self.handle(input),
             Event::Journal(event) => self.handle_journal_event(event),
             Event::LinkOpened(OpenedLink { link, peer, direction, format, outgoing }) => {
                 self.links.insert(link, outgoing);
@@ -250,19 +264,15 @@ impl EventLoop {
                 self.links.remove(&link);
                 self.handle(Input::LinkClosed { link });
             }
-            Event::Alone => self.handle(Input::Alone),
-            Event::Joining { peers } => self.handle(Input::Joining { peers }),
-            Event::Tick => self.handle(Input::Tick),
             Event::Flush { done } => self.flushes.push(done),
             Event::Stop => self.stopping = true,
         }
     }
 
     /// Assigns a request the id that its answer will carry.
-    fn register(&mut self, reply: oneshot::Sender<Answer>) -> RequestId {
+    fn next_request(&mut self) -> RequestId {
         self.node.0.queued.fetch_sub(1, Ordering::Relaxed);
         self.last_request += 1;
-        self.replies.insert(self.last_request, reply);
         RequestId(self.last_request)
     }
 
@@ -339,11 +349,17 @@ impl EventLoop {
                 traces.into_iter().for_each(|it| it.applied(&peer, took, &contexts));
             }
             Output::Read { request, query } => self.node.read_for_other_shard(request, query),
-            Output::Answer { request, answer } => {
-                let reply = self.replies.remove(&request.0).expect("each request is answered once");
-                // The client may have disconnected.
-                let _ = reply.send(answer);
-            }
+            Output::Answer { request, answer } => match answer {
+                Answer::Write(result) => reply(&mut self.writes, request, result),
+                Answer::Quorum(result) => reply(&mut self.quorum_reads, request, result),
+                Answer::Query(result) => reply(&mut self.queries, request, result),
+            },
         }
     }
+}
+
+fn reply<T>(replies: &mut Replies<T>, request: RequestId, result: Result<T, RequestError>) {
+    let reply = replies.remove(&request.0).expect("each request is answered once");
+    // The client may have disconnected.
+    let _ = reply.send(result);
 }

@@ -7,8 +7,7 @@ use likewise_replica::shards::Shard;
 use likewise_state::delta::Delta;
 use likewise_state::entries::Position;
 
-use super::Node;
-use super::shards::ReadError;
+use super::{Node, RequestError};
 
 /// The entries of the other shards, page by page.
 pub struct OtherShards {
@@ -34,7 +33,7 @@ impl OtherShards {
     ///
     /// # Errors
     /// If a shard does not answer: what was read until then is not everything.
-    pub async fn next(&mut self) -> Result<Option<Delta>, ReadError> {
+    pub async fn next(&mut self) -> Result<Option<Delta>, RequestError> {
         let (Some(&shard), Some(own)) = (self.shards.front(), self.node.own_shard()) else {
             return Ok(None);
         };
@@ -44,7 +43,7 @@ impl OtherShards {
         if page.next.is_none() {
             self.shards.pop_front();
         }
-        let invalid = |_| ReadError::Unreachable { shard: own.list.name(shard).to_owned() };
+        let invalid = |_| RequestError::ShardUnreachable(own.list.name(shard).to_owned());
         Delta::decode(page.delta).map(Some).map_err(invalid)
     }
 }

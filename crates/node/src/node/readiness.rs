@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
+use likewise_replica::input::Input;
 use likewise_replica::memory::Memory;
 
 use super::{Event, Node};
@@ -74,7 +75,7 @@ impl Node {
     /// Limits the memory of the node. A second call has no effect.
     pub fn limit_memory(&self, limit: MemoryLimit) {
         let _ = self.0.memory_limit.set(limit);
-        self.0.turns.events.send(Event::Tick);
+        self.0.turns.events.send(Event::Input(Input::Tick));
     }
 
     /// The level of the memory and its usage, if there is a limit.
@@ -88,7 +89,7 @@ impl Node {
     /// first link opens.
     pub(crate) fn expect_peers(&self, peers: usize) {
         self.0.readiness.expected_peers.store(peers, Ordering::Relaxed);
-        self.0.turns.events.send(Event::Joining { peers });
+        self.0.turns.events.send(Event::Input(Input::Joining { peers }));
     }
 
     /// Whether the node has met the peers that it expects.
@@ -113,7 +114,7 @@ impl Node {
         // Not left to the node thread: a standalone node must be ready before its first request.
         self.0.readiness.caught_up.store(true, Ordering::Relaxed);
         // An error means that the node thread has ended, and then nothing becomes ready any more.
-        self.0.turns.events.send(Event::Alone);
+        self.0.turns.events.send(Event::Input(Input::Alone));
     }
 
     /// Reports "not ready" from now on, so that load balancers send new requests to other nodes.

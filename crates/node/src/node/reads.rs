@@ -8,8 +8,8 @@ use likewise_replica::shards::Shard;
 use likewise_state::id::PostId;
 use likewise_state::state::State;
 
-use super::Node;
-use super::shards::{Asked, ReadError};
+use super::shards::Asked;
+use super::{Node, RequestError};
 
 /// Long reads at the same time. Any more wait.
 pub(super) const LONG_READS_MAX: usize = 4;
@@ -27,7 +27,7 @@ impl<A> ShortAnswer<A> {
     ///
     /// # Errors
     /// If the shard does not answer.
-    pub async fn receive(self) -> Result<A, ReadError> {
+    pub async fn receive(self) -> Result<A, RequestError> {
         match self {
             Self::Here(answer) => Ok(answer),
             Self::Asked(asked) => asked.receive().await,
@@ -52,7 +52,7 @@ impl Node {
     ///
     /// # Errors
     /// If the shard that holds the post does not answer.
-    pub async fn read<Q: PostQuery>(&self, query: &Q) -> Result<Q::Answer, ReadError> {
+    pub async fn read<Q: PostQuery>(&self, query: &Q) -> Result<Q::Answer, RequestError> {
         self.read_at(self.shard_of(query.post()), query).await
     }
 
@@ -60,7 +60,11 @@ impl Node {
     ///
     /// # Errors
     /// If the shard does not answer.
-    pub async fn read_at<Q: Query>(&self, shard: Shard, query: &Q) -> Result<Q::Answer, ReadError> {
+    pub async fn read_at<Q: Query>(
+        &self,
+        shard: Shard,
+        query: &Q,
+    ) -> Result<Q::Answer, RequestError> {
         match self.own_shard() {
             Some(own) if own.shard != shard => self.send_query(own, shard, query).receive().await,
             _ => Ok(self.read_here(query).await),
@@ -77,7 +81,7 @@ impl Node {
     ///
     /// # Errors
     /// If any shard does not answer: a part of the posts would look like all.
-    pub async fn read_all<Q: GlobalQuery>(&self, query: &Q) -> Result<Q::Answer, ReadError> {
+    pub async fn read_all<Q: GlobalQuery>(&self, query: &Q) -> Result<Q::Answer, RequestError> {
         let Some(own) = self.own_shard() else { return Ok(self.read_here(query).await) };
         let others = own.list.all().filter(|&shard| shard != own.shard);
         let sent: Vec<_> = others.map(|shard| self.send_query(own, shard, query)).collect();
@@ -92,7 +96,7 @@ impl Node {
     ///
     /// # Errors
     /// If a shard that holds some of the posts does not answer.
-    pub async fn read_feed(&self, feed: &Feed<'_>) -> Result<Vec<FeedItem>, ReadError> {
+    pub async fn read_feed(&self, feed: &Feed<'_>) -> Result<Vec<FeedItem>, RequestError> {
         let Some(own) = self.own_shard() else { return Ok(self.read_here(feed).await) };
         let mut by_shard: BTreeMap<Shard, Vec<usize>> = BTreeMap::new();
         for (number, &post) in feed.posts.iter().enumerate() {

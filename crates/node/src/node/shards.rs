@@ -1,50 +1,20 @@
-//! Requests that concern other shards: the node asks the replica, which [forwards](likewise_replica::forwarding) them.
+//! Reads that concern other shards: the node asks the replica, which [forwards](likewise_replica::forwarding) them.
 
 use likewise_replica::forwarding::Question;
-use likewise_replica::output::Answer;
+use likewise_replica::input::Input;
 use likewise_replica::query::streams::NextRound;
 use likewise_replica::query::{self, Query, QueryError};
 use likewise_replica::shards::{OwnShard, Shard};
-use likewise_replica::write::division::{self, Division, Joined};
-use likewise_replica::write::{Outcome, Refusal, RequestId, Writes};
-use tokio::sync::oneshot;
+use likewise_replica::write::RequestId;
 
-use super::{Event, Node, WriteError};
-
-/// Why another shard did not answer a read.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum ReadError {
-    /// No node of it can be reached, or none is ready.
-    #[error("no node of shard {shard:?} can be reached; retry in a moment, and see /v1/cluster")]
-    Unreachable {
-        /// The name of the shard.
-        shard: String,
-    },
-    /// Its nodes are of an older release, or the answer is too long.
-    #[error(
-        "shard {shard:?} can't answer this request, because its nodes run an older release or the answer is too long; \
-         update all nodes, or ask for less"
-    )]
-    Unanswerable {
-        /// The name of the shard.
-        shard: String,
-    },
-    /// Too much waits there, or this node is shutting down.
-    #[error("shard {shard:?} is overloaded, or this node is shutting down; retry in a moment")]
-    Overloaded {
-        /// The name of the shard.
-        shard: String,
-    },
-}
-
-/// An answer that is still to come.
-type Pending = Result<oneshot::Receiver<Answer>, WriteError>;
+use super::requests::Pending;
+use super::{Event, Node, RequestError};
 
 /// The answer to a query that was sent to another shard.
 #[must_use]
 pub struct Asked<A> {
     shard: String,
-    pending: Pending,
+    pending: Result<Pending<Vec<u8>>, RequestError>,
     decode: fn(&[u8]) -> Result<A, QueryError>,
 }
 
@@ -53,20 +23,10 @@ impl<A> Asked<A> {
     ///
     /// # Errors
     /// If the shard does not answer.
-    pub async fn receive(self) -> Result<A, ReadError> {
+    pub async fn receive(self) -> Result<A, RequestError> {
         let Self { shard, pending, decode } = self;
-        let answer = match pending {
-            Ok(answer) => answer.await.ok(),
-            Err(_) => None,
-        };
-        match answer {
-            Some(Answer::Read(bytes)) => {
-                decode(&bytes).map_err(|_| ReadError::Unanswerable { shard })
-            }
-            Some(Answer::Unanswerable) => Err(ReadError::Unanswerable { shard }),
-            Some(Answer::Unreachable) => Err(ReadError::Unreachable { shard }),
-            _ => Err(ReadError::Overloaded { shard }),
-        }
+        let answer = pending?.await.map_err(|_| RequestError::ShuttingDown)??;
+        decode(&answer).map_err(|_| RequestError::Unanswerable(shard))
     }
 }
 
@@ -94,52 +54,13 @@ impl Node {
         shard: Shard,
         question: Question,
     ) -> Asked<Q::Answer> {
-        let pending = self.submit(|reply| Event::Ask { shard, question, reply });
+        let enqueued = self.enqueue(|reply| Event::Ask { shard, question, reply });
+        let pending = enqueued.map(|(queued, pending)| {
+            queued.run_turns();
+            pending
+        });
         let shard = own.list.name(shard).to_owned();
         Asked { shard, pending, decode: query::decode_answer::<Q> }
-    }
-
-    /// Writes to the shards that hold the posts. A shard that does not answer fails only the writes for its posts, unless
-    /// the request has no others.
-    pub(super) async fn write_to_shards(
-        &self,
-        own: &OwnShard,
-        writes: Writes,
-    ) -> Result<Vec<Outcome>, WriteError> {
-        let (mut parts, division) = Division::new(writes, self.state(), &own.list);
-        if parts.len() == 1 && parts[0].0 == own.shard {
-            let (_, writes) = parts.remove(0);
-            return self.write_here(writes).await;
-        }
-        let only = (parts.len() == 1).then(|| parts[0].0);
-        // All parts enter their queues before this waits for any: a later request of the same client can't overtake one.
-        let submit = |(shard, writes): (Shard, Writes)| {
-            if shard == own.shard {
-                return self.submit(|reply| self.write_event(writes, reply));
-            }
-            let question = Question::write(&writes);
-            self.submit(|reply| Event::Ask { shard, question, reply })
-        };
-        let submitted: Vec<Pending> = parts.into_iter().map(submit).collect();
-        let mut outcomes = Vec::with_capacity(submitted.len());
-        for part in submitted {
-            outcomes.push(match part {
-                Ok(answer) => answer.await.map_or(Err(Refusal::OutcomeUnknown), division::outcomes),
-                Err(WriteError::Overloaded) => Err(Refusal::ShardOverloaded),
-                Err(_) => Err(Refusal::OutcomeUnknown),
-            });
-        }
-        if let (Some(shard), [Err(refusal)]) = (only, &*outcomes) {
-            return Err(error(*refusal, own.list.name(shard)));
-        }
-        let Joined { mut outcomes, floors } = division.join(outcomes);
-        if !floors.is_empty() {
-            let raised = Box::pin(self.write_to_shards(own, floors)).await?;
-            if let Some(&refusal) = raised.iter().find_map(|outcome| outcome.as_ref().err()) {
-                outcomes.fill(Err(refusal));
-            }
-        }
-        Ok(outcomes)
     }
 
     /// Answers a long query of another shard: on a blocking thread, unless it waits for events.
@@ -152,21 +73,10 @@ impl Node {
                 let answer = node.scan(move |state| query::answer(&query, state, true)).await;
                 answer.ok().flatten().expect("the replica has read the query before")
             };
-            node.0.turns.events.send(Event::Read { request, answer });
+            node.0.turns.events.send(Event::Input(Input::Read { request, answer }));
         };
         // Only nodes with links get such queries, and links are tasks.
         let runtime = self.0.runtime.as_ref().expect("a node with links has a runtime");
         runtime.spawn(read);
-    }
-}
-
-/// Why a request to one other shard has failed.
-fn error(refusal: Refusal, shard: &str) -> WriteError {
-    let shard = shard.to_owned();
-    match refusal {
-        Refusal::ShardUnreachable => WriteError::ShardUnreachable { shard },
-        Refusal::ShardOverloaded => WriteError::Overloaded,
-        Refusal::ShardReadOnly => WriteError::ShardReadOnly { shard },
-        _ => WriteError::OutcomeUnknown { shard },
     }
 }

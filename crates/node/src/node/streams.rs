@@ -16,8 +16,7 @@ use likewise_replica::shards::{OwnShard, Shard};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
-use super::Node;
-use super::shards::ReadError;
+use super::{Node, RequestError};
 
 /// Rounds that one other shard is asked for at the same time. Further streams wait, and other reads are not affected.
 const ROUNDS_MAX: usize = FORWARDED_MAX / 2;
@@ -65,12 +64,12 @@ impl Node {
         own: &OwnShard,
         shard: Shard,
         query: &NextRound<'_>,
-    ) -> impl Future<Output = Result<Round, ReadError>> + Send + use<> {
+    ) -> impl Future<Output = Result<Round, RequestError>> + Send + use<> {
         let (node, own) = (self.clone(), own.clone());
         let here = (shard == own.shard).then(|| query::encode(query));
         let question = Question::read(query);
         async move {
-            let unreachable = || ReadError::Unreachable { shard: own.list.name(shard).to_owned() };
+            let unreachable = || RequestError::ShardUnreachable(own.list.name(shard).to_owned());
             let round = match here {
                 Some(query) => node.write_round(query).await,
                 None => {
@@ -87,7 +86,7 @@ impl Node {
         own: OwnShard,
         shard: Shard,
         question: Question,
-    ) -> Result<Option<Round>, ReadError> {
+    ) -> Result<Option<Round>, RequestError> {
         let permits = self.0.streams.permits[usize::from(shard.0)].clone();
         let permit = permits.acquire_owned().await.expect("it is never closed");
         let node = self.clone();

@@ -23,7 +23,7 @@ const TURN_EVENTS_MAX: usize = 4_096;
 /// The turns that a client's thread runs in a row before the node thread takes over. It has other clients to serve.
 const CLIENT_TURNS_MAX: usize = 4;
 
-/// One client out of this many waits for others, although there were none for the last turn.
+/// One client out of this many waits for more clients even if the last turn had a single event, to notice a rising load.
 const CLIENTS_PER_TRIAL: usize = 64;
 
 /// What runs in turns.
@@ -82,7 +82,7 @@ pub(crate) struct Turns<L: Loop> {
     has_events: AtomicBool,
     /// The events of the last turn.
     last_events: AtomicUsize,
-    /// Events of clients that did not wait for others, and one in [`CLIENTS_PER_TRIAL`] that did.
+    /// Counts clients for [`CLIENTS_PER_TRIAL`].
     sent: AtomicUsize,
 }
 
@@ -131,20 +131,18 @@ impl<L: Loop> Turns<L> {
         }
     }
 
-    /// Sends an event of a client. It is handled at the latest when the result is dropped, by this thread or by another
-    /// one that is running a turn. `None` if the loop is over.
-    pub(crate) fn send(&self, event: L::Event) -> Option<Help<'_, L>> {
+    /// Adds an event of a client to the queue. `None` if the loop is over.
+    pub(crate) fn send(&self, event: L::Event) -> Option<Queued<'_, L>> {
         if !self.is_shared {
-            return self.events.send(event).then_some(Help(self));
+            return self.events.send(event).then_some(Queued(self));
         }
         self.events.queue.send(event).ok()?;
         self.has_events.store(true, Ordering::Release);
-        Some(Help(self))
+        Some(Queued(self))
     }
 
-    /// Whether to give other clients of this thread the time to send events for the same turn: if they did so for the last
-    /// one, and now and then to find out.
-    pub(crate) fn may_have_company(&self) -> bool {
+    /// Whether a client should let the other clients of its thread add events before it runs a turn.
+    pub(crate) fn expects_more_clients(&self) -> bool {
         self.is_shared
             && (self.last_events.load(Ordering::Relaxed) > 1
                 || self.sent.fetch_add(1, Ordering::Relaxed).is_multiple_of(CLIENTS_PER_TRIAL))
@@ -152,7 +150,7 @@ impl<L: Loop> Turns<L> {
 
     /// Runs turns as long as there are events of clients, unless another thread is running one. That thread looks for
     /// events after its turn, so either it sees the one of this thread, or this thread gets the lock.
-    fn help(&self) {
+    fn run_for_clients(&self) {
         for _ in 0..CLIENT_TURNS_MAX {
             fence(Ordering::SeqCst);
             if !self.has_events.load(Ordering::Relaxed) {
@@ -184,13 +182,23 @@ impl<L: Loop> Turns<L> {
     }
 }
 
-/// Handles the events of clients when it is dropped, also if the client has disconnected.
-pub(crate) struct Help<'a, L: Loop>(&'a Turns<L>);
+/// An event of a client in the queue.
+#[must_use = "call `run_turns`"]
+pub(crate) struct Queued<'a, L: Loop>(&'a Turns<L>);
 
-impl<L: Loop> Drop for Help<'_, L> {
-    fn drop(&mut self) {
+impl<L: Loop> Queued<'_, L> {
+    /// Handles the event on this thread, unless another thread is running turns or only the node thread may.
+    pub(crate) fn run_turns(self) {
         if self.0.is_shared {
-            self.0.help();
+            self.0.run_for_clients();
         }
+        std::mem::forget(self);
+    }
+}
+
+/// A client that disconnects before `run_turns` leaves its event to the node thread.
+impl<L: Loop> Drop for Queued<'_, L> {
+    fn drop(&mut self) {
+        self.0.events.thread.unpark();
     }
 }

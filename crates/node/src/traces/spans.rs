@@ -150,14 +150,14 @@ impl ChildSpan {
         }
     }
 
-    /// Sets the number of rounds that the quorum request took.
-    pub(crate) fn rounds(&mut self, rounds: u32) {
-        self.0.set_attribute(KeyValue::new(ROUNDS, i64::from(rounds)));
-    }
-
-    /// Marks the span as failed.
-    pub(crate) fn failed(&mut self) {
-        self.0.set_status(Status::error(""));
+    /// Ends the span of a request that has failed, or has asked the voters so many times.
+    pub(crate) fn end<E>(mut self, rounds: Result<u32, E>) {
+        match rounds {
+            Ok(0) => {}
+            Ok(rounds) => self.0.set_attribute(KeyValue::new(ROUNDS, i64::from(rounds))),
+            Err(_) => self.0.set_status(Status::error("")),
+        }
+        self.0.end();
     }
 }
 

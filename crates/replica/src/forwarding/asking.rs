@@ -1,24 +1,27 @@
 //! The questions of this node's clients to other shards, and the nodes there that get them.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 use std::time::Duration;
 
 use likewise_state::mistake;
 use likewise_state::sketch::salted;
 
 use super::{Question, Reply, ShardStatus};
+use crate::error::RequestError;
 use crate::limits::{
     FORWARDED_MESSAGE_BYTES, FORWARDED_WRITE_TIMEOUT, NOT_READY_TIME, NOT_WRITABLE_TIME,
 };
 use crate::member::{LinkId, NodeId};
 use crate::message::{Message, Numbered};
 use crate::output::Answer;
-use crate::shards::Shard;
+use crate::shards::{Shard, Shards};
 use crate::write::RequestId;
 
 /// The asking side.
 pub(crate) struct Asking {
     me: NodeId,
+    list: Arc<Shards>,
     /// The most open questions to one shard.
     open_max: usize,
     /// The links that this node has opened to nodes of other shards.
@@ -33,7 +36,7 @@ pub(crate) struct Asking {
     by_shard: BTreeMap<Shard, ShardStatus>,
     /// How many questions there ever were.
     asked: u64,
-    answers: VecDeque<(RequestId, Answer)>,
+    answers: VecDeque<(RequestId, usize, Answer)>,
 }
 
 /// A link to a node of another shard.
@@ -62,6 +65,7 @@ impl Route {
 /// A question without an answer.
 struct Open {
     request: RequestId,
+    part: usize,
     shard: Shard,
     question: Question,
     link: LinkId,
@@ -71,10 +75,21 @@ struct Open {
     since: Duration,
 }
 
+/// Why a question has no answer.
+#[derive(Clone, Copy)]
+enum Failure {
+    Unreachable,
+    Unanswerable,
+    Overloaded,
+    OutcomeUnknown,
+    ReadOnly,
+}
+
 impl Asking {
-    pub(crate) fn new(me: NodeId, open_max: usize) -> Self {
+    pub(crate) fn new(me: NodeId, list: Arc<Shards>, open_max: usize) -> Self {
         Self {
             me,
+            list,
             open_max,
             routes: BTreeMap::new(),
             chosen: BTreeMap::new(),
@@ -115,7 +130,7 @@ impl Asking {
         let open = self.open.get_mut(&number).expect("only open questions are asked again");
         open.may_be_done |= open.is_sent && open.question.is_write();
         match open.may_be_done && !open.question.is_repeatable {
-            true => self.finish(number, Answer::OutcomeUnknown, now),
+            true => self.fail(number, Failure::OutcomeUnknown),
             false => self.route(number, now),
         }
     }
@@ -144,21 +159,18 @@ impl Asking {
     pub(crate) fn ask(
         &mut self,
         request: RequestId,
+        part: usize,
         shard: Shard,
         question: Question,
         now: Duration,
     ) {
         let status = self.by_shard.entry(shard).or_default();
-        if !question.is_of_stream() {
-            if status.waiting >= self.open_max {
-                status.overloaded += 1;
-                return self.answers.push_back((request, Answer::Overloaded));
-            }
-            status.waiting += 1;
-        }
+        let is_overloaded = !question.is_of_stream() && status.waiting >= self.open_max;
+        status.waiting += usize::from(!question.is_of_stream());
         self.asked += 1;
         let open = Open {
             request,
+            part,
             shard,
             question,
             link: LinkId(0),
@@ -167,6 +179,9 @@ impl Asking {
             since: now,
         };
         self.open.insert(self.asked, open);
+        if is_overloaded {
+            return self.fail(self.asked, Failure::Overloaded);
+        }
         self.route(self.asked, now);
     }
 
@@ -176,10 +191,10 @@ impl Asking {
         let is_write = question.is_write();
         let link = match self.choose(shard, is_write, since, now) {
             Ok(link) => link,
-            Err(Answer::Unreachable) if may_be_done => {
-                return self.finish(number, Answer::OutcomeUnknown, now);
+            Err(Failure::Unreachable) if may_be_done => {
+                return self.fail(number, Failure::OutcomeUnknown);
             }
-            Err(answer) => return self.finish(number, answer, now),
+            Err(failure) => return self.fail(number, failure),
         };
         let open = self.open.get_mut(&number).expect("it was just looked up");
         (open.link, open.is_sent) = (link, false);
@@ -196,19 +211,19 @@ impl Asking {
         is_write: bool,
         since: Duration,
         now: Duration,
-    ) -> Result<LinkId, Answer> {
+    ) -> Result<LinkId, Failure> {
         let chosen = self.chosen.get(&shard).copied();
         mistake!("a node asks another one each time" => let chosen = None);
-        let link = chosen.or_else(|| self.best(shard, now)).ok_or(Answer::Unreachable)?;
+        let link = chosen.or_else(|| self.best(shard, now)).ok_or(Failure::Unreachable)?;
         let route = &self.routes[&link];
         // A refusal from before the question may be outdated: a rolling update stops a node as soon as the previous one is
         // ready. If the best node has refused since then, all of them have.
         if route.recent_refusal(now).is_some_and(|at| at >= since) {
-            return Err(Answer::Unreachable);
+            return Err(Failure::Unreachable);
         }
         self.chosen.insert(shard, link);
         match is_write && !route.can_write(now) {
-            true => Err(Answer::Unavailable),
+            true => Err(Failure::ReadOnly),
             false => Ok(link),
         }
     }
@@ -234,10 +249,15 @@ impl Asking {
                 // The node was too slow, and the question has gone to another one.
                 return *number <= self.asked;
             };
+            let is_write = open.question.is_write();
             match Reply::decode(reply) {
-                Some(Reply::Read(answer)) => self.finish(*number, Answer::Read(answer), now),
-                Some(Reply::Written(outcomes)) => self.finish(*number, Answer::Done(outcomes), now),
-                Some(Reply::Overloaded) => self.finish(*number, Answer::Overloaded, now),
+                Some(Reply::Read(answer)) if !is_write => {
+                    self.finish(*number, Answer::Query(Ok(answer)), now)
+                }
+                Some(Reply::Written(outcomes)) if is_write => {
+                    self.finish(*number, Answer::written(outcomes), now)
+                }
+                Some(Reply::Overloaded) => self.fail(*number, Failure::Overloaded),
                 Some(Reply::NotReady) => {
                     self.avoid(link, now);
                     self.route(*number, now);
@@ -247,11 +267,10 @@ impl Asking {
                     self.ask_again(*number, now);
                 }
                 // A later release has other replies. The links must live through an update.
-                None if open.question.is_write() => {
-                    self.finish(*number, Answer::OutcomeUnknown, now);
-                }
-                Some(Reply::Unanswerable) | None => {
-                    self.finish(*number, Answer::Unanswerable, now);
+                Some(Reply::Read(_) | Reply::Written(_) | Reply::Unanswerable) | None => {
+                    let why =
+                        if is_write { Failure::OutcomeUnknown } else { Failure::Unanswerable };
+                    self.fail(*number, why);
                 }
             }
             true
@@ -277,27 +296,38 @@ impl Asking {
     fn finish(&mut self, number: u64, answer: Answer, now: Duration) {
         let Some(open) = self.open.remove(&number) else { return };
         if !open.question.is_of_stream() {
-            self.count(&open, &answer, now);
+            let status = self.by_shard.entry(open.shard).or_default();
+            status.waiting -= 1;
+            status.answered += 1;
+            status.answer_time += now.saturating_sub(open.since);
         }
-        self.answers.push_back((open.request, answer));
+        self.answers.push_back((open.request, open.part, answer));
     }
 
-    fn count(&mut self, open: &Open, answer: &Answer, now: Duration) {
-        let status = self.by_shard.get_mut(&open.shard).expect("it has an open question");
-        status.waiting -= 1;
-        match answer {
-            Answer::Unreachable | Answer::Unanswerable => status.unreachable += 1,
-            Answer::Overloaded => status.overloaded += 1,
-            Answer::OutcomeUnknown | Answer::Unavailable => status.outcome_unknown += 1,
-            _ => {
-                status.answered += 1;
-                status.answer_time += now.saturating_sub(open.since);
+    fn fail(&mut self, number: u64, failure: Failure) {
+        let Some(open) = self.open.remove(&number) else { return };
+        let status = self.by_shard.entry(open.shard).or_default();
+        let name = self.list.name(open.shard).to_owned();
+        let (error, count) = match failure {
+            Failure::Unreachable => (RequestError::ShardUnreachable(name), &mut status.unreachable),
+            Failure::Unanswerable => (RequestError::Unanswerable(name), &mut status.unreachable),
+            Failure::Overloaded => (RequestError::ShardOverloaded(name), &mut status.overloaded),
+            Failure::OutcomeUnknown => {
+                (RequestError::OutcomeUnknown(name), &mut status.outcome_unknown)
             }
+            Failure::ReadOnly => (RequestError::ShardReadOnly(name), &mut status.outcome_unknown),
+        };
+        if !open.question.is_of_stream() {
+            status.waiting -= 1;
+            *count += 1;
         }
+        let is_write = open.question.is_write();
+        let answer = if is_write { Answer::Write(Err(error)) } else { Answer::Query(Err(error)) };
+        self.answers.push_back((open.request, open.part, answer));
     }
 
-    /// The next answer to a client.
-    pub(crate) fn poll_answer(&mut self) -> Option<(RequestId, Answer)> {
+    /// The next answer, with its request and the number of the part.
+    pub(crate) fn poll_answer(&mut self) -> Option<(RequestId, usize, Answer)> {
         self.answers.pop_front()
     }
 

@@ -6,7 +6,7 @@ use super::Reply;
 use crate::limits::{FORWARDED_ANSWER_BYTES_MAX, FORWARDED_MESSAGE_BYTES};
 use crate::member::LinkId;
 use crate::message::{Message, Numbered};
-use crate::output::{Answer, Output};
+use crate::output::Output;
 use crate::write::RequestId;
 
 /// This bit marks the requests that come from another shard. Those of this node's clients never set it.
@@ -45,15 +45,9 @@ impl Serving {
     }
 
     /// A request has its answer.
-    pub(crate) fn answered(&mut self, request: RequestId, answer: Answer) {
+    pub(crate) fn answered(&mut self, request: RequestId, reply: Reply) {
         let Some((link, number)) = self.open.remove(&request) else { return };
         *self.open_by_link.entry(link).or_insert(1) -= 1;
-        let reply = match answer {
-            Answer::Done(outcomes) => Reply::Written(outcomes),
-            Answer::Read(answer) => Reply::Read(answer),
-            Answer::Overloaded => Reply::Overloaded,
-            _ => Reply::Unavailable,
-        };
         self.reply(link, number, reply);
     }
 

@@ -24,7 +24,6 @@ use crate::limits::{
     ROUND_DELAY, ROUND_ENTRIES_FIRST, ROUND_ENTRIES_MAX, ROUND_GRACE, ROUND_USERS_MAX, ROUNDS_MAX,
     ROUNDS_WITHOUT_DELAY, VOTER_RETRY_INTERVAL,
 };
-use crate::output::Answer;
 use crate::quorum::Quorum;
 use crate::quorum::exchange::RemoteVoter;
 use crate::quorum::identities::VoterIdentity;
@@ -304,7 +303,7 @@ impl Quorum {
         let target = action.map(|action| agreed.length.target(action));
         match (target, user) {
             (Some(None), _) => {
-                self.finish(request, Answer::Refused(Refusal::Frozen), replication);
+                self.finish(request, Err(Refusal::Frozen.into()), replication);
             }
             (Some(Some(length)), Some(user)) if length != agreed.length => {
                 let post = post.clone();
@@ -312,7 +311,7 @@ impl Quorum {
             }
             _ => {
                 self.metrics.reads += 1;
-                self.finish(request, Answer::Agreed(agreed), replication);
+                self.finish(request, Ok(agreed), replication);
             }
         }
     }

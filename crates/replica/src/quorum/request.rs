@@ -1,5 +1,7 @@
 //! What a client may ask of the voters, and what it is told.
 
+use std::time::Duration;
+
 use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::id::{Kind, Like, PostId, UserId};
@@ -8,6 +10,16 @@ use likewise_state::listing::Listing;
 use likewise_state::value::Time;
 
 use crate::trace::TraceContext;
+
+/// Where writes must be durable before their client is answered.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Consistency {
+    /// On one node that holds the post.
+    #[default]
+    Local,
+    /// On a majority of the voters, which get this much time. Only for a single like, unlike or change of a floor.
+    Majority(Level, Duration),
+}
 
 /// How much an answer promises.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,16 +81,19 @@ pub(crate) enum OperationKind {
 
 impl Operation {
     /// Likes or unlikes. With `seen` it takes one round trip to a majority.
-    #[must_use]
-    pub fn write(level: Level, like: Like<'_>, action: Action, seen: Option<CausalLength>) -> Self {
+    pub(crate) fn write(
+        level: Level,
+        like: Like<'_>,
+        action: Action,
+        seen: Option<CausalLength>,
+    ) -> Self {
         let user = like.user.as_str().to_owned();
         let post = PostKey::new(like.post, like.kind);
         Self::new(level, post, OperationKind::Write { user, action, seen })
     }
 
     /// Makes sure that a majority has these entries, which are about a post or a user that was cleared or deleted here.
-    #[must_use]
-    pub fn confirm(entries: Delta) -> Self {
+    pub(crate) fn confirm(entries: Delta) -> Self {
         let post = PostKey::new(PostId::ALL, Kind::LIKE);
         Self::new(Level::Linearizable, post, OperationKind::Confirm(entries))
     }
@@ -116,13 +131,6 @@ impl Operation {
     #[must_use]
     pub const fn level(&self) -> Level {
         self.level
-    }
-
-    /// The same, asked for at this time: that of a like that it writes.
-    #[must_use]
-    pub const fn made_at(mut self, now: Option<Time>) -> Self {
-        self.now = now;
-        self
     }
 
     /// The same, as part of a trace.

@@ -8,6 +8,7 @@ use likewise_state::length::{Action, CausalLength};
 use likewise_state::mistake;
 use likewise_state::value::{Time, Value};
 
+use crate::error::RequestError;
 use crate::limits::{OPERATIONS_CHECK_INTERVAL, OPERATIONS_MAX, VOTER_RETRY_INTERVAL};
 use crate::member::LinkId;
 use crate::memory::Memory;
@@ -80,7 +81,7 @@ impl Quorum {
         replication: &mut Replication,
     ) {
         if self.operations.len() >= OPERATIONS_MAX {
-            return replication.answer(request, Answer::Overloaded);
+            return replication.answer(request, Answer::Quorum(Err(RequestError::Overloaded)));
         }
         let deadline = replication.now() + timeout;
         self.next_check = self.next_check.min(deadline);
@@ -94,7 +95,7 @@ impl Quorum {
         if let OperationKind::Write { user, action: Action::Like, .. } = &kind
             && let Some(deleted) = replication.state.floors_of(post.like(user)).deleted()
         {
-            return self.finish(request, Answer::Refused(deleted.into()), replication);
+            return self.finish(request, Err(RequestError::Refused(deleted.into())), replication);
         }
         let reader = match kind {
             OperationKind::Write { user, action, seen: Some(seen) } => {
@@ -108,7 +109,7 @@ impl Quorum {
                         let target = Target { request, post, user, length, is_change: true };
                         self.write_or_wait(target, replication);
                     }
-                    Err(refusal) => self.finish(request, Answer::Refused(refusal), replication),
+                    Err(refusal) => self.finish(request, Err(refusal.into()), replication),
                 };
             }
             OperationKind::Write { user, action, seen: None } => {
@@ -149,10 +150,10 @@ impl Quorum {
         let held = replication.state.value(post.like(&user));
         let memory = replication.peers.memory;
         if memory >= Memory::Critical || is_change && memory.admit(held, length.into()).is_err() {
-            return self.finish(request, Answer::Refused(Refusal::MemoryFull), replication);
+            return self.finish(request, Err(Refusal::MemoryFull.into()), replication);
         }
         if !replication.takes_entries() {
-            return self.finish(request, Answer::Unavailable, replication);
+            return self.finish(request, Err(RequestError::ReadOnly(None)), replication);
         }
         let mut entries = Delta::default();
         // An unlike of what no one ever liked changes nothing: there is no entry to write.
@@ -280,7 +281,7 @@ impl Quorum {
         if write.replies.len() >= majority {
             self.writes.remove(&id);
             self.metrics.writes += 1;
-            self.finish(request, Answer::Agreed(Agreed::on_length(length)), replication);
+            self.finish(request, Ok(Agreed::on_length(length)), replication);
         }
     }
 
@@ -288,14 +289,12 @@ impl Quorum {
     pub(super) fn finish(
         &mut self,
         request: RequestId,
-        mut answer: Answer,
+        result: Result<Agreed, RequestError>,
         replication: &mut Replication,
     ) {
         let Some(pending) = self.operations.remove(&request) else { return };
-        if let Answer::Agreed(agreed) = &mut answer {
-            agreed.rounds = pending.rounds;
-        }
-        replication.answer(request, answer);
+        let result = result.map(|agreed| Agreed { rounds: pending.rounds, ..agreed });
+        replication.answer(request, Answer::Quorum(result));
     }
 
     /// Gives up operations that have timed out, and retries those that no reply has come for.
@@ -353,6 +352,6 @@ impl Quorum {
         let voters = self.reply_statuses(&replied, replication);
         let majority = self.voters.majority();
         let why = NoMajority { majority, voters, may_take_effect, is_contended };
-        self.finish(request, Answer::NoMajority(why), replication);
+        self.finish(request, Err(RequestError::NoMajority(why)), replication);
     }
 }

@@ -10,45 +10,37 @@ use crate::forwarding::serving::Serving;
 use crate::forwarding::{Question, Received, Reply, ShardStatus};
 use crate::member::{Direction, LinkId, NodeId, Peer};
 use crate::message::{Message, Numbered};
-use crate::output::{Answer, Output};
+use crate::output::Output;
 use crate::query::{self, QueryError};
 use crate::replica::Replica;
-use crate::shards::Shard;
+use crate::shards::{OwnShard, Shard};
 use crate::write::RequestId;
 
 /// Both sides of forwarding.
 pub(super) struct Forwarding {
     pub(super) asking: Asking,
     pub(super) serving: Serving,
-    /// Always [`Replica::serve`]. Only [`Self::new`] names it, so a program without shards does not link the code of all
-    /// queries. That code would add about 90 kB to the page of the lab.
-    serve: fn(&mut Replica, LinkId, &Numbered) -> bool,
+    pub(super) own: OwnShard,
 }
 
 impl Forwarding {
-    pub(super) fn new(me: NodeId, open_max: usize) -> Self {
-        Self {
-            asking: Asking::new(me, open_max),
-            serving: Serving::default(),
-            serve: Replica::serve,
-        }
+    pub(super) fn new(me: NodeId, own: OwnShard, open_max: usize) -> Self {
+        let asking = Asking::new(me, own.list.clone(), open_max);
+        Self { asking, serving: Serving::default(), own }
     }
 }
 
 impl Replica {
-    /// A client wants something of another shard.
-    pub(super) fn ask(&mut self, request: RequestId, shard: Shard, question: Question) {
-        let now = self.replication.now();
-        match &mut self.forwarding {
-            Some(forwarding) => forwarding.asking.ask(request, shard, question, now),
-            None => self.replication.answer(request, Answer::Unreachable),
-        }
+    /// Sends a request of a client, or a part of one, to another shard.
+    pub(super) fn ask(&mut self, request: RequestId, part: usize, to: Shard, question: Question) {
+        let forwarding = self.forwarding.as_mut().expect("there are other shards");
+        forwarding.asking.ask(request, part, to, question, self.replication.now());
     }
 
-    /// A request of another shard has its answer.
-    pub(super) fn forwarded(&mut self, request: RequestId, answer: Answer) {
+    /// A request of another shard has its reply.
+    pub(super) fn forwarded(&mut self, request: RequestId, reply: Reply) {
         if let Some(forwarding) = &mut self.forwarding {
-            forwarding.serving.answered(request, answer);
+            forwarding.serving.answered(request, reply);
         }
     }
 
@@ -61,9 +53,8 @@ impl Replica {
     }
 
     pub(super) fn link_to_shard_opened(&mut self, link: LinkId, peer: &Peer, direction: Direction) {
-        let is_other = peer.shard != self.replication.peers.shard;
         if let Some(forwarding) = &mut self.forwarding
-            && is_other
+            && peer.shard != forwarding.own.shard
             && direction == Direction::Outgoing
         {
             forwarding.asking.opened(link, peer.node, peer.shard);
@@ -81,14 +72,12 @@ impl Replica {
     pub(super) fn shard_message(&mut self, link: LinkId, message: &Message) {
         let Some(known) = self.replication.peers.links.get(&link) else { return };
         let now = self.replication.now();
-        let is_expected = message.may_come_in(known.direction);
+        let is_expected = cfg!(feature = "shards") && message.may_come_in(known.direction);
         let is_valid = match (message, &mut self.forwarding) {
             (Message::Forwarded { replies }, Some(forwarding)) if is_expected => {
                 forwarding.asking.replied(link, replies, now)
             }
-            (Message::Forward { questions }, Some(forwarding)) if is_expected => {
-                (forwarding.serve)(self, link, questions)
-            }
+            (Message::Forward { questions }, Some(_)) if is_expected => self.serve(link, questions),
             _ => false,
         };
         if !is_valid {
@@ -132,33 +121,16 @@ impl Replica {
         })
     }
 
-    /// The next output where there are shards. `output` is that of the replication, if it has one.
-    pub(super) fn poll_forwarding(&mut self, mut output: Option<Output>) -> Option<Output> {
-        loop {
-            match output {
-                Some(Output::Answer { request, answer }) if Serving::is_forwarded(request) => {
-                    self.forwarded(request, answer);
-                }
-                Some(output) => return Some(output),
-                None => {
-                    let Forwarding { asking, serving, .. } = &mut **self.forwarding.as_mut()?;
-                    if let Some((request, answer)) = asking.poll_answer() {
-                        return Some(Output::Answer { request, answer });
-                    }
-                    if let Some(read) = serving.reads.pop_front() {
-                        return Some(read);
-                    }
-                    let Some((link, message)) =
-                        asking.poll_message().or_else(|| serving.poll_message())
-                    else {
-                        self.replication.commit.publish_pending(self.replication.peers.memory);
-                        return None;
-                    };
-                    self.replication.peers.send(link, &message);
-                }
-            }
-            output = self.replication.poll().or_else(|| self.next_batch());
+    /// The next long read for another shard, or message to one.
+    #[inline]
+    pub(super) fn poll_forwarding(&mut self) -> Option<Output> {
+        let Forwarding { asking, serving, .. } = &mut **self.forwarding.as_mut()?;
+        if let Some(read) = serving.reads.pop_front() {
+            return Some(read);
         }
+        let (link, message) = asking.poll_message().or_else(|| serving.poll_message())?;
+        self.replication.peers.send(link, &message);
+        self.replication.poll()
     }
 
     /// The node that gets the questions for a shard at present.

@@ -2,127 +2,138 @@
 //!
 //! Clearing or erasing a user raises a floor in every shard. A shard that knows higher versions raises its floor further,
 //! and repair later copies that floor to the others. It would then remove likes that the user has given since. So all
-//! shards raise their floors to the highest one before the client gets its response: see [`Joined::floors`].
+//! shards raise their floors to the highest one before the client gets its response, in a second round.
 
 use std::collections::BTreeMap;
 
-use likewise_state::floor::Floor;
-use likewise_state::id::UserId;
 use likewise_state::mistake;
 use likewise_state::state::State;
 
 use super::{Outcome, Refusal, Write, Writes, Written};
+use crate::error::RequestError;
+use crate::forwarding::Question;
 use crate::limits::FORWARDED_WRITES_BYTES;
-use crate::output::Answer;
-use crate::shards::{Shard, Shards};
+use crate::output::{Answer, Durable};
+use crate::shards::{OwnShard, Shard};
 
-/// How the writes of a request were divided.
+/// The number of the part for the shard of this node. The parts for other shards follow.
+pub(crate) const OWN_PART: usize = 0;
+
+/// A request whose writes are divided between shards.
 #[derive(Debug)]
-pub struct Division {
-    /// Which writes of the request each part has.
-    parts: Vec<Vec<usize>>,
-    /// The users whose floors the request changes, by the number of the write.
-    users: BTreeMap<usize, String>,
-    len: usize,
+pub(crate) struct Division {
+    /// The parts for other shards, until they are sent. Each has at most some [`FORWARDED_WRITES_BYTES`].
+    pub(crate) unsent: Vec<(Shard, Question)>,
+    /// Which writes of the request each part has, until the part is answered.
+    open: BTreeMap<usize, Vec<usize>>,
+    /// The outcomes of each write so far, one from each shard that the write concerns.
+    outcomes: Vec<Vec<Outcome>>,
+    /// The request, if it can need a second round.
+    with_floors: Option<Writes>,
+    /// In the second round, the outcomes of the first.
+    pub(crate) first_round: Option<Vec<Outcome>>,
 }
 
-/// The outcomes of a divided request.
-#[derive(Debug, PartialEq, Eq)]
-pub struct Joined {
-    /// The outcome of each write, in order.
-    pub outcomes: Vec<Outcome>,
-    /// Floors of users that differ between shards. These writes raise them to the highest one, and must be done before
-    /// the client is answered.
-    pub floors: Writes,
+/// What follows when all parts are answered.
+pub(crate) enum Joined {
+    Answer(Answer),
+    /// The client gets the outcomes when these floors are written.
+    SecondRound(Writes, Vec<Outcome>),
 }
 
 impl Division {
-    /// Divides writes. Returns the parts with their shards, each at most some [`FORWARDED_WRITES_BYTES`]. `state` only
-    /// tells the slots of posts.
-    #[must_use]
-    pub fn new(writes: Writes, state: &State, shards: &Shards) -> (Vec<(Shard, Writes)>, Self) {
-        let len = writes.len();
-        let mut division = Self { parts: Vec::new(), users: BTreeMap::new(), len };
-        let mut parts: Vec<(Shard, Writes)> = Vec::new();
-        let mut current: BTreeMap<Shard, usize> = BTreeMap::new();
-        let mut push = |shard, number, write| {
-            let part = current.get(&shard).copied();
-            let part = part.filter(|&part| parts[part].1.bytes() < FORWARDED_WRITES_BYTES);
-            let part = part.unwrap_or_else(|| {
-                parts.push((
-                    shard,
-                    Writes { now: writes.now, trace: writes.trace, ..Writes::default() },
-                ));
-                division.parts.push(Vec::new());
-                current.insert(shard, parts.len() - 1);
-                parts.len() - 1
-            });
-            parts[part].1.add(write);
-            division.parts[part].push(number);
-        };
-        for (number, write) in writes.iter().enumerate() {
-            if let Write::Floor(Floor::User(user), ..) = write {
-                division.users.insert(number, user.as_str().to_owned());
-            }
-            if let Some(post) = write.entry().post() {
-                push(shards.holder(state.slot(post)), number, write);
-            } else {
-                mistake!("the floor of a user stays in one shard" =>
-                    shards.all().take(1).for_each(|shard| push(shard, number, write)); continue);
-                shards.all().for_each(|shard| push(shard, number, write));
-            }
-        }
-        (parts, division)
-    }
-
-    /// Joins the outcomes of the parts, in their order. A part that failed as a whole has one refusal, and one with too few
-    /// outcomes has an unknown one.
-    ///
-    /// # Panics
-    /// If there are not as many outcomes as writes.
-    #[must_use]
-    pub fn join(self, parts: Vec<Result<Vec<Outcome>, Refusal>>) -> Joined {
-        assert!(parts.len() == self.parts.len(), "{} of {} parts", parts.len(), self.parts.len());
-        let mut outcomes: Vec<Vec<Outcome>> = vec![Vec::with_capacity(1); self.len];
-        for (numbers, part) in self.parts.iter().zip(parts) {
-            let part = match part {
-                Ok(part) if part.len() == numbers.len() => part,
-                Ok(_) => vec![Err(Refusal::OutcomeUnknown); numbers.len()],
-                Err(refusal) => vec![Err(refusal); numbers.len()],
+    /// Returns the writes for the shard of this node, and the rest. `None` if there is no rest. `state` only tells the
+    /// slots of posts.
+    pub(crate) fn new(writes: &Writes, state: &State, own: &OwnShard) -> Option<(Writes, Self)> {
+        let holders = |write: Write<'_>| {
+            let Some(post) = write.entry().post() else {
+                mistake!("the floor of a user stays in one shard" => return 0..1);
+                return 0..own.list.names().len() as u16;
             };
-            mistake!("outcomes come back in another order" => let part = part.into_iter().rev().collect());
-            numbers.iter().zip(part).for_each(|(&number, outcome)| outcomes[number].push(outcome));
+            let Shard(holder) = own.list.holder(state.slot(post));
+            holder..holder + 1
+        };
+        if writes.iter().all(|write| holders(write).eq([own.shard.0])) {
+            return None;
         }
-        let mut floors = Writes::default();
-        for (number, user) in &self.users {
-            mistake!("the floors of a user differ between shards" => continue);
-            let mut lengths = outcomes[*number].iter().flatten().map(|it| it.value.length());
-            let (first, highest) = (lengths.next(), outcomes[*number].iter().flatten());
-            let highest = highest.map(|written| written.value.length()).max();
-            if let Some(highest) = highest.filter(|_| lengths.any(|length| Some(length) != first)) {
-                let user = UserId::new(user).expect("it was one");
-                floors.push_entry(Floor::User(user), highest.into());
+        let new_part =
+            |shard| (shard, Writes { now: writes.now, trace: writes.trace, ..Writes::default() });
+        let mut parts = vec![new_part(own.shard)];
+        let mut filling = BTreeMap::from([(own.shard, OWN_PART)]);
+        let mut open: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
+        for (number, write) in writes.iter().enumerate() {
+            for shard in holders(write).map(Shard) {
+                let part = *filling.entry(shard).or_insert_with(|| {
+                    parts.push(new_part(shard));
+                    parts.len() - 1
+                });
+                parts[part].1.add(write);
+                open.entry(part).or_default().push(number);
+                if part != OWN_PART && parts[part].1.bytes() >= FORWARDED_WRITES_BYTES {
+                    filling.remove(&shard);
+                }
             }
         }
-        let outcomes = outcomes.into_iter().map(|of_shards| {
-            let joined = of_shards.into_iter().reduce(join);
-            joined.expect("each write is in a part")
-        });
-        Joined { outcomes: outcomes.collect(), floors }
+        let (_, here) = parts.remove(OWN_PART);
+        let unsent = parts.iter().map(|(shard, part)| (*shard, Question::write(part))).collect();
+        let outcomes = vec![Vec::new(); writes.len()];
+        let with_floors = writes.raises_floors.then(|| writes.clone());
+        Some((here, Self { unsent, open, outcomes, with_floors, first_round: None }))
     }
-}
 
-/// The outcomes of a part, from the answer to it.
-///
-/// # Errors
-/// Why none of its writes has an outcome of its own.
-pub fn outcomes(answer: Answer) -> Result<Vec<Outcome>, Refusal> {
-    match answer {
-        Answer::Done(outcomes) => Ok(outcomes),
-        Answer::Unreachable => Err(Refusal::ShardUnreachable),
-        Answer::Overloaded => Err(Refusal::ShardOverloaded),
-        Answer::Unavailable => Err(Refusal::ShardReadOnly),
-        _ => Err(Refusal::OutcomeUnknown),
+    /// Takes the answer to a part. `None` while other parts are open. A shard that fails takes only the writes for its
+    /// posts with it, unless the request has no others.
+    pub(crate) fn answered(
+        &mut self,
+        part: usize,
+        result: Result<Durable, RequestError>,
+    ) -> Option<Joined> {
+        let numbers = self.open.remove(&part).expect("each part is answered once");
+        let outcomes = match result {
+            Ok(Durable { outcomes, .. }) if outcomes.len() == numbers.len() => outcomes,
+            Ok(_) => vec![Err(Refusal::OutcomeUnknown); numbers.len()],
+            Err(error) if self.open.is_empty() && self.outcomes.iter().all(Vec::is_empty) => {
+                return Some(Joined::Answer(Answer::Write(Err(error))));
+            }
+            Err(error) => vec![Err(error.of_each_write()); numbers.len()],
+        };
+        mistake!("outcomes come back in another order" => let outcomes = outcomes.into_iter().rev().collect());
+        for (number, outcome) in numbers.into_iter().zip(outcomes) {
+            self.outcomes[number].push(outcome);
+        }
+        self.open.is_empty().then(|| self.join())
+    }
+
+    fn join(&mut self) -> Joined {
+        let floors = self.highest_floors();
+        let joined = self.outcomes.drain(..).map(|of_shards| of_shards.into_iter().reduce(join));
+        let outcomes: Vec<_> = joined.map(|it| it.expect("each write is in a part")).collect();
+        match self.first_round.take() {
+            None if floors.is_empty() => Joined::Answer(Answer::written(outcomes)),
+            None => Joined::SecondRound(floors, outcomes),
+            Some(mut first_round) => {
+                if let Some(refused) = outcomes.into_iter().find(Result::is_err) {
+                    first_round.fill(refused);
+                }
+                Joined::Answer(Answer::written(first_round))
+            }
+        }
+    }
+
+    /// Writes that raise each floor that differs between shards to its highest value.
+    fn highest_floors(&self) -> Writes {
+        let mut floors = Writes::default();
+        mistake!("the floors of a user differ between shards" => return floors);
+        let Some(writes) = &self.with_floors else { return floors };
+        for (write, outcomes) in writes.iter().zip(&self.outcomes) {
+            let lengths = || outcomes.iter().flatten().map(|written| written.value.length());
+            if let (Write::Floor(floor, ..), Some(highest)) = (write, lengths().max())
+                && lengths().any(|length| length < highest)
+            {
+                floors.push_entry(floor, highest.into());
+            }
+        }
+        floors
     }
 }
 

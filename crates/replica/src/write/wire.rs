@@ -26,6 +26,7 @@ use likewise_state::value::{Time, Value};
 use super::{Change, Write, Writes};
 use crate::condition::Condition;
 use crate::limits::WRITES_MAX;
+use crate::quorum::request::Consistency;
 use crate::trace::TraceContext;
 
 /// The bits from here on are one of the tags below.
@@ -60,7 +61,7 @@ impl Writes {
             return Err(reader.error(DecodeCause::NumberTooLarge));
         }
         let raises_floors = packed.iter().filter_map(Write::decode).any(Write::raises_floor);
-        Ok(Self { packed, now, trace, raises_floors })
+        Ok(Self { packed, now, trace, raises_floors, consistency: Consistency::Local })
     }
 }
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use likewise_replica::error::RequestError;
 use likewise_replica::input::Input;
 use likewise_replica::limits::Bounds;
 use likewise_replica::member::{Direction, LinkId, NodeId, Peer};
@@ -19,7 +20,7 @@ use likewise_replica::quorum::voters::Voters;
 use likewise_replica::replica::Replica;
 use likewise_replica::shards::Shard;
 use likewise_replica::trace::TraceContext;
-use likewise_replica::write::{RequestId, Writes};
+use likewise_replica::write::{Outcome, RequestId, Writes};
 use likewise_state::codec::Format;
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
@@ -31,6 +32,8 @@ const LATENCY: Duration = Duration::from_micros(300);
 
 /// The simulated time after which [`Cluster::run_until`] fails.
 const TIMEOUT: Duration = Duration::from_secs(60);
+
+pub(crate) type WriteResult = Result<Vec<Outcome>, RequestError>;
 
 pub(crate) struct Cluster {
     pub(crate) nodes: Vec<TestNode>,
@@ -188,23 +191,30 @@ impl Cluster {
         self.nodes[node].replica.voter_status() == Some(VoterStatus::Active)
     }
 
-    /// Submits a quorum request to a node, and returns its number.
+    /// Submits a read from the voters to a node, and returns its number.
     pub(crate) fn submit(&mut self, node: usize, operation: Operation) -> u64 {
-        self.nodes[node].requests += 1;
-        let request = self.nodes[node].requests;
         let timeout = Duration::from_secs(2);
-        self.handle(node, Input::Coordinate { request: RequestId(request), operation, timeout });
-        request
+        self.request(node, |request| Input::Coordinate { request, operation, timeout })
     }
 
-    /// Submits a quorum request, and waits for the response.
-    pub(crate) fn execute(&mut self, node: usize, operation: Operation) -> Result<Agreed, Answer> {
-        let request = self.submit(node, operation);
+    /// Reads from the voters.
+    pub(crate) fn execute(&mut self, node: usize, read: Operation) -> Result<Agreed, RequestError> {
+        let request = self.submit(node, read);
+        let Answer::Quorum(result) = self.answer(node, request) else { panic!("no read") };
+        result
+    }
+
+    /// Writes, and waits for the outcomes.
+    pub(crate) fn commit(&mut self, node: usize, writes: Writes) -> WriteResult {
+        let request = self.write_all(node, writes);
+        let Answer::Write(result) = self.answer(node, request) else { panic!("no write") };
+        Ok(result?.outcomes)
+    }
+
+    /// Waits for the answer to a request.
+    pub(crate) fn answer(&mut self, node: usize, request: u64) -> Answer {
         self.run_until("answered", |cluster| cluster.nodes[node].answers.contains_key(&request));
-        match self.nodes[node].answers.remove(&request).unwrap() {
-            Answer::Agreed(agreed) => Ok(agreed),
-            other => Err(other),
-        }
+        self.nodes[node].answers.remove(&request).unwrap()
     }
 
     /// A cluster with links between all pairs, in both directions.
@@ -344,11 +354,7 @@ impl Cluster {
     }
 
     pub(crate) fn write(&mut self, node: usize, like: Like<'_>, action: Action) -> u64 {
-        self.nodes[node].requests += 1;
-        let request = self.nodes[node].requests;
-        let writes = Writes::one(like, action, None);
-        self.handle(node, Input::Write { request: RequestId(request), writes });
-        request
+        self.write_all(node, Writes::one(like, action, None))
     }
 
     pub(crate) fn write_all(&mut self, node: usize, writes: Writes) -> u64 {

@@ -8,6 +8,7 @@ use likewise_state::length::Action::{self, Like, Unlike};
 use likewise_state::slot::SLOTS;
 
 use super::cluster::Cluster;
+use super::quorum::by_majority;
 use super::*;
 
 pub(crate) fn delete() -> Writes {
@@ -21,7 +22,7 @@ pub(crate) fn outcome(cluster: &mut Cluster, node: usize, writes: Writes) -> Res
     let request = cluster.write_all(node, writes);
     cluster.run_for(Duration::from_secs(1));
     match cluster.nodes[node].answers.remove(&request) {
-        Some(Answer::Done(outcomes)) => outcomes[0].map(|written| written.changed),
+        Some(Answer::Write(Ok(it))) => it.outcomes[0].map(|written| written.changed),
         other => panic!("{other:?}"),
     }
 }
@@ -38,10 +39,10 @@ fn a_deleted_post_refuses_likes_and_takes_unlikes_at_every_level() {
         assert_eq!(outcome(&mut cluster, 1, write(Unlike)), Ok(false));
         for level in [Level::Quorum, Level::Linearizable] {
             let mut ask = |action: Action| {
-                cluster.execute(2, Operation::write(level, like("ann"), action, seen))
+                cluster.agree(2, by_majority(level, Writes::one(like("ann"), action, seen)))
             };
-            assert!(matches!(ask(Like), Err(Answer::Refused(Refusal::PostDeleted))), "{level:?}");
-            assert!(!ask(Unlike).unwrap().length.liked(), "{level:?}");
+            assert_eq!(ask(Like), Err(Refusal::PostDeleted.into()), "{level:?}");
+            assert!(ask(Unlike).unwrap().is_multiple_of(2), "{level:?}");
         }
     }
 }
@@ -67,8 +68,9 @@ fn an_erased_user_is_gone_everywhere_and_refused_at_every_level() {
         let write = Writes::one(like("ann"), Like, seen);
         assert_eq!(outcome(&mut cluster, 2, write), Err(Refusal::UserErased));
         for level in [Level::Quorum, Level::Linearizable] {
-            let refused = cluster.execute(2, Operation::write(level, like("ann"), Like, seen));
-            assert!(matches!(refused, Err(Answer::Refused(Refusal::UserErased))), "{level:?}");
+            let refused =
+                cluster.agree(2, by_majority(level, Writes::one(like("ann"), Like, seen)));
+            assert_eq!(refused, Err(Refusal::UserErased.into()), "{level:?}");
         }
     }
     let read = Operation::count(like("bob").post, like("bob").kind, None);
@@ -86,16 +88,14 @@ fn readers_find_no_like_once_a_majority_has_confirmed_a_deletion() {
         cluster.disconnect(0, 2);
         let mut writes = Writes::default();
         writes.push_floor(floor, FloorChange::Clear, 1_000_000);
-        cluster.write_all(0, writes);
-        let entries = cluster.nodes[0].state.floor_entries(floor);
-        assert_eq!(entries.len(), 1);
-        assert!(cluster.execute(0, Operation::confirm(entries.clone())).is_ok());
+        let writes = by_majority(Level::Quorum, writes);
+        cluster.agree(0, writes.clone()).unwrap();
         let read = Operation::count(bob.post, bob.kind, Some(bob.user));
         let found = cluster.execute(2, read).unwrap();
         assert_eq!((found.likes, found.length.liked()), (0, false), "{floor:?}");
         cluster.disconnect(0, 1);
-        let alone = cluster.execute(0, Operation::confirm(entries));
-        assert!(matches!(alone, Err(Answer::NoMajority(_))), "{alone:?}");
+        let alone = cluster.agree(0, writes);
+        assert!(matches!(alone, Err(RequestError::NoMajority(_))), "{alone:?}");
     }
 }
 

@@ -6,12 +6,12 @@ use likewise_state::length::Action::{Like, Unlike};
 
 use super::*;
 
-fn done(written: &[(u64, bool, u64)]) -> Answer {
+fn done(written: &[(u64, bool, u64)]) -> WriteResult {
     let written = written.iter().map(|&(length, changed, likes)| {
         let value = CausalLength::new(length).unwrap().into();
         Ok(Written { value, changed, is_new: changed && length % 2 == 1, likes })
     });
-    Answer::Done(written.collect())
+    Ok(written.collect())
 }
 
 #[test]
@@ -65,10 +65,10 @@ fn writes_are_refused_while_the_journal_is_stalled() {
     ];
     harness.handle(Input::JournalStalled);
     for request in early {
-        assert_eq!(harness.answers[&request], Answer::Unavailable);
+        assert_eq!(harness.answers[&request], Err(RequestError::ReadOnly(None)));
     }
     let refused = harness.like("d", Like, None);
-    assert_eq!(harness.answers[&refused], Answer::Unavailable);
+    assert_eq!(harness.answers[&refused], Err(RequestError::ReadOnly(None)));
     assert_eq!(harness.length("d"), 0, "a refused write must not change the state");
 
     harness.persisted(1);
@@ -89,8 +89,8 @@ fn writes_are_refused_after_the_journal_has_failed() {
     harness.handle(Input::JournalStalled);
     harness.persisted(1);
     let refused = harness.like("b", Unlike, None);
-    assert_eq!(harness.answers[&waiting], Answer::Unavailable);
-    assert_eq!(harness.answers[&refused], Answer::Unavailable);
+    assert_eq!(harness.answers[&waiting], Err(RequestError::ReadOnly(None)));
+    assert_eq!(harness.answers[&refused], Err(RequestError::ReadOnly(None)));
     assert_eq!(harness.persists.len(), 1);
 }
 
@@ -111,10 +111,10 @@ fn overload_refuses_writes_without_changing_the_state() {
             break request;
         }
     };
-    assert_eq!(harness.answers[&refused], Answer::Overloaded);
+    assert_eq!(harness.answers[&refused], Err(RequestError::Overloaded));
     assert_eq!(harness.length(&format!("{user:0>512}")), 0);
     harness.persist_all();
     let again = harness.like("ann", Like, None);
     harness.persist_all();
-    assert!(matches!(harness.answers[&again], Answer::Done(_)));
+    assert!(harness.answers[&again].is_ok());
 }

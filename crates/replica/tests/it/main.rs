@@ -26,6 +26,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use likewise_replica::error::RequestError;
 use likewise_replica::input::Input;
 use likewise_replica::member::NodeId;
 use likewise_replica::output::{Answer, BatchId, Output};
@@ -36,12 +37,14 @@ use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::state::{Keys, State};
 
+use cluster::WriteResult;
+
 /// A replica with a journal and clients that the test controls.
 struct Harness {
     state: Arc<State>,
     replica: Replica,
     persists: Vec<(BatchId, Delta)>,
-    answers: BTreeMap<u64, Answer>,
+    answers: BTreeMap<u64, WriteResult>,
     requests: u64,
 }
 
@@ -66,18 +69,11 @@ impl Harness {
         while let Some(output) = self.replica.poll_output() {
             match output {
                 Output::Persist { batch, delta, .. } => self.persists.push((batch, delta)),
-                Output::Answer { request, answer } => {
-                    assert!(
-                        self.answers.insert(request.0, answer).is_none(),
-                        "a second response to one request"
-                    );
+                Output::Answer { request, answer: Answer::Write(result) } => {
+                    let earlier = self.answers.insert(request.0, result.map(|it| it.outcomes));
+                    assert!(earlier.is_none(), "a second response to one request");
                 }
-                Output::Send { .. }
-                | Output::Close { .. }
-                | Output::Applied { .. }
-                | Output::Read { .. } => {
-                    panic!("unexpected output: the replica has no peers")
-                }
+                output => panic!("{output:?}: the replica has no peers"),
             }
         }
     }

@@ -2,11 +2,12 @@
 
 use likewise_replica::limits::{FRAME_ENTRIES_MAX, WRITES_MAX};
 use likewise_replica::memory::Memory;
-use likewise_replica::quorum::request::{Level, Operation};
+use likewise_replica::quorum::request::Level;
 use likewise_replica::write::Refusal;
 
 use super::cluster::Cluster;
 use super::deletions::{delete, outcome};
+use super::quorum::by_majority;
 use super::*;
 
 const REFUSED: Result<bool, Refusal> = Err(Refusal::MemoryFull);
@@ -56,10 +57,10 @@ fn full_voters_refuse_likes_and_agree_on_unlikes() {
     (0..3).for_each(|node| cluster.handle(node, Input::Memory(Memory::Full)));
     cluster.run_until_equal();
     let mut write = |user, action| {
-        cluster.execute(1, Operation::write(Level::Quorum, like(user), action, None))
+        cluster.agree(1, by_majority(Level::Quorum, Writes::one(like(user), action, None)))
     };
-    assert_eq!(write("bob", Action::Like), Err(Answer::Refused(Refusal::MemoryFull)));
-    assert_eq!(write("ann", Action::Unlike).unwrap().length.value(), 2);
+    assert_eq!(write("bob", Action::Like), Err(RequestError::Refused(Refusal::MemoryFull)));
+    assert_eq!(write("ann", Action::Unlike), Ok(2));
 }
 
 #[test]

@@ -5,7 +5,7 @@ mod identities;
 use likewise_replica::limits::Bounds;
 use likewise_replica::message::Message;
 use likewise_replica::quorum::message::{RoundId, VoterRequest};
-use likewise_replica::quorum::request::{Level, Operation, PostKey, ReplyStatus};
+use likewise_replica::quorum::request::{Consistency, Level, Operation, PostKey, ReplyStatus};
 use likewise_replica::quorum::voters::Voters;
 use likewise_state::codec::Format;
 use likewise_state::id::{Kind, PostId};
@@ -15,9 +15,20 @@ use super::*;
 
 const LINEARIZABLE: Level = Level::Linearizable;
 
-pub(crate) fn set(user: &str, action: Action, seen: Option<u64>) -> Operation {
+pub(crate) fn set(user: &str, action: Action, seen: Option<u64>) -> Writes {
     let seen = seen.and_then(CausalLength::new);
-    Operation::write(LINEARIZABLE, like(user), action, seen)
+    by_majority(LINEARIZABLE, Writes::one(like(user), action, seen))
+}
+
+pub(crate) fn by_majority(level: Level, writes: Writes) -> Writes {
+    writes.with_consistency(Consistency::Majority(level, Duration::from_secs(2)))
+}
+
+impl Cluster {
+    /// Does one write, and returns the version.
+    pub(crate) fn agree(&mut self, node: usize, write: Writes) -> Result<u64, RequestError> {
+        Ok(self.commit(node, write)?[0]?.value.length().value())
+    }
 }
 
 pub(crate) fn count() -> Operation {
@@ -39,15 +50,13 @@ fn every_node_reads_writes_that_were_confirmed_at_another_node() {
     let mut cluster = Cluster::voting(5, 3);
     for (number, node) in [0, 3, 1, 4, 2].into_iter().enumerate() {
         let user = format!("user-{number}");
-        let written = cluster.execute(node, set(&user, Action::Like, Some(0))).unwrap();
-        assert_eq!(written.length.value(), 1);
+        assert_eq!(cluster.agree(node, set(&user, Action::Like, Some(0))), Ok(1));
         for reader in [4, 0, 3] {
             let agreed = cluster.execute(reader, count()).unwrap();
             assert_eq!(agreed.likes, number as u64 + 1, "node {reader} after node {node}");
         }
     }
-    let unliked = cluster.execute(1, set("user-0", Action::Unlike, None)).unwrap();
-    assert_eq!(unliked.length.value(), 2);
+    assert_eq!(cluster.agree(1, set("user-0", Action::Unlike, None)), Ok(2));
     for node in 0..5 {
         assert_eq!(users(&mut cluster, node), ["user-1", "user-2", "user-3", "user-4"]);
         for level in [LINEARIZABLE, Level::Quorum] {
@@ -77,7 +86,7 @@ fn an_uncontended_count_takes_one_round_trip_and_constant_bytes() {
     for (seen, round_trips) in [(Some(0), 1), (None, 2)] {
         let began = cluster.now;
         let user = format!("new-{round_trips}");
-        cluster.execute(3, set(&user, Action::Like, seen)).unwrap();
+        cluster.agree(3, set(&user, Action::Like, seen)).unwrap();
         assert_eq!(cluster.now - began, Duration::from_micros(600) * round_trips);
         cluster.run_until_equal();
     }
@@ -89,12 +98,10 @@ fn a_request_without_a_majority_names_the_unreachable_voters() {
     cluster.disconnect(3, 1);
     cluster.disconnect(3, 2);
     let began = cluster.now;
-    for (operation, may_take_effect) in
-        [(count(), false), (set("ann", Action::Like, Some(0)), true)]
-    {
-        let Err(Answer::NoMajority(missing)) = cluster.execute(3, operation) else {
-            panic!("a request without a majority succeeded")
-        };
+    let read = cluster.execute(3, count()).unwrap_err();
+    let write = cluster.agree(3, set("ann", Action::Like, Some(0))).unwrap_err();
+    for (error, may_take_effect) in [(read, false), (write, true)] {
+        let RequestError::NoMajority(missing) = error else { panic!("{error}") };
         assert_eq!((missing.majority, missing.is_contended), (2, false));
         assert_eq!(missing.may_take_effect, may_take_effect);
         let statuses: Vec<ReplyStatus> = missing.voters.iter().map(|(_, status)| *status).collect();
@@ -121,15 +128,13 @@ fn a_request_completes_when_a_majority_is_reachable_again() {
     let mut cluster = Cluster::voting(4, 3);
     cluster.disconnect(3, 1);
     cluster.disconnect(3, 2);
-    let write = cluster.submit(3, set("ann", Action::Like, Some(0)));
+    let write = cluster.write_all(3, set("ann", Action::Like, Some(0)));
     let read = cluster.submit(3, count());
     cluster.run_for(Duration::from_millis(700));
     assert!(cluster.nodes[3].answers.is_empty());
     cluster.connect(3, 2);
-    for request in [write, read] {
-        cluster.run_until("answered", |it| it.nodes[3].answers.contains_key(&request));
-        assert!(matches!(cluster.nodes[3].answers[&request], Answer::Agreed(_)));
-    }
+    assert!(matches!(cluster.answer(3, write), Answer::Write(Ok(_))));
+    assert!(matches!(cluster.answer(3, read), Answer::Quorum(Ok(_))));
 }
 
 #[test]
@@ -137,7 +142,7 @@ fn a_voter_reports_only_what_is_on_its_disk() {
     let mut cluster = Cluster::voting(3, 3);
     cluster.nodes[0].disk_is_paused = true;
     cluster.nodes[1].disk_is_paused = true;
-    let write = cluster.submit(2, set("ann", Action::Like, Some(0)));
+    let write = cluster.write_all(2, set("ann", Action::Like, Some(0)));
     cluster.run_for(Duration::from_millis(100));
     assert!(
         cluster.nodes[2].answers.is_empty(),
@@ -183,7 +188,7 @@ fn replies_that_wait_for_a_stalled_disk_are_bounded() {
         }
         for _ in 0..200 {
             cluster.submit(2, count());
-            cluster.submit(1, set("ann", Action::Like, Some(0)));
+            cluster.write_all(1, set("ann", Action::Like, Some(0)));
             cluster.run_for(Duration::from_millis(100));
         }
         let replies = cluster.nodes[0].replica.backlog().voter_replies;
@@ -228,7 +233,7 @@ fn write_pauses_let_reads_of_a_busy_post_finish() {
     for n in 0..2_000u64 {
         let node = (n % 4) as usize;
         cluster.write(node, like(&format!("user-{n}")), Action::Like);
-        cluster.submit((node + 1) % 4, set(&format!("quorum-{n}"), Action::Like, Some(0)));
+        cluster.write_all((node + 1) % 4, set(&format!("quorum-{n}"), Action::Like, Some(0)));
         if n % 20 == 0 {
             waiting.push(cluster.submit(3, if n % 40 == 0 { count() } else { list() }));
         }
@@ -237,7 +242,7 @@ fn write_pauses_let_reads_of_a_busy_post_finish() {
     cluster.run_for(Duration::from_secs(2));
     let agreed = waiting
         .iter()
-        .filter(|request| matches!(cluster.nodes[3].answers[request], Answer::Agreed(_)));
+        .filter(|request| matches!(cluster.nodes[3].answers[request], Answer::Quorum(Ok(_))));
     assert_eq!(agreed.count(), waiting.len(), "{:?}", cluster.nodes[3].replica.quorum_status());
     let paused: u64 = cluster
         .nodes
@@ -315,11 +320,11 @@ fn nodes_with_different_voter_lists_form_no_majority() {
     cluster.restart(0, 2, false);
     cluster.connect(0, 1);
     cluster.connect(0, 2);
-    let Err(Answer::NoMajority(missing)) = cluster.execute(0, count()) else {
+    let Err(RequestError::NoMajority(missing)) = cluster.execute(0, count()) else {
         panic!("a request without a majority succeeded")
     };
     assert_eq!(missing.voters[1], ("node-1".to_owned(), ReplyStatus::OtherVoters));
-    let Err(Answer::NoMajority(missing)) = cluster.execute(0, count()) else {
+    let Err(RequestError::NoMajority(missing)) = cluster.execute(0, count()) else {
         panic!("a request without a majority succeeded")
     };
     assert_eq!(missing.voters[0].1, ReplyStatus::Syncing);

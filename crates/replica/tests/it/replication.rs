@@ -306,10 +306,10 @@ fn nodes_that_know_no_deletion_prevent_one_and_are_refused_after_it() {
         writes.push_floor(floor, FloorChange::Close, 1_772_352_900_000_000);
         let request = cluster.write_all(0, writes);
         cluster.run_for(Duration::from_millis(10));
-        let Some(Answer::Done(outcomes)) = cluster.nodes[0].answers.remove(&request) else {
+        let Some(Answer::Write(Ok(done))) = cluster.nodes[0].answers.remove(&request) else {
             panic!("no answer")
         };
-        outcomes[0].map(|written| written.changed)
+        done.outcomes[0].map(|written| written.changed)
     };
     cluster.disconnect(0, 1);
     cluster.nodes[1].format = Format::V1;

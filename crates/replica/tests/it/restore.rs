@@ -15,7 +15,7 @@ fn restore(harness: &mut Harness, lengths: &[(&str, u64)]) -> Vec<bool> {
     assert!(!harness.answers.contains_key(&request), "acknowledged before it is durable");
     harness.persist_all();
     match harness.answers.remove(&request) {
-        Some(Answer::Done(outcomes)) => {
+        Some(Ok(outcomes)) => {
             outcomes.into_iter().map(|outcome| outcome.unwrap().changed).collect()
         }
         other => panic!("{other:?}"),
@@ -70,9 +70,7 @@ fn a_request_applies_lengths_likes_and_unlikes_in_order() {
     writes.push(like("bob"), Unlike, CausalLength::new(SEEN_AHEAD_MAX), None);
     let request = harness.write(writes);
     harness.persist_all();
-    let Some(Answer::Done(outcomes)) = harness.answers.remove(&request) else {
-        panic!("no response")
-    };
+    let Some(Ok(outcomes)) = harness.answers.remove(&request) else { panic!("no response") };
     let lengths: Vec<u64> =
         outcomes.into_iter().map(|outcome| outcome.unwrap().value.length().value()).collect();
     assert_eq!(lengths, [1, 6, 7, SEEN_AHEAD_MAX]);

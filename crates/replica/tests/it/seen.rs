@@ -11,7 +11,7 @@ use super::*;
 fn length_of(harness: &mut Harness, request: u64) -> u64 {
     harness.persist_all();
     match harness.answers.remove(&request) {
-        Some(Answer::Done(outcomes)) => outcomes[0].unwrap().value.length().value(),
+        Some(Ok(outcomes)) => outcomes[0].unwrap().value.length().value(),
         other => panic!("{other:?}"),
     }
 }
@@ -61,9 +61,7 @@ fn a_write_with_seen_too_far_ahead_is_refused_without_affecting_others() {
     writes.push(like("bob"), Like, seen(SEEN_AHEAD_MAX), None);
     let request = harness.write(writes);
     harness.persist_all();
-    let Some(Answer::Done(outcomes)) = harness.answers.remove(&request) else {
-        panic!("no response")
-    };
+    let Some(Ok(outcomes)) = harness.answers.remove(&request) else { panic!("no response") };
     let refusal = outcomes[0].unwrap_err();
     assert_eq!(
         refusal,

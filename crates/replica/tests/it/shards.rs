@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use likewise_replica::error::RequestError::{self, *};
 use likewise_replica::forwarding::Question;
 use likewise_replica::input::Input;
 use likewise_replica::limits::{Bounds, FORWARDED_WRITE_TIMEOUT, NOT_READY_TIME};
@@ -12,9 +13,8 @@ use likewise_replica::query::feed::{AMONG_POSTS_MAX, Feed};
 use likewise_replica::query::posts::{Count, Likers};
 use likewise_replica::query::{PostQuery, Query, decode_answer};
 use likewise_replica::replica::Replica;
-use likewise_replica::shards::{Shard, Shards};
-use likewise_replica::write::division::{Division, Joined};
-use likewise_replica::write::{Outcome, Refusal, Writes};
+use likewise_replica::shards::{OwnShard, Shard, Shards};
+use likewise_replica::write::{Refusal, Writes, Written};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
@@ -26,27 +26,34 @@ use crate::cluster::Cluster;
 /// Nodes of each shard.
 const NODES: usize = 2;
 
+/// The name of the shard that most tests ask.
+const OTHER: &str = "shard-1";
+
+type Result<T> = std::result::Result<T, RequestError>;
+
 struct Sharded {
     cluster: Cluster,
-    shards: Shards,
+    shards: Arc<Shards>,
 }
 
 impl Sharded {
     /// Connected nodes: the first two are of shard 0, the next two of shard 1, and so on.
     fn new(count: usize, bounds: Bounds) -> Self {
         let names = (0..count).map(|number| format!("shard-{number}"));
+        let shards = Arc::new(Shards::new(names).unwrap());
         let mut cluster = Cluster::with_bounds(count * NODES, bounds);
         for (number, node) in cluster.nodes.iter_mut().enumerate() {
             node.shard = Shard((number / NODES) as u16);
             let me = NodeId(number as u64);
             let replica = Replica::with_bounds(me, node.state.clone(), bounds);
-            node.replica = replica.with_shard(me, node.shard);
+            let own = OwnShard { list: shards.clone(), shard: node.shard };
+            node.replica = replica.with_shard(me, own);
         }
         for one in 0..count * NODES {
             cluster.handle(one, Input::Alone);
             (0..one).for_each(|other| cluster.connect(one, other));
         }
-        Self { cluster, shards: Shards::new(names).unwrap() }
+        Self { cluster, shards }
     }
 
     /// Two shards. The nodes of the second one are not ready, and have links only to node 0.
@@ -64,7 +71,8 @@ impl Sharded {
         (0..self.cluster.nodes.len()).for_each(|other| self.cluster.disconnect(number, other));
         let (node, me) = (&mut self.cluster.nodes[number], NodeId(number as u64));
         node.state = Arc::new(State::new(Keys::for_tests()));
-        node.replica = Replica::new(me, node.state.clone()).with_shard(me, node.shard);
+        let own = OwnShard { list: self.shards.clone(), shard: node.shard };
+        node.replica = Replica::new(me, node.state.clone()).with_shard(me, own);
     }
 
     /// A post of a shard.
@@ -78,64 +86,30 @@ impl Sharded {
         self.cluster.request(node, |request| Input::Ask { request, shard, question })
     }
 
-    fn answer(&mut self, node: usize, request: u64) -> Answer {
-        let is_answered = |it: &Cluster| it.nodes[node].answers.contains_key(&request);
-        self.cluster.run_until("answered", is_answered);
-        self.cluster.nodes[node].answers.remove(&request).unwrap()
-    }
-
-    /// Does what a node does with the writes of a client.
-    fn write(&mut self, node: usize, writes: Writes) -> Vec<Outcome> {
-        let state = self.cluster.nodes[node].state.clone();
-        let (parts, division) = Division::new(writes, &state, &self.shards);
-        let mut outcomes = Vec::new();
-        for (shard, writes) in parts {
-            let request = if shard == self.cluster.nodes[node].shard {
-                self.cluster.write_all(node, writes)
-            } else {
-                self.ask(node, shard, Question::write(&writes))
-            };
-            outcomes.push(match self.answer(node, request) {
-                Answer::Done(outcomes) => Ok(outcomes),
-                Answer::Unreachable => Err(Refusal::ShardUnreachable),
-                Answer::OutcomeUnknown => Err(Refusal::OutcomeUnknown),
-                Answer::Unavailable => Err(Refusal::ShardReadOnly),
-                answer => panic!("{answer:?}"),
-            });
-        }
-        let Joined { outcomes, floors } = division.join(outcomes);
-        if !floors.is_empty() {
-            assert!(self.write(node, floors).iter().all(Result::is_ok));
-        }
-        outcomes
-    }
-
-    fn like(&mut self, node: usize, post: &str, user: &str) -> Outcome {
+    fn like(&mut self, node: usize, post: &str, user: &str) -> Result<Written> {
         let like = Like::new(post, "like", user).unwrap();
-        self.write(node, Writes::one(like, Action::Like, None))[0]
+        Ok(self.cluster.commit(node, Writes::one(like, Action::Like, None))?[0]?)
     }
 
-    fn change(&mut self, node: usize, user: &str, change: FloorChange) -> Outcome {
+    fn change(&mut self, node: usize, user: &str, change: FloorChange) -> Result<Written> {
         let mut writes = Writes::default();
         writes.push_floor(Floor::User(UserId::new(user).unwrap()), change, 1_000);
-        self.write(node, writes)[0]
+        Ok(self.cluster.commit(node, writes)?[0]?)
     }
 
-    fn count(&mut self, node: usize, post: &str) -> Result<u64, Answer> {
+    fn count(&mut self, node: usize, post: &str) -> Result<u64> {
         let query = Count { post: PostId::new(post).unwrap(), kind: Kind::LIKE };
         self.read(node, &query)
     }
 
-    fn read<Q: PostQuery>(&mut self, node: usize, query: &Q) -> Result<Q::Answer, Answer> {
+    fn read<Q: PostQuery>(&mut self, node: usize, query: &Q) -> Result<Q::Answer> {
         let shard = self.shards.holder(self.cluster.nodes[0].state.slot(query.post()));
         if shard == self.cluster.nodes[node].shard {
             return Ok(query.answer(&self.cluster.nodes[node].state));
         }
         let request = self.ask(node, shard, Question::read(query));
-        match self.answer(node, request) {
-            Answer::Read(answer) => Ok(decode_answer::<Q>(&answer).unwrap()),
-            answer => Err(answer),
-        }
+        let Answer::Query(answer) = self.cluster.answer(node, request) else { panic!("no query") };
+        Ok(decode_answer::<Q>(&answer?).unwrap())
     }
 
     /// Stops the disk of a node that node 0 asks, and sends it a like with `seen`, which may be done twice, and one
@@ -144,7 +118,7 @@ impl Sharded {
         self.cluster.nodes[asked].disk_is_paused = true;
         [("bob", Some(CausalLength::UNTOUCHED)), ("cid", None)].map(|(user, seen)| {
             let like = Like::new(post, "like", user).unwrap();
-            self.ask(0, Shard(1), Question::write(&Writes::one(like, Action::Like, seen)))
+            self.cluster.write_all(0, Writes::one(like, Action::Like, seen))
         })
     }
 
@@ -181,7 +155,7 @@ fn one_request_can_write_to_all_shards_and_its_outcomes_are_in_order() {
         let seen = CausalLength::new(2 * number as u64);
         writes.push(Like::new(post, "like", &user).unwrap(), Action::Like, seen, None);
     }
-    let outcomes = it.write(4, writes);
+    let outcomes = it.cluster.commit(4, writes).unwrap();
     let lengths = outcomes.iter().map(|outcome| outcome.unwrap().value.length().value());
     assert_eq!(lengths.collect::<Vec<_>>(), [1, 3, 5, 7, 9]);
 }
@@ -211,12 +185,12 @@ fn when_a_link_breaks_only_what_may_be_done_twice_goes_to_another_node() {
     let [with, without] = it.ask_hanging_disk(asked, &post);
     it.cluster.run_for(Duration::from_millis(5));
     it.cluster.disconnect(0, asked);
-    assert_eq!(it.answer(0, without), Answer::OutcomeUnknown);
-    assert!(matches!(it.answer(0, with), Answer::Done(outcomes) if outcomes[0].is_ok()));
+    assert_eq!(it.cluster.answer(0, without), Answer::Write(Err(OutcomeUnknown(OTHER.into()))));
+    assert!(matches!(it.cluster.answer(0, with), Answer::Write(Ok(it)) if it.outcomes[0].is_ok()));
     assert_eq!(it.asked(0, 1)[0], other);
     it.cluster.disconnect(0, other);
-    assert_eq!(it.like(0, &post, "dan"), Err(Refusal::ShardUnreachable));
-    assert_eq!(it.count(0, &post), Err(Answer::Unreachable));
+    assert_eq!(it.like(0, &post, "dan"), Err(ShardUnreachable(OTHER.into())));
+    assert_eq!(it.count(0, &post), Err(ShardUnreachable(OTHER.into())));
     let own = it.post_of(0);
     it.like(0, &own, "dan").unwrap();
     let status = it.cluster.nodes[0].replica.other_shards()[&Shard(1)];
@@ -235,8 +209,8 @@ fn if_a_disk_hangs_writes_go_to_another_node() {
     let [with, without] = it.ask_hanging_disk(asked, &post);
     it.cluster.run_for(FORWARDED_WRITE_TIMEOUT / 2);
     assert_eq!(it.count(0, &post), Ok(3), "reads don't wait for the disk");
-    assert_eq!(it.answer(0, without), Answer::OutcomeUnknown);
-    assert!(matches!(it.answer(0, with), Answer::Done(outcomes) if outcomes[0].is_ok()));
+    assert_eq!(it.cluster.answer(0, without), Answer::Write(Err(OutcomeUnknown(OTHER.into()))));
+    assert!(matches!(it.cluster.answer(0, with), Answer::Write(Ok(it)) if it.outcomes[0].is_ok()));
     assert_eq!(it.asked(0, 1)[0], other);
     it.like(0, &post, "dan").unwrap();
     // The late replies of the first node are not an error.
@@ -256,7 +230,7 @@ fn a_shard_that_can_not_write_answers_reads() {
     let [asked, other] = it.asked(0, 1);
     it.cluster.handle(asked, Input::JournalFailed);
     // The first node may have done it.
-    assert_eq!(it.like(0, &post, "bob"), Err(Refusal::OutcomeUnknown));
+    assert_eq!(it.like(0, &post, "bob"), Err(OutcomeUnknown(OTHER.into())));
     it.like(0, &post, "bob").unwrap();
     assert_eq!(it.asked(0, 1)[0], other);
     it.cluster.run_for(Duration::from_secs(1));
@@ -267,7 +241,7 @@ fn a_shard_that_can_not_write_answers_reads() {
             Action::Like,
             Some(CausalLength::UNTOUCHED),
         );
-        assert_eq!(it.write(0, writes), [Err(Refusal::ShardReadOnly)]);
+        assert_eq!(it.cluster.commit(0, writes), Err(ShardReadOnly(OTHER.into())));
         assert!(it.count(0, &post).is_ok());
     }
 }
@@ -289,7 +263,7 @@ fn a_question_without_an_answer_fails_alone() {
     let mut it = Sharded::new(2, Bounds::default());
     let post = it.post_of(1);
     let unknown = it.ask(0, Shard(1), Question::read(&Later));
-    assert_eq!(it.answer(0, unknown), Answer::Unanswerable);
+    assert_eq!(it.cluster.answer(0, unknown), Answer::Query(Err(Unanswerable(OTHER.into()))));
 
     // The names of these users fill more than a frame.
     let users: Vec<String> = (0..10).map(|user| format!("{user:0>500}")).collect();
@@ -300,10 +274,10 @@ fn a_question_without_an_answer_fails_alone() {
     let among = users.iter().map(|user| UserId::new(user).unwrap()).collect();
     let mut feed = Feed { posts, kind: Kind::LIKE, user: None, among: Some(among), names_max: 10 };
     let too_long = it.ask(0, Shard(1), Question::read(&feed));
-    assert_eq!(it.answer(0, too_long), Answer::Unanswerable);
+    assert_eq!(it.cluster.answer(0, too_long), Answer::Query(Err(Unanswerable(OTHER.into()))));
     feed.posts.truncate(AMONG_POSTS_MAX);
     let longest = it.ask(0, Shard(1), Question::read(&feed));
-    assert!(matches!(it.answer(0, longest), Answer::Read(_)));
+    assert!(matches!(it.cluster.answer(0, longest), Answer::Query(Ok(_))));
     assert!(it.cluster.closed.is_empty(), "{:?}", it.cluster.closed);
 }
 
@@ -318,7 +292,7 @@ fn a_node_that_leaves_takes_no_more_questions() {
     it.like(0, &post, "bob").unwrap();
     assert_eq!(it.asked(0, 1)[0], other);
     it.cluster.handle(other, Input::Leaving);
-    assert_eq!(it.like(0, &post, "cid"), Err(Refusal::ShardUnreachable));
+    assert_eq!(it.like(0, &post, "cid"), Err(ShardUnreachable(OTHER.into())));
     assert!(!it.cluster.nodes[0].replica.other_shards()[&Shard(1)].is_reachable);
 }
 
@@ -329,8 +303,8 @@ fn too_many_questions_are_refused_and_the_others_answered() {
     let post = it.post_of(1);
     let query = Count { post: PostId::new(&post).unwrap(), kind: Kind::LIKE };
     let requests = [0; 5].map(|_| it.ask(0, Shard(1), Question::read(&query)));
-    let answers = requests.map(|request| it.answer(0, request));
-    let refused = answers.iter().filter(|&answer| *answer == Answer::Overloaded);
+    let answers = requests.map(|request| it.cluster.answer(0, request));
+    let refused = answers.iter().filter(|it| matches!(it, Answer::Query(Err(ShardOverloaded(_)))));
     assert_eq!(refused.count(), 2, "{answers:?}");
     assert_eq!(it.count(0, &post), Ok(0));
 }
@@ -348,7 +322,11 @@ fn a_node_catches_up_only_with_its_own_shard() {
     let node = &it.cluster.nodes[3].replica;
     assert!(!node.has_caught_up() && node.is_bootstrapped(NodeId(0)) == Some(false));
     it.cluster.disconnect(0, 2);
-    assert_eq!(it.count(0, &post), Err(Answer::Unreachable), "an empty node answers nothing");
+    assert_eq!(
+        it.count(0, &post),
+        Err(ShardUnreachable(OTHER.into())),
+        "an empty node answers nothing"
+    );
     it.cluster.connect(3, 2);
     it.cluster.run_until("caught up", |cluster| cluster.nodes[3].replica.has_caught_up());
     assert_eq!(it.count(0, &post), Ok(1));
@@ -359,7 +337,7 @@ fn a_shard_answers_as_soon_as_one_of_its_nodes_is_ready() {
     for ready in [2, 3] {
         let mut it = Sharded::starting();
         let post = it.post_of(1);
-        assert_eq!(it.like(0, &post, "ann"), Err(Refusal::ShardUnreachable));
+        assert_eq!(it.like(0, &post, "ann"), Err(ShardUnreachable(OTHER.into())));
         it.cluster.run_for(NOT_READY_TIME / 10);
         it.cluster.handle(ready, Input::Alone);
         assert_eq!(it.like(0, &post, "ann").map(|written| written.is_new), Ok(true));
@@ -392,8 +370,9 @@ fn questions_to_a_shard_that_is_not_ready_fail_quickly_under_load() {
         it.cluster.run_for(Duration::from_micros(300));
         it.ask(0, Shard(1), Question::read(&query))
     });
+    let unreachable = Answer::Query(Err(ShardUnreachable(OTHER.into())));
     for request in &requests[..450] {
-        assert_eq!(it.cluster.nodes[0].answers.get(request), Some(&Answer::Unreachable));
+        assert_eq!(it.cluster.nodes[0].answers.get(request), Some(&unreachable));
     }
 }
 
@@ -407,7 +386,7 @@ fn a_user_is_erased_in_all_shards_also_in_one_that_was_away() {
     for (one, other) in [(0, 2), (0, 3), (1, 2), (1, 3)] {
         it.cluster.disconnect(one, other);
     }
-    assert_eq!(it.change(0, "ann", FloorChange::Close), Err(Refusal::OutcomeUnknown));
+    assert_eq!(it.change(0, "ann", FloorChange::Close), Err(Refusal::OutcomeUnknown.into()));
     let ann = UserId::new("ann").unwrap();
     let erased =
         |it: &Sharded| it.cluster.nodes.iter().filter(|it| it.state.is_erased(ann)).count();
@@ -418,7 +397,7 @@ fn a_user_is_erased_in_all_shards_also_in_one_that_was_away() {
     assert_eq!(erased(&it), 4);
     assert!(it.cluster.nodes.iter().all(|node| node.likes() == 0));
     it.cluster.connect(0, 2);
-    assert_eq!(it.like(0, &posts[1], "ann"), Err(Refusal::UserErased));
+    assert_eq!(it.like(0, &posts[1], "ann"), Err(Refusal::UserErased.into()));
 }
 
 /// One shard knows longer likes of the user, so its floor is higher.
@@ -430,7 +409,7 @@ fn a_like_right_after_a_user_was_cleared_is_kept() {
     let mut writes = Writes::default();
     writes.push(like, Action::Like, CausalLength::new(900), None);
     writes.push(like, Action::Like, CausalLength::new(1_800), None);
-    assert!(it.write(0, writes).iter().all(Result::is_ok));
+    assert!(it.cluster.commit(0, writes).unwrap().iter().all(|outcome| outcome.is_ok()));
     assert_eq!(it.change(0, "ann", FloorChange::Clear).unwrap().likes, 1);
     it.like(0, &posts[0], "ann").unwrap();
     it.cluster.run_for(Duration::from_secs(10));

@@ -48,7 +48,7 @@ fn a_merged_write_is_visible_at_once_and_acknowledged_when_it_is_durable() {
     assert_eq!(harness.batch(1), batch(&[("ann", 1)]));
     assert!(harness.answers.is_empty());
     harness.persisted(1);
-    assert!(matches!(&harness.answers[&request], Answer::Done(outcomes) if outcomes.len() == 1));
+    assert!(matches!(&harness.answers[&request], Ok(outcomes) if outcomes.len() == 1));
     assert_eq!(harness.persists.len(), 1);
 }
 
@@ -86,7 +86,7 @@ fn a_write_that_arrives_late_waits_for_no_later_batch_than_that_of_its_changes()
     assert!(harness.answers.contains_key(&second));
     harness.handle(Input::JournalFailed);
     let third = harness.merged(third);
-    assert!(matches!(harness.answers[&third], Answer::Done(_)));
+    assert!(harness.answers[&third].is_ok());
 }
 
 /// An event stream shows changes in the order of the batch.
@@ -119,7 +119,7 @@ fn a_client_merges_nothing_that_the_replica_has_to_refuse() {
     assert!(harness.merge(&one("a")).is_none());
     assert_eq!(harness.length("a"), 0, "a refused write must not change the state");
     let late = harness.merged(late);
-    assert_eq!(harness.answers[&late], Answer::Unavailable);
+    assert_eq!(harness.answers[&late], Err(RequestError::ReadOnly(None)));
 }
 
 #[test]
@@ -137,7 +137,7 @@ fn a_client_merges_nothing_while_too_much_waits() {
     }
     assert!(harness.merge(&one("d")).is_none(), "a third request waits");
     let overloaded = harness.like("d", Action::Like, None);
-    assert_eq!(harness.answers[&overloaded], Answer::Overloaded);
+    assert_eq!(harness.answers[&overloaded], Err(RequestError::Overloaded));
     harness.persisted(1);
     let long = "x".repeat(400);
     let merged = harness.merge_like(&long, Action::Like);

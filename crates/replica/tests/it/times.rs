@@ -1,11 +1,12 @@
 //! A like keeps the time at which the user gave it, on every node and through retries and imports.
 
-use likewise_replica::quorum::request::{Level, Operation};
+use likewise_replica::quorum::request::Level;
 use likewise_state::codec::Format;
 use likewise_state::length::Action::{self, Like, Unlike};
 use likewise_state::value::{Time, Value};
 
 use super::cluster::Cluster;
+use super::quorum::by_majority;
 use super::*;
 
 fn value(length: u64, seconds: u32) -> Value {
@@ -18,9 +19,7 @@ fn write_at(harness: &mut Harness, now: u32, action: Action, seen: Option<u64>, 
     writes.push(like("ann"), action, seen.and_then(CausalLength::new), Time::new(at));
     let request = harness.write(writes.made_at(Time::new(now)));
     harness.persist_all();
-    let Some(Answer::Done(outcomes)) = harness.answers.remove(&request) else {
-        panic!("no response")
-    };
+    let Some(Ok(outcomes)) = harness.answers.remove(&request) else { panic!("no response") };
     assert_eq!(outcomes[0].unwrap().value, harness.state.value(like("ann")));
     harness.state.value(like("ann"))
 }
@@ -62,9 +61,8 @@ fn quorum_writes_keep_the_first_time_at_every_node() {
     let mut cluster = Cluster::voting(3, 3);
     for (now, level) in [(10, Level::Quorum), (20, Level::Linearizable), (30, Level::Quorum)] {
         for (node, seen) in [(0, CausalLength::new(0)), (1, None)] {
-            let operation = Operation::write(level, like("ann"), Like, seen);
-            let agreed = cluster.execute(node, operation.made_at(Time::new(now))).unwrap();
-            assert_eq!(agreed.length, CausalLength::LIKED_ONCE);
+            let writes = Writes::one(like("ann"), Like, seen).made_at(Time::new(now));
+            assert_eq!(cluster.agree(node, by_majority(level, writes)), Ok(1));
         }
     }
     cluster.run_until_equal();

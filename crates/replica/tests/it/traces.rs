@@ -8,6 +8,7 @@ use likewise_replica::trace::TraceContext;
 use likewise_state::codec::Format;
 
 use super::cluster::Cluster;
+use super::quorum::{by_majority, set};
 use super::*;
 
 /// Within this time no repair runs.
@@ -82,17 +83,14 @@ fn quorum_writes_replicate_their_context() {
         (0..node).for_each(|other| cluster.connect(node, other));
     }
     cluster.run_until("active", |cluster| (0..3).all(|voter| cluster.is_active(voter)));
-    let write = |level, user, seen| {
-        let seen = Some(CausalLength::new(seen).unwrap());
-        Operation::write(level, like(user), Action::Like, seen).traced(context(1))
-    };
-    let agreed = cluster.execute(0, write(Level::Quorum, "ann", 0)).unwrap();
-    assert_eq!(agreed.rounds, 1);
+    let write = Writes::one(like("ann"), Action::Like, CausalLength::new(0)).traced(context(1));
+    let request = cluster.write_all(0, by_majority(Level::Quorum, write));
+    assert!(matches!(cluster.answer(0, request), Answer::Write(Ok(it)) if it.rounds == 1));
     cluster.run_for(TICK_MIN * 4);
     assert_eq!([1, 2].map(|node| applied(&cluster, node)), [[context(1)], [context(1)]]);
     // A write without a target reads first, so it takes two rounds.
-    let toggle = Operation::write(Level::Linearizable, like("ann"), Action::Unlike, None);
-    assert_eq!(cluster.execute(0, toggle).unwrap().rounds, 2);
+    let request = cluster.write_all(0, set("ann", Action::Unlike, None));
+    assert!(matches!(cluster.answer(0, request), Answer::Write(Ok(it)) if it.rounds == 2));
     let read = Operation::length(Level::Linearizable, like("ann"));
     assert_eq!(cluster.execute(0, read).unwrap().rounds, 1);
 }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use likewise_node::node::{Node, ReadError};
+use likewise_node::node::{Node, RequestError};
 use likewise_replica::query::posts::KindsBefore;
 use likewise_state::id::{Kind, Like, PostId};
 use tokio::sync::MutexGuard;
@@ -26,7 +26,7 @@ impl Visitor {
         &self,
         node: &Node,
         likes: &[Like<'_>],
-    ) -> Result<CheckedKinds<'_>, ReadError> {
+    ) -> Result<CheckedKinds<'_>, RequestError> {
         let mut verdicts = vec![Ok(()); likes.len()];
         if likes.iter().all(|like| like.kind.is_like()) {
             return Ok(CheckedKinds { verdicts, _lock: None });
@@ -45,7 +45,7 @@ impl Visitor {
             let before = match answer.receive().await {
                 Ok(Some(before)) => before,
                 // A shard of an older release can't tell. The budget of changes still applies.
-                Ok(None) | Err(ReadError::Unanswerable { .. }) => continue,
+                Ok(None) | Err(RequestError::Unanswerable(_)) => continue,
                 Err(error) => return Err(error),
             };
             let Like { post, kind, .. } = likes[number];

@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use likewise_node::node::QuorumError;
+use likewise_node::node::RequestError;
 use likewise_replica::quorum::request::{Agreed, Level, NoMajority, Operation, ReplyStatus};
 
 use crate::api::Api;
@@ -79,22 +79,21 @@ fn timeout(text: &str) -> Result<Duration, ApiError> {
 }
 
 impl Api {
-    /// Performs an operation on a majority of the voters. `retry` is the advice to the client if a
-    /// write may still take effect.
+    /// Reads from a majority of the voters.
     pub(crate) async fn agree(
         &self,
-        operation: Operation,
+        read: Operation,
         timeout: Duration,
-        retry: Retry,
     ) -> Result<Agreed, ApiError> {
-        self.node.coordinate(operation, timeout).await.map_err(|error| match error {
-            QuorumError::NoVoters => ConsistencyError::NoVoters.into(),
-            QuorumError::NoMajority(failure) => {
-                ConsistencyError::NoMajority { failure, timeout, retry }.into()
-            }
-            QuorumError::Refused(refusal) => ApiError::Refused(refusal),
-            QuorumError::Write(error) => ApiError::Write(error),
-        })
+        self.node.coordinate(read, timeout).await.map_err(|it| Retry::ReadFirst.advise(it, timeout))
+    }
+}
+
+impl Retry {
+    /// Adds the timeout and this advice to an error of the voters.
+    pub(crate) fn advise(self, error: RequestError, timeout: Duration) -> ApiError {
+        let RequestError::NoMajority(failure) = error else { return error.into() };
+        ConsistencyError::NoMajority { failure, timeout, retry: self }.into()
     }
 }
 
@@ -107,11 +106,6 @@ pub(crate) enum ConsistencyError {
         /// Whether the level comes from the node's settings rather than from the client.
         is_default: bool,
     },
-    /// No voters are configured.
-    #[error(
-        "no voters are configured; use consistency local, or, without --shards, start all nodes with the same --voters"
-    )]
-    NoVoters,
     /// Too few voters replied, or they never agreed.
     #[error("{}", detail(failure, *timeout, *retry))]
     NoMajority {
@@ -129,7 +123,6 @@ impl ConsistencyError {
     pub(crate) fn problem(&self) -> &'static Problem {
         match self {
             Self::NotOffered { .. } => &problem::CONSISTENCY_NOT_OFFERED,
-            Self::NoVoters => &problem::NO_VOTERS,
             Self::NoMajority { failure, .. } if failure.is_contended => &problem::CONTENDED,
             Self::NoMajority { .. } => &problem::NO_MAJORITY,
         }
@@ -255,7 +248,7 @@ mod tests {
         let detail = detail(&failure, timeout, Retry::ReadFirst);
         assert!(!detail.contains("effect") && detail.ends_with("consistency local"), "{detail}");
         failure.is_contended = true;
-        let detail = super::detail(&failure, timeout, Retry::ReadFirst);
+        let detail = super::detail(&failure, timeout);
         assert!(detail.contains("concurrent writes to the post"), "{detail}");
     }
 }

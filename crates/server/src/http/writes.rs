@@ -3,15 +3,18 @@
 use std::future::{poll_fn, ready};
 use std::pin::Pin;
 use std::task::Poll;
+use std::time::Duration;
 
 use axum::body::Body;
 use hyper::body::Body as _;
+use likewise_replica::quorum::request::Consistency;
 use likewise_replica::write::{Outcome, Writes};
 use tokio::sync::SemaphorePermit;
 use tokio::time::timeout;
 
 use crate::api::Api;
 use crate::http::limits::BULK_BYTES_MAX;
+use crate::http::quorum::{QuorumOptions, Retry};
 use crate::http::response::error::ApiError;
 use crate::metrics::Shed;
 
@@ -22,9 +25,23 @@ pub(crate) type PendingOutcome =
 impl Api {
     /// Writes, and returns once the writes are durable. If that takes too long, the outcome is unknown.
     pub(crate) async fn write(&self, writes: Writes) -> Result<Vec<Outcome>, ApiError> {
-        let time = self.limits.write_time;
-        match timeout(time, self.node.write(writes)).await {
-            Ok(result) => Ok(result?),
+        self.write_with(writes, None, Retry::Unchanged).await
+    }
+
+    /// The same, on a majority of the voters if the client wants that. `retry` is the advice if too few of them answer.
+    pub(crate) async fn write_with(
+        &self,
+        writes: Writes,
+        voters: Option<QuorumOptions>,
+        retry: Retry,
+    ) -> Result<Vec<Outcome>, ApiError> {
+        let consistency =
+            voters.map_or(Consistency::Local, |it| Consistency::Majority(it.level, it.timeout));
+        let voters_time = voters.map_or(Duration::ZERO, |it| it.timeout);
+        // A deletion asks the voters twice.
+        let time = self.limits.write_time + 2 * voters_time;
+        match timeout(time, self.node.write(writes, consistency)).await {
+            Ok(result) => result.map_err(|error| retry.advise(error, voters_time)),
             Err(_) => Err(ApiError::Unanswered { seconds: time.as_secs() }),
         }
     }

@@ -76,7 +76,7 @@ impl Pair {
                     self.replicas[node].handle(Input::Persisted { batch }, self.now);
                 }
                 Output::Send { link, message } => self.wire.push_back((1 - node, link, message)),
-                Output::Answer { answer: Answer::Done(_), .. } => self.answers += 1,
+                Output::Answer { answer: Answer::Write(Ok(_)), .. } => self.answers += 1,
                 other => unreachable!("unexpected {other:?}"),
             }
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use likewise_replica::input::Input;
 use likewise_replica::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::message::Message;
-use likewise_replica::output::{Answer, BatchId, Output};
+use likewise_replica::output::{Answer, BatchId, Durable, Output};
 use likewise_replica::replica::Replica;
 use likewise_replica::write::{RequestId, Writes};
 use likewise_schedules::sync::mpsc::{Receiver, Sender, channel};
@@ -103,7 +103,9 @@ impl Node {
                 self.batches.push(delta);
             }
             Output::Answer { request, answer } => {
-                let Answer::Done(outcomes) = answer else { panic!("{answer:?}") };
+                let Answer::Write(Ok(Durable { outcomes, .. })) = answer else {
+                    panic!("{answer:?}")
+                };
                 let steps = self.requests.remove(&request.0).unwrap();
                 for (&(post, user, _), outcome) in steps.iter().zip(outcomes) {
                     // A refused write promises nothing.

@@ -62,11 +62,14 @@ fn run(is_shared: bool) {
             for _ in 0..count {
                 let (reply, answer) = channel();
                 if is_client {
-                    let help = turns.send(Event::Request { reply }).unwrap();
-                    if turns.may_have_company() {
+                    let queued = turns.send(Event::Request { reply }).unwrap();
+                    if turns.expects_more_clients() {
                         thread::yield_now();
                     }
-                    drop(help);
+                    // Some clients disconnect first.
+                    if thread_rng().gen_range(0..4) > 0 {
+                        queued.run_turns();
+                    }
                 } else {
                     assert!(turns.events.send(Event::Request { reply }));
                 }

@@ -4,12 +4,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_replica::forwarding::Question;
 use likewise_replica::input::Input;
 use likewise_replica::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::output::{Answer, BatchId, Output};
 use likewise_replica::replica::Replica;
-use likewise_replica::shards::{Shard, Shards};
+use likewise_replica::shards::{OwnShard, Shard, Shards};
 use likewise_replica::write::{RequestId, Writes};
 use likewise_state::codec::Format;
 use likewise_state::id::Like;
@@ -37,10 +36,6 @@ pub(super) struct Cluster {
     /// The links that the opening node has closed at once because it has enough peers.
     refused: BTreeSet<LinkId>,
     pub(super) likes: Likes,
-    /// The list of shards, if there are several. The nodes belong to them in turn.
-    shards: Option<Shards>,
-    /// Tells the slots of posts.
-    state: State,
     /// The mean time between two likes, once clients have started.
     pace: Option<Duration>,
     rng: Rng,
@@ -67,11 +62,17 @@ enum Event {
 impl Cluster {
     /// Creates replicas, and opens the wanted links in this order. A node rejects links beyond its limit.
     pub(super) fn new(seed: u64, wanted: &[Vec<usize>], shards: usize) -> Self {
+        let names = (0..shards).map(|number| format!("shard-{number:02}"));
+        // A single shard has no list.
+        let list = Shards::new(names).ok().map(Arc::new);
         let nodes = (0..wanted.len()).map(|node| {
             let replica = Replica::new(id(node), Arc::new(State::new(Keys::for_tests())));
             let shard = Shard((node % shards) as u16);
             Node {
-                replica: if shards > 1 { replica.with_shard(id(node), shard) } else { replica },
+                replica: match list.clone() {
+                    Some(list) => replica.with_shard(id(node), OwnShard { list, shard }),
+                    None => replica,
+                },
                 shard,
                 deferred: Vec::new(),
                 turn_at: None,
@@ -86,11 +87,6 @@ impl Cluster {
             links: Vec::new(),
             refused: BTreeSet::new(),
             likes: Likes::new(wanted.len() / shards),
-            shards: (shards > 1).then(|| {
-                let names = (0..shards).map(|number| format!("shard-{number:02}"));
-                Shards::new(names).expect("there are several names")
-            }),
-            state: State::new(Keys::for_tests()),
             pace: None,
             rng: Rng::new(seed, "clients"),
         };
@@ -183,12 +179,7 @@ impl Cluster {
         let (post, user) = (format!("post-{post}"), format!("{USER}{number}"));
         let like = Like::new(&post, "like", &user).expect("these are ids");
         let (request, writes) = (RequestId(number as u64), Writes::one(like, Action::Like, None));
-        let holder = self.shards.as_ref().map(|shards| shards.holder(self.state.slot(like.post)));
-        let input = match holder.filter(|&holder| holder != self.nodes[node].shard) {
-            Some(shard) => Input::Ask { request, shard, question: Question::write(&writes) },
-            None => Input::Write { request, writes },
-        };
-        self.take(node, input);
+        self.take(node, Input::Write { request, writes });
         // Clients are independent, so the times between likes have an exponential distribution.
         let share = self.rng.range(1..1 << 32) as f64 / (1u64 << 32) as f64;
         let rest = pace.mul_f64(-share.ln());
@@ -241,7 +232,7 @@ impl Cluster {
                 self.events.add(at, Event::Arrival { node: to, link, purpose, message });
             }
             Output::Answer { request, answer } => {
-                assert!(matches!(answer, Answer::Done(_)), "a like was rejected: {answer:?}");
+                assert!(matches!(answer, Answer::Write(Ok(_))), "a like was rejected: {answer:?}");
                 self.likes.acknowledged(request.0 as usize, self.now);
             }
             Output::Close { link, reason } => {

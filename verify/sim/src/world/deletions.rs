@@ -7,8 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use likewise_journal::journal::Durability;
-use likewise_replica::output::Answer;
-use likewise_replica::write::Writes;
+use likewise_replica::write::{Outcome, Writes};
 use likewise_state::codec::Format;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
@@ -105,11 +104,10 @@ impl World {
     }
 
     /// A node has answered such a request.
-    pub(super) fn deletion_answered(&mut self, machine: usize, about: Deleted, answer: &Answer) {
+    pub(super) fn deletion_answered(&mut self, machine: usize, about: Deleted, done: &[Outcome]) {
         let is_durable = self.is_durable(machine);
-        let Answer::Done(outcomes) = answer else { return };
         let Some(deletions) = self.deletions.as_mut().filter(|_| is_durable) else { return };
-        for floor in outcomes.iter().flatten().map(|written| written.value.length()) {
+        for floor in done.iter().flatten().map(|written| written.value.length()) {
             let known = deletions.acknowledged.entry(about).or_default();
             *known = floor.max(*known);
         }

@@ -12,6 +12,7 @@ use likewise_replica::input::Input;
 use likewise_replica::member::{NodeId, Peer};
 use likewise_replica::membership::{Identity, JoinTimeout, Membership};
 use likewise_replica::replica::Replica;
+use likewise_replica::shards::OwnShard;
 use likewise_state::codec::Format;
 use likewise_state::state::{Keys, State, TableKey};
 
@@ -127,7 +128,9 @@ impl World {
         let replica = Replica::with_bounds(node, found.state.clone(), bounds);
         let replica = match quorum_config {
             Some(config) => replica.with_voters(node, config),
-            None if self.shards.is_some() => replica.with_shard(node, shard),
+            None if let Some(list) = self.shards.clone() => {
+                replica.with_shard(node, OwnShard { list, shard })
+            }
             None => replica,
         };
         let seed = self.rng.u64();

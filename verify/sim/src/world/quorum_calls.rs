@@ -3,15 +3,15 @@
 use std::time::Duration;
 
 use likewise_history::{Call, Reply};
+use likewise_replica::error::RequestError;
 use likewise_replica::input::Input;
-use likewise_replica::output::Answer;
-use likewise_replica::quorum::request::{Agreed, Level, Operation};
-use likewise_replica::write::{Refusal, RequestId, Writes};
+use likewise_replica::quorum::request::{Agreed, Consistency, Level};
+use likewise_replica::write::{Refusal, RequestId, Writes, Written};
 use likewise_state::floor::FloorChange;
 
 use super::{Event, World};
 use crate::clock::wall_clock;
-use crate::quorum_clients::{Checked, Outcome, QuorumClients, numbers};
+use crate::quorum_clients::{Checked, Outcome, QuorumCall, QuorumClients, numbers};
 
 /// The most requests of a session that are left in the recovery phase.
 const LAST_REQUESTS: usize = 5;
@@ -174,7 +174,7 @@ impl World {
     }
 
     fn deliver(&mut self, attempt: CallAttempt, machine: usize) {
-        if !self.machines[machine].is_open() {
+        if !self.machines[machine].is_open() || self.is_second_clear(attempt) {
             let wait = self.network.one_way();
             let outcome = Outcome::Failed;
             return self.after(wait, Event::QuorumCall(Step::Learn { attempt, outcome }));
@@ -189,23 +189,26 @@ impl World {
         node.quorum_calls.insert(request.0, attempt);
         let (level, post) = (clients.sessions[it.session].level, clients.sessions[it.session].post);
         let now = wall_clock(machine, self.now);
+        let majority = Consistency::Majority(level, timeout);
+        let consistency = if it.is_local { Consistency::Local } else { majority };
         let input = match it.write {
             _ if let Some(time) = clear_time => {
                 let mut writes = Writes::default();
                 writes.push_floor(self.model.floor(post), FloorChange::Clear, time);
-                Input::Write { request, writes }
+                Input::Write { request, writes: writes.with_consistency(consistency) }
             }
-            Some((action, seen)) if it.is_local => {
+            Some((action, seen)) => {
                 let like = self.model.like((post, it.user()));
-                Input::Write { request, writes: Writes::one(like, action, seen).made_at(now) }
+                let writes = Writes::one(like, action, seen).made_at(now);
+                Input::Write { request, writes: writes.with_consistency(consistency) }
             }
-            _ => {
-                let operation = clients.operation(attempt.call_id, &self.model).made_at(now);
+            None => {
+                let operation = clients.operation(attempt.call_id, &self.model);
                 Input::Coordinate { request, operation, timeout }
             }
         };
         let (caller, is_local) = (it.caller, it.is_local);
-        self.record(machine, "ask", request.0, || {
+        self.record(machine, "ask", attempt.call_id as u64, || {
             let level = match level {
                 _ if is_local => "local",
                 _ if clear_time.is_some() => "clears all",
@@ -217,50 +220,63 @@ impl World {
         self.enqueue(machine, input);
     }
 
-    /// A node replies.
-    pub(super) fn quorum_call_answered(
+    /// A node answers a read.
+    pub(super) fn quorum_read_answered(
         &mut self,
         machine: usize,
         request: RequestId,
-        attempt: CallAttempt,
-        answer: Answer,
+        result: Result<Agreed, RequestError>,
     ) {
-        let outcome = match answer {
-            Answer::Done(outcomes)
-                if outcomes == [Err(Refusal::MemoryFull)] && self.is_clear(attempt) =>
-            {
-                Outcome::Failed
+        let node = self.machines[machine].node.as_mut().expect("the node has just answered");
+        let attempt = node.quorum_calls.remove(&request.0).expect("a read is answered once");
+        match result.map(|agreed| self.reply(machine, attempt, agreed)) {
+            Ok(Ok(outcome)) => self.tell(machine, attempt, outcome),
+            Ok(Err(violation)) => {
+                self.check("an answer matches its request", machine, Err(violation))
             }
-            Answer::Done(_) if self.is_clear(attempt) => {
-                return self.confirm_clear(machine, attempt);
+            Err(error) => self.call_failed(machine, attempt, &error),
+        }
+    }
+
+    /// A node answers a write.
+    pub(super) fn quorum_write_answered(
+        &mut self,
+        machine: usize,
+        attempt: CallAttempt,
+        result: Result<Written, RequestError>,
+    ) {
+        let length = match result {
+            Ok(written) => written.value.length(),
+            Err(error) => return self.call_failed(machine, attempt, &error),
+        };
+        let it = self.call_of(attempt);
+        let reply = match it.call {
+            Call::Raise { to, .. } if it.is_local && length.value() >= to => {
+                return self.local_write_answered(machine, attempt, length.value());
             }
-            Answer::Done(outcomes) => {
-                return self.local_write_answered(machine, attempt, &outcomes);
-            }
-            Answer::Agreed(agreed) => match self.reply(machine, attempt, agreed) {
-                Ok(outcome) => outcome,
-                Err(violation) => {
-                    return self
-                        .fail("an answer matches its request", format!("n{machine}: {violation}"));
-                }
-            },
-            Answer::NoMajority(shortfall) => {
-                if shortfall.may_take_effect || self.is_clear(attempt) {
-                    Outcome::Unknown
-                } else {
-                    Outcome::Failed
-                }
-            }
-            Answer::Overloaded | Answer::Refused(Refusal::MemoryFull) => Outcome::Failed,
-            Answer::Unavailable => Outcome::Unknown,
-            // The node has not heard of a clear yet. It asks its peers.
-            Answer::Refused(Refusal::Behind) => Outcome::Failed,
-            _ => {
-                let detail = format!("n{machine}: {answer:?}");
-                return self.fail("no valid request is rejected", detail);
+            Call::Raise { to, .. } if length.value() == to => Reply::Done,
+            Call::Set { liked, .. } if length.liked() == liked => Reply::Version(length.value()),
+            call => {
+                let detail = format!("n{machine}: {call}: version {length}");
+                return self.fail("an answer matches its request", detail);
             }
         };
-        self.record(machine, "tell", request.0, || format!("{outcome:?}"));
+        self.tell(machine, attempt, Outcome::Reply(reply, None));
+    }
+
+    fn call_failed(&mut self, machine: usize, attempt: CallAttempt, error: &RequestError) {
+        let outcome = match error {
+            RequestError::NoMajority(why) if !why.may_take_effect => Outcome::Failed,
+            RequestError::NoMajority(_) | RequestError::ReadOnly(_) => Outcome::Unknown,
+            RequestError::Overloaded
+            | RequestError::Refused(Refusal::MemoryFull | Refusal::Behind) => Outcome::Failed,
+            _ => return self.fail("no valid request is rejected", format!("n{machine}: {error}")),
+        };
+        self.tell(machine, attempt, outcome);
+    }
+
+    fn tell(&mut self, machine: usize, attempt: CallAttempt, outcome: Outcome) {
+        self.record(machine, "tell", attempt.call_id as u64, || format!("{outcome:?}"));
         let clients = self.quorum_clients.as_mut().expect("the run has voters");
         if !self.is_recovering && clients.answer_is_lost(attempt.call_id) {
             return;
@@ -269,22 +285,17 @@ impl World {
         self.after(wait, Event::QuorumCall(Step::Learn { attempt, outcome }));
     }
 
-    fn is_clear(&self, attempt: CallAttempt) -> bool {
-        let clients = self.quorum_clients.as_ref();
-        clients.is_some_and(|clients| clients.calls[attempt.call_id].is_clear)
+    fn call_of(&self, attempt: CallAttempt) -> &QuorumCall {
+        &self.quorum_clients.as_ref().expect("the run has voters").calls[attempt.call_id]
     }
 
-    /// A node has cleared a post, and now makes sure that a majority has.
-    fn confirm_clear(&mut self, machine: usize, attempt: CallAttempt) {
-        let clients = self.quorum_clients.as_ref().expect("the run has voters");
-        let it = &clients.calls[attempt.call_id];
-        let floor = self.model.floor(clients.sessions[it.session].post);
-        let node = self.machines[machine].node.as_mut().expect("the node has just answered");
-        let operation = Operation::confirm(node.state.floor_entries(floor));
-        let request = node.next_request();
-        node.quorum_calls.insert(request.0, attempt);
-        let timeout = it.timeout;
-        self.enqueue(machine, Input::Coordinate { request, operation, timeout });
+    /// Whether this is a clear of a post that some node is still clearing. The history needs the floor of each clear, also
+    /// of one without a reply, and the floor is unknown if a later clear overtakes it.
+    fn is_second_clear(&self, attempt: CallAttempt) -> bool {
+        let call = self.call_of(attempt);
+        let nodes = self.machines.iter().filter_map(|machine| machine.node.as_ref());
+        let mut open = nodes.flat_map(|it| it.quorum_calls.values()).map(|it| self.call_of(*it));
+        call.is_clear && open.any(|other| other.is_clear && other.session == call.session)
     }
 
     /// Converts an agreement into the reply for the history.
@@ -300,15 +311,7 @@ impl World {
         let length = agreed.length.value();
         let likes = (level == Level::Linearizable).then_some(agreed.likes);
         Ok(match it.call {
-            Call::Raise { to, .. } if length == to || it.is_clear => {
-                Outcome::Reply(Reply::Done, None)
-            }
-            Call::Set { liked, .. } if agreed.length.liked() == liked => {
-                Outcome::Reply(Reply::Version(length), None)
-            }
-            Call::Raise { .. } | Call::Set { .. } => {
-                return Err(format!("{}: version {length}", it.call));
-            }
+            Call::Raise { .. } | Call::Set { .. } => return Err(format!("{} is no read", it.call)),
             Call::Version { .. } => Outcome::Reply(Reply::Version(length), likes),
             Call::Count => Outcome::Reply(Reply::Count(agreed.likes), None),
             Call::List => {
@@ -323,33 +326,16 @@ impl World {
         })
     }
 
-    fn local_write_answered(
-        &mut self,
-        machine: usize,
-        attempt: CallAttempt,
-        outcomes: &[likewise_replica::write::Outcome],
-    ) {
+    fn local_write_answered(&mut self, machine: usize, attempt: CallAttempt, length: u64) {
         let clients = self.quorum_clients.as_ref().expect("the run has voters");
         let it = &clients.calls[attempt.call_id];
         let post = clients.sessions[it.session].post;
-        if let Some(Err(Refusal::Behind | Refusal::MemoryFull)) = outcomes.first() {
-            return;
-        }
-        let (Some(Ok(written)), Call::Raise { user, to }) = (outcomes.first(), it.call) else {
-            let detail = format!("n{machine}: {}: {outcomes:?}", it.call);
-            return self.fail("no valid request is rejected", detail);
-        };
-        let length = written.value.length().value();
-        if length < to {
-            let detail = format!("n{machine}: {}: {length}", it.call);
-            return self.fail("an answer has the requested length or a larger one", detail);
-        }
         if post >= self.model.cleared_from {
             return;
         }
         let node = self.machines[machine].node.as_ref().expect("the node has just answered");
         let is_durable = node.storage.as_ref().is_some_and(|storage| storage.is_durable());
-        let outcome = self.model.acknowledge(machine, (post, user), length, is_durable);
+        let outcome = self.model.acknowledge(machine, (post, it.user()), length, is_durable);
         self.check("an acknowledged write is durable", machine, outcome);
     }
 

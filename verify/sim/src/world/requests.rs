@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use likewise_replica::error::RequestError;
 use likewise_replica::input::Input;
 use likewise_replica::output::Answer;
 use likewise_replica::trace::TraceContext;
@@ -68,8 +69,8 @@ impl World {
         self.write(machine, request, writes);
     }
 
-    /// A node writes to its own shard: its replica merges the writes, or the thread of the client does, and the replica hears of it later.
-    pub(super) fn write_here(&mut self, machine: usize, request: RequestId, writes: Writes) {
+    /// A node writes: its replica merges the writes, or the thread of the client does, and the replica hears of it later.
+    pub(super) fn write(&mut self, machine: usize, request: RequestId, writes: Writes) {
         let it = &self.machines[machine];
         let (epoch, is_running) = (it.epoch, !it.is_paused());
         let shared = it.node.as_ref().and_then(|node| node.replica.shared_batch());
@@ -98,26 +99,32 @@ impl World {
 
     /// A node answers.
     pub(super) fn answer(&mut self, machine: usize, request: RequestId, answer: Answer) {
-        let Some((request, answer)) = self.join_parts(machine, request, answer) else { return };
-        if self.read_answered(machine, request, &answer)
-            || self.returning_answered(machine, request, &answer)
-        {
+        let result = match answer {
+            Answer::Write(result) => result.map(|durable| durable.outcomes),
+            Answer::Quorum(result) => return self.quorum_read_answered(machine, request, result),
+            Answer::Query(result) => {
+                return self.read_answered(machine, request, result.as_deref().ok());
+            }
+        };
+        if self.returning_answered(machine, request, result.as_deref().ok()) {
             return;
         }
         let node = self.machines[machine].node.as_mut().expect("the node has just answered");
         if let Some(attempt) = node.quorum_calls.remove(&request.0) {
-            return self.quorum_call_answered(machine, request, attempt, answer);
+            let written = result.and_then(|outcomes| Ok(outcomes[0]?));
+            return self.quorum_write_answered(machine, attempt, written);
         }
         if let Some(about) = node.deletions.remove(&request.0) {
-            return about.map_or((), |about| self.deletion_answered(machine, about, &answer));
+            let (Some(about), Ok(outcomes)) = (about, result) else { return };
+            return self.deletion_answered(machine, about, &outcomes);
         }
         let Some(RequestRef { client, operation }) = node.requests.remove(&request.0) else {
             return self.fail("each request is answered once", format!("n{machine}: {request:?}"));
         };
-        let outcomes = match answer {
-            Answer::Done(outcomes) => outcomes,
-            refused => {
-                self.stats.rejected += u64::from(refused == Answer::Overloaded);
+        let outcomes = match result {
+            Ok(outcomes) => outcomes,
+            Err(refused) => {
+                self.stats.rejected += u64::from(refused == RequestError::Overloaded);
                 self.record(machine, "refuse", request.0, || format!("{refused:?}"));
                 return self.refuse(client, operation);
             }

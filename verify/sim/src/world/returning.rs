@@ -9,8 +9,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use likewise_journal::journal::Durability;
-use likewise_replica::output::Answer;
-use likewise_replica::write::{RequestId, Writes};
+use likewise_replica::write::{Outcome, RequestId, Writes};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::Action;
@@ -143,7 +142,7 @@ impl World {
         &mut self,
         machine: usize,
         request: RequestId,
-        answer: &Answer,
+        outcomes: Option<&[Outcome]>,
     ) -> bool {
         let epoch = self.machines[machine].epoch;
         let node = self.machines[machine].node.as_mut().expect("the node has just answered");
@@ -156,8 +155,7 @@ impl World {
         let open = it.open.take_if(|(open, _)| is_same && *open == request);
         // The user may have been forgotten since.
         let Some((_, step)) = open else { return true };
-        let is_done =
-            matches!(answer, Answer::Done(outcomes) if outcomes.iter().all(Result::is_ok));
+        let is_done = outcomes.is_some_and(|outcomes| outcomes.iter().all(Result::is_ok));
         if !is_done || it.home != Some((machine, epoch, choices)) {
             it.begin_next(true);
             return true;

@@ -1,19 +1,16 @@
-//! Clusters with several shards: divides the requests of clients like `likewise-node`, and reads what other shards hold.
+//! Clusters with several shards: reads what other shards hold, and checks what nodes forward.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_replica::forwarding::Question;
+use likewise_replica::forwarding::{Question, Received};
 use likewise_replica::input::Input;
 use likewise_replica::member::NodeId;
 use likewise_replica::message::Message;
-use likewise_replica::output::Answer;
 use likewise_replica::query::posts::ValueOf;
 use likewise_replica::query::{self, all};
-use likewise_replica::shards::{Shard, Shards};
-use likewise_replica::write::division::{self, Division, Joined};
-use likewise_replica::write::{Outcome, Refusal, RequestId, Writes};
+use likewise_replica::shards::Shard;
+use likewise_replica::write::RequestId;
 use likewise_state::id::Kind;
 use likewise_state::length::CausalLength;
 
@@ -26,28 +23,16 @@ const READ_INTERVAL: Duration = Duration::from_millis(40);
 /// What a node knows of its clients' requests to other shards.
 #[derive(Default)]
 pub(crate) struct ShardRequests {
-    /// The divided request that a request is a part of, and the number of the part.
-    parts: BTreeMap<u64, (RequestId, usize)>,
-    divided: BTreeMap<u64, Divided>,
     /// What each read is about, if it is a single like, and the `choices` when it was sent.
     reads: BTreeMap<u64, (Option<Key>, u64)>,
     /// The lengths that were read since the node last chose another node to ask.
     read: BTreeMap<Key, CausalLength>,
-    /// Questions that must not be done twice, and the numbers under which some of them were sent and have no reply.
-    once: BTreeSet<Vec<u8>>,
+    /// The numbers of questions that must not be done twice, were sent, and have no reply.
     sent_once: BTreeSet<u64>,
     /// Requests of returning users.
     pub(super) returning: BTreeSet<u64>,
     /// How often the node has chosen another one to ask.
     pub(super) choices: u64,
-}
-
-/// A request that is divided between shards.
-struct Divided {
-    division: Division,
-    outcomes: Vec<Option<Result<Vec<Outcome>, Refusal>>>,
-    /// The outcomes of the request, if this only raises floors to the same height.
-    first: Option<Vec<Outcome>>,
 }
 
 impl World {
@@ -70,79 +55,6 @@ impl World {
         self.shards.as_ref().map(|shards| shards.holder(slot))
     }
 
-    /// A node writes for a client, in all shards that the request concerns.
-    pub(super) fn write(&mut self, machine: usize, request: RequestId, writes: Writes) {
-        match self.shards.clone() {
-            Some(shards) => self.divide(machine, &shards, request, writes, None),
-            None => self.write_here(machine, request, writes),
-        }
-    }
-
-    fn divide(
-        &mut self,
-        machine: usize,
-        shards: &Arc<Shards>,
-        request: RequestId,
-        writes: Writes,
-        first: Option<Vec<Outcome>>,
-    ) {
-        let own = self.shard_of(machine);
-        let node = self.machines[machine].node.as_mut().expect("the node has a request");
-        let (parts, division) = Division::new(writes, &node.state, shards);
-        let numbered: Vec<_> = parts.into_iter().map(|part| (node.next_request(), part)).collect();
-        for (number, (part, _)) in numbered.iter().enumerate() {
-            node.shards.parts.insert(part.0, (request, number));
-        }
-        let outcomes = numbered.iter().map(|_| None).collect();
-        node.shards.divided.insert(request.0, Divided { division, outcomes, first });
-        for (request, (shard, writes)) in numbered {
-            if shard == own {
-                self.write_here(machine, request, writes);
-            } else {
-                let question = Question::write(&writes);
-                if !writes.are_repeatable() {
-                    let node =
-                        self.machines[machine].node.as_mut().expect("the node has a request");
-                    node.shards.once.insert(question.as_bytes().to_vec());
-                }
-                self.enqueue(machine, Input::Ask { request, shard, question });
-            }
-        }
-    }
-
-    /// Returns the answer to a whole request, if this was the last part.
-    pub(super) fn join_parts(
-        &mut self,
-        machine: usize,
-        request: RequestId,
-        answer: Answer,
-    ) -> Option<(RequestId, Answer)> {
-        let node = self.machines[machine].node.as_mut().expect("the node has just answered");
-        let Some((whole, part)) = node.shards.parts.remove(&request.0) else {
-            return Some((request, answer));
-        };
-        let divided = node.shards.divided.get_mut(&whole.0).expect("a part was open");
-        divided.outcomes[part] = Some(division::outcomes(answer));
-        if divided.outcomes.iter().any(Option::is_none) {
-            return None;
-        }
-        let Divided { division, outcomes, first } =
-            node.shards.divided.remove(&whole.0).expect("it was just there");
-        let Joined { mut outcomes, floors } =
-            division.join(outcomes.into_iter().flatten().collect());
-        if let Some(mut first) = first {
-            if let Some(&refusal) = outcomes.iter().find_map(|outcome| outcome.as_ref().err()) {
-                first.fill(Err(refusal));
-            }
-            outcomes = first;
-        } else if !floors.is_empty() {
-            let shards = self.shards.clone().expect("only requests to shards are divided");
-            self.divide(machine, &shards, whole, floors, Some(outcomes));
-            return None;
-        }
-        Some((whole, Answer::Done(outcomes)))
-    }
-
     /// Checks that a write which must not be done twice is sent again only after a reply. `is_sent` tells whether the
     /// machine sends this message or receives it.
     pub(super) fn check_questions(&mut self, machine: usize, message: &Message, is_sent: bool) {
@@ -151,7 +63,10 @@ impl World {
         match message {
             Message::Forward { questions } if is_sent => {
                 for (number, question) in questions {
-                    if shards.once.contains(&**question) && !shards.sent_once.insert(*number) {
+                    if let Ok(Received::Write(writes)) = Received::decode(question)
+                        && !writes.are_repeatable()
+                        && !shards.sent_once.insert(*number)
+                    {
                         let detail = format!("n{machine} sends question {number} again");
                         return self.fail("no write is done twice", detail);
                     }
@@ -193,18 +108,13 @@ impl World {
         self.enqueue(machine, Input::Ask { request, shard, question });
     }
 
-    /// Another shard has answered a read. Returns false if the request was none.
-    pub(super) fn read_answered(
-        &mut self,
-        machine: usize,
-        request: RequestId,
-        answer: &Answer,
-    ) -> bool {
+    /// A read from another shard has ended, with this answer or without one.
+    pub(super) fn read_answered(&mut self, machine: usize, id: RequestId, answer: Option<&[u8]>) {
         let node = self.machines[machine].node.as_mut().expect("the node has just answered");
-        let Some((about, choices)) = node.shards.reads.remove(&request.0) else { return false };
-        let (Answer::Read(bytes), Some(key)) = (answer, about) else { return true };
+        let (about, choices) = node.shards.reads.remove(&id.0).expect("a read is answered once");
+        let (Some(bytes), Some(key)) = (answer, about) else { return };
         if node.shards.choices != choices {
-            return true;
+            return;
         }
         let value =
             query::decode_answer::<ValueOf<'_>>(bytes).expect("nodes answer with valid values");
@@ -215,7 +125,6 @@ impl World {
             let detail = format!("n{machine} read {key:?} at {before}, then at {length}");
             self.fail("no count goes back while links live", detail);
         }
-        true
     }
 
     /// The nodes that a machine asks at present.

@@ -6,7 +6,7 @@ use super::*;
 
 fn statuses(cluster: &mut Cluster, node: usize) -> Vec<ReplyStatus> {
     match cluster.execute(node, count()) {
-        Err(Answer::NoMajority(missing)) => {
+        Err(RequestError::NoMajority(missing)) => {
             missing.voters.iter().map(|(_, status)| *status).collect()
         }
         other => panic!("{other:?}"),
@@ -31,14 +31,14 @@ fn the_first_start_requires_all_voters() {
 #[test]
 fn a_single_voter_is_active_at_once() {
     let mut cluster = Cluster::unlinked_voting(1, 1);
-    assert_eq!(cluster.execute(0, set("ann", Action::Like, None)).unwrap().length.value(), 1);
+    assert_eq!(cluster.agree(0, set("ann", Action::Like, None)), Ok(1));
     assert_eq!(cluster.execute(0, count()).unwrap().likes, 1);
 }
 
 #[test]
 fn a_voter_restarted_with_its_data_becomes_active_again() {
     let mut cluster = Cluster::voting(3, 3);
-    cluster.execute(0, set("ann", Action::Like, Some(0))).unwrap();
+    cluster.agree(0, set("ann", Action::Like, Some(0))).unwrap();
     cluster.restart(1, 2, false);
     assert!(!cluster.is_active(1));
     cluster.connect(1, 0);
@@ -50,7 +50,7 @@ fn a_voter_restarted_with_its_data_becomes_active_again() {
 #[test]
 fn two_of_three_voters_are_enough_after_a_power_loss() {
     let mut cluster = Cluster::voting(3, 3);
-    cluster.execute(0, set("ann", Action::Like, Some(0))).unwrap();
+    cluster.agree(0, set("ann", Action::Like, Some(0))).unwrap();
     cluster.restart(0, 2, false);
     cluster.restart(1, 2, false);
     cluster.restart(2, 2, false);
@@ -66,7 +66,7 @@ fn a_wiped_voter_does_not_lose_confirmed_writes() {
     for other in [0, 1] {
         cluster.disconnect(2, other);
     }
-    cluster.execute(0, set("ann", Action::Like, Some(0))).unwrap();
+    cluster.agree(0, set("ann", Action::Like, Some(0))).unwrap();
     cluster.disconnect(0, 1);
     cluster.restart(1, 1, true);
     cluster.connect(1, 2);
@@ -90,7 +90,7 @@ fn a_voter_restored_from_an_older_copy_is_detected() {
     cluster.run_until("active", |it| it.is_active(1));
     cluster.disconnect(2, 0);
     cluster.disconnect(2, 1);
-    cluster.execute(0, set("ann", Action::Like, Some(0))).unwrap();
+    cluster.agree(0, set("ann", Action::Like, Some(0))).unwrap();
     // The copy was made after the first start, so this is a second start with restart count 1.
     cluster.restart(1, 2, false);
     cluster.disconnect(0, 1);
@@ -214,7 +214,7 @@ fn replies_of_a_replaced_identity_do_not_count() {
     // Node 3 coordinates a write. Only voter 1 replies, and then it is wiped.
     cluster.disconnect(3, 0);
     cluster.disconnect(3, 2);
-    let write = cluster.submit(3, set("ann", Action::Like, Some(0)));
+    let write = cluster.write_all(3, set("ann", Action::Like, Some(0)));
     cluster.run_for(Duration::from_millis(50));
     assert!(cluster.nodes[3].answers.is_empty());
     for other in [0, 2] {
@@ -230,7 +230,7 @@ fn replies_of_a_replaced_identity_do_not_count() {
     cluster.run_until("answered", |it| it.nodes[3].answers.contains_key(&write));
     let answer = &cluster.nodes[3].answers[&write];
     let is_correct = match answer {
-        Answer::Agreed(_) => cluster.nodes[1].state.length(like("ann")).liked(),
+        Answer::Write(Ok(_)) => cluster.nodes[1].state.length(like("ann")).liked(),
         _ => true,
     };
     assert!(is_correct, "{answer:?}: only voter 0 has the write");
@@ -239,7 +239,7 @@ fn replies_of_a_replaced_identity_do_not_count() {
 #[test]
 fn at_most_one_voter_list_has_a_majority_during_a_change() {
     let mut cluster = Cluster::voting(4, 3);
-    cluster.execute(2, set("ann", Action::Like, Some(0))).unwrap();
+    cluster.agree(2, set("ann", Action::Like, Some(0))).unwrap();
     cluster.use_voters(["node-0", "node-1", "node-3"].map(str::to_owned));
     let connect_all = |cluster: &mut Cluster, node| {
         let others = (0..4).filter(|&other| other != node);
@@ -276,7 +276,7 @@ fn a_late_reply_of_a_replaced_identity_does_not_count() {
         cluster.disconnect(a, b);
     }
     cluster.nodes[1].disk_is_paused = true;
-    let write = cluster.submit(3, set("ann", Action::Like, Some(0)));
+    let write = cluster.write_all(3, set("ann", Action::Like, Some(0)));
     cluster.run_for(Duration::from_millis(50));
     cluster.start_with_name_of(4, 1);
     cluster.connect(4, 0);
@@ -336,7 +336,7 @@ fn a_copy_from_a_replaced_voter_does_not_count() {
     let mut cluster = cluster_with_replaced_voter();
     cluster.disconnect(2, 0);
     cluster.disconnect(2, 4);
-    cluster.execute(0, set("ann", Action::Like, Some(0))).unwrap();
+    cluster.agree(0, set("ann", Action::Like, Some(0))).unwrap();
     cluster.restart(0, 1, true);
     cluster.connect(0, 1);
     cluster.run_for(Duration::from_secs(10));

@@ -13,7 +13,7 @@ use bytes::Bytes;
 use http_body_util::channel::{Channel, Sender};
 use likewise_backup::format::{Header, MEDIA_TYPE};
 use likewise_backup::writer::Writer;
-use likewise_node::node::ReadError;
+use likewise_node::node::RequestError;
 use likewise_replica::query::entries::{CountAll, Wanted};
 use likewise_state::entry::Entry;
 use likewise_state::slot::SLOTS;
@@ -77,7 +77,7 @@ enum Stopped {
     /// The client has disconnected.
     Disconnected,
     /// A shard does not answer.
-    Missing(ReadError),
+    Missing(RequestError),
 }
 
 /// Produces the backup. Holds one slot, or one page of another shard, and one block in memory.

@@ -213,7 +213,7 @@ impl<'a> Bulk<'a> {
                     self.api.metrics.count_operation(source.action, Some(written.changed));
                 }
                 Err(refusal) if refusal.is_temporary() => {
-                    result = result.and(Err(ApiError::Refused(*refusal)));
+                    result = result.and(Err(ApiError::from(*refusal)));
                 }
                 Err(refusal) => self.tally.reject(source.line, refusal.to_string()),
             }

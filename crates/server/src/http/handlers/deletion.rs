@@ -4,10 +4,8 @@ use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use likewise_replica::query::posts::Count;
-use likewise_replica::quorum::request::Operation;
 use likewise_replica::write::{Writes, Written};
 use likewise_state::floor::{Floor, FloorChange};
-use likewise_state::id::{Kind, PostId};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -17,7 +15,6 @@ use crate::http::request::body::NoBody;
 use crate::http::request::parameter::{CONSISTENCY, KIND, POST, TIMEOUT, parameters};
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
-use crate::timestamp::now_micros;
 
 parameters!(ToClear: POST, KIND, CONSISTENCY, TIMEOUT);
 parameters!(ToChange: POST, CONSISTENCY, TIMEOUT);
@@ -93,20 +90,9 @@ pub(crate) async fn change(
     change: FloorChange,
     voters: Option<QuorumOptions>,
 ) -> Result<Written, ApiError> {
-    if let Some(QuorumOptions { timeout, .. }) = voters {
-        // A floor is above everything that this node knows of the post. So it must know what a majority has.
-        let post = floor.post().unwrap_or(PostId::ALL);
-        api.agree(Operation::list(post, Kind::LIKE), timeout, Retry::Deletion).await?;
-    }
     let mut writes = Writes::default();
-    writes.push_floor(floor, change, now_micros());
-    let outcomes = api.write(writes).await?;
-    let written = (*outcomes.first().expect("one write has one outcome"))?;
-    if let Some(QuorumOptions { timeout, .. }) = voters {
-        let entries = api.node.state().floor_entries(floor);
-        api.agree(Operation::confirm(entries), timeout, Retry::Deletion).await?;
-    }
-    Ok(written)
+    writes.push_floor(floor, change, Writes::NOW);
+    Ok(api.write_with(writes, voters, Retry::Deletion).await?[0]?)
 }
 
 /// The likes of a post were removed.

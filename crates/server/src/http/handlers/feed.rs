@@ -18,7 +18,6 @@ use utoipa::ToSchema;
 use crate::api::Api;
 use crate::budgets::visitor::{REQUEST_WORK, Visitor, in_turn};
 use crate::http::limits::{AMONG_MAX, AMONG_NAMES_MAX, CHEAP_QUERY_POSTS_MAX, QUERY_POSTS_MAX};
-use crate::http::quorum::Retry;
 use crate::http::request::body::{check_json, object, read};
 use crate::http::request::parameter::{CONSISTENCY_OF_POSTS, KIND, TIMEOUT, parameters};
 use crate::http::response::error::{ApiError, ProblemDocument};
@@ -128,8 +127,7 @@ async fn agree_on_all<'a>(
     let mut requests = JoinSet::new();
     for (index, operation) in operations.into_iter().enumerate() {
         let api = api.clone();
-        requests
-            .spawn(async move { (index, api.agree(operation, timeout, Retry::ReadFirst).await) });
+        requests.spawn(async move { (index, api.agree(operation, timeout).await) });
     }
     let empty = |post: &'a Text<'a>| FeedPost {
         post: &post.0,

@@ -3,7 +3,7 @@
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
-use likewise_node::node::ReadError;
+use likewise_node::node::RequestError;
 use likewise_replica::query::posts::History;
 use likewise_replica::query::until::Until;
 use likewise_state::value::Time;
@@ -77,7 +77,7 @@ fn seconds_of_step(text: &str) -> Result<u32, ApiError> {
 async fn counts(api: &Api, query: History<'_>) -> Result<Vec<u64>, ApiError> {
     match api.node.read(&Until { query, now: now() }).await {
         // The shard runs an older release.
-        Err(ReadError::Unanswerable { .. }) => Ok(api.node.read(&query).await?),
+        Err(RequestError::Unanswerable(_)) => Ok(api.node.read(&query).await?),
         counts => Ok(counts?),
     }
 }

@@ -91,8 +91,10 @@ async fn write(
     let seen = parameters.seen()?;
     if let Some(options) = parameters.quorum_options(api.consistency)? {
         let _checked = permit(api, requester, visitor, like).await?;
-        let agreed = write_by_quorum(api, like, action, seen, options).await?;
-        return Ok(json(&written_answer(like, value_of(api, like, &agreed))));
+        let retry = if seen.is_some() { Retry::Unchanged } else { Retry::ReadFirst };
+        let done = api.write_with(Writes::one(like, action, seen), Some(options), retry).await?;
+        api.metrics.count_operation(action, None);
+        return Ok(json(&written_answer(like, done[0]?.value)));
     }
     let written = write_one(api, requester, visitor, like, action, seen).await?;
     Ok(json(&answer(like, &written)))
@@ -113,21 +115,6 @@ async fn permit<'a>(
     Ok(Some(checked))
 }
 
-/// Performs one write on a majority of the voters.
-async fn write_by_quorum(
-    api: &Api,
-    like: Like<'_>,
-    action: Action,
-    seen: Option<CausalLength>,
-    options: QuorumOptions,
-) -> Result<Agreed, ApiError> {
-    let operation = Operation::write(options.level, like, action, seen);
-    let retry = if seen.is_some() { Retry::Unchanged } else { Retry::ReadFirst };
-    let agreed = api.agree(operation, options.timeout, retry).await?;
-    api.metrics.count_operation(action, None);
-    Ok(agreed)
-}
-
 /// Performs one write on this node, if its requester may. All routes that write a single like use it.
 pub(crate) async fn write_one(
     api: &Api,
@@ -138,9 +125,7 @@ pub(crate) async fn write_one(
     seen: Option<CausalLength>,
 ) -> Result<Written, ApiError> {
     let _checked = permit(api, requester, visitor, like).await?;
-    let outcomes = api.write(Writes::one(like, action, seen)).await?;
-    let outcome = *outcomes.first().expect("one write has one outcome");
-    let written = outcome?;
+    let written = api.write(Writes::one(like, action, seen)).await?[0]?;
     api.metrics.count_operation(action, Some(written.changed));
     Ok(written)
 }
@@ -198,7 +183,7 @@ pub(crate) async fn read(
         // Ignore `seen`: it may come from a write that never took effect.
         Some(QuorumOptions { level, timeout }) => {
             let operation = Operation::length(level, like);
-            value_of(&api, like, &api.agree(operation, timeout, Retry::ReadFirst).await?)
+            value_of(&api, like, &api.agree(operation, timeout).await?)
         }
     };
     // An earlier time replaces a later one without a new version.

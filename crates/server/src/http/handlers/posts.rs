@@ -6,7 +6,7 @@ use axum::extract::State;
 use axum::http::header::CACHE_CONTROL;
 use axum::http::{HeaderMap, HeaderValue, Uri};
 use axum::response::Response;
-use likewise_node::node::ReadError;
+use likewise_node::node::RequestError;
 use likewise_replica::query::SHORT_LIST_MAX;
 use likewise_replica::query::all::Top;
 use likewise_replica::query::posts::{Likers, NewestLikers, Reactions, Summary};
@@ -21,7 +21,6 @@ use utoipa::ToSchema;
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::limits::{PAGE_DEFAULT, TOP_DEFAULT};
-use crate::http::quorum::Retry;
 use crate::http::request::cursor;
 use crate::http::request::parameter::{
     CONSISTENCY_OF_POSTS, CURSOR, Form, IF_NONE_MATCH, KIND, LIMIT, POST, Parameter, SINCE,
@@ -70,7 +69,7 @@ pub(crate) async fn read(
         None => api.node.read(&Summary { post, kind }).await?,
         Some(timeout) => {
             let operation = Operation::count(post, kind, None);
-            let agreed = api.agree(operation, timeout, Retry::ReadFirst).await?;
+            let agreed = api.agree(operation, timeout).await?;
             (agreed.likes, agreed.digest)
         }
     };
@@ -149,7 +148,7 @@ async fn read_likers(api: &Api, uri: &Uri) -> Result<LikersAnswer, ApiError> {
         }
         Some(timeout) => {
             let operation = Operation::list(post, kind);
-            let agreed = api.agree(operation, timeout, Retry::ReadFirst).await?;
+            let agreed = api.agree(operation, timeout).await?;
             let listing = agreed.listing.expect("a list operation returns a listing");
             page(api, listing, after, limit + 1).await
         }
@@ -198,7 +197,7 @@ pub(crate) async fn top(State(api): State<Api>, uri: Uri) -> Result<Response, Ap
     let query = Top { kind, since, prefix, limit };
     let top = match api.node.read_all(&Until { query, now: now() }).await {
         // A shard runs an older release.
-        Err(ReadError::Unanswerable { .. }) => api.node.read_all(&query).await?,
+        Err(RequestError::Unanswerable(_)) => api.node.read_all(&query).await?,
         top => top?,
     };
     let posts = top.into_iter().map(|(post, likes)| TopPost { post, likes }).collect();

@@ -114,7 +114,7 @@ impl Restore<'_> {
                     if let Some(&refusal) =
                         outcomes.iter().find_map(|outcome| outcome.as_ref().err())
                     {
-                        result = result.and(Err(ApiError::Refused(refusal)));
+                        result = result.and(Err(ApiError::from(refusal)));
                     }
                     let changed = outcomes.iter().flatten().filter(|written| written.changed);
                     self.answer.changed += changed.count() as u64;

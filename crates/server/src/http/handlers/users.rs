@@ -37,7 +37,7 @@ pub(crate) async fn read(
     let kind = parameters.kind()?;
     requester.may_read_user(user)?;
     let read =
-        async { api.node.read_all(&LikesOfUser { user, kind }).await.map_err(ApiError::Read) };
+        async { api.node.read_all(&LikesOfUser { user, kind }).await.map_err(ApiError::from) };
     let (likes, erased) = in_turn(visitor.as_ref(), read).await?;
     // With shards, this node may not have heard of the erasure yet.
     let on_disk = erased.then(|| !api.node.state().is_erased(user) || api.node.has_on_disk(user));
@@ -68,7 +68,7 @@ pub(crate) async fn likes(
     let after = after.as_ref().map(|(at, post)| (*at, post.as_str()));
     // Fetch one more to find out whether there is a next page.
     let query = LikedPosts { user, kind, after, limit: limit + 1 };
-    let read = async { api.node.read_all(&query).await.map_err(ApiError::Read) };
+    let read = async { api.node.read_all(&query).await.map_err(ApiError::from) };
     let mut posts = in_turn(visitor.as_ref(), read).await?;
     let next = cursor::cut(&mut posts, limit, |(post, at)| cursor::after_time(*at, post));
     let likes = posts.into_iter().map(|(post, at)| LikedPost { post, at: at.map(At) });

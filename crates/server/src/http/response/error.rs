@@ -8,7 +8,7 @@ use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use likewise_access::denial::Denial;
 use likewise_backup::error::BackupError;
-use likewise_node::node::{ReadError, WriteError};
+use likewise_node::node::RequestError;
 use likewise_replica::membership::ForgetError;
 use likewise_replica::write::Refusal;
 use likewise_state::id::IdError;
@@ -64,8 +64,6 @@ pub(crate) enum ApiError {
         "fewer than {PACE_BYTES_MIN} bytes of the body arrived within {seconds} seconds, after {bytes} bytes in total; retrying is safe, but send it faster"
     )]
     BulkTooSlow { bytes: u64, seconds: u64 },
-    #[error(transparent)]
-    Refused(#[from] Refusal),
     #[error("the body is longer than {JSON_BYTES_MAX} bytes; split it into several requests")]
     JsonTooLarge,
     #[error("the body is longer than {BULK_BYTES_MAX} bytes; split it into several requests")]
@@ -87,9 +85,7 @@ pub(crate) enum ApiError {
     #[error(transparent)]
     Budget(#[from] Exceeded),
     #[error(transparent)]
-    Write(#[from] WriteError),
-    #[error(transparent)]
-    Read(#[from] ReadError),
+    Request(#[from] RequestError),
     #[error(
         "the write was not durable within {seconds} seconds, and its outcome is unknown; retrying is safe"
     )]
@@ -110,6 +106,35 @@ pub(crate) enum ApiError {
     Partial { cause: Box<Self>, what: &'static str, accepted: u64 },
 }
 
+impl From<Refusal> for ApiError {
+    fn from(refusal: Refusal) -> Self {
+        Self::Request(refusal.into())
+    }
+}
+
+/// The problem type of a request that the node has not done.
+fn problem_of(error: &RequestError) -> &'static Problem {
+    use RequestError::*;
+    match error {
+        Refused(Refusal::SeenTooFar { .. }) => &problem::SEEN_TOO_FAR,
+        Refused(Refusal::Frozen) => &problem::FROZEN,
+        Refused(Refusal::PostDeleted) => &problem::POST_DELETED,
+        Refused(Refusal::UserErased) => &problem::USER_ERASED,
+        Refused(Refusal::Behind) => &problem::BEHIND,
+        Refused(Refusal::MemoryFull) => &problem::MEMORY_FULL,
+        Refused(Refusal::OlderMembers) => &problem::OLDER_MEMBERS,
+        Refused(Refusal::ShardUnreachable) | ShardUnreachable(_) | Unanswerable(_) => {
+            &problem::SHARD_UNREACHABLE
+        }
+        Refused(Refusal::ShardOverloaded) | ShardOverloaded(_) | Overloaded => &problem::OVERLOADED,
+        Refused(Refusal::ShardReadOnly) | ShardReadOnly(_) | ReadOnly(_) => &problem::READ_ONLY,
+        Refused(Refusal::OutcomeUnknown) | OutcomeUnknown(_) => &problem::OUTCOME_UNKNOWN,
+        ShuttingDown => &problem::SHUTTING_DOWN,
+        NoVoters => &problem::NO_VOTERS,
+        NoMajority(_) => &problem::NO_MAJORITY,
+    }
+}
+
 impl ApiError {
     /// The problem type. Only this function maps errors to problem types and so to status codes.
     pub(crate) fn problem(&self) -> &'static Problem {
@@ -124,18 +149,7 @@ impl ApiError {
             Self::Precondition => &problem::PRECONDITION_FAILED,
             Self::MethodNotAllowed { .. } => &problem::METHOD_NOT_ALLOWED,
             Self::BodyTimeout { .. } | Self::BulkTooSlow { .. } => &problem::REQUEST_TIMEOUT,
-            Self::Refused(Refusal::SeenTooFar { .. }) => &problem::SEEN_TOO_FAR,
-            Self::Refused(Refusal::Frozen) => &problem::FROZEN,
-            Self::Refused(Refusal::PostDeleted) => &problem::POST_DELETED,
-            Self::Refused(Refusal::UserErased) => &problem::USER_ERASED,
-            Self::Refused(Refusal::Behind) => &problem::BEHIND,
-            Self::Refused(Refusal::MemoryFull) => &problem::MEMORY_FULL,
-            Self::Refused(Refusal::OlderMembers) => &problem::OLDER_MEMBERS,
-            Self::Refused(Refusal::ShardUnreachable)
-            | Self::Write(WriteError::ShardUnreachable { .. })
-            | Self::Read(ReadError::Unreachable { .. } | ReadError::Unanswerable { .. }) => {
-                &problem::SHARD_UNREACHABLE
-            }
+            Self::Request(error) => problem_of(error),
             Self::JsonTooLarge | Self::BulkTooLarge => &problem::BODY_TOO_LARGE,
             Self::UriTooLong(_) => &problem::URI_TOO_LONG,
             Self::MediaType(_) => &problem::UNSUPPORTED_MEDIA_TYPE,
@@ -145,16 +159,10 @@ impl ApiError {
                 Exceeded::ShareOfVisitor { .. } | Exceeded::Changes { .. } | Exceeded::Work { .. },
             ) => &problem::OVER_BUDGET,
             Self::TooMany { .. }
-            | Self::Budget(Exceeded::Pool { .. } | Exceeded::ShareOfVisitors { .. })
-            | Self::Write(WriteError::Overloaded)
-            | Self::Read(ReadError::Overloaded { .. })
-            | Self::Refused(Refusal::ShardOverloaded) => &problem::OVERLOADED,
-            Self::Write(WriteError::ReadOnly { .. } | WriteError::ShardReadOnly { .. })
-            | Self::Refused(Refusal::ShardReadOnly) => &problem::READ_ONLY,
-            Self::Write(WriteError::ShuttingDown) => &problem::SHUTTING_DOWN,
-            Self::Unanswered { .. }
-            | Self::Write(WriteError::OutcomeUnknown { .. })
-            | Self::Refused(Refusal::OutcomeUnknown) => &problem::OUTCOME_UNKNOWN,
+            | Self::Budget(Exceeded::Pool { .. } | Exceeded::ShareOfVisitors { .. }) => {
+                &problem::OVERLOADED
+            }
+            Self::Unanswered { .. } => &problem::OUTCOME_UNKNOWN,
             Self::Consistency(error) => error.problem(),
             Self::NotReady(_) => &problem::NOT_READY,
             Self::Forget { error: ForgetError::Unknown, .. } => &problem::NO_MEMBER,

@@ -15,7 +15,7 @@ use axum::http::{HeaderName, HeaderValue};
 use axum::response::Response;
 use bytes::Bytes;
 use hyper::body::Frame;
-use likewise_node::node::WriteError;
+use likewise_node::node::RequestError;
 use serde::Serialize;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
@@ -114,7 +114,7 @@ pub(crate) async fn stream(
 ) -> Result<(EventSender, Response), ApiError> {
     if api.node.is_draining() {
         // Otherwise clients would keep reconnecting to a stream that ends at once.
-        return Err(WriteError::ShuttingDown.into());
+        return Err(RequestError::ShuttingDown.into());
     }
     let slot = api.budgets.lease(pool, visitor.as_ref(), 1)?;
     if let Some(visitor) = &visitor {

@@ -1,6 +1,6 @@
 //! Commands that read the users who like a post, as members of a set.
 
-use likewise_node::node::ReadError;
+use likewise_node::node::RequestError;
 use likewise_replica::query::PostQuery;
 use likewise_replica::query::feed::Feed;
 use likewise_replica::query::posts::Count;
@@ -100,6 +100,6 @@ impl Session {
 }
 
 /// The error if another shard did not answer.
-pub(crate) fn try_again(error: ReadError) -> CommandError {
+pub(crate) fn try_again(error: RequestError) -> CommandError {
     format!("TRYAGAIN {error}").into()
 }

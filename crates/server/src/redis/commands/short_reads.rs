@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use likewise_node::node::{ReadError, ShortAnswer};
+use likewise_node::node::{RequestError, ShortAnswer};
 use likewise_replica::query::posts::{Count, IsLiked, ValueOf};
 use likewise_state::id::Kind;
 use likewise_state::value::Value;
@@ -28,7 +28,7 @@ pub(crate) enum ShortRead {
 
 impl ShortRead {
     /// Waits for the answer if another shard was asked, and writes the reply.
-    async fn reply(self, replies: &mut Replies) -> Result<(), ReadError> {
+    async fn reply(self, replies: &mut Replies) -> Result<(), RequestError> {
         match self {
             Self::Count(count) => replies.count(count.receive().await?),
             Self::IsLiked(is_liked) => replies.integer(is_liked.receive().await?.into()),

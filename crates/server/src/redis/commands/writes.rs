@@ -5,9 +5,10 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use likewise_node::node::WriteError;
+use likewise_node::node::RequestError;
 use likewise_replica::condition::Condition;
 use likewise_replica::limits::WRITES_MAX;
+use likewise_replica::quorum::request::Consistency;
 use likewise_replica::write::{Outcome, Refusal, Writes};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId};
@@ -24,7 +25,6 @@ use crate::redis::arguments::{post, user};
 use crate::redis::commands::Run;
 use crate::redis::protocol::request::Arguments;
 use crate::redis::session::{CommandError, Next, Session};
-use crate::timestamp::now_micros;
 
 /// Writes that were not sent to the node yet, with their commands.
 #[derive(Default)]
@@ -105,7 +105,7 @@ impl Session {
             self.make_room().await;
             audit::log_del(self.logged_in_as(), post);
             let floor = Floor::Kind(post, Kind::LIKE);
-            self.pending.push(|writes| writes.push_floor(floor, FloorChange::Clear, now_micros()));
+            self.pending.push(|writes| writes.push_floor(floor, FloorChange::Clear, Writes::NOW));
             self.pending.count(likes > 0);
         }
         self.flush_writes().await;
@@ -137,7 +137,7 @@ impl Session {
     async fn submit(&mut self) {
         let writes = std::mem::take(&mut self.pending.writes);
         let time = self.api.limits.write_time;
-        let result = match timeout(time, self.api.node.write(writes)).await {
+        let result = match timeout(time, self.api.node.write(writes, Consistency::Local)).await {
             Ok(Ok(outcomes)) => Ok(outcomes),
             Ok(Err(error)) => Err(write_error(&error)),
             Err(_) => Err(format!(
@@ -170,7 +170,7 @@ impl Session {
                         let changed = Some(written.changed);
                         self.api.metrics.count_operation(command.action, changed);
                     }
-                    Err(refusal) => command.error = Some(refused(refusal)),
+                    Err(refusal) => command.error = Some(write_error(&(*refusal).into()).into()),
                 }
             }
         }
@@ -228,26 +228,17 @@ impl From<Exceeded> for CommandError {
     }
 }
 
-/// The error if one write was not done.
-fn refused(refusal: &Refusal) -> CommandError {
-    match refusal {
-        Refusal::OutcomeUnknown => OUTCOME_UNKNOWN.into(),
-        Refusal::ShardUnreachable | Refusal::ShardOverloaded => {
-            format!("TRYAGAIN {refusal}").into()
-        }
-        Refusal::MemoryFull => format!("OOM {refusal}").into(),
-        Refusal::ShardReadOnly => format!("MISCONF {refusal}").into(),
-        _ => format!("ERR {refusal}").into(),
-    }
-}
-
-/// The error if the node can't accept writes, with the code that Redis clients know.
-fn write_error(error: &WriteError) -> String {
+/// The error if writes were not done, with the code that Redis clients know.
+fn write_error(error: &RequestError) -> String {
+    use RequestError::*;
     let code = match error {
-        WriteError::OutcomeUnknown { .. } => return OUTCOME_UNKNOWN.to_owned(),
-        WriteError::Overloaded | WriteError::ShardUnreachable { .. } => "TRYAGAIN",
-        WriteError::ReadOnly { .. } | WriteError::ShardReadOnly { .. } => "MISCONF",
-        WriteError::ShuttingDown => "LOADING",
+        OutcomeUnknown(_) | Refused(Refusal::OutcomeUnknown) => return OUTCOME_UNKNOWN.to_owned(),
+        Overloaded | ShardOverloaded(_) | Refused(Refusal::ShardOverloaded) => "TRYAGAIN",
+        ShardUnreachable(_) | Refused(Refusal::ShardUnreachable) => "TRYAGAIN",
+        ReadOnly(_) | ShardReadOnly(_) | Refused(Refusal::ShardReadOnly) => "MISCONF",
+        Refused(Refusal::MemoryFull) => "OOM",
+        ShuttingDown => "LOADING",
+        Refused(_) | Unanswerable(_) | NoVoters | NoMajority(_) => "ERR",
     };
     format!("{code} {error}")
 }

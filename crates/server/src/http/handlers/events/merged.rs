@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use likewise_node::changes::Cursor;
-use likewise_node::node::ReadError;
+use likewise_node::node::RequestError;
 use likewise_replica::query::streams::{self, NextRound, Position};
 use likewise_replica::shards::{OwnShard, Shard, Shards};
 use likewise_state::id::{PostId, UserId};
@@ -42,7 +42,7 @@ pub(super) struct MergedStream {
     /// The shards that hold selected posts.
     parts: BTreeMap<Shard, Part>,
     /// The next round of each of them.
-    rounds: JoinSet<(Shard, Result<streams::Round, ReadError>)>,
+    rounds: JoinSet<(Shard, Result<streams::Round, RequestError>)>,
     /// Text for the client.
     text: String,
 }
@@ -168,7 +168,7 @@ impl MergedStream {
     }
 
     /// Passes on a round, and asks for the next one.
-    fn receive(&mut self, shard: Shard, round: Result<streams::Round, ReadError>) {
+    fn receive(&mut self, shard: Shard, round: Result<streams::Round, RequestError>) {
         let part = self.parts.get_mut(&shard).expect("only these shards are asked");
         let delay = match round {
             Ok(streams::Round { text, position, is_leaving }) => {

@@ -1,0 +1,173 @@
+//! The way of a client's writes. Most take one step; [`Replica::next_answer`] leads the others from step to step.
+//!
+//! | request | steps |
+//! |---|---|
+//! | posts of this node | merge, and wait for the disk |
+//! | posts of several shards | the same in each shard at once; then [raise users' floors](crate::write::division) that differ |
+//! | a like by majority | ask the voters |
+//! | a floor by majority | read the post from the voters; merge, and wait for the disk; have the voters confirm |
+
+use std::time::Duration;
+
+use likewise_state::entry::Entry;
+use likewise_state::id::{Kind, PostId};
+
+use crate::error::RequestError;
+use crate::forwarding::serving::Serving;
+use crate::output::{Answer, Durable, Output};
+use crate::quorum::request::{Agreed, Consistency, Level, Operation};
+use crate::replica::Replica;
+use crate::write::division::{Division, Joined, OWN_PART};
+use crate::write::{Change, Merged, RequestId, Write, Writes, Written};
+
+/// A write that waits for a majority of the voters.
+pub(super) struct MajorityWrite {
+    writes: Writes,
+    timeout: Duration,
+    rounds: u32,
+    /// The outcome of a change of a floor, once the change is durable on this node.
+    written: Option<Written>,
+}
+
+impl Replica {
+    /// Begins the writes of a client.
+    pub(super) fn write(&mut self, request: RequestId, writes: Writes) {
+        if let Consistency::Majority(level, timeout) = writes.consistency {
+            return self.write_by_majority(request, writes, level, timeout);
+        }
+        let own = self.forwarding.as_ref().map(|forwarding| &forwarding.own);
+        let divided = own.and_then(|own| Division::new(&writes, &self.replication.state, own));
+        let Some((here, division)) = divided else {
+            return self.replication.write_or_wait(request, writes);
+        };
+        self.forward(request, division);
+        if !here.is_empty() {
+            self.replication.write_or_wait(request, here);
+        }
+    }
+
+    /// The same for writes that the thread of the client has divided and merged.
+    pub(super) fn merged(&mut self, request: RequestId, mut merged: Merged) {
+        if let Some(division) = merged.division.take() {
+            self.forward(request, *division);
+            if merged.outcomes.is_empty() {
+                return;
+            }
+        }
+        self.replication.merged(request, merged);
+    }
+
+    /// The next answer to a client. The answer to a step begins the next step instead.
+    #[inline]
+    pub(super) fn next_answer(&mut self) -> Option<Output> {
+        loop {
+            let (request, part, answer) = match self.replication.answers.pop_front() {
+                Some((request, answer)) => (request, OWN_PART, answer),
+                None => self.forwarding.as_mut()?.asking.poll_answer()?,
+            };
+            let is_divided = self.divided.contains_key(&request);
+            let is_by_majority = self.by_majority.contains_key(&request);
+            match answer {
+                Answer::Write(result) if Serving::is_forwarded(request) => {
+                    self.forwarded(request, result.into())
+                }
+                Answer::Write(result) if is_divided => self.part_written(request, part, result),
+                Answer::Write(Ok(here)) if is_by_majority => self.floor_written(request, &here),
+                Answer::Quorum(Ok(agreed)) if is_by_majority => self.agreed(request, &agreed),
+                Answer::Write(Err(error)) | Answer::Quorum(Err(error)) if is_by_majority => {
+                    self.end_by_majority(request, Err(error));
+                }
+                answer => return Some(Output::Answer { request, answer }),
+            }
+        }
+    }
+
+    fn forward(&mut self, request: RequestId, mut division: Division) {
+        for (part, (shard, question)) in (OWN_PART + 1..).zip(division.unsent.drain(..)) {
+            self.ask(request, part, shard, question);
+        }
+        self.divided.insert(request, division);
+    }
+
+    fn part_written(
+        &mut self,
+        request: RequestId,
+        part: usize,
+        result: Result<Durable, RequestError>,
+    ) {
+        let division = self.divided.get_mut(&request).expect("the request is divided");
+        match division.answered(part, result) {
+            None => {}
+            Some(Joined::Answer(answer)) => {
+                self.divided.remove(&request);
+                self.replication.answer(request, answer);
+            }
+            Some(Joined::SecondRound(floors, outcomes)) => {
+                self.write(request, floors);
+                let division = self.divided.get_mut(&request).expect("all shards get the floors");
+                division.first_round = Some(outcomes);
+            }
+        }
+    }
+
+    fn write_by_majority(
+        &mut self,
+        request: RequestId,
+        writes: Writes,
+        level: Level,
+        timeout: Duration,
+    ) {
+        let operation = match writes.only() {
+            Write::Like(like, Change::Action { action, seen, .. }) => {
+                Operation::write(level, like, action, seen)
+            }
+            // A floor is above everything that this node knows of the post. So the node must know what a majority has.
+            Write::Floor(floor, ..) => {
+                Operation::list(floor.post().unwrap_or(PostId::ALL), Kind::LIKE)
+            }
+            Write::Like(_, Change::Conditional { .. }) | Write::Entry(..) => {
+                panic!("voters take only likes, unlikes and changes of floors")
+            }
+        };
+        let operation = Operation { now: writes.now, trace: writes.trace, ..operation };
+        let write = MajorityWrite { writes, timeout, rounds: 0, written: None };
+        self.by_majority.insert(request, write);
+        self.coordinate(request, operation, timeout);
+    }
+
+    fn agreed(&mut self, request: RequestId, agreed: &Agreed) {
+        let write = self.by_majority.get_mut(&request).expect("the write is open");
+        write.rounds += agreed.rounds;
+        match (write.writes.only().entry(), write.written) {
+            (_, Some(written)) => self.end_by_majority(request, Ok(written)),
+            (Entry::Floor(_), None) => {
+                self.replication.write_or_wait(request, write.writes.clone())
+            }
+            (Entry::Like(like), None) => {
+                // The voters agree on the length. The time is that of this node.
+                let held = self.replication.state.value(like);
+                let value =
+                    if held.length() == agreed.length { held } else { agreed.length.into() };
+                self.end_by_majority(request, Ok(Written { value, ..Written::default() }));
+            }
+        }
+    }
+
+    fn floor_written(&mut self, request: RequestId, here: &Durable) {
+        let write = self.by_majority.get_mut(&request).expect("the write is open");
+        match here.outcomes[0] {
+            Ok(written) => write.written = Some(written),
+            Err(refusal) => return self.end_by_majority(request, Err(refusal.into())),
+        }
+        let Write::Floor(floor, ..) = write.writes.only() else { unreachable!("not a floor") };
+        let entries = self.replication.state.floor_entries(floor);
+        let timeout = write.timeout;
+        self.coordinate(request, Operation::confirm(entries), timeout);
+    }
+
+    fn end_by_majority(&mut self, request: RequestId, result: Result<Written, RequestError>) {
+        let rounds = self.by_majority.remove(&request).expect("the write is open").rounds;
+        let result = result.map(|written| Durable { outcomes: vec![Ok(written)], rounds });
+        self.replication.answer(request, Answer::Write(result));
+    }
+}
