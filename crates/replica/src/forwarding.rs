@@ -29,7 +29,7 @@ use likewise_state::mistake;
 use crate::error::RequestError;
 use crate::output::Durable;
 use crate::query::streams::NextRound;
-use crate::query::{self, Query};
+use crate::query::{self, Tagged};
 use crate::write::{Outcome, Writes};
 
 pub(crate) mod asking;
@@ -60,7 +60,7 @@ impl Question {
 
     /// A query for a node that holds the likes.
     #[must_use]
-    pub fn read<Q: Query>(query: &Q) -> Self {
+    pub fn read<Q: Tagged>(query: &Q) -> Self {
         let bytes = [&[READ], &*query::encode(query)].concat();
         Self { bytes: bytes.into(), is_repeatable: true }
     }

@@ -1,71 +1,87 @@
-//! Questions about likes, for any node that holds them.
+//! The table of all queries, which lets any node that holds the likes answer them.
 //!
 //! ```text
 //! handler ── query ──> node ──> its own state          if its shard holds the post
 //!                        └────> a node of that shard   which answers from its state
 //! ```
 //!
-//! A query is a small struct, and knows how to read its answer from a [`State`]. Between nodes, queries and answers are
-//! encoded with `postcard`.
-//!
-//! | module | queries |
-//! |---|---|
-//! | [`posts`], [`by_time`], [`users`] | about one post, as a sorted list, and about some of its users |
-//! | [`feed`] | about many posts |
-//! | [`all`] | that each shard answers for the posts that it holds |
-//! | [`until`] | by time, without likes of the future |
-//! | [`scans`], [`entries`] | for all users or posts, and for everything, page by page |
-//! | [`streams`] | for event streams |
+//! Queries and answers are encoded with `postcard`. [`likewise_state::query`] defines what clients ask; [`entries`] is for
+//! backups and exports, and [`streams`] for event streams.
 
-use likewise_state::id::PostId;
+pub use likewise_state::query::*;
 use likewise_state::state::State;
-use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
-pub mod posts;
-pub mod users;
-pub mod by_time;
-pub mod feed;
-pub mod all;
-pub mod until;
 pub mod entries;
 pub mod streams;
-pub mod scans;
 
-/// A question about likes.
-pub trait Query: Serialize {
-    /// Identifies the type of the query between nodes. Never use a number again for another one.
+/// A query that has a row in the table, so that any node can answer it.
+#[diagnostic::on_unimplemented(note = "add the query to the table in crates/replica/src/query.rs")]
+pub trait Tagged: Query {
+    /// The first byte of the encoded query.
     const TAG: u8;
 
-    /// The same query, read from bytes that live for `'b`.
-    type Read<'b>: Query<Answer = Self::Answer> + Deserialize<'b>;
-
-    /// The answer.
-    type Answer: Serialize + DeserializeOwned + Send + 'static;
-
-    /// Whether it takes so long that a thread which serves the network should not read it.
-    fn is_long(&self, _state: &State) -> bool {
-        false
-    }
-
-    /// The answer of a node with this state.
-    fn answer(&self, state: &State) -> Self::Answer;
+    /// Answers such a query that this node has [encoded](encode), for another thread.
+    fn answer_encoded(query: &[u8], state: &State) -> Self::Answer;
 }
 
-/// A question about one post.
-pub trait PostQuery: Query {
-    /// The post.
-    fn post(&self) -> PostId<'_>;
+/// Gives each query its tag, and finds the query for a tag.
+macro_rules! table {
+    ($($tag:literal => $query:ty,)+) => {
+        $(impl Tagged for $query {
+            const TAG: u8 = $tag;
+
+            fn answer_encoded(query: &[u8], state: &State) -> Self::Answer {
+                decode::<$query>(query).expect("this node has encoded it").answer(state)
+            }
+        })+
+
+        /// The tag and the type of each query.
+        pub const TABLE: &[(u8, &str)] = &[$(($tag, stringify!($query))),+];
+
+        /// Answers an encoded query, unless it is invalid. `None` if that takes long, and `may_take_long` is false.
+        #[deny(unreachable_patterns, reason = "two queries have the same tag")]
+        pub fn answer(query: &[u8], state: &State, may_take_long: bool) -> Answered {
+            match query.first().copied().unwrap_or(0) {
+                $($tag => answer_decoded(&decode::<$query>(query)?, state, may_take_long),)+
+                unknown => Err(QueryError::Unknown(unknown)),
+            }
+        }
+    };
 }
 
-/// A question that each shard answers for the posts that it holds.
-pub trait GlobalQuery: Query {
-    /// One answer for the posts of all shards, from those of each.
-    fn combine(&self, answers: Vec<Self::Answer>) -> Self::Answer;
+// Nodes of different releases ask each other: never change a tag, or the fields of a query or of its answer.
+table! {
+    1 => posts::Count<'_>,
+    2 => posts::Summary<'_>,
+    3 => posts::ValueOf<'_>,
+    4 => posts::Reactions<'_>,
+    5 => posts::Likers<'_>,
+    6 => posts::NewestLikers<'_>,
+    7 => posts::History<'_>,
+    8 => feed::Feed<'_>,
+    9 => all::LikesOfUser<'_>,
+    10 => all::LikedPosts<'_>,
+    11 => all::Top<'_>,
+    12 => posts::IsLiked<'_>,
+    13 => entries::Entries,
+    14 => entries::CountAll,
+    15 => streams::NextRound<'_>,
+    20 => scans::ScanLikers<'_>,
+    21 => scans::ScanPosts,
+    22 => scans::LikedPostsTotal,
+    23 => by_time::CountBetween<'_>,
+    24 => by_time::RankOf<'_>,
+    25 => by_time::LikersByTime<'_>,
+    26 => users::ValuesOfUsers<'_>,
+    27 => users::RandomLikers<'_>,
+    28 => users::AreLiked<'_>,
+    29 => posts::KindsBefore<'_>,
+    30 => until::Until<all::Top<'_>>,
+    31 => until::Until<posts::History<'_>>,
 }
 
-/// Posts with more likes than this take long to read.
-pub const SHORT_LIST_MAX: u64 = 1_000;
+type Answered = Result<Option<Vec<u8>>, QueryError>;
 
 /// Why an encoded query, or an answer to one, is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -80,7 +96,7 @@ pub enum QueryError {
 
 /// The query as bytes, for [`answer`].
 #[must_use]
-pub fn encode<Q: Query>(query: &Q) -> Vec<u8> {
+pub fn encode<Q: Tagged>(query: &Q) -> Vec<u8> {
     let mut bytes = vec![Q::TAG];
     bytes.extend(postcard::to_allocvec(query).expect("a query fits the memory"));
     bytes
@@ -98,67 +114,13 @@ pub fn decode_answer<Q: Query>(bytes: &[u8]) -> Result<Q::Answer, QueryError> {
 ///
 /// # Errors
 /// If it is not one.
-pub fn decode<Q: Query>(bytes: &[u8]) -> Result<Q::Read<'_>, QueryError> {
+pub fn decode<'a, Q: Deserialize<'a>>(bytes: &'a [u8]) -> Result<Q, QueryError> {
     Ok(postcard::from_bytes(bytes.get(1..).unwrap_or_default())?)
 }
 
-/// Answers an encoded query. `None` if that takes long, and `may_take_long` is false.
-///
-/// # Errors
-/// If it is invalid.
-pub fn answer(
-    query: &[u8],
-    state: &State,
-    may_take_long: bool,
-) -> Result<Option<Vec<u8>>, QueryError> {
-    let asked = Asked { query, state, may_take_long };
-    match *query.first().ok_or(QueryError::Unknown(0))? {
-        posts::Count::TAG => asked.answer::<posts::Count<'_>>(),
-        posts::Summary::TAG => asked.answer::<posts::Summary<'_>>(),
-        posts::ValueOf::TAG => asked.answer::<posts::ValueOf<'_>>(),
-        posts::IsLiked::TAG => asked.answer::<posts::IsLiked<'_>>(),
-        posts::Reactions::TAG => asked.answer::<posts::Reactions<'_>>(),
-        posts::Likers::TAG => asked.answer::<posts::Likers<'_>>(),
-        posts::NewestLikers::TAG => asked.answer::<posts::NewestLikers<'_>>(),
-        posts::History::TAG => asked.answer::<posts::History<'_>>(),
-        feed::Feed::TAG => asked.answer::<feed::Feed<'_>>(),
-        all::LikesOfUser::TAG => asked.answer::<all::LikesOfUser<'_>>(),
-        all::LikedPosts::TAG => asked.answer::<all::LikedPosts<'_>>(),
-        all::Top::TAG => asked.answer::<all::Top<'_>>(),
-        entries::Entries::TAG => asked.answer::<entries::Entries>(),
-        entries::CountAll::TAG => asked.answer::<entries::CountAll>(),
-        streams::NextRound::TAG => asked.answer::<streams::NextRound<'_>>(),
-        scans::ScanLikers::TAG => asked.answer::<scans::ScanLikers<'_>>(),
-        scans::ScanPosts::TAG => asked.answer::<scans::ScanPosts>(),
-        scans::LikedPostsTotal::TAG => asked.answer::<scans::LikedPostsTotal>(),
-        by_time::CountBetween::TAG => asked.answer::<by_time::CountBetween<'_>>(),
-        by_time::RankOf::TAG => asked.answer::<by_time::RankOf<'_>>(),
-        by_time::LikersByTime::TAG => asked.answer::<by_time::LikersByTime<'_>>(),
-        users::ValuesOfUsers::TAG => asked.answer::<users::ValuesOfUsers<'_>>(),
-        users::RandomLikers::TAG => asked.answer::<users::RandomLikers<'_>>(),
-        users::AreLiked::TAG => asked.answer::<users::AreLiked<'_>>(),
-        posts::KindsBefore::TAG => asked.answer::<posts::KindsBefore<'_>>(),
-        until::Until::<all::Top<'_>>::TAG => asked.answer::<until::Until<all::Top<'_>>>(),
-        until::Until::<posts::History<'_>>::TAG => {
-            asked.answer::<until::Until<posts::History<'_>>>()
-        }
-        unknown => Err(QueryError::Unknown(unknown)),
+fn answer_decoded(query: &impl Query, state: &State, may_take_long: bool) -> Answered {
+    if !may_take_long && query.is_long(state) {
+        return Ok(None);
     }
-}
-
-/// An encoded query, and what is needed to answer it.
-struct Asked<'a> {
-    query: &'a [u8],
-    state: &'a State,
-    may_take_long: bool,
-}
-
-impl Asked<'_> {
-    fn answer<Q: Query>(&self) -> Result<Option<Vec<u8>>, QueryError> {
-        let query = decode::<Q>(self.query)?;
-        if !self.may_take_long && query.is_long(self.state) {
-            return Ok(None);
-        }
-        Ok(Some(postcard::to_allocvec(&query.answer(self.state))?))
-    }
+    Ok(Some(postcard::to_allocvec(&query.answer(state))?))
 }

@@ -40,7 +40,7 @@
 //! | [`friends`], [`history`], `top`, `reactions` | who of some users likes a post, how many likes came when, the posts with the most, and the kinds of a post |
 //! | [`chunk`], [`sketch`] | what replicas exchange to become equal: whole slots, or only the difference |
 //! | [`image`] | the state as it is in memory, for a fast restart |
-//! | `wire` | ids and values in questions between nodes |
+//! | [`query`], `wire` | what clients ask, also of other nodes, and the ids and values in these questions |
 //! | `mistake` | points where the simulator plants a mistake; readers can skip them |
 
 pub mod length;
@@ -89,6 +89,7 @@ pub mod entry_ref;
 pub mod chunk;
 pub mod sketch;
 pub mod image;
+pub mod query;
 mod wire;
 #[cfg(not(mistakes))]
 mod mistake;

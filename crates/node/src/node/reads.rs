@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use likewise_replica::query::feed::{AMONG_POSTS_MAX, Feed, FeedItem};
-use likewise_replica::query::{self, GlobalQuery, PostQuery, Query};
+use likewise_replica::query::{self, GlobalQuery, PostQuery, Tagged};
 use likewise_replica::shards::Shard;
 use likewise_state::id::PostId;
 use likewise_state::state::State;
@@ -36,9 +36,9 @@ impl<A> ShortAnswer<A> {
 }
 
 impl Node {
-    /// Answers a query that is never [long](Query::is_long). If another shard holds the post, the caller can ask more
+    /// Answers a query that is never [long](query::Query::is_long). If another shard holds the post, the caller can ask more
     /// before it waits for the answer.
-    pub fn read_short<Q: PostQuery>(&self, query: &Q) -> ShortAnswer<Q::Answer> {
+    pub fn read_short<Q: PostQuery + Tagged>(&self, query: &Q) -> ShortAnswer<Q::Answer> {
         let shard = self.shard_of(query.post());
         match self.own_shard() {
             Some(own) if own.shard != shard => {
@@ -52,7 +52,7 @@ impl Node {
     ///
     /// # Errors
     /// If the shard that holds the post does not answer.
-    pub async fn read<Q: PostQuery>(&self, query: &Q) -> Result<Q::Answer, RequestError> {
+    pub async fn read<Q: PostQuery + Tagged>(&self, query: &Q) -> Result<Q::Answer, RequestError> {
         self.read_at(self.shard_of(query.post()), query).await
     }
 
@@ -60,7 +60,7 @@ impl Node {
     ///
     /// # Errors
     /// If the shard does not answer.
-    pub async fn read_at<Q: Query>(
+    pub async fn read_at<Q: Tagged>(
         &self,
         shard: Shard,
         query: &Q,
@@ -81,7 +81,10 @@ impl Node {
     ///
     /// # Errors
     /// If any shard does not answer: a part of the posts would look like all.
-    pub async fn read_all<Q: GlobalQuery>(&self, query: &Q) -> Result<Q::Answer, RequestError> {
+    pub async fn read_all<Q: GlobalQuery + Tagged>(
+        &self,
+        query: &Q,
+    ) -> Result<Q::Answer, RequestError> {
         let Some(own) = self.own_shard() else { return Ok(self.read_here(query).await) };
         let others = own.list.all().filter(|&shard| shard != own.shard);
         let sent: Vec<_> = others.map(|shard| self.send_query(own, shard, query)).collect();
@@ -129,16 +132,12 @@ impl Node {
 
     /// Reads the answer from the state of this node. Queries are short or long: a long one is answered on a blocking
     /// thread, which gets the query as bytes.
-    async fn read_here<Q: Query>(&self, query: &Q) -> Q::Answer {
+    async fn read_here<Q: Tagged>(&self, query: &Q) -> Q::Answer {
         if !query.is_long(self.state()) {
             return query.answer(self.state());
         }
         let bytes = query::encode(query);
-        self.scan(move |state| {
-            let query = query::decode::<Q>(&bytes).expect("it was just encoded");
-            query.answer(state)
-        })
-        .await
+        self.scan(move |state| Q::answer_encoded(&bytes, state)).await
     }
 
     /// Runs a long read of this node's state on a blocking thread. At most [`LONG_READS_MAX`] run at once; the others wait.

@@ -3,7 +3,7 @@
 use likewise_replica::forwarding::Question;
 use likewise_replica::input::Input;
 use likewise_replica::query::streams::NextRound;
-use likewise_replica::query::{self, Query, QueryError};
+use likewise_replica::query::{self, QueryError, Tagged};
 use likewise_replica::shards::{OwnShard, Shard};
 use likewise_replica::write::RequestId;
 
@@ -38,7 +38,7 @@ impl Node {
     }
 
     /// Sends a query to another shard.
-    pub(super) fn send_query<Q: Query>(
+    pub(super) fn send_query<Q: Tagged>(
         &self,
         own: &OwnShard,
         shard: Shard,
@@ -48,7 +48,7 @@ impl Node {
     }
 
     /// Sends a query that was encoded before.
-    pub(super) fn send_question<Q: Query>(
+    pub(super) fn send_question<Q: Tagged>(
         &self,
         own: &OwnShard,
         shard: Shard,

@@ -27,12 +27,14 @@ pub const ROUND_WAIT: Duration = Duration::from_secs(10);
 /// How long an answer may take in all. Then the shard counts as unreachable.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// A round that is being written. `None` if this node can't write any.
-pub type PendingRound = Pin<Box<dyn Future<Output = Option<Round>> + Send>>;
+/// A round that is being written.
+pub type PendingRound = Pin<Box<dyn Future<Output = Round> + Send>>;
+
+type RoundWriter = dyn Fn(NextRound<'_>) -> Option<PendingRound> + Send + Sync;
 
 /// What a node needs for streams across shards.
 pub(super) struct Streams {
-    writer: OnceLock<Box<dyn Fn(Vec<u8>) -> PendingRound + Send + Sync>>,
+    writer: OnceLock<Box<RoundWriter>>,
     /// One for each shard. See [`ROUNDS_MAX`].
     permits: Vec<Arc<Semaphore>>,
 }
@@ -46,11 +48,10 @@ impl Streams {
 }
 
 impl Node {
-    /// Sets the function that writes the next round for an encoded [`NextRound`], within [`ROUND_WAIT`]. A second call has
-    /// no effect.
+    /// Sets the function that writes the next round within [`ROUND_WAIT`]. A second call has no effect.
     pub fn write_rounds_with(
         &self,
-        writer: impl Fn(Vec<u8>) -> PendingRound + Send + Sync + 'static,
+        writer: impl Fn(NextRound<'_>) -> Option<PendingRound> + Send + Sync + 'static,
     ) {
         let _ = self.0.streams.writer.set(Box::new(writer));
     }
@@ -100,6 +101,7 @@ impl Node {
 
     /// Writes a round from the changes and the state of this node.
     pub(super) async fn write_round(&self, query: Vec<u8>) -> Option<Round> {
-        self.0.streams.writer.get()?(query).await
+        let round = self.0.streams.writer.get()?(query::decode(&query).ok()?)?;
+        Some(round.await)
     }
 }

@@ -48,8 +48,6 @@ pub struct EntriesPage {
 }
 
 impl Query for Entries {
-    const TAG: u8 = 13;
-    type Read<'b> = Self;
     type Answer = EntriesPage;
 
     fn is_long(&self, _: &State) -> bool {
@@ -92,8 +90,6 @@ pub fn exported(state: &State, like: Like<'_>, value: Value) -> Option<Value> {
 pub struct CountAll;
 
 impl Query for CountAll {
-    const TAG: u8 = 14;
-    type Read<'b> = Self;
     type Answer = Totals;
 
     fn answer(&self, state: &State) -> Totals {

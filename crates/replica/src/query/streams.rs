@@ -16,7 +16,7 @@ use likewise_state::length::CausalLength;
 use likewise_state::state::State;
 use serde::{Deserialize, Serialize};
 
-use super::Query;
+use super::{Query, Tagged};
 
 /// Asks for the next events of a stream.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -81,8 +81,6 @@ impl NextRound<'_> {
 }
 
 impl Query for NextRound<'_> {
-    const TAG: u8 = 15;
-    type Read<'b> = NextRound<'b>;
     type Answer = Option<Round>;
 
     fn is_long(&self, _: &State) -> bool {

@@ -8,7 +8,9 @@ use likewise_replica::query::posts::{
 };
 use likewise_replica::query::streams::{self, NextRound};
 use likewise_replica::query::until::Until;
-use likewise_replica::query::{GlobalQuery, Query, QueryError, answer, decode_answer, encode};
+use likewise_replica::query::{
+    GlobalQuery, Query, QueryError, Tagged, answer, decode_answer, encode,
+};
 use likewise_state::delta::Delta;
 use likewise_state::entries::Position;
 use likewise_state::id::{Kind, Like, PostId, UserId};
@@ -33,7 +35,7 @@ fn state(is_held: impl Fn(usize) -> bool) -> State {
     state
 }
 
-pub(crate) fn check<Q: Query<Answer: PartialEq + std::fmt::Debug>>(state: &State, query: &Q) {
+pub(crate) fn check<Q: Tagged<Answer: PartialEq + std::fmt::Debug>>(state: &State, query: &Q) {
     let bytes = encode(query);
     let answered = answer(&bytes, state, true).unwrap().unwrap();
     let here = query.answer(state);

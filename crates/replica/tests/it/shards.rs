@@ -11,7 +11,7 @@ use likewise_replica::member::NodeId;
 use likewise_replica::output::Answer;
 use likewise_replica::query::feed::{AMONG_POSTS_MAX, Feed};
 use likewise_replica::query::posts::{Count, Likers};
-use likewise_replica::query::{PostQuery, Query, decode_answer};
+use likewise_replica::query::{PostQuery, Query, Tagged, decode_answer};
 use likewise_replica::replica::Replica;
 use likewise_replica::shards::{OwnShard, Shard, Shards};
 use likewise_replica::write::{Refusal, Writes, Written};
@@ -102,7 +102,7 @@ impl Sharded {
         self.read(node, &query)
     }
 
-    fn read<Q: PostQuery>(&mut self, node: usize, query: &Q) -> Result<Q::Answer> {
+    fn read<Q: PostQuery + Tagged>(&mut self, node: usize, query: &Q) -> Result<Q::Answer> {
         let shard = self.shards.holder(self.cluster.nodes[0].state.slot(query.post()));
         if shard == self.cluster.nodes[node].shard {
             return Ok(query.answer(&self.cluster.nodes[node].state));
@@ -250,9 +250,13 @@ fn a_shard_that_can_not_write_answers_reads() {
 #[derive(Serialize, Deserialize)]
 struct Later;
 
-impl Query for Later {
+impl Tagged for Later {
     const TAG: u8 = u8::MAX;
-    type Read<'b> = Self;
+
+    fn answer_encoded(_: &[u8], _: &State) {}
+}
+
+impl Query for Later {
     type Answer = ();
 
     fn answer(&self, _: &State) {}

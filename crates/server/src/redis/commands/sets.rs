@@ -1,10 +1,10 @@
 //! Commands that read the users who like a post, as members of a set.
 
 use likewise_node::node::RequestError;
-use likewise_replica::query::PostQuery;
 use likewise_replica::query::feed::Feed;
 use likewise_replica::query::posts::Count;
 use likewise_replica::query::users::AreLiked;
+use likewise_replica::query::{PostQuery, Tagged};
 use likewise_state::combined::Combination;
 use likewise_state::id::{Kind, PostId, UserId};
 
@@ -16,7 +16,10 @@ use crate::redis::session::{CommandError, Next, Session};
 
 impl Session {
     /// Answers a query about a post.
-    pub(crate) async fn read<Q: PostQuery>(&self, query: &Q) -> Result<Q::Answer, CommandError> {
+    pub(crate) async fn read<Q: PostQuery + Tagged>(
+        &self,
+        query: &Q,
+    ) -> Result<Q::Answer, CommandError> {
         self.api.node.read(query).await.map_err(try_again)
     }
 

@@ -4,9 +4,8 @@
 use std::sync::Arc;
 
 use likewise_node::changes::Cursor;
-use likewise_node::node::{PendingRound, ROUND_WAIT};
-use likewise_replica::query::decode;
-use likewise_replica::query::streams::{self, NextRound, Position};
+use likewise_node::node::ROUND_WAIT;
+use likewise_replica::query::streams::{self, Position};
 use tokio::time::{Instant, sleep_until};
 
 use super::filter::Filter;
@@ -19,19 +18,16 @@ use crate::http::limits::ROUND;
 pub(crate) fn serve(api: &Api) {
     // The node must not keep the API alive, which has the node.
     let weak = Arc::downgrade(&api.0);
-    let write = move |query: Vec<u8>| -> PendingRound {
-        let api = weak.upgrade().map(Api);
-        Box::pin(async move { next_round(api?, &query).await })
-    };
-    api.node.write_rounds_with(write);
+    api.node.write_rounds_with(move |query| {
+        let api = Api(weak.upgrade()?);
+        let filter = Filter::of_query(&query, &api);
+        let stream = Stream { source: Source::at(query.after, &api), api, filter };
+        Some(Box::pin(next_round(stream, query.is_first)))
+    });
 }
 
 /// Waits for events, for at most [`ROUND_WAIT`]. The first round of a stream is there at once.
-async fn next_round(api: Api, query: &[u8]) -> Option<streams::Round> {
-    let query = decode::<NextRound<'_>>(query).ok()?;
-    let filter = Filter::of_query(&query, &api);
-    let NextRound { is_first, after, .. } = query;
-    let mut stream = Stream { source: Source::at(after, &api), api, filter };
+async fn next_round(mut stream: Stream, is_first: bool) -> streams::Round {
     let end = Instant::now() + ROUND_WAIT;
     let mut next = Instant::now();
     let mut text = stream.round(is_first);
@@ -45,7 +41,7 @@ async fn next_round(api: Api, query: &[u8]) -> Option<streams::Round> {
         text = stream.round(false);
     }
     let is_leaving = stream.api.node.is_draining();
-    Some(streams::Round { text, position: stream.source.into_position(), is_leaving })
+    streams::Round { text, position: stream.source.into_position(), is_leaving }
 }
 
 impl Source {

@@ -2,13 +2,13 @@
 //!
 //! Only the process that has given the numbers can go on. So a cursor names it, and is invalid at any other one.
 
-use likewise_state::combined::Combination;
-use likewise_state::id::{Kind, PostId};
-use likewise_state::post_scan::CURSOR_BITS;
-use likewise_state::state::State;
 use serde::{Deserialize, Serialize};
 
-use super::{GlobalQuery, PostQuery, Query, SHORT_LIST_MAX};
+use super::{GlobalQuery, Query, SHORT_LIST_MAX};
+use crate::combined::Combination;
+use crate::id::{Kind, PostId};
+use crate::post_scan::CURSOR_BITS;
+use crate::state::State;
 
 /// A page of ids, and the cursor of the next one, which is 0 at the end. `None` if another process has issued the cursor.
 pub type ScannedPage = Option<(Vec<String>, u64)>;
@@ -53,8 +53,6 @@ enum EncodedCombination {
 }
 
 impl Query for ScanLikers<'_> {
-    const TAG: u8 = 20;
-    type Read<'b> = ScanLikers<'b>;
     type Answer = ScannedPage;
 
     fn is_long(&self, state: &State) -> bool {
@@ -73,11 +71,7 @@ impl Query for ScanLikers<'_> {
     }
 }
 
-impl PostQuery for ScanLikers<'_> {
-    fn post(&self) -> PostId<'_> {
-        self.posts[0]
-    }
-}
+post_query!(ScanLikers<'_>, posts[0]);
 
 /// A page of the posts of one shard that have likes of the default kind.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -89,8 +83,6 @@ pub struct ScanPosts {
 }
 
 impl Query for ScanPosts {
-    const TAG: u8 = 21;
-    type Read<'b> = Self;
     type Answer = ScannedPage;
 
     fn is_long(&self, _: &State) -> bool {
@@ -108,8 +100,6 @@ impl Query for ScanPosts {
 pub struct LikedPostsTotal;
 
 impl Query for LikedPostsTotal {
-    const TAG: u8 = 22;
-    type Read<'b> = Self;
     type Answer = u64;
 
     fn is_long(&self, _: &State) -> bool {

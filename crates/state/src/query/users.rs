@@ -1,13 +1,13 @@
 //! Queries about several users of one post.
 
-use likewise_state::id::{Kind, Like, PostId, UserId};
-use likewise_state::state::State;
-use likewise_state::value::Value;
 use rand::rngs::SmallRng;
 use rand::{Rng, RngExt, SeedableRng};
 use serde::{Deserialize, Serialize};
 
-use super::{PostQuery, Query, SHORT_LIST_MAX};
+use super::{Query, SHORT_LIST_MAX};
+use crate::id::{Kind, Like, PostId, UserId};
+use crate::state::State;
+use crate::value::Value;
 
 /// Reading more likes takes long: more than a millisecond if they are not in the cache.
 const LIKES_MAX: usize = 4_096;
@@ -29,8 +29,6 @@ pub struct AreLiked<'a> {
 }
 
 impl Query for AreLiked<'_> {
-    const TAG: u8 = 28;
-    type Read<'b> = AreLiked<'b>;
     /// An answer for each user.
     type Answer = Vec<bool>;
 
@@ -56,11 +54,7 @@ impl Query for AreLiked<'_> {
     }
 }
 
-impl PostQuery for AreLiked<'_> {
-    fn post(&self) -> PostId<'_> {
-        self.posts[0]
-    }
-}
+post_query!(AreLiked<'_>, posts[0]);
 
 /// The likes of several users.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -77,8 +71,6 @@ pub struct ValuesOfUsers<'a> {
 }
 
 impl Query for ValuesOfUsers<'_> {
-    const TAG: u8 = 26;
-    type Read<'b> = ValuesOfUsers<'b>;
     type Answer = Vec<Value>;
 
     fn answer(&self, state: &State) -> Vec<Value> {
@@ -88,11 +80,7 @@ impl Query for ValuesOfUsers<'_> {
     }
 }
 
-impl PostQuery for ValuesOfUsers<'_> {
-    fn post(&self) -> PostId<'_> {
-        self.post
-    }
-}
+post_query!(ValuesOfUsers<'_>, post);
 
 /// Users of [`RandomLikers`]. Clients may ask for fewer, but another node for any number.
 const RANDOM_LIKERS_MAX: usize = 100_000;
@@ -115,8 +103,6 @@ pub struct RandomLikers<'a> {
 }
 
 impl Query for RandomLikers<'_> {
-    const TAG: u8 = 27;
-    type Read<'b> = RandomLikers<'b>;
     type Answer = Vec<String>;
 
     fn is_long(&self, state: &State) -> bool {
@@ -135,11 +121,7 @@ impl Query for RandomLikers<'_> {
     }
 }
 
-impl PostQuery for RandomLikers<'_> {
-    fn post(&self) -> PostId<'_> {
-        self.post
-    }
-}
+post_query!(RandomLikers<'_>, post);
 
 /// Picks `many` random indexes below `len`, or as many as there are if they must be distinct.
 pub fn pick(random: &mut impl Rng, len: usize, many: usize, is_distinct: bool) -> Vec<usize> {

@@ -2,14 +2,14 @@
 
 use std::ops::Range;
 
-use likewise_state::by_time::{Times, UsersByTime};
-use likewise_state::id::{Kind, Like, PostId};
-use likewise_state::newest::TimedUser;
-use likewise_state::state::State;
-use likewise_state::value::Time;
 use serde::{Deserialize, Serialize};
 
-use super::{PostQuery, Query, SHORT_LIST_MAX};
+use super::{Query, SHORT_LIST_MAX};
+use crate::by_time::{Times, UsersByTime};
+use crate::id::{Kind, Like, PostId};
+use crate::newest::TimedUser;
+use crate::state::State;
+use crate::value::Time;
 
 /// Bytes of one page. Each takes O(likes), so it is larger than that of a [scan](super::scans).
 const PAGE_BYTES_MAX: usize = 1 << 20;
@@ -34,8 +34,6 @@ pub struct CountBetween<'a> {
 }
 
 impl Query for CountBetween<'_> {
-    const TAG: u8 = 23;
-    type Read<'b> = CountBetween<'b>;
     type Answer = u64;
 
     fn is_long(&self, state: &State) -> bool {
@@ -47,19 +45,13 @@ impl Query for CountBetween<'_> {
     }
 }
 
-impl PostQuery for CountBetween<'_> {
-    fn post(&self) -> PostId<'_> {
-        self.post
-    }
-}
+post_query!(CountBetween<'_>, post);
 
 /// How many users come before and after the one of a like, and its time. `None` if the user doesn't like the post.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct RankOf<'a>(#[serde(borrow)] pub Like<'a>);
 
 impl Query for RankOf<'_> {
-    const TAG: u8 = 24;
-    type Read<'b> = RankOf<'b>;
     type Answer = Option<([u64; 2], Option<Time>)>;
 
     fn is_long(&self, state: &State) -> bool {
@@ -71,11 +63,7 @@ impl Query for RankOf<'_> {
     }
 }
 
-impl PostQuery for RankOf<'_> {
-    fn post(&self) -> PostId<'_> {
-        self.0.post
-    }
-}
+post_query!(RankOf<'_>, 0.post);
 
 /// Which members of a list to read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -146,8 +134,6 @@ pub enum Page<'a> {
 pub type TimedId<'a> = (&'a str, Option<Time>);
 
 impl Query for LikersByTime<'_> {
-    const TAG: u8 = 25;
-    type Read<'b> = LikersByTime<'b>;
     /// The users of the page, and the last one of the list if there are more pages.
     type Answer = (Vec<TimedUser>, Option<TimedUser>);
 
@@ -240,11 +226,7 @@ impl LikersByTime<'_> {
     }
 }
 
-impl PostQuery for LikersByTime<'_> {
-    fn post(&self) -> PostId<'_> {
-        self.post
-    }
-}
+post_query!(LikersByTime<'_>, post);
 
 #[cfg(test)]
 mod tests {

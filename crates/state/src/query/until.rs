@@ -2,14 +2,13 @@
 //!
 //! Nodes of older releases know only the plain queries, so these have tags of their own.
 
-use likewise_state::id::PostId;
-use likewise_state::state::State;
-use likewise_state::value::Time;
 use serde::{Deserialize, Serialize};
 
 use super::all::Top;
 use super::posts::History;
-use super::{GlobalQuery, PostQuery, Query};
+use super::{GlobalQuery, Query};
+use crate::state::State;
+use crate::value::Time;
 
 /// A query whose window of time ends now.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -21,8 +20,6 @@ pub struct Until<Q> {
 }
 
 impl Query for Until<Top<'_>> {
-    const TAG: u8 = 30;
-    type Read<'b> = Until<Top<'b>>;
     type Answer = Vec<(String, u64)>;
 
     fn is_long(&self, state: &State) -> bool {
@@ -45,8 +42,6 @@ impl GlobalQuery for Until<Top<'_>> {
 const HISTORY_STEPS_MAX: usize = 10_000;
 
 impl Query for Until<History<'_>> {
-    const TAG: u8 = 31;
-    type Read<'b> = Until<History<'b>>;
     type Answer = Vec<u64>;
 
     fn is_long(&self, state: &State) -> bool {
@@ -59,8 +54,4 @@ impl Query for Until<History<'_>> {
     }
 }
 
-impl PostQuery for Until<History<'_>> {
-    fn post(&self) -> PostId<'_> {
-        self.query.post
-    }
-}
+post_query!(Until<History<'_>>, query.post);

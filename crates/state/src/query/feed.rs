@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use likewise_state::friends::LikedBy;
-use likewise_state::id::{Kind, Like, PostId, UserId};
-use likewise_state::length::CausalLength;
-use likewise_state::state::State;
 use serde::{Deserialize, Serialize};
 
 use super::Query;
+use crate::friends::LikedBy;
+use crate::id::{Kind, Like, PostId, UserId};
+use crate::length::CausalLength;
+use crate::state::State;
 
 /// Looking up whether more users like the posts takes long: some milliseconds.
 const LOOKUPS_MAX: usize = 30_000;
@@ -47,8 +47,6 @@ pub struct FeedItem {
 }
 
 impl Query for Feed<'_> {
-    const TAG: u8 = 8;
-    type Read<'b> = Feed<'b>;
     type Answer = Vec<FeedItem>;
 
     fn is_long(&self, _: &State) -> bool {

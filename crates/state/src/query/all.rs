@@ -3,14 +3,14 @@
 
 use std::cmp::Reverse;
 
-use likewise_state::id::{Kind, UserId};
-use likewise_state::liked_posts::TimedPost;
-use likewise_state::state::State;
-use likewise_state::value::Time;
 use serde::{Deserialize, Serialize};
 
 use super::until::Until;
 use super::{GlobalQuery, Query};
+use crate::id::{Kind, UserId};
+use crate::liked_posts::TimedPost;
+use crate::state::State;
+use crate::value::Time;
 
 /// How many posts a user likes, and whether the user was erased.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -24,8 +24,6 @@ pub struct LikesOfUser<'a> {
 }
 
 impl Query for LikesOfUser<'_> {
-    const TAG: u8 = 9;
-    type Read<'b> = LikesOfUser<'b>;
     type Answer = (u64, bool);
 
     fn is_long(&self, state: &State) -> bool {
@@ -60,8 +58,6 @@ pub struct LikedPosts<'a> {
 }
 
 impl Query for LikedPosts<'_> {
-    const TAG: u8 = 10;
-    type Read<'b> = LikedPosts<'b>;
     type Answer = Vec<TimedPost>;
 
     fn is_long(&self, state: &State) -> bool {
@@ -97,8 +93,6 @@ pub struct Top<'a> {
 }
 
 impl Query for Top<'_> {
-    const TAG: u8 = 11;
-    type Read<'b> = Top<'b>;
     type Answer = Vec<(String, u64)>;
 
     fn is_long(&self, _: &State) -> bool {

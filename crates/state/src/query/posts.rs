@@ -1,14 +1,14 @@
 //! Queries about one post.
 
-use likewise_state::digest::Digest;
-use likewise_state::id::{Kind, Like, PostId};
-use likewise_state::newest::TimedUser;
-use likewise_state::state::{PostSummary, State};
-use likewise_state::value::{Time, Value};
 use serde::{Deserialize, Serialize};
 
 use super::until::Until;
-use super::{PostQuery, Query, SHORT_LIST_MAX};
+use super::{Query, SHORT_LIST_MAX};
+use crate::digest::Digest;
+use crate::id::{Kind, Like, PostId};
+use crate::newest::TimedUser;
+use crate::state::{PostSummary, State};
+use crate::value::{Time, Value};
 
 /// How many users like a post.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -22,8 +22,6 @@ pub struct Count<'a> {
 }
 
 impl Query for Count<'_> {
-    const TAG: u8 = 1;
-    type Read<'b> = Count<'b>;
     type Answer = u64;
 
     fn answer(&self, state: &State) -> u64 {
@@ -31,11 +29,7 @@ impl Query for Count<'_> {
     }
 }
 
-impl PostQuery for Count<'_> {
-    fn post(&self) -> PostId<'_> {
-        self.post
-    }
-}
+post_query!(Count<'_>, post);
 
 /// The count and the digest of a post.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -49,8 +43,6 @@ pub struct Summary<'a> {
 }
 
 impl Query for Summary<'_> {
-    const TAG: u8 = 2;
-    type Read<'b> = Summary<'b>;
     type Answer = (u64, Digest);
 
     fn answer(&self, state: &State) -> (u64, Digest) {
@@ -59,19 +51,13 @@ impl Query for Summary<'_> {
     }
 }
 
-impl PostQuery for Summary<'_> {
-    fn post(&self) -> PostId<'_> {
-        self.post
-    }
-}
+post_query!(Summary<'_>, post);
 
 /// The value of one like.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct ValueOf<'a>(#[serde(borrow)] pub Like<'a>);
 
 impl Query for ValueOf<'_> {
-    const TAG: u8 = 3;
-    type Read<'b> = ValueOf<'b>;
     type Answer = Value;
 
     fn answer(&self, state: &State) -> Value {
@@ -79,19 +65,13 @@ impl Query for ValueOf<'_> {
     }
 }
 
-impl PostQuery for ValueOf<'_> {
-    fn post(&self) -> PostId<'_> {
-        self.0.post
-    }
-}
+post_query!(ValueOf<'_>, 0.post);
 
 /// Whether a user likes a post. It reads less than [`ValueOf`].
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct IsLiked<'a>(#[serde(borrow)] pub Like<'a>);
 
 impl Query for IsLiked<'_> {
-    const TAG: u8 = 12;
-    type Read<'b> = IsLiked<'b>;
     type Answer = bool;
 
     fn answer(&self, state: &State) -> bool {
@@ -99,19 +79,13 @@ impl Query for IsLiked<'_> {
     }
 }
 
-impl PostQuery for IsLiked<'_> {
-    fn post(&self) -> PostId<'_> {
-        self.0.post
-    }
-}
+post_query!(IsLiked<'_>, 0.post);
 
 /// The kinds of reactions to a post, by name, with their counts.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Reactions<'a>(#[serde(borrow)] pub PostId<'a>);
 
 impl Query for Reactions<'_> {
-    const TAG: u8 = 4;
-    type Read<'b> = Reactions<'b>;
     type Answer = Vec<(String, u64)>;
 
     fn answer(&self, state: &State) -> Vec<(String, u64)> {
@@ -119,19 +93,13 @@ impl Query for Reactions<'_> {
     }
 }
 
-impl PostQuery for Reactions<'_> {
-    fn post(&self) -> PostId<'_> {
-        self.0
-    }
-}
+post_query!(Reactions<'_>, 0);
 
 /// How many kinds a user has used on a post, if the kind of this like is new to the post.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct KindsBefore<'a>(#[serde(borrow)] pub Like<'a>);
 
 impl Query for KindsBefore<'_> {
-    const TAG: u8 = 29;
-    type Read<'b> = KindsBefore<'b>;
     type Answer = Option<usize>;
 
     fn answer(&self, state: &State) -> Option<usize> {
@@ -139,11 +107,7 @@ impl Query for KindsBefore<'_> {
     }
 }
 
-impl PostQuery for KindsBefore<'_> {
-    fn post(&self) -> PostId<'_> {
-        self.0.post
-    }
-}
+post_query!(KindsBefore<'_>, 0.post);
 
 /// A page of the users who like a post, sorted by the bytes of their ids.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -161,8 +125,6 @@ pub struct Likers<'a> {
 }
 
 impl Query for Likers<'_> {
-    const TAG: u8 = 5;
-    type Read<'b> = Likers<'b>;
     type Answer = Vec<String>;
 
     fn is_long(&self, state: &State) -> bool {
@@ -174,11 +136,7 @@ impl Query for Likers<'_> {
     }
 }
 
-impl PostQuery for Likers<'_> {
-    fn post(&self) -> PostId<'_> {
-        self.post
-    }
-}
+post_query!(Likers<'_>, post);
 
 /// A page of the users who like a post, the newest like first.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -196,8 +154,6 @@ pub struct NewestLikers<'a> {
 }
 
 impl Query for NewestLikers<'_> {
-    const TAG: u8 = 6;
-    type Read<'b> = NewestLikers<'b>;
     type Answer = Vec<TimedUser>;
 
     fn is_long(&self, state: &State) -> bool {
@@ -210,11 +166,7 @@ impl Query for NewestLikers<'_> {
     }
 }
 
-impl PostQuery for NewestLikers<'_> {
-    fn post(&self) -> PostId<'_> {
-        self.post
-    }
-}
+post_query!(NewestLikers<'_>, post);
 
 /// How many likes a post got in each step of time.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -234,8 +186,6 @@ pub struct History<'a> {
 }
 
 impl Query for History<'_> {
-    const TAG: u8 = 7;
-    type Read<'b> = History<'b>;
     type Answer = Vec<u64>;
 
     fn is_long(&self, state: &State) -> bool {
@@ -247,8 +197,4 @@ impl Query for History<'_> {
     }
 }
 
-impl PostQuery for History<'_> {
-    fn post(&self) -> PostId<'_> {
-        self.post
-    }
-}
+post_query!(History<'_>, post);

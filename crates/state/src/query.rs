@@ -1,0 +1,64 @@
+//! Questions of clients about likes. A query is a small struct, and knows how to read its answer from a [`State`]. A node
+//! answers only the queries that `likewise_replica::query` has in its table.
+//!
+//! | module | queries |
+//! |---|---|
+//! | [`posts`], [`by_time`], [`users`] | about one post, as a sorted list, and about some of its users |
+//! | [`feed`] | about many posts |
+//! | [`all`] | that each shard answers for the posts that it holds |
+//! | [`until`] | by time, without likes of the future |
+//! | [`scans`] | for all users or posts, page by page |
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::id::PostId;
+use crate::state::State;
+
+/// Makes a query a [`PostQuery`] about the post in this field.
+macro_rules! post_query {
+    ($query:ty, $($field:tt)+) => {
+        impl super::PostQuery for $query {
+            fn post(&self) -> $crate::id::PostId<'_> {
+                self.$($field)+
+            }
+        }
+    };
+}
+
+pub mod posts;
+pub mod users;
+pub mod by_time;
+pub mod feed;
+pub mod all;
+pub mod until;
+pub mod scans;
+
+/// A question about likes.
+pub trait Query: Serialize {
+    /// The answer.
+    type Answer: Serialize + DeserializeOwned + Send + 'static;
+
+    /// Whether it takes so long that a thread which serves the network should not read it.
+    fn is_long(&self, _state: &State) -> bool {
+        false
+    }
+
+    /// The answer of a node with this state.
+    fn answer(&self, state: &State) -> Self::Answer;
+}
+
+/// A question about one post.
+pub trait PostQuery: Query {
+    /// The post.
+    fn post(&self) -> PostId<'_>;
+}
+
+/// A question that each shard answers for the posts that it holds.
+pub trait GlobalQuery: Query {
+    /// One answer for the posts of all shards, from those of each.
+    fn combine(&self, answers: Vec<Self::Answer>) -> Self::Answer;
+}
+
+/// Posts with more likes than this take long to read.
+pub const SHORT_LIST_MAX: u64 = 1_000;
