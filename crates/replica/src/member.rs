@@ -43,3 +43,19 @@ pub struct Peer {
     /// Its shard.
     pub shard: Shard,
 }
+
+impl Peer {
+    /// A node in its first incarnation, without an HTTP address, trace contexts or shards: for simulations and tests.
+    #[must_use]
+    pub fn named(node: NodeId, name: impl Into<String>) -> Self {
+        let http = String::new();
+        Self {
+            node,
+            name: name.into(),
+            http,
+            incarnation: 1,
+            takes_contexts: false,
+            shard: Shard(0),
+        }
+    }
+}

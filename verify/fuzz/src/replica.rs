@@ -141,15 +141,8 @@ impl World {
         let (direction, node) = LINKS[which];
         self.opened += 1;
         self.links[which] = LinkId(self.opened);
-        let (name, http) = (format!("node-{node}"), String::new());
-        let peer = Peer {
-            node: NodeId(node),
-            name,
-            http,
-            incarnation: 1,
-            takes_contexts: true,
-            shard: Default::default(),
-        };
+        let peer =
+            Peer { takes_contexts: true, ..Peer::named(NodeId(node), format!("node-{node}")) };
         let format = if self.opened.is_multiple_of(3) { Format::V1 } else { Format::V2 };
         self.handle(Input::LinkOpened { link: self.links[which], peer, direction, format });
     }
@@ -274,15 +267,7 @@ impl CorrectPeer {
     fn new(state: State) -> Self {
         let mut replica = Replica::new(NodeId(9), Arc::new(state));
         for (link, direction) in [(0, Direction::Incoming), (1, Direction::Outgoing)] {
-            let (name, http) = ("node-1".to_owned(), String::new());
-            let peer = Peer {
-                node: NodeId(1),
-                name,
-                http,
-                incarnation: 1,
-                takes_contexts: true,
-                shard: Default::default(),
-            };
+            let peer = Peer { takes_contexts: true, ..Peer::named(NodeId(1), "node-1") };
             let opened =
                 Input::LinkOpened { link: LinkId(link), peer, direction, format: Format::V2 };
             replica.handle(opened, Duration::from_secs(1));

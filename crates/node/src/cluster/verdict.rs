@@ -280,14 +280,7 @@ mod tests {
     #[test]
     fn a_member_without_links_is_unreachable_after_a_moment() {
         let name = String::new();
-        let peer = Peer {
-            node: NodeId(1),
-            http: name.clone(),
-            name,
-            incarnation: 1,
-            takes_contexts: false,
-            shard: Default::default(),
-        };
+        let peer = Peer::named(NodeId(1), name);
         let half = PeerStatus { outgoing: true, in_sync: Some(true), ..PeerStatus::new(peer) };
         let whole = PeerStatus { incoming: true, ..half.clone() };
         let of = |state, age, link| {

@@ -486,12 +486,5 @@ impl TestNode {
 
 fn peer(node: usize) -> Peer {
     let name = format!("node-{node}");
-    Peer {
-        node: NodeId(node as u64),
-        name,
-        http: String::new(),
-        incarnation: 1,
-        takes_contexts: false,
-        shard: Default::default(),
-    }
+    Peer::named(NodeId(node as u64), name)
 }

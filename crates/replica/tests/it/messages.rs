@@ -149,14 +149,7 @@ fn replica_with_links() -> Replica {
     let replica = Replica::new(NodeId(0), Arc::new(State::new(Keys::for_tests())));
     let mut replica = replica.with_voters(NodeId(0), voting);
     for (link, direction) in [(1, Direction::Outgoing), (2, Direction::Incoming)] {
-        let peer = Peer {
-            node: NodeId(9),
-            name: "p".to_owned(),
-            http: String::new(),
-            incarnation: 1,
-            takes_contexts: true,
-            shard: Default::default(),
-        };
+        let peer = Peer { takes_contexts: true, ..Peer::named(NodeId(9), "p") };
         replica.handle(
             Input::LinkOpened { link: LinkId(link), peer, direction, format: Format::V2 },
             Duration::from_secs(1),

@@ -141,15 +141,7 @@ fn entries_of_a_repair_have_no_context() {
 /// A replica with one link.
 fn linked(direction: Direction, takes_contexts: bool) -> Replica {
     let mut replica = Replica::new(NodeId(0), Arc::new(State::new(Keys::for_tests())));
-    let (name, http) = ("p".to_owned(), String::new());
-    let peer = Peer {
-        node: NodeId(9),
-        name,
-        http,
-        incarnation: 1,
-        takes_contexts,
-        shard: Default::default(),
-    };
+    let peer = Peer { takes_contexts, ..Peer::named(NodeId(9), "p") };
     let opened = Input::LinkOpened { link: LinkId(1), peer, direction, format: Format::V2 };
     replica.handle(opened, Duration::from_secs(1));
     while replica.poll_output().is_some() {}

@@ -54,14 +54,7 @@ impl Pair {
             for (node, other, direction) in
                 [(from, to, Direction::Outgoing), (to, from, Direction::Incoming)]
             {
-                let peer = Peer {
-                    node: NodeId(other as u64),
-                    name: format!("node-{other}"),
-                    http: String::new(),
-                    incarnation: 1,
-                    takes_contexts: false,
-                    shard: Default::default(),
-                };
+                let peer = Peer::named(NodeId(other as u64), format!("node-{other}"));
                 let (link, format) = (LinkId(from as u64), Format::V2);
                 self.handle(node, Input::LinkOpened { link, peer, direction, format });
             }

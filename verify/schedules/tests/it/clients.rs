@@ -214,14 +214,7 @@ fn nothing_is_acknowledged_before_it_is_in_a_durable_batch() {
 fn a_frame_is_acknowledged_after_what_clients_have_merged_of_it() {
     explore(600, || {
         let (mut node, inputs) = Node::new();
-        let peer = Peer {
-            node: NodeId(2),
-            name: "likes-2".to_owned(),
-            http: String::new(),
-            incarnation: 1,
-            takes_contexts: false,
-            shard: Default::default(),
-        };
+        let peer = Peer::named(NodeId(2), "likes-2");
         let (direction, format) = (Direction::Incoming, Format::V2);
         let opened = Input::LinkOpened { link: LINK, peer, direction, format };
         node.replica.handle(opened, Duration::ZERO);

@@ -13,14 +13,7 @@ async fn gossip(secret: &Arc<Secret>, node: u64) -> Gossip {
 }
 
 async fn gossip_with_faults(secret: &Arc<Secret>, node: u64, faults: Option<Faults>) -> Gossip {
-    let me = Peer {
-        node: NodeId(node),
-        name: format!("node-{node}"),
-        http: String::new(),
-        incarnation: 1,
-        takes_contexts: false,
-        shard: Default::default(),
-    };
+    let me = Peer::named(NodeId(node), format!("node-{node}"));
     let keys = Keys { digest: secret.digest_key(), table: TableKey::new([0; 16]), instance: 0 };
     let state = Arc::new(State::new(keys));
     // The node thread ends with the process.

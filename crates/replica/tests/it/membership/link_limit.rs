@@ -65,15 +65,7 @@ fn a_known_voter_keeps_its_link_in_a_cluster_of_any_size() {
         (2..=LARGE).map(NodeId).find(|node| !dialed(&membership).contains(node)).unwrap();
     let mut membership = membership.with_voters(Some(voters));
     assert!(!dialed(&membership).contains(&undialed));
-    let (name, http) = ("v".to_owned(), String::new());
-    let peer = Peer {
-        node: undialed,
-        name,
-        http,
-        incarnation: 1,
-        takes_contexts: false,
-        shard: Default::default(),
-    };
+    let peer = Peer::named(undialed, "v");
     membership.handle_introduction(&peer, Duration::ZERO);
     assert!(dialed(&membership).contains(&undialed));
     assert_eq!(dialed(&membership).len(), PEERS_MAX);
