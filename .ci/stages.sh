@@ -6,7 +6,7 @@
 
 # In the order in which they run: first those that need the least compiling.
 change=(hooks dependencies lint test smoke examples clusters drills pages verify counts simulator searches)
-release=(manifests proxies clients redis-clients http2-clients benchmarks package image kubernetes sweep)
+release=(manifests proxies clients redis-clients http2-clients benchmarks update package image kubernetes sweep)
 # These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
 computing=(counts simulator searches sweep)
 
@@ -15,6 +15,7 @@ build_ahead() {
     case $1 in
         smoke | examples | clusters | drills) use_optimized_binary ;;
         pages) use_optimized_binary && .ci/lab ;;
+        update) .ci/previous-release ;;
     esac
 }
 
@@ -58,7 +59,7 @@ stage_lint() {
     cargo fmt --all --check || status=1
     .ci/scripts || status=1
     .ci/pages || status=1
-    cargo clippy --workspace --all-targets --keep-going -- -D warnings || status=1
+    cargo clippy --workspace --all-targets --features likewise-drills/update --keep-going -- -D warnings || status=1
     return "$status"
 }
 
@@ -81,6 +82,14 @@ stage_drills() {
     install_for_nodes
     use_optimized_binary
     test_workspace --test drills
+}
+
+stage_update() {
+    install_for_nodes
+    use_release_binary
+    LIKEWISE_PREVIOUS_BINARY=$(.ci/previous-release)
+    export LIKEWISE_PREVIOUS_BINARY
+    test_workspace --features likewise-drills/update --test processes mixed::update:: -- --test-threads 3
 }
 
 stage_pages() {

@@ -32,9 +32,12 @@ jobs:
           - stages: test verify simulator searches sweep
           - stages: smoke examples clusters drills pages counts
           - stages: proxies clients redis-clients http2-clients benchmarks package image
+          - stages: update
     steps:
       - uses: actions/checkout@v4
         with:
+          # The stage `update` builds an earlier commit.
+          fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/prepare
       - run: .ci/run ${{ matrix.stages }}

@@ -24,7 +24,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [advisories, simulator, fuzzer, schedules, drills]
+        part: [advisories, simulator, fuzzer, schedules, drills, mixed]
     steps:
       - uses: actions/checkout@v4
         with:

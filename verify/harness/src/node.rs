@@ -1,6 +1,7 @@
 //! A node as a child process.
 
 use std::ffi::OsStr;
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
@@ -247,6 +248,14 @@ impl Node {
     pub fn wipe(&mut self) {
         self.kill();
         std::fs::remove_dir_all(&self.setup.data).unwrap();
+    }
+
+    /// Makes a node with [`FAULTS`] cut its links to exactly these `addresses`, and waits until it has done so.
+    pub fn cut(&mut self, addresses: &[&str]) {
+        let number = self.log.len();
+        let command = serde_json::json!({ "number": number, "cut": addresses });
+        writeln!(self.process_mut().stdin().unwrap(), "{command}").unwrap();
+        self.wait_for_log(&format!("network faults applied number={number}"));
     }
 
     /// Sends SIGSTOP.

@@ -1,7 +1,5 @@
 //! Links that a node cuts after a command on its standard input.
 
-use std::io::Write;
-
 use likewise_harness::binary::run;
 use likewise_harness::client::{agent, get, metric};
 use likewise_harness::cluster::Cluster;
@@ -9,17 +7,6 @@ use likewise_harness::node::{FAULTS, Node};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 const POST: &str = "/v1/posts/of-both-sides";
-
-/// Makes a node cut its links to exactly these `addresses`, and waits until it has done so.
-fn cut(node: &mut Node, number: u64, addresses: &[&str]) {
-    let command = serde_json::json!({ "number": number, "cut": addresses });
-    let stdin = node.process_mut().stdin().unwrap();
-    stdin.write_all(format!("{command}\n").as_bytes()).unwrap();
-    wait_until("the links are cut", TIMEOUT, || {
-        let line = node.find_log(|line| line.contains(&format!("number={number}")));
-        line.ok_or_else(|| "no log message".to_owned())
-    });
-}
 
 fn like(node: &Node, user: &str) {
     let url = format!("{}{POST}/likes/{user}", node.url);
@@ -51,7 +38,7 @@ fn two_partitions_differ_until_the_network_heals() {
     wait_until_all_count(&cluster, 1);
     let [first, others @ ..] = &mut cluster.nodes[..] else { unreachable!() };
     let addresses: Vec<&str> = others.iter().map(|node| node.address.as_str()).collect();
-    cut(first, 1, &addresses);
+    first.cut(&addresses);
     like(first, "here");
     like(&others[0], "there");
     like(&others[0], "there-too");
@@ -62,7 +49,7 @@ fn two_partitions_differ_until_the_network_heals() {
         assert_eq!(likes(node), Ok(3), "{} received a like over a cut link", node.setup.name);
     }
     assert_eq!(likes(first), Ok(2), "the first node received a like over a cut link");
-    cut(first, 2, &[]);
+    first.cut(&[]);
     wait_until_all_count(&cluster, 4);
     cluster.wait_until_formed();
 }
@@ -78,7 +65,7 @@ fn a_link_survives_a_short_interruption() {
     };
     let before = attempts(&cluster);
     let address = cluster.nodes[1].address.clone();
-    cut(&mut cluster.nodes[0], 1, &[&address]);
+    cluster.nodes[0].cut(&[&address]);
     like(&cluster.nodes[0], "here");
     like(&cluster.nodes[1], "there");
     for node in &cluster.nodes {
@@ -89,7 +76,7 @@ fn a_link_survives_a_short_interruption() {
         });
         assert_eq!(likes(node), Ok(2));
     }
-    cut(&mut cluster.nodes[0], 2, &[]);
+    cluster.nodes[0].cut(&[]);
     wait_until_all_count(&cluster, 3);
     assert!((attempts(&cluster) - before).abs() < 0.5, "a link broke");
 }

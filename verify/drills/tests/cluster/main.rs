@@ -28,3 +28,5 @@ mod playground;
 mod collector;
 mod traces;
 mod shard_view;
+#[cfg(target_os = "linux")]
+mod mixed;

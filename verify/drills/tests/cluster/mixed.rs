@@ -1,0 +1,48 @@
+//! The mixed test: all features in random order on real nodes, against a plain model.
+//!
+//! A step draws one of the [operations](operations::OPERATIONS), which sends requests and tells the model. When the nodes
+//! are in sync again, one of the [reads](reads::READS) must agree with the model. Other clients read all the time.
+//!
+//! To add a feature, add a function and a row to one of these two tables.
+//! `LIKEWISE_MIXED_SEED` and `LIKEWISE_MIXED_ROUNDS` choose another or a longer run.
+
+mod model;
+mod world;
+mod operations;
+mod reads;
+mod files;
+mod faults;
+mod readers;
+mod nodes;
+mod client;
+mod deletions;
+#[cfg(feature = "update")]
+mod update;
+
+use likewise_harness::binary;
+
+use nodes::{Nodes, Shape};
+use world::{World, variable};
+
+fn run(shape: Shape) {
+    let mut world = World::new(Nodes::start(shape, &binary::path()));
+    for _ in 0..variable("LIKEWISE_MIXED_ROUNDS") {
+        world.round();
+    }
+    world.finish();
+}
+
+#[test]
+fn one_node_follows_the_model() {
+    run(Shape::Single);
+}
+
+#[test]
+fn three_voters_follow_the_model() {
+    run(Shape::Voters);
+}
+
+#[test]
+fn two_shards_follow_the_model() {
+    run(Shape::Shards);
+}

@@ -1,0 +1,197 @@
+//! A run: the nodes, the model, and the random choices.
+
+use likewise_harness::load::Random;
+
+use super::client::{Client, now};
+use super::model::{Like, Model, Scope, Time};
+use super::nodes::{Nodes, Shape};
+use super::operations::{Click, Needs, OPERATIONS, Operation};
+use super::readers::Readers;
+use super::{files, reads};
+
+pub(super) const KINDS: [&str; 2] = ["like", "up"];
+
+pub(super) const DAY: Time = 86_400;
+
+/// The number of posts, and of users, that are in use at a time. It is small, so that operations meet.
+const IDS: usize = 5;
+
+/// After so many steps, a new post and a new user replace the oldest. So some ids have never been cleared.
+const STEPS_PER_ID: usize = 25;
+
+pub(super) struct World {
+    pub(super) readers: Readers,
+    pub(super) nodes: Nodes,
+    pub(super) model: Model,
+    pub(super) random: Random,
+    /// The requests with `seen` that nodes have accepted.
+    pub(super) clicks: Vec<Click>,
+    pub(super) backups: Vec<files::Backup>,
+    /// Whether a node runs the previous release.
+    pub(super) has_older: bool,
+    pub(super) step: usize,
+    step_started: Time,
+    seed: u64,
+}
+
+impl World {
+    pub(super) fn new(nodes: Nodes) -> Self {
+        let seed = variable("LIKEWISE_MIXED_SEED");
+        let mut world = Self {
+            readers: Readers::start(seed),
+            nodes,
+            model: Model::default(),
+            random: Random::new(seed),
+            clicks: Vec::new(),
+            backups: Vec::new(),
+            has_older: false,
+            step: 0,
+            step_started: now(),
+            seed,
+        };
+        world.run("first backup", files::back_up);
+        world
+    }
+
+    /// Runs each operation as often as its row says.
+    pub(super) fn round(&mut self) {
+        self.part_of_round(usize::MAX);
+    }
+
+    pub(super) fn part_of_round(&mut self, steps_max: usize) {
+        self.reseed();
+        let mut deck: Vec<&Operation> = Vec::new();
+        for operation @ (_, count, needs, _) in OPERATIONS {
+            if needs.iter().all(|need| self.offers(*need)) {
+                deck.extend(std::iter::repeat_n(operation, *count));
+            }
+        }
+        for last in (1..deck.len()).rev() {
+            deck.swap(last, self.random.below(last + 1));
+        }
+        for (name, _, _, operation) in deck.into_iter().take(steps_max) {
+            self.run(name, operation);
+        }
+    }
+
+    fn offers(&self, need: Needs) -> bool {
+        match need {
+            Needs::Peers => self.nodes.shape != Shape::Single,
+            Needs::ThisRelease => !self.has_older,
+        }
+    }
+
+    /// Runs one step.
+    pub(super) fn run(&mut self, name: &str, operation: impl FnOnce(&mut Self)) {
+        self.step += 1;
+        self.step_started = now();
+        self.reseed();
+        eprintln!("step {}: {name}", self.step);
+        operation(self);
+        self.nodes.wait_until_in_sync();
+        reads::assert_likes(&self.client(), &self.model);
+        self.readers.check(&self.model, self.posts(), &self.nodes.clients);
+        let (name, read) = reads::READS[self.step % reads::READS.len()];
+        let client = self.client();
+        let like = self.like();
+        eprintln!("  {}: read {name} of {like:?}", client.name);
+        read(self, &client, &like);
+    }
+
+    /// Each step has its own numbers, so a race within one step does not change the choices of all later ones.
+    fn reseed(&mut self) {
+        self.random = Random::new(self.seed.rotate_left(24) ^ self.step as u64);
+    }
+
+    pub(super) fn finish(&mut self) {
+        eprintln!("the last checks");
+        self.readers.stop(&self.model);
+        for client in &self.nodes.clients {
+            reads::assert_everything(client, &self.model);
+        }
+        for owner in &self.model.closed {
+            if let Scope::User(user) = owner {
+                self.nodes.assert_forgotten(user);
+            }
+        }
+    }
+
+    fn numbers(&self) -> impl Iterator<Item = usize> {
+        (self.step / STEPS_PER_ID..).take(IDS)
+    }
+
+    pub(super) fn posts(&self) -> Vec<String> {
+        self.numbers().map(|number| format!("{}{number}", ["photo/", "é"][number % 2])).collect()
+    }
+
+    pub(super) fn users(&self) -> Vec<String> {
+        self.numbers().map(|number| format!("u{number}@x.example")).collect()
+    }
+
+    pub(super) fn pick<T: Clone>(&mut self, choices: &[T]) -> T {
+        choices[self.random.below(choices.len())].clone()
+    }
+
+    pub(super) fn one_in(&mut self, cases: usize) -> bool {
+        self.random.below(cases) == 0
+    }
+
+    pub(super) fn client(&mut self) -> Client {
+        self.pick(&self.nodes.clients.clone())
+    }
+
+    /// A client that may act for a user: the back end, or sometimes the user as a visitor.
+    pub(super) fn client_for(&mut self, user: &str) -> Client {
+        let client = self.client();
+        if self.one_in(4) { client.visitor(user) } else { client }
+    }
+
+    pub(super) fn like(&mut self) -> Like {
+        Like::new(&self.pick(&self.posts()), self.pick(&KINDS), &self.pick(&self.users()))
+    }
+
+    /// A post or a user.
+    pub(super) fn owner(&mut self) -> Scope {
+        let like = self.like();
+        self.pick(&[like.of_post(), like.of_user()])
+    }
+
+    /// A time in the last ten days. There are few such times, so that likes share them.
+    pub(super) fn past(&mut self) -> Time {
+        now() / DAY * DAY - (1 + self.random.below(20) as Time) * DAY / 2
+    }
+
+    /// The parameters for one of these consistency levels, or an empty string for `local`.
+    pub(super) fn level(&mut self, levels: &[&str]) -> String {
+        if self.nodes.shape != Shape::Voters || self.one_in(2) {
+            return String::new();
+        }
+        format!("&consistency={}", self.pick(levels))
+    }
+
+    /// Tells the model of a like that a node has dated in this step.
+    pub(super) fn give_now(&mut self, like: &Like, at: Time) {
+        let possible = self.step_started - 1..=now() + self.nodes.shape.clock_ahead() + 1;
+        assert!(possible.contains(&at), "{like:?} has the time {at}, not {possible:?}");
+        self.model.give(like, at);
+    }
+}
+
+impl Drop for World {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            eprintln!(
+                "failed in step {}; repeat this test with LIKEWISE_MIXED_SEED={} LIKEWISE_MIXED_ROUNDS={}",
+                self.step,
+                self.seed,
+                variable("LIKEWISE_MIXED_ROUNDS")
+            );
+        }
+    }
+}
+
+/// The number in an environment variable, or 1.
+pub(super) fn variable(name: &str) -> u64 {
+    let Ok(text) = std::env::var(name) else { return 1 };
+    text.parse().unwrap_or_else(|_| panic!("{name} is {text:?}; set it to a number"))
+}
