@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! file      preamble, header, blocks, footer
-//! preamble  "LIKEWISE BACKUP\n", version (2)          16 bytes and a u32; all numbers are little-endian
+//! preamble  "LIKEWISE BACKUP\n", version (3)          16 bytes and a u32; all numbers are little-endian
 //! frame     kind, plain, stored, checksum, payload    u8, three u32, and `stored` bytes
 //! header    frame of kind 1: where and when the backup was started, and the totals at that time
 //! block     frame of kind 2: a delta (see likewise_state::packed) of `plain` bytes, compressed with DEFLATE (RFC 1951)
@@ -24,8 +24,8 @@ pub const MAGIC: &[u8; 16] = b"LIKEWISE BACKUP\n";
 /// The media type of a backup.
 pub const MEDIA_TYPE: &str = "application/vnd.likewise.backup";
 
-/// The version of the format. Version 1 has no times. Later versions are rejected.
-pub const VERSION: u32 = 2;
+/// The version of the format. Version 1 has no times, and version 2 no lives. Later versions are rejected.
+pub const VERSION: u32 = 3;
 
 /// Bytes of magic and version.
 pub const PREAMBLE_BYTES: usize = MAGIC.len() + 4;

@@ -20,6 +20,7 @@ const LINE_BYTES: usize = 49;
 
 const FILE: SmallFile = SmallFile {
     name: "incarnation",
+    format: 1,
     bytes_max: 2 * LINE_BYTES as u64,
     remedy: "remove the file: the node counts from 1 again, and its peers tell it the last number",
 };

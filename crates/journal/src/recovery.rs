@@ -20,7 +20,7 @@ use crate::record::{Builder, Seed};
 use crate::segment::{self, Contents, End, SEGMENT, SpareJob};
 use crate::snapshot::{self, Snapshot};
 use crate::stats::Stats;
-use crate::store::{self, STORE_NAME, StoreId};
+use crate::store::{self, STORE_NAME, Store, StoreId};
 use crate::voter_state::{self, VOTER_STATE_NAME};
 
 /// The report of a recovery.
@@ -83,7 +83,7 @@ impl<D: Disk> Journal<D> {
             create(&disk, &names, &options)?;
             names = list(&disk)?;
         }
-        let (store, node) = store::read(&disk)?;
+        let Store { id: store, node, is_of_older_release } = store::read(&disk)?;
         if node != options.node && !options.keeps_node {
             return Err(JournalError::NodeMismatch { found: node, expected: options.node });
         }
@@ -120,6 +120,7 @@ impl<D: Disk> Journal<D> {
             disk,
             options,
             store,
+            is_of_older_release,
             active,
             sequence,
             unsynced: 0,

@@ -118,7 +118,7 @@ impl<'a, D: Disk> Folder<'a, D> {
         let copy = header::store(best.expect("the folder has files"));
         let mut damage = Vec::new();
         let (store, node) = match store::read(disk) {
-            Ok((store, node)) => (store, Some(node)),
+            Ok(store) => (store.id, Some(store.node)),
             Err(_) => {
                 damage.push(format!("the file `{STORE_NAME}` is missing or unreadable"));
                 (copy, None)

@@ -12,9 +12,9 @@ use crate::record::{ALIGNMENT, RECORD_HEADER_BYTES, Record, Seed};
 use crate::store::StoreId;
 
 /// In the header, `first` is the sequence number of the first record, and `second` the size of the file in bytes. The
-/// deltas of version 1 have no times.
+/// deltas of version 1 have no times, and those up to version 2 no lives.
 pub(crate) const SEGMENT: FileKind =
-    FileKind { magic: *b"LIKEJRNL", version: 2, remedy: START_EMPTY };
+    FileKind { magic: *b"LIKEJRNL", version: 3, remedy: START_EMPTY };
 
 pub(crate) fn name(number: u64) -> String {
     format!("journal-{number:010}.log")

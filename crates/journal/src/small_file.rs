@@ -4,7 +4,7 @@
 //!
 //! ```text
 //! likewise store
-//! format 1
+//! format 2
 //! id 000102030405060708090a0b0c0d0e0f
 //! node likes-0
 //! crc32c 0c3f9a51        of all bytes before this line
@@ -15,12 +15,11 @@ use std::io;
 use crate::disk::{Disk, DiskFile};
 use crate::error::{Corruption, JournalError};
 
-/// The format version of `store` and `seats`.
-const FORMAT: u32 = 1;
-
 /// One of the small files.
 pub(crate) struct SmallFile {
     pub(crate) name: &'static str,
+    /// The version that this release writes. It reads all up to this one.
+    pub(crate) format: u32,
     /// The largest size in bytes. A larger file is damaged.
     pub(crate) bytes_max: u64,
     /// What an operator can do if the file is damaged.
@@ -53,7 +52,7 @@ impl SmallFile {
         let temporary = format!("{}.tmp", self.name);
         let write = || {
             let mut file = disk.create(&temporary)?;
-            file.write_at(0, self.encode(fields).as_bytes())?;
+            file.write_at(0, self.encode(self.format, fields).as_bytes())?;
             file.sync()?;
             disk.rename(&temporary, self.name)?;
             disk.sync_folder()
@@ -61,21 +60,21 @@ impl SmallFile {
         write().map_err(|error| JournalError::failed("write", self.name, error))
     }
 
-    fn encode(&self, fields: [(&str, &str); 2]) -> String {
+    fn encode(&self, format: u32, fields: [(&str, &str); 2]) -> String {
         let [(first, first_value), (second, second_value)] = fields;
         let body = format!(
-            "likewise {}\nformat {FORMAT}\n{first} {first_value}\n{second} {second_value}\n",
+            "likewise {}\nformat {format}\n{first} {first_value}\n{second} {second_value}\n",
             self.name
         );
         format!("{body}crc32c {:08x}\n", crc32c::crc32c(body.as_bytes()))
     }
 
-    /// The values of the two fields with these names.
+    /// The version, and the values of the two fields with these names.
     pub(crate) fn decode<'a>(
         &self,
         bytes: &'a [u8],
         [first, second]: [&'static str; 2],
-    ) -> Result<[&'a str; 2], JournalError> {
+    ) -> Result<(u32, [&'a str; 2]), JournalError> {
         let text = std::str::from_utf8(bytes).map_err(|_| self.corrupt(Corruption::Checksum))?;
         let mut lines = text.lines();
         let mut field = |name: &'static str| {
@@ -88,14 +87,14 @@ impl SmallFile {
         // The version is checked before the checksum, so that a later format can change everything after it.
         let format = field("format")?.parse();
         let found = format.map_err(|_| self.corrupt(Corruption::Field("format")))?;
-        if found > FORMAT {
+        if found > self.format {
             let file = self.name.to_owned();
-            return Err(JournalError::NewerFormat { file, found, known: FORMAT });
+            return Err(JournalError::NewerFormat { file, found, known: self.format });
         }
         let values = [field(first)?, field(second)?];
         // Comparing with the encoded values checks every byte, including the checksum.
-        if text == self.encode([(first, values[0]), (second, values[1])]) {
-            Ok(values)
+        if text == self.encode(found, [(first, values[0]), (second, values[1])]) {
+            Ok((found, values))
         } else {
             Err(self.corrupt(Corruption::Checksum))
         }

@@ -14,7 +14,7 @@
 use std::num::NonZeroUsize;
 
 use likewise_state::chunk::ChunkLoader;
-use likewise_state::codec::DecodeError;
+use likewise_state::codec::{DecodeError, Format};
 use likewise_state::image::{self, ImageLoader};
 use likewise_state::mistake;
 use likewise_state::state::{State, TableKey};
@@ -28,7 +28,7 @@ use crate::store::{self, StoreId};
 
 const SNAPSHOT: FileKind = FileKind {
     magic: *b"LIKESNAP",
-    version: 3,
+    version: 4,
     remedy: "if there is an older snapshot, move this one away: the older one and the journal have the same data; \
              else start with an empty data folder and let the peers fill it; without peers, first make a backup of \
              this folder with `likewise data salvage FOLDER FILE`, and run `likewise restore FILE` afterwards",
@@ -36,6 +36,11 @@ const SNAPSHOT: FileKind = FileKind {
 
 /// The first version with a memory image.
 pub(crate) const IMAGE_VERSION: u32 = 3;
+
+/// The format of the lengths in an image. Version 4 added lives.
+pub(crate) const fn image_format(version: u32) -> Format {
+    if version < 4 { Format::V2 } else { Format::V3 }
+}
 
 pub(crate) const CHUNK_HEADER_BYTES: usize = 8;
 pub(crate) const FOOTER_BYTES: usize = 24;
@@ -231,7 +236,7 @@ pub fn has_digest_key_of<D: Disk>(disk: &D, state: &State) -> Option<bool> {
 
 /// The part of the newest snapshot that describes its keys.
 fn keys<D: Disk>(disk: &D) -> Option<Vec<u8>> {
-    let (store, _) = store::read(disk).ok()?;
+    let store = store::read(disk).ok()?.id;
     let newest = disk.list().ok()?.iter().filter_map(|name| number(name)).max()?;
     let mut input = Input::open(disk, newest, store).ok()?;
     let (_, first) = input.chunk().ok()??;
@@ -260,7 +265,7 @@ fn load_image<F: DiskFile>(
         loaded.check(share, shares.len()).map(|()| 0).map_err(|error| invalid(0, error))
     });
     checked.map_err(|found| input.corrupt(found))?;
-    loaded.finish();
+    loaded.finish(image_format(input.version));
     Ok(entries)
 }
 

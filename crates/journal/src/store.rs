@@ -12,8 +12,9 @@ use crate::small_file::SmallFile;
 /// The name of the file.
 pub const STORE_NAME: &str = "store";
 
+/// Version 2 has the same fields as version 1. It tells that release 0.3.0 or a later one has created the folder.
 const FILE: SmallFile =
-    SmallFile { name: STORE_NAME, bytes_max: STORE_BYTES_MAX, remedy: START_EMPTY };
+    SmallFile { name: STORE_NAME, format: 2, bytes_max: STORE_BYTES_MAX, remedy: START_EMPTY };
 
 /// Identifies a store: 128 random bits that are part of each of its files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,11 +36,21 @@ pub(crate) fn create<D: Disk>(disk: &D, id: StoreId, node: &str) -> Result<(), J
     FILE.replace(disk, [("id", &id.to_string()), ("node", node)])
 }
 
-/// The id of the store and the name of its node.
-pub(crate) fn read<D: Disk>(disk: &D) -> Result<(StoreId, String), JournalError> {
+/// The content of the file.
+pub(crate) struct Store {
+    pub(crate) id: StoreId,
+    pub(crate) node: String,
+    pub(crate) is_of_older_release: bool,
+}
+
+pub(crate) fn read<D: Disk>(disk: &D) -> Result<Store, JournalError> {
     let missing = || JournalError::failed("read", STORE_NAME, io::ErrorKind::NotFound.into());
     let bytes = FILE.read(disk)?.ok_or_else(missing)?;
-    let [id, node] = FILE.decode(&bytes, ["id", "node"])?;
+    let (format, [id, node]) = FILE.decode(&bytes, ["id", "node"])?;
     let id = u128::from_str_radix(id, 16).map_err(|_| FILE.corrupt(Corruption::Field("id")))?;
-    Ok((StoreId(id.to_be_bytes()), node.to_owned()))
+    Ok(Store {
+        id: StoreId(id.to_be_bytes()),
+        node: node.to_owned(),
+        is_of_older_release: format < 2,
+    })
 }

@@ -15,6 +15,7 @@ pub const VOTER_STATE_NAME: &str = "seats";
 const FILE: SmallFile = SmallFile {
     name: VOTER_STATE_NAME,
     // Two digits for each byte, and as much again for the lines around them.
+    format: 1,
     bytes_max: 4 * VOTER_STATE_BYTES_MAX as u64,
     remedy: "remove the file: the node copies from the other voters before it votes again",
 };
@@ -28,7 +29,7 @@ pub(crate) fn write<D: Disk>(disk: &D, store: StoreId, state: &[u8]) -> Result<(
 /// The state that was last written, or `None` if there is none.
 pub(crate) fn read<D: Disk>(disk: &D, store: StoreId) -> Result<Option<Vec<u8>>, JournalError> {
     let Some(bytes) = FILE.read(disk)? else { return Ok(None) };
-    let [of_store, digits] = FILE.decode(&bytes, ["store", "kept"])?;
+    let (_, [of_store, digits]) = FILE.decode(&bytes, ["store", "kept"])?;
     if of_store != store.to_string() {
         return Err(FILE.corrupt(Corruption::Field("store")));
     }

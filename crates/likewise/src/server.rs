@@ -101,6 +101,7 @@ impl Server {
         let opened = disk.map(|disk| open(&config, disk, &state));
         let (journal, recovery) = opened.transpose()?.unzip();
         warn_of_torn_write(recovery.as_ref());
+        warn_of_far_future(&state);
         if let Some(folder) = &config.data {
             let checked = shard_file::check(folder, config.own_shard.as_ref(), &state);
             checked.map_err(StartError::Shards)?;
@@ -250,6 +251,15 @@ fn secret(config: &Config) -> Result<Secret, StartError> {
     match key_file {
         Some(file) => Secret::from_file(&config.cluster_name, file).map_err(StartError::KeyFile),
         None => Ok(Secret::none(&config.cluster_name)),
+    }
+}
+
+fn warn_of_far_future(state: &State) {
+    if state.has_far_future_floors() {
+        tracing::warn!(
+            "posts or users were cleared or deleted while a clock showed the year 2103 or later; their likes are kept, \
+             but versions from before release 0.3.0 may have been renumbered, so clients must read them again"
+        );
     }
 }
 

@@ -232,6 +232,7 @@ impl Cluster {
     #[must_use]
     pub fn standalone(cluster: String, me: Peer, node: Node) -> Self {
         node.skip_catch_up();
+        node.set_members([]);
         Self(Arc::new(Shared::new(cluster, me, None, node, None, None)))
     }
 
@@ -258,6 +259,7 @@ impl Cluster {
         let seeds = Seeds::new(join, data);
         if seeds.is_empty() && !shared.node.is_joining() {
             shared.node.skip_catch_up();
+            shared.node.set_members([]);
         }
         let targets = shared.targets.subscribe();
         let links = Links::new(shared.clone(), secret.clone(), versions, commands.clone());

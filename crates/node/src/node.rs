@@ -205,6 +205,7 @@ impl Node {
         // Clients that wait for a sync get more likes into each one if the node thread collects them.
         let waits_for_syncs =
             journal.as_ref().is_some_and(|journal| journal.durability() == Durability::Always);
+        let was_older = journal.as_ref().is_some_and(Journal::is_of_older_release);
         let writer = journal.map(|journal| {
             let events = events.clone();
             let on_event = move |event| {
@@ -213,6 +214,7 @@ impl Node {
             Writer::spawn(journal, state.clone(), on_event)
         });
         let replica = Replica::new(me, state.clone());
+        let replica = if was_older { replica.after_older_release() } else { replica };
         let replica = match voting {
             Some(voting) => replica.with_voters(me, voting),
             None => replica,
@@ -284,6 +286,11 @@ impl Node {
     #[must_use]
     pub fn quorum(&self) -> Option<QuorumStatus> {
         self.0.cluster.lock().votes.clone()
+    }
+
+    /// Tells the replica who the other members are.
+    pub(crate) fn set_members(&self, members: impl IntoIterator<Item = NodeId>) {
+        self.0.turns.events.send(Event::Input(Input::Members(members.into_iter().collect())));
     }
 
     /// Takes no more requests of other shards. Their nodes ask others instead.

@@ -1,11 +1,12 @@
 //! Everything that can happen to a replica.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use likewise_state::codec::Format;
 
 use crate::forwarding::Question;
-use crate::member::{Direction, LinkId, Peer};
+use crate::member::{Direction, LinkId, NodeId, Peer};
 use crate::memory::Memory;
 use crate::output::BatchId;
 use crate::quorum::request::Operation;
@@ -94,6 +95,8 @@ pub enum Input {
         /// The number of peers.
         peers: usize,
     },
+    /// The other members in all states, after each change. A node without seeds begins with none.
+    Members(BTreeSet<NodeId>),
     /// The memory of the node has reached another level.
     Memory(Memory),
     /// The journal can't write at present. It keeps what it was given, and tries again.

@@ -44,7 +44,7 @@
 //! 5. `repair`: anti-entropy.
 //! 6. [`shards`] and [`forwarding`]: groups of nodes that hold different posts, and what they ask each other.
 //! 7. [`quorum`]: linearizable requests without consensus; `write_pause` and `recent` help it.
-//! 8. [`membership`]: SWIM; [`backoff`] for links.
+//! 8. [`membership`]: SWIM; [`backoff`] for links; `update` for members of older releases.
 //! 9. [`limits`]: every bound, and what happens at it.
 
 pub mod input;
@@ -70,5 +70,6 @@ pub mod forwarding;
 mod write_pause;
 mod recent;
 pub mod membership;
+mod update;
 pub mod backoff;
 pub mod limits;

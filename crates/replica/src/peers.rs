@@ -38,6 +38,10 @@ use progress::Progress;
 use scope::{Scope, View};
 pub use status::{PeerStatus, RepairMetrics};
 
+/// Why a link is closed if the peer would misread the floors of this node, and bring deleted likes back.
+pub const OUTDATED: &str =
+    "the peer runs an older release, which doesn't understand the deletions here; update it";
+
 /// Everything that a replica knows of its peers. Other modules read some of the fields, and only methods change them.
 pub(crate) struct Peers {
     pub(crate) state: Arc<State>,
@@ -225,9 +229,8 @@ impl Peers {
         direction: Direction,
         format: Format,
     ) {
-        if format == Format::V1 && self.state.has_floors() {
-            let reason = "the peer can't take part since posts were deleted; update it".to_owned();
-            return self.close(link, reason);
+        if format < self.state.oldest_format() {
+            return self.close(link, OUTDATED.to_owned());
         }
         let is_same_shard = peer.shard == self.shard;
         let scope = if is_same_shard { Scope::Everything } else { Scope::UserFloors };
@@ -379,17 +382,16 @@ impl Peers {
         self.send_bytes(link, bytes);
     }
 
-    /// Whether a peer is of the first release, which knows no floors.
-    pub(crate) fn has_older(&self) -> bool {
-        self.links.values().any(|link| link.view.format == Format::V1)
-    }
-
     /// What is sent and compared on a link.
     pub(crate) fn view(&self, link: LinkId) -> View {
         self.links.get(&link).map_or_else(View::default, |link| link.view)
     }
 
     pub(crate) fn send_bytes(&mut self, link: LinkId, message: Vec<u8>) {
+        if self.state.has_floors() && self.view(link).format < self.state.oldest_format() {
+            mistake!("lives are sent to a node of release 0.2.0" => return self.outputs.push_back(Output::Send { link, message }));
+            return self.close(link, OUTDATED.to_owned());
+        }
         self.outputs.push_back(Output::Send { link, message });
     }
 

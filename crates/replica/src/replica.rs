@@ -34,6 +34,7 @@ use crate::recent::RecentChanges;
 use crate::replication::{Entries, Frame, Replication};
 use crate::shards::OwnShard;
 use crate::shared_batch::SharedBatch;
+use crate::update::Update;
 use crate::write::RequestId;
 use crate::write::division::Division;
 use crate::write_pause::Paused;
@@ -94,6 +95,13 @@ impl Replica {
         self
     }
 
+    /// The same for a node whose data folder is from a release before 0.3.0.
+    #[must_use]
+    pub fn after_older_release(mut self) -> Self {
+        self.replication.update = Update::after_older_release();
+        self
+    }
+
     /// Merges writes on the threads of their clients, for this replica. `None` where there are voters.
     #[must_use]
     pub fn shared_batch(&self) -> Option<Arc<SharedBatch>> {
@@ -121,6 +129,7 @@ impl Replica {
             Input::Persisted { batch } => self.persisted(batch),
             Input::LinkOpened { link, peer, direction, format } => {
                 self.link_to_shard_opened(link, &peer, direction);
+                self.replication.update.link_opened(peer.node, format);
                 self.replication.peers.opened(link, peer, direction, format);
                 self.route_to_quorum(quorum::Input::LinkOpened(link));
             }
@@ -133,10 +142,14 @@ impl Replica {
             Input::Tick => {}
             Input::Alone => self.replication.peers.set_caught_up(),
             Input::Joining { peers } => self.replication.peers.expect(peers),
+            Input::Members(members) => {
+                self.replication.update.set_members(members, &self.replication.peers)
+            }
             Input::Memory(memory) => self.replication.peers.set_memory(memory),
             Input::JournalStalled => self.replication.journal_stopped(Journal::Stalled),
             Input::JournalFailed => self.replication.journal_stopped(Journal::Failed),
         }
+        self.replication.repeat_old_deletions();
         self.route_to_quorum(quorum::Input::Tick);
     }
 

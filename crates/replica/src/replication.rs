@@ -36,6 +36,7 @@ use crate::recent::RecentChanges;
 use crate::repair::Repair;
 use crate::shared_batch::SharedBatch;
 use crate::trace::TraceContext;
+use crate::update::{Understood, Update};
 use crate::write::{Merged, Refusal, RequestId, Writes};
 use crate::write_pause::{Paused, WritePauses};
 
@@ -51,6 +52,7 @@ pub(crate) struct Replication {
     /// Kept where there are voters.
     pub(crate) recent: Option<RecentChanges>,
     pub(crate) answers: VecDeque<(RequestId, Answer)>,
+    pub(crate) update: Update,
     /// When the ids of users who were erased here are forgotten.
     forget_ids_at: Option<Duration>,
 }
@@ -80,6 +82,7 @@ impl Replication {
             pauses: WritePauses::default(),
             recent: None,
             answers: VecDeque::new(),
+            update: Update::default(),
             forget_ids_at: None,
         }
     }
@@ -102,6 +105,18 @@ impl Replication {
         if self.forget_ids_at.take_if(|at| *at <= self.peers.now).is_some() {
             self.state.forget_ids();
         }
+    }
+
+    /// Repeats deletions of an older release if it is time to, and the next batch has room.
+    #[inline]
+    pub(crate) fn repeat_old_deletions(&mut self) {
+        let has_room = || self.commit.bytes() < self.peers.bounds.batch_bytes_from_peers;
+        let Some(entries) = self.update.poll(&self.peers, has_room) else { return };
+        let state = self.state.clone();
+        for (entry, value) in entries.entries() {
+            state.merge_entry(entry, value, |entry, value, at| self.changed(entry, value, at));
+        }
+        state.settle();
     }
 
     /// Writes what a client wants, once no write pause covers any of its posts.
@@ -135,10 +150,14 @@ impl Replication {
             return self.answer(request, Answer::Write(Err(RequestError::Overloaded)));
         }
         let state = self.state.clone();
-        let has_older = writes.raises_floors() && self.peers.has_older();
+        let understood = if writes.raises_floors() {
+            self.update.understood(&self.peers)
+        } else {
+            Understood::default()
+        };
         let memory = self.peers.memory;
         let (outcomes, trace) = writes
-            .merge(&state, has_older, memory, |entry, value, at| self.changed(entry, value, at));
+            .merge(&state, understood, memory, |entry, value, at| self.changed(entry, value, at));
         state.settle();
         let batch = self.commit.next();
         self.wait_for_disk(request, Merged { outcomes, trace, batch, division: None });
@@ -362,7 +381,9 @@ impl Replication {
         });
         let pause = self.pauses.next_deadline();
         let repair = self.repair.next_deadline(&self.peers);
-        let timers = [repair, pause, frame, self.forget_ids_at].into_iter().flatten();
+        let timers = [repair, pause, frame, self.forget_ids_at, self.update.next_deadline()]
+            .into_iter()
+            .flatten();
         self.peers.next_deadline().into_iter().chain(timers).min()
     }
 

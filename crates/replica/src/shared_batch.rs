@@ -32,6 +32,7 @@ use crate::memory::Memory;
 use crate::output::BatchId;
 use crate::quorum::request::Consistency;
 use crate::shards::OwnShard;
+use crate::update::Understood;
 use crate::write::division::Division;
 use crate::write::{Merged, Writes};
 
@@ -98,10 +99,12 @@ impl SharedBatch {
         if !self.changes.lock().admit(writes, &self.bounds) {
             return None;
         }
-        let (outcomes, trace) =
-            writes.merge(&self.state, false, Memory::Available, |entry, value, at| {
-                self.push(entry, value, at)
-            });
+        let (outcomes, trace) = writes.merge(
+            &self.state,
+            Understood::default(),
+            Memory::Available,
+            |entry, value, at| self.push(entry, value, at),
+        );
         // All that was changed or found is in this batch at the latest.
         let batch = BatchId(self.next.load(Ordering::Relaxed));
         Some(Merged { outcomes, trace, batch, division })

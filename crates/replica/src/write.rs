@@ -1,5 +1,6 @@
 //! Writes of clients and their outcomes: likes and unlikes, and entries of a backup.
 
+use likewise_state::codec::Format;
 use likewise_state::entry::Entry;
 use likewise_state::floor::{Deleted, Floor, FloorChange};
 use likewise_state::id::Like;
@@ -16,6 +17,7 @@ use crate::memory::Memory;
 use crate::output::BatchId;
 use crate::quorum::request::Consistency;
 use crate::trace::TraceContext;
+use crate::update::Understood;
 
 pub(crate) mod division;
 mod wire;
@@ -48,8 +50,18 @@ impl<'a> Write<'a> {
         }
     }
 
-    const fn raises_floor(self) -> bool {
-        matches!(self.entry(), Entry::Floor(_))
+    /// The oldest format that can hold the result.
+    const fn oldest_format(self) -> Format {
+        match self {
+            Self::Entry(_, value) if value.length().needs_lives() => Format::V3,
+            Self::Entry(Entry::Floor(_), _) | Self::Floor(..) => Format::V2,
+            Self::Entry(Entry::Like(_), _) | Self::Like(..) => Format::V1,
+        }
+    }
+
+    /// Whether it is a floor, or an entry whose lives imply floors.
+    fn raises_floor(self) -> bool {
+        self.oldest_format() > Format::V1
     }
 }
 
@@ -93,7 +105,8 @@ impl Change {
         // later time needs a greater length.
         match (at, held.at()) {
             (Some(at), Some(known)) if at > known && seen.is_none() => {
-                let next = CausalLength::new(length.value() + 2).ok_or(Refusal::Frozen)?;
+                let next = CausalLength::new(length.value() + 2).filter(|&it| length.allows(it));
+                let next = next.ok_or(Refusal::Frozen)?;
                 Ok(Value::new(next, Some(at)))
             }
             (Some(at), _) => Ok(Value::new(length, Some(at))),
@@ -241,7 +254,7 @@ impl Writes {
     pub(crate) fn merge(
         &self,
         state: &State,
-        has_older: bool,
+        understood: Understood,
         memory: Memory,
         mut on_change: impl OnChange,
     ) -> (Vec<Outcome>, Option<TraceContext>) {
@@ -254,7 +267,7 @@ impl Writes {
                 Write::Like(like, change) => {
                     self.merge_like(state, like, change, memory, &mut on_change)
                 }
-                _ if write.raises_floor() && has_older => Err(Refusal::OlderMembers),
+                _ if write.oldest_format() > understood.format => Err(Refusal::OlderMembers),
                 _ if write.raises_floor() && memory == Memory::Exhausted => {
                     Err(Refusal::MemoryFull)
                 }
@@ -266,7 +279,7 @@ impl Writes {
                 }
                 Write::Entry(entry, value) => Ok(state.merge_entry(entry, value, &mut on_change)),
                 Write::Floor(floor, change, now) => {
-                    Ok(state.change_floor_with(floor, change, now, &mut on_change))
+                    Ok(state.change_floor_with(floor, change, now, understood.rule, &mut on_change))
                 }
             };
             has_changed |= raised.is_ok_and(Raised::changed);
@@ -372,9 +385,9 @@ pub enum Refusal {
         "this node has not heard yet that the post or the user was cleared; retry in a moment, or use another node"
     )]
     Behind,
-    /// Members of the first release don't know floors.
+    /// Release 0.1.0 knows no floors, and release 0.2.0 no lives.
     #[error(
-        "some members run a release that knows no deletions: update all members, then repeat the request"
+        "some members run a release that doesn't understand this deletion: update all members, then repeat the request"
     )]
     OlderMembers,
     /// The like has changed as often as a like can.
@@ -445,5 +458,9 @@ pub(crate) fn target(
     if seen.value().saturating_sub(held.value()) > SEEN_AHEAD_MAX {
         return Err(Refusal::SeenTooFar { seen, held });
     }
-    seen.target(action).ok_or(Refusal::Frozen)
+    match seen.target(action) {
+        Some(target) if held.allows(target) => Ok(target),
+        Some(_) if seen > held => Err(Refusal::Behind),
+        _ => Err(Refusal::Frozen),
+    }
 }

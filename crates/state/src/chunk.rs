@@ -1,7 +1,7 @@
 //! The whole state as a stream of chunks of bounded size, for snapshots and for bulk transfer to peers.
 //!
 //! ```text
-//! version 2
+//! version 2 or 3
 //! varint   number of users that are new in this stream; each: varint length, id
 //! group*:  varint post length, post, kind length (0 = the default kind), kind
 //!          varint (entries << 1 | has times); each:
@@ -149,7 +149,7 @@ impl ChunkWriter {
         }
         numbered.sort_unstable();
         let has_times =
-            self.format == Format::V2 && entries.iter().any(|(_, value)| value.at().is_some());
+            self.format >= Format::V2 && entries.iter().any(|(_, value)| value.at().is_some());
         let groups = &mut self.chunk.groups;
         put_varint(groups, post.as_str().len() as u64);
         groups.extend_from_slice(post.as_str().as_bytes());
@@ -287,10 +287,10 @@ impl ChunkLoader {
             entries += read_group(*format, &mut reader, |number, value| {
                 let known = usize::try_from(number).ok().and_then(|at| self.users.get(at));
                 let user = *known.ok_or(DecodeCause::UnknownUser(number))?;
-                if user != UserIndex::UNNUMBERED {
+                if user != UserIndex::UNNUMBERED && !value.length().needs_lives() {
                     likes.push((user, value));
-                } else if let Some(id) = self.unnumbered.get(&(number as usize)) {
-                    state.merge_entry(Entry::stored(post, kind, id), value, |entry, value, _| {
+                } else if let Some(id) = self.id(state, number as usize) {
+                    state.merge_entry(Entry::stored(post, kind, &id), value, |entry, value, _| {
                         if let Some(on_new) = &mut on_new {
                             on_new(entry, value);
                         }
@@ -306,6 +306,12 @@ impl ChunkLoader {
         }
         Ok(entries)
     }
+
+    /// The id with this number in the stream, unless the user was erased since.
+    fn id(&self, state: &State, number: usize) -> Option<Box<str>> {
+        let unnumbered = self.unnumbered.get(&number).cloned();
+        unnumbered.or_else(|| state.users.with_text(self.users[number], |id| id.into()))
+    }
 }
 
 /// Is told of the entries that have changed the state. It is optional because looking up their ids takes time.
@@ -319,7 +325,7 @@ fn read_group(
 ) -> Result<usize, DecodeError> {
     let (len, has_times) = match (format, reader.varint()?) {
         (Format::V1, len) => (len, false),
-        (Format::V2, len) => (len >> 1, len & 1 == 1),
+        (_, len) => (len >> 1, len & 1 == 1),
     };
     let mut number = 0u64;
     for _ in 0..len {
@@ -327,7 +333,8 @@ fn read_group(
         number = number.saturating_add(head >> 1);
         let length = if head & 1 == 1 { reader.length()? } else { CausalLength::LIKED_ONCE };
         let at = if has_times && length.liked() { reader.time()? } else { None };
-        visit(number, Value::new(length, at)).map_err(|cause| reader.error(cause))?;
+        visit(number, format.read_value(Value::new(length, at)))
+            .map_err(|cause| reader.error(cause))?;
     }
     Ok(len as usize)
 }

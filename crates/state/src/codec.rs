@@ -12,9 +12,11 @@ use crate::value::Time;
 pub enum Format {
     /// The causal length of each entry.
     V1 = 1,
-    /// The causal length, and the time of each like.
-    #[default]
+    /// Also the time of each like, and floors.
     V2 = 2,
+    /// The same bytes, in which large lengths stand for [lives](crate::life).
+    #[default]
+    V3 = 3,
 }
 
 impl Format {
@@ -27,7 +29,8 @@ impl Format {
         match reader.byte()? {
             1 => Ok((Self::V1, reader)),
             2 => Ok((Self::V2, reader)),
-            found => Err(reader.error(DecodeCause::UnknownVersion { found, known: 2 })),
+            3 => Ok((Self::V3, reader)),
+            found => Err(reader.error(DecodeCause::UnknownVersion { found, known: 3 })),
         }
     }
 }

@@ -1,37 +1,37 @@
 //! Raising the floors of posts: see [`crate::floor`].
 
-use std::sync::atomic::Ordering;
-
 use crate::delta::Delta;
 use crate::digest::{Digest, Digests, PostHasher};
 use crate::entry::Entry;
 use crate::entry_ref::EntryRef;
-use crate::floor::{Floor, FloorChange, Floors};
-use crate::id::{Like, PostId, UserId};
+use crate::floor::{Floor, FloorChange, Floors, Known, Rule, Target};
+use crate::id::{Kind, Like, PostId, UserId};
 use crate::interner::UserIndex;
 use crate::length::CausalLength;
 use crate::mistake;
 use crate::short_id::TextBuffer;
 use crate::slot::{PostKey, Slot};
 use crate::state::{OnChange, Raised, State};
+use crate::user_floors::PseudonymKey;
 use crate::user_posts::PostRef;
 use crate::value::Value;
 
 impl State {
     /// Clears, deletes or opens what a floor covers. `now` is in microseconds since 1970. O(likes that it covers).
     pub fn change_floor(&self, floor: Floor<'_>, change: FloorChange, now: u64) -> Raised {
-        self.change_floor_with(floor, change, now, |_, _, _| {})
+        self.change_floor_with(floor, change, now, Rule::Lives, |_, _, _| {})
     }
 
-    /// Like [`Self::change_floor`], and reports the change.
+    /// Like [`Self::change_floor`], by a given rule, and reports the change.
     pub fn change_floor_with(
         &self,
         floor: Floor<'_>,
         change: FloorChange,
         now: u64,
+        rule: Rule,
         on_change: impl OnChange,
     ) -> Raised {
-        self.raise_floor(floor, |own, known| change.target(floor, own, known, now), on_change)
+        self.raise_floor(floor, Target::Change(change, now, rule), on_change)
     }
 
     /// The floors that cover a like. O(1).
@@ -61,29 +61,72 @@ impl State {
         floors
     }
 
-    /// The entries of a floor, for nodes that have not heard of it.
+    /// The entries of the floors that cover an entry, itself included, for nodes that have not heard of them.
     #[must_use]
-    pub fn floor_entries(&self, floor: Floor<'_>) -> Delta {
-        if let Floor::User(user) = floor {
-            return self.user_floor_entries(user);
+    pub fn floor_entries<'a>(&self, entry: impl Into<Entry<'a>>) -> Delta {
+        if !self.has_floors() {
+            return Delta::default();
         }
-        let (post, kind, _) = Entry::from(floor).encode();
-        let (key, slot) = self.key(post, kind);
-        let holder = self.slots[slot].read().find(&key, &self.codec);
-        self.delta_of(holder.map(|it| EntryRef::new(slot, it, UserIndex::FLOOR)).as_slice())
+        let (post, user) = match entry.into() {
+            Entry::Like(Like { post, kind, user }) => (Some((post, kind)), Some(user)),
+            Entry::Floor(Floor::Post(post)) => (Some((post, Kind::LIKE)), None),
+            Entry::Floor(Floor::Kind(post, kind)) => (Some((post, kind)), None),
+            Entry::Floor(Floor::User(user)) => (None, Some(user)),
+            Entry::Floor(Floor::Pseudonym(_, user)) => (None, user),
+        };
+        let mut floors = Vec::new();
+        if let Some((post, kind)) = post {
+            let (key, slot) = self.key(post, kind);
+            let holders = self.slots[slot].read().floor_holders(&key, &self.codec);
+            floors.extend(
+                holders.into_iter().flatten().map(|it| EntryRef::new(slot, it, UserIndex::FLOOR)),
+            );
+        }
+        if let Some(user) = user {
+            let of_users = self.user_floors.read();
+            floors
+                .extend(of_users.numbers_of(user.as_str().as_bytes()).map(EntryRef::of_user_floor));
+        }
+        self.delta_of(&floors)
     }
 
-    /// Whether any post or user was ever cleared or deleted. Release 0.1.0 knows no floors.
-    #[must_use]
-    pub fn has_floors(&self) -> bool {
-        self.has_floors.load(Ordering::Relaxed)
+    /// Raises the floors of an entry's post and user to the start of its lives. So a like can't overtake a reopening.
+    #[cold]
+    pub(crate) fn begin_lives(
+        &self,
+        entry: Entry<'_>,
+        length: CausalLength,
+        mut on_change: impl OnChange,
+    ) {
+        let (Entry::Like(Like { post, .. }) | Entry::Floor(Floor::Kind(post, _))) = entry else {
+            return;
+        };
+        let parts = length.parts();
+        let (key, slot) = self.key(post, Kind::LIKE);
+        if self.slots[slot].read().floors(&key, &self.codec).post < parts.start_of_post() {
+            self.raise_floor(
+                Floor::Post(post),
+                Target::Length(parts.start_of_post()),
+                &mut on_change,
+            );
+        }
+        if let Entry::Like(Like { user, .. }) = entry
+            && self.user_floor(user) < parts.start_of_user()
+        {
+            // Each key slows down all likes. So new nodes that know no key yet all use the same one.
+            let new_key = PseudonymKey(!u128::from(self.keys.digest.slot(b"\xffpseudonyms")));
+            let pseudonym = self.user_floors.read().pseudonym(user.as_str(), new_key);
+            pseudonym.with_floor(Some(user), |floor| {
+                self.raise_floor(floor, Target::Length(parts.start_of_user()), on_change);
+            });
+        }
     }
 
-    /// Raises a floor to `target(floor, greatest length under it)`, and drops the entries under it.
+    /// Raises a floor to its target, and drops the entries under it.
     pub(crate) fn raise_floor(
         &self,
         floor: Floor<'_>,
-        target: impl FnOnce(CausalLength, CausalLength) -> Option<CausalLength>,
+        target: Target,
         mut on_change: impl OnChange,
     ) -> Raised {
         if floor.post().is_none() {
@@ -96,27 +139,29 @@ impl State {
         raised
     }
 
-    fn raise_post_floor(
-        &self,
-        floor: Floor<'_>,
-        target: impl FnOnce(CausalLength, CausalLength) -> Option<CausalLength>,
-    ) -> Raised {
+    fn raise_post_floor(&self, floor: Floor<'_>, target: Target) -> Raised {
         let (post, kind, _) = Entry::from(floor).encode();
         let (key, number) = self.key_to_insert(post, kind);
         let mut slot = self.slots[number].write();
         let slot = &mut *slot;
         let found = slot.find(&key, &self.codec);
         let own = found.map_or(CausalLength::UNTOUCHED, |post| slot.posts.likers.floor(post));
-        let covered = slot.covered_by(&key, &self.codec);
-        let known = covered.iter().map(|&post| slot.posts.likers.of(post).longest()).max();
-        let to = target(own, known.unwrap_or_default()).filter(|&to| to > own);
+        let known = || {
+            let covered = slot.covered_by(&key, &self.codec);
+            let owner = slot.floors(&self.key(post, Kind::LIKE).0, &self.codec).post;
+            let positions =
+                covered.iter().map(|&post| slot.posts.likers.of(post).highest_position());
+            let position = positions.fold(own.max(owner).parts().position, u64::max);
+            Known { owner, position }
+        };
+        let to = target.length(floor, known).filter(|&to| to > own);
         mistake!("a deletion that has not heard of another one does nothing" =>
             let to = to.filter(|_| own == CausalLength::UNTOUCHED));
         let before = own.into();
         let Some(to) = to else {
             return Raised::unchanged(before, 0);
         };
-        self.has_floors.store(true, Ordering::Relaxed);
+        self.seen_floors.add(to);
         let holder = found.unwrap_or_else(|| slot.insert(&key, &self.codec));
         let hasher = PostHasher::new(&self.keys.digest, post, kind);
         let change = hasher.digests(b"", to.into()) - hasher.digests(b"", own.into());

@@ -2,6 +2,8 @@
 //!
 //! Each entry states that the value of a like is at least the given one. Merging a delta twice, late, or after a newer
 //! one changes nothing.
+//!
+//! A delta has version 3 only if one of its lengths needs it. So release 0.2.0 reads exactly those that it understands.
 
 use std::borrow::Cow;
 
@@ -9,6 +11,7 @@ use crate::codec::{DecodeError, Format};
 use crate::entry::Entry;
 use crate::id::Like;
 use crate::length::CausalLength;
+use crate::life::LIMIT;
 use crate::mistake;
 use crate::packed::Packed;
 use crate::value::Value;
@@ -22,6 +25,9 @@ impl Delta {
     pub fn push<'a>(&mut self, entry: impl Into<Entry<'a>>, value: impl Into<Value>) {
         let value = value.into();
         debug_assert!(value != Value::default(), "an untouched like is not a change");
+        if value.length().needs_lives() && self.0.format() == Format::V2 {
+            self.0.require(Format::V3);
+        }
         self.0.push(entry.into(), value.length().value(), value.at());
     }
 
@@ -69,8 +75,19 @@ impl Delta {
     /// # Errors
     /// The first invalid entry and its offset.
     pub fn decode(bytes: Vec<u8>) -> Result<Self, DecodeError> {
-        let is_length = |n| n >= 1 && n <= CausalLength::MAX.value();
-        Packed::decode(bytes, is_length).map(Self)
+        let mut needs_lives = false;
+        let is_length = |number| {
+            needs_lives |= number > LIMIT;
+            number >= 1 && number <= CausalLength::MAX.value()
+        };
+        let delta = Self(Packed::decode(bytes, is_length)?);
+        let format = delta.0.format();
+        if !needs_lives || format >= Format::V3 {
+            return Ok(delta);
+        }
+        let mut renumbered = Self(Packed::new(format));
+        delta.entries().for_each(|(entry, value)| renumbered.push(entry, format.read_value(value)));
+        Ok(renumbered)
     }
 
     /// The entries, in the order in which they were pushed.

@@ -66,7 +66,7 @@ impl std::fmt::Debug for DigestKey {
 /// The digests of a set of entries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Digests {
-    /// Without the times. Nodes of the first release know no times, and voters compare posts by their lengths.
+    /// Without the times. Nodes of release 0.1.0 know no times, and voters compare posts by their lengths.
     pub(crate) lengths: Digest,
     /// With the times.
     pub(crate) values: Digest,
@@ -77,7 +77,7 @@ impl Digests {
     pub(crate) const fn of(self, format: Format) -> Digest {
         match format {
             Format::V1 => self.lengths,
-            Format::V2 => self.values,
+            Format::V2 | Format::V3 => self.values,
         }
     }
 }

@@ -99,11 +99,7 @@ impl State {
                     continue;
                 }
                 let (post, kind) = posts.ids(entry.post, &self.codec, &mut buffer);
-                let value = posts.likers.of(entry.post).value(entry.user);
-                if value == Value::default() {
-                    // The user was cleared.
-                    continue;
-                }
+                let Some(value) = posts.likers.of(entry.post).entry(entry.user) else { continue };
                 self.users.with_text(entry.user, |user| {
                     delta.push(Entry::stored(post, kind, user), value);
                 });
@@ -167,7 +163,7 @@ impl State {
         }
         let is_of_post = |entry: &EntryRef| entry.slot() == number && entry.post == post;
         let mut newest: Vec<EntryRef> = recent.rev().filter(is_of_post).take(entries_max).collect();
-        newest.extend(floors);
+        newest.extend(floors.chain([EntryRef::new(number, post, UserIndex::FLOOR)]));
         newest.sort_unstable();
         newest.dedup();
         newest

@@ -9,10 +9,9 @@ use std::sync::atomic::Ordering;
 use parking_lot::RwLockReadGuard;
 
 use crate::codec::Format;
-use crate::delta::Delta;
 use crate::digest::{Digest, Digests, PostHasher};
 use crate::entry_ref::EntryRef;
-use crate::floor::{Floor, Floors, is_closed};
+use crate::floor::{Floor, Floors, Known, Target, is_closed};
 use crate::id::UserId;
 use crate::interner::UserIndex;
 use crate::length::CausalLength;
@@ -52,13 +51,6 @@ impl State {
         self.user_floors.read().of(user.as_str().as_bytes())
     }
 
-    pub(crate) fn user_floor_entries(&self, user: UserId<'_>) -> Delta {
-        let floors: Vec<u32> =
-            self.user_floors.read().numbers_of(user.as_str().as_bytes()).collect();
-        let entries = floors.into_iter().map(EntryRef::of_user_floor);
-        self.delta_of(&entries.collect::<Vec<_>>())
-    }
-
     /// Whether a user was erased.
     #[must_use]
     pub fn is_erased(&self, user: UserId<'_>) -> bool {
@@ -74,7 +66,7 @@ impl State {
     pub(crate) fn raise_user_floor(
         &self,
         floor: Floor<'_>,
-        target: impl FnOnce(CausalLength, CausalLength) -> Option<CausalLength>,
+        target: Target,
         mut on_change: impl OnChange,
     ) -> Raised {
         let _alone = self.user_floors_change.write();
@@ -83,12 +75,14 @@ impl State {
         };
         let index = user.and_then(|user| self.users.find(&self.users.key(user.as_str())));
         // A request is about all floors of the user. The entry of a pseudonym is merged even if another one is higher.
-        let (before, known) = match floor {
-            Floor::User(user) => (self.user_floor(user), index.map(|it| self.longest_like(it))),
-            _ => (CausalLength::UNTOUCHED, None),
+        let before = match floor {
+            Floor::User(user) => self.user_floor(user),
+            _ => CausalLength::UNTOUCHED,
         };
         let mut raised = Raised::unchanged(before.into(), 0);
-        let Some(to) = target(before, known.unwrap_or_default()).filter(|&to| to > before) else {
+        let known =
+            || Known { owner: before, position: index.map_or(0, |it| self.highest_position(it)) };
+        let Some(to) = target.length(floor, known).filter(|&to| to > before) else {
             return raised;
         };
         let Some(number) = self.raise_pseudonym(pseudonym, to, user.is_some()) else {
@@ -138,7 +132,7 @@ impl State {
         if !is_settled {
             floors.unsettled.push(number);
         }
-        self.has_floors.store(true, Ordering::Relaxed);
+        self.seen_floors.add(to);
         self.has_user_floors.store(true, Ordering::Relaxed);
         Some(number)
     }
@@ -186,12 +180,12 @@ impl State {
         if slot == USER_FLOORS_SLOT { self.user_floors.read().iter().collect() } else { Vec::new() }
     }
 
-    fn longest_like(&self, user: UserIndex) -> CausalLength {
+    fn highest_position(&self, user: UserIndex) -> u64 {
         let lengths =
             self.user_posts.of(user).into_iter().map(|post| {
                 self.slots[post.slot()].read().posts.likers.of(post.number()).length(user)
             });
-        lengths.max().unwrap_or_default()
+        lengths.map(|length| length.parts().position).max().unwrap_or_default()
     }
 
     /// Removes the likes of a user under this floor, and the id of an erased one. Returns how many likes that were.

@@ -18,12 +18,11 @@
 //! the key of digests has changed, or the state has another table key, the likes are merged one by one.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::Ordering;
 
-use parking_lot::{Mutex, RwLock};
+use parking_lot::Mutex;
 
 use crate::chunk::{ChunkLoader, ChunkWriter};
-use crate::codec::{DecodeCause, DecodeError, Reader, put_varint};
+use crate::codec::{DecodeCause, DecodeError, Format, Reader, put_varint};
 use crate::delta::Delta;
 use crate::interner::image::HighestUsers;
 use crate::interner::{ErasedUser, UserIndex, Users};
@@ -309,17 +308,22 @@ impl LoadedImage<'_> {
         Ok(())
     }
 
-    /// Makes the state whole after it was checked. Call [`State::settle`] after this.
-    pub fn finish(self) {
+    /// Makes the state whole after it was checked. `format` is the latest one of the release that wrote the image.
+    /// Call [`State::settle`] after this.
+    pub fn finish(self, format: Format) {
         let Self { target, found, .. } = self;
         let state = target.get();
-        let has_floors = |slot: &RwLock<Slot>| slot.read().posts.likers.has_floors();
-        state.has_floors.store(state.slots.iter().any(has_floors), Ordering::Relaxed);
         for (user, changed) in found.changed {
             state.correct_posts(user, &changed);
         }
         for ErasedUser { user, id } in found.erased {
             state.drop_likes_of_erased(user, &id);
+        }
+        if format < Format::V3 {
+            state.renumber();
+        }
+        for slot in &state.slots {
+            slot.read().posts.likers.floors().for_each(|(_, floor)| state.seen_floors.add(floor));
         }
         state.merge_deltas(std::slice::from_ref(&found.user_floors));
         if let Some(other) = &target.other {

@@ -25,7 +25,7 @@
 //! | modules | subject |
 //! |---|---|
 //! | [`length`], [`lattice`], [`value`] | the counter of one like, the laws that every merge obeys, and the time of a like |
-//! | [`floor`] | how a deletion wins over everything before it |
+//! | [`life`], [`floor`] | how a deletion wins over everything before it |
 //! | [`id`], [`entry`], [`codec`] | valid ids, likes and floors as entries, and bounded decoding |
 //! | [`packed`], [`delta`] | changes, as they are written to disk and sent to peers |
 //! | [`digest`] | a hash of a set of likes that is updated in constant time |
@@ -41,11 +41,13 @@
 //! | [`chunk`], [`sketch`] | what replicas exchange to become equal: whole slots, or only the difference |
 //! | [`image`] | the state as it is in memory, for a fast restart |
 //! | [`query`], `wire` | what clients ask, also of other nodes, and the ids and values in these questions |
+//! | `older` | the deletions of earlier releases |
 //! | `mistake` | points where the simulator plants a mistake; readers can skip them |
 
 pub mod length;
 pub mod lattice;
 pub mod value;
+pub mod life;
 pub mod floor;
 pub mod id;
 pub mod entry;
@@ -90,6 +92,7 @@ pub mod chunk;
 pub mod sketch;
 pub mod image;
 pub mod query;
+mod older;
 mod wire;
 #[cfg(not(mistakes))]
 mod mistake;

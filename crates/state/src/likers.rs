@@ -286,6 +286,12 @@ impl SlotLikers {
         !self.floors.is_empty()
     }
 
+    /// Whether any length [needs lives](CausalLength::needs_lives). O(floors, and lengths of 2 and more).
+    pub(crate) fn needs_lives(&self) -> bool {
+        let longer = self.longer.iter().map(|(&(post, _), length)| length.above(self.base(post)));
+        self.floors().map(|(_, floor)| floor).chain(longer).any(CausalLength::needs_lives)
+    }
+
     /// The posts that hold a floor.
     pub(crate) fn floors(&self) -> impl Iterator<Item = (u32, CausalLength)> {
         let held = self.floors.iter().map(|(&post, floors)| (post, floors.own));

@@ -1,7 +1,7 @@
 //! The encoding of a list of entries with a number and a time each, for deltas and client writes.
 //!
 //! ```text
-//! version 2
+//! version 2 or 3
 //! entry*:  varint  0 = same post and kind as the entry before; else the post's length in bytes
 //!          [post, kind length (0 = the default kind), kind]   unless the same
 //!          varint user length, user
@@ -42,7 +42,7 @@ impl Eq for Packed {}
 
 impl Default for Packed {
     fn default() -> Self {
-        Self::new(Format::default())
+        Self::new(Format::V2)
     }
 }
 
@@ -83,7 +83,7 @@ impl Packed {
         self.bytes.extend_from_slice(user.as_bytes());
         match self.format {
             Format::V1 => put_varint(&mut self.bytes, number),
-            Format::V2 => {
+            Format::V2 | Format::V3 => {
                 put_varint(&mut self.bytes, number << 1 | u64::from(time.is_some()));
                 time.iter().for_each(|time| self.bytes.extend(time.seconds().to_le_bytes()));
             }
@@ -91,13 +91,20 @@ impl Packed {
         self.len += 1;
     }
 
-    /// Appends all entries of another list of the same format. O(bytes).
+    /// Appends all entries of another list. O(bytes).
     pub fn append(&mut self, other: &Self) {
-        assert!(self.format == other.format, "entries of another format");
+        self.require(other.format);
         self.bytes.extend_from_slice(&other.bytes[1..]);
         self.len += other.len;
         // The next entry contains its post again.
         self.last = None;
+    }
+
+    /// Raises the version to one with the same layout.
+    pub(crate) fn require(&mut self, format: Format) {
+        assert!((self.format == Format::V1) == (format == Format::V1), "another layout");
+        self.format = self.format.max(format);
+        self.bytes[0] = self.format as u8;
     }
 
     fn is_same_post_as_last(&self, post: PostId<'_>, kind: Kind<'_>) -> bool {
@@ -130,7 +137,7 @@ impl Packed {
     ///
     /// # Errors
     /// The first invalid entry and its offset.
-    pub fn decode(bytes: Vec<u8>, check: impl Fn(u64) -> bool) -> Result<Self, DecodeError> {
+    pub fn decode(bytes: Vec<u8>, mut check: impl FnMut(u64) -> bool) -> Result<Self, DecodeError> {
         let mut entries = Entries::new(&bytes)?;
         let mut len = 0;
         while let Some(entry) = entries.read() {
@@ -185,8 +192,8 @@ impl<'a> Entries<'a> {
         let number = self.reader.varint()?;
         match self.format {
             Format::V1 => Ok((entry, number, None)),
-            Format::V2 if number & 1 == 0 => Ok((entry, number >> 1, None)),
-            Format::V2 => Ok((entry, number >> 1, self.reader.time()?)),
+            _ if number & 1 == 0 => Ok((entry, number >> 1, None)),
+            _ => Ok((entry, number >> 1, self.reader.time()?)),
         }
     }
 }

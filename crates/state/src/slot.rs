@@ -124,7 +124,8 @@ impl Slot {
             self.reactions.insert((key.hash, number));
         }
         if self.posts.likers.has_floors() {
-            let base = self.floors(key, codec).length();
+            let floors = self.floors(key, codec);
+            let base = floors.post.max(floors.kind);
             let void = self.posts.likers.raise_base(number, base, |_, _| Digest::default());
             debug_assert!(void.is_empty(), "a new post has no likes");
         }

@@ -25,7 +25,7 @@ use crate::digest::{Digest, DigestKey, Digests, PostHasher};
 use crate::entry::Entry;
 use crate::entry_ref::EntryRef;
 use crate::erasure::USER_FLOORS_SLOT;
-use crate::floor::{Deleted, Floors};
+use crate::floor::{Deleted, Floors, Target};
 use crate::id::{Kind, Like, PostId, UserId};
 use crate::id_codec::IdCodec;
 use crate::interner::{UserIndex, UserKey, Users};
@@ -33,6 +33,7 @@ use crate::lattice::{Changed, Lattice};
 use crate::length::CausalLength;
 use crate::likers::Likers;
 use crate::mistake;
+use crate::older::SeenFloors;
 use crate::recent_lists::RecentLists;
 use crate::slot::{PostKey, SLOTS, Slot};
 use crate::sorted_users::SortedList;
@@ -97,7 +98,7 @@ pub struct State {
     pub(crate) timed_lists: RecentLists<TimedList, 8>,
     pub(crate) newest_likes: RecentLists<TimedList, 1_024>,
     pub(crate) user_floors: RwLock<UserFloors>,
-    pub(crate) has_floors: AtomicBool,
+    pub(crate) seen_floors: SeenFloors,
     pub(crate) has_user_floors: AtomicBool,
     /// Locked while a user's floor is raised, and shared by threads that write meanwhile: see [`crate::erasure`].
     pub(crate) user_floors_change: RwLock<()>,
@@ -175,7 +176,7 @@ impl State {
             timed_lists: RecentLists::default(),
             newest_likes: RecentLists::default(),
             user_floors: RwLock::default(),
-            has_floors: AtomicBool::new(false),
+            seen_floors: SeenFloors::default(),
             has_user_floors: AtomicBool::new(false),
             user_floors_change: RwLock::default(),
             snapshot: AtomicU64::new(0),
@@ -195,10 +196,24 @@ impl State {
 
     /// Merges an entry of another node or of a backup. A floor takes O(likes that it covers). Call [`Self::settle`] after
     /// the last entry.
-    pub fn merge_entry(&self, entry: Entry<'_>, value: Value, on_change: impl OnChange) -> Raised {
+    pub fn merge_entry(
+        &self,
+        entry: Entry<'_>,
+        value: Value,
+        mut on_change: impl OnChange,
+    ) -> Raised {
+        if value.length().needs_lives() && !mistake!("an entry does not prove its lives") {
+            self.begin_lives(entry, value.length(), &mut on_change);
+        }
+        self.raise_entry(entry, value, on_change)
+    }
+
+    fn raise_entry(&self, entry: Entry<'_>, value: Value, on_change: impl OnChange) -> Raised {
         match entry {
             Entry::Like(like) => self.raise_like(like, false, |_| Some(value), on_change),
-            Entry::Floor(floor) => self.raise_floor(floor, |_, _| Some(value.length()), on_change),
+            Entry::Floor(floor) => {
+                self.raise_floor(floor, Target::Length(value.length()), on_change)
+            }
         }
     }
 
@@ -271,18 +286,21 @@ impl State {
         Raised { before, after, likes, entry: Some(entry), deleted }
     }
 
-    /// Merges a delta and returns how many of its entries were new.
+    /// Merges a delta and returns how many entries have changed.
     pub fn merge_delta(&self, delta: &Delta) -> usize {
-        let new = self.merge_deltas(std::slice::from_ref(delta));
+        let mut new = 0;
+        for (entry, value) in self.prefetch(delta.entries()) {
+            self.merge_entry(entry, value, |_, _, _| new += 1);
+        }
         self.settle();
         new
     }
 
-    /// Merges several deltas, which is faster than one after the other if they are small: see [`crate::prefetch`].
+    /// Merges deltas of this node's own files, which also have the floors that their entries imply.
     /// Several threads can do this at once. Call [`Self::settle`] after the last one.
     pub fn merge_deltas(&self, deltas: &[Delta]) -> usize {
         let entries = self.prefetch(deltas.iter().flat_map(Delta::entries));
-        let raised = entries.map(|(entry, value)| self.merge_entry(entry, value, |_, _, _| {}));
+        let raised = entries.map(|(entry, value)| self.raise_entry(entry, value, |_, _, _| {}));
         raised.filter(|raised| raised.changed()).count()
     }
 
@@ -468,10 +486,11 @@ impl Lattice for State {
         let mut changed = false;
         for slot in 0..SLOTS {
             let _: ControlFlow<()> = other.try_for_each_entry(slot, |entry, value| {
-                changed |= self.merge_entry(entry, value, |_, _, _| {}).changed();
+                self.merge_entry(entry, value, |_, _, _| changed = true);
                 ControlFlow::Continue(())
             });
         }
+        self.settle();
         Changed(changed)
     }
 }

@@ -84,15 +84,24 @@ impl Pseudonym {
         self == Self::new(self.key, user.as_str().as_bytes())
     }
 
-    /// Calls `read` with the floor's entry.
+    /// Calls `read` with the name of the floor.
+    pub(crate) fn with_floor<T>(
+        self,
+        user: Option<UserId<'_>>,
+        read: impl FnOnce(Floor<'_>) -> T,
+    ) -> T {
+        let text = self.to_text();
+        let text = PseudonymText(PostId::new(&text).expect("a pseudonym is short"));
+        read(Floor::Pseudonym(text, user))
+    }
+
+    /// The same as an entry.
     pub(crate) fn with_entry<T>(
         self,
         user: Option<UserId<'_>>,
         read: impl FnOnce(Entry<'_>) -> T,
     ) -> T {
-        let text = self.to_text();
-        let text = PseudonymText(PostId::new(&text).expect("a pseudonym is short"));
-        read(Floor::Pseudonym(text, user).into())
+        self.with_floor(user, |floor| read(floor.into()))
     }
 
     fn digests(self, key: &DigestKey, floor: CausalLength) -> Digests {
@@ -200,6 +209,25 @@ impl UserFloors {
     /// All floors, by number.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (Pseudonym, CausalLength)> {
         (0..self.floors.len() as u32).map(|number| self.get(number))
+    }
+
+    /// The floors that no reopening in the first life can have followed under another key. Without the id, nothing tells
+    /// whether two pseudonyms stand for the same user, so any higher open floor is suspected.
+    pub(crate) fn never_reopened(&self) -> impl Iterator<Item = (Pseudonym, CausalLength)> {
+        let mut highest_open = BTreeMap::new();
+        for (pseudonym, floor) in self.iter().filter(|&(_, it)| !is_closed(it) && !it.needs_lives())
+        {
+            let highest = highest_open.entry(pseudonym.key).or_insert(floor);
+            *highest = floor.max(*highest);
+        }
+        self.iter().filter(move |&(pseudonym, floor)| {
+            highest_open.iter().all(|(&key, &open)| key == pseudonym.key || open < floor)
+        })
+    }
+
+    /// The floors of the users who have a number on this node.
+    pub(crate) fn of_users(&self) -> impl Iterator<Item = (UserIndex, CausalLength)> {
+        self.of_users.iter().map(|(&user, &floor)| (user, floor))
     }
 
     /// The numbers of the latest floors.

@@ -143,7 +143,7 @@ impl World {
         self.links[which] = LinkId(self.opened);
         let peer =
             Peer { takes_contexts: true, ..Peer::named(NodeId(node), format!("node-{node}")) };
-        let format = if self.opened.is_multiple_of(3) { Format::V1 } else { Format::V2 };
+        let format = [Format::V1, Format::V3, Format::V2][self.opened as usize % 3];
         self.handle(Input::LinkOpened { link: self.links[which], peer, direction, format });
     }
 

@@ -117,7 +117,10 @@ pub fn delta(data: &[u8]) {
             return assert_has_message(&error);
         }
     };
-    assert_eq!(delta.as_bytes(), data);
+    // Large lengths of older versions are renumbered.
+    assert!(
+        delta.as_bytes() == data || delta.entries().any(|(_, it)| it.length().value() > 1 << 51)
+    );
     assert_eq!(delta.len(), delta.entries().count());
     let mut again = Delta::default();
     delta.entries().for_each(|(like, length)| again.push(like, length));
@@ -125,7 +128,9 @@ pub fn delta(data: &[u8]) {
     assert!(read.entries().eq(delta.entries()), "entries differ after a round trip");
     let state = State::new(Keys::for_tests());
     state.merge_delta(&delta);
-    assert!(delta.likes().all(|(like, value)| state.value(like) >= value));
+    for (like, value) in delta.likes() {
+        assert!(state.value(like) >= value || !state.floors_of(like).counts(value.length()));
+    }
     let root = state.root_digest();
     assert_eq!(state.merge_delta(&read), 0, "the second merge of a delta changed something");
     assert_eq!(state.root_digest(), root);

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use likewise_state::sketch::salted;
 use likewise_state::value::Time;
 
 /// A monotonic clock.
@@ -41,9 +42,11 @@ impl Clock {
     }
 }
 
-/// What the wall clock of a machine shows, from which likes get their times. The clocks differ by up to ten seconds.
+/// What the wall clock of a machine shows, from which likes and clears get their times. The clocks are up to twelve hours
+/// apart, and each jumps forward or back every few seconds.
 #[must_use]
-pub fn wall_clock(machine: usize, now: Duration) -> Option<Time> {
-    let ahead = machine as u32 * 7 % 11;
-    Time::new(1_000_000_000 + now.as_secs() as u32 + ahead)
+pub fn wall_clock(seed: u64, machine: usize, now: Duration) -> Option<Time> {
+    let jumps = now.as_secs() / (5 + machine as u64);
+    let ahead = salted(salted(seed, machine as u64), jumps) % (12 * 3_600);
+    Time::new((1_000_000_000 + now.as_secs() + ahead) as u32)
 }

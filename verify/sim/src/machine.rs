@@ -14,13 +14,14 @@ use likewise_replica::membership::{JoinTimeout, Membership, Target, Targets};
 use likewise_replica::memory::Memory;
 use likewise_replica::replica::Replica;
 use likewise_replica::write::RequestId;
+use likewise_state::codec::Format;
 use likewise_state::state::State;
 
 use crate::clients::RequestRef;
 use crate::clock::Clock;
 use crate::model::Lengths;
 use crate::storage::Storage;
-use crate::world::{CallAttempt, Deleted, ShardRequests};
+use crate::world::{CallAttempt, DeletionRequest, ShardRequests, Versions};
 
 /// A machine, which survives its process.
 pub(crate) struct Machine {
@@ -29,6 +30,8 @@ pub(crate) struct Machine {
     /// An older image of the disk, taken by a fault.
     pub(crate) image: Option<MemoryDisk>,
     pub(crate) durability: Option<Durability>,
+    /// The latest format that its release knows.
+    pub(crate) format: Format,
     /// The speed of its clock.
     pub(crate) rate: f64,
     pub(crate) clock: Clock,
@@ -76,7 +79,9 @@ pub(crate) struct Node {
     /// Requests of quorum clients.
     pub(crate) quorum_calls: BTreeMap<u64, CallAttempt>,
     /// Requests about posts and users that are deleted, with the floor that they raise, if they do.
-    pub(crate) deletions: BTreeMap<u64, Option<Deleted>>,
+    pub(crate) deletions: BTreeMap<u64, DeletionRequest>,
+    /// The versions of their likes at the last check.
+    pub(crate) versions: Versions,
     /// Requests to other shards.
     pub(crate) shards: ShardRequests,
     /// Whether it has had a link to a node of its shard, or is alone.
@@ -148,12 +153,18 @@ pub(crate) struct Leaving {
 }
 
 impl Machine {
-    pub(crate) fn new(address: SocketAddr, durability: Option<Durability>, rate: f64) -> Self {
+    pub(crate) fn new(
+        address: SocketAddr,
+        durability: Option<Durability>,
+        rate: f64,
+        format: Format,
+    ) -> Self {
         Self {
             address,
             disk: MemoryDisk::default(),
             image: None,
             durability,
+            format,
             rate,
             clock: Clock::new(Duration::ZERO, rate),
             epoch: 0,
@@ -175,6 +186,11 @@ impl Machine {
     /// Whether its node runs and accepts requests.
     pub(crate) fn is_open(&self) -> bool {
         self.node.as_ref().is_some_and(|node| node.leaving.is_none())
+    }
+
+    /// Whether a load balancer would send requests to it.
+    pub(crate) fn is_ready(&self) -> bool {
+        self.is_open() && self.node.as_ref().is_some_and(|node| node.replica.has_caught_up())
     }
 
     /// Whether the process of this epoch still runs.

@@ -14,6 +14,16 @@ const POST: &str = "a post is linearizable";
 
 const LIKE: &str = "a like is linearizable";
 
+const DELETED: &str = "a deleted post has no likes";
+
+const ERASED: &str = "an erased user has no likes";
+
+const AGREE: &str = "counts and lists agree";
+
+const REMOVED: &str = "removed likes stay removed";
+
+const STAYS: &str = "only a reopening ends a deletion";
+
 /// All planted mistakes.
 pub const MISTAKES: &[Mistake] = &[
     // Replication, membership, storage and state.
@@ -105,36 +115,59 @@ pub const MISTAKES: &[Mistake] = &[
         seed: 12,
         found_by: &["an acknowledged write"],
     },
-    // Deletions of posts and users.
+    // Deletions of posts and users. The first mistake is the rule of release 0.2.0.
+    Mistake {
+        name: "a deletion is a floor at the clock",
+        seed: 9,
+        found_by: &[DELETED, ERASED, STAYS, REMOVED],
+    },
+    Mistake { name: "an entry does not prove its lives", seed: 9, found_by: &[DELETED, ERASED] },
+    Mistake {
+        name: "the floor of a like is the highest floor",
+        seed: 9,
+        found_by: &[DELETED, ERASED, REMOVED],
+    },
+    Mistake {
+        name: "lives are sent to a node of release 0.2.0",
+        seed: 9,
+        found_by: &["an older node gets"],
+    },
     Mistake {
         name: "an entry under a floor is merged",
         seed: 4,
-        found_by: &["nothing under a floor", "nothing panics"],
+        found_by: &[DELETED, ERASED, AGREE, REMOVED, "nothing panics"],
     },
     Mistake {
         name: "a floor is forgotten by a snapshot",
         seed: 59,
-        found_by: &["no acknowledged deletion", "all nodes converge"],
+        found_by: &[STAYS, REMOVED, "all nodes converge"],
     },
     Mistake {
         name: "a deletion that has not heard of another one does nothing",
         seed: 134,
-        found_by: &["no acknowledged deletion", "all nodes converge", "nothing under a floor"],
+        found_by: &[STAYS, "all nodes converge", DELETED, ERASED, AGREE, REMOVED],
     },
     Mistake {
         name: "an entry under the floor of a user is merged",
         seed: 39,
-        found_by: &["nothing under a floor", "nothing panics", "no like after a deletion is lost"],
+        found_by: &[
+            DELETED,
+            ERASED,
+            AGREE,
+            REMOVED,
+            "nothing panics",
+            "no like after a deletion is lost",
+        ],
     },
     Mistake {
         name: "the floor of a user leaves earlier likes",
         seed: 174,
-        found_by: &["nothing under a floor"],
+        found_by: &[DELETED, ERASED, AGREE, REMOVED],
     },
     Mistake {
         name: "a chunk brings an erased user back",
         seed: 2724,
-        found_by: &["nothing under a floor"],
+        found_by: &[DELETED, ERASED, AGREE, REMOVED],
     },
     Mistake {
         name: "voters compare a post without its floors",
@@ -185,7 +218,7 @@ pub const MISTAKES: &[Mistake] = &[
     Mistake {
         name: "the floor of a user stays in one shard",
         seed: 124,
-        found_by: &["no like after a deletion is lost", "no acknowledged deletion is lost"],
+        found_by: &["no like after a deletion is lost", STAYS, REMOVED],
     },
     Mistake {
         name: "the floors of a user differ between shards",

@@ -190,14 +190,33 @@ impl Options {
         self.seed.wrapping_add(machine as u64).is_multiple_of(2)
     }
 
-    /// The latest format that a machine knows. In a quarter of the runs half of the machines are of an older release,
-    /// which has no shards.
+    /// Whether posts and users are cleared, deleted and reopened, as in one run in five.
     #[must_use]
-    pub const fn format(&self, machine: usize) -> Format {
-        if self.seed % 4 == 3 && machine % 2 == 1 && self.shards == 1 {
+    pub const fn has_deletions(&self) -> bool {
+        self.seed % 5 == 4
+    }
+
+    /// Whether the machines begin with release 0.2.0 and are updated, as in some runs with deletions.
+    #[must_use]
+    pub fn has_update(&self) -> bool {
+        let keeps_data = self.durability.iter().all(|it| *it == Some(Durability::Always));
+        self.has_deletions() && self.seed % 3 == 1 && keeps_data && !self.is_gentle
+    }
+
+    /// The latest format that a machine knows at first. In some runs every second machine, also of those that are added
+    /// later, has release 0.1.0, which knows neither shards nor deletions.
+    #[must_use]
+    pub fn format(&self, machine: usize) -> Format {
+        if self.has_update() && machine < self.machines {
+            Format::V2
+        } else if self.seed % 4 == 3
+            && machine % 2 == 1
+            && self.shards == 1
+            && !self.has_deletions()
+        {
             Format::V1
         } else {
-            Format::V2
+            Format::V3
         }
     }
 

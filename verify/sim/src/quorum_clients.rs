@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use likewise_history::{Call, History, Reply, Verdict};
 use likewise_replica::quorum::request::{Level, Operation};
-use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId};
 use likewise_state::length::{Action, CausalLength};
 
@@ -245,10 +244,9 @@ impl QuorumClients {
     pub(crate) fn clear_time(&mut self, call_id: usize) -> u64 {
         self.clears += 1;
         let time = FIRST_CLEAR + self.clears * CLEAR_INTERVAL;
-        let nothing = CausalLength::UNTOUCHED;
-        let floor = FloorChange::Clear.target(Floor::Post(PostId::ALL), nothing, nothing, time);
         if let Call::Raise { to, .. } = &mut self.calls[call_id].call {
-            *to = floor.expect("an open post can be cleared").value();
+            // The next multiple of four.
+            *to = time + 4;
         }
         time
     }

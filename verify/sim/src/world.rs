@@ -31,13 +31,14 @@ mod links;
 mod connections;
 mod requests;
 mod deletions;
+mod update;
 mod shards;
 mod returning;
 mod quorum_calls;
 mod voters;
 mod recovery;
 
-pub(crate) use deletions::Deleted;
+pub(crate) use deletions::{Request as DeletionRequest, Versions};
 pub(crate) use quorum_calls::CallAttempt;
 pub(crate) use shards::ShardRequests;
 
@@ -105,6 +106,7 @@ enum Event {
     Refused { client: usize, operation: usize, attempt: u32 },
     QuorumCall(Step),
     Deletion,
+    Update { machine: usize },
     Returning,
     ReadElsewhere,
 }
@@ -206,7 +208,7 @@ impl World {
                 .as_ref()
                 .map(|quorum| QuorumClients::new(&options, quorum)),
             voter_tracker: VoterTracker::new(options.voters().max(1)),
-            deletions: Deletions::of(options.seed, deletions::has_older(&options)),
+            deletions: Deletions::of(&options),
             model: Model::new(options.all_posts(), options.all_users(), options.padding),
             shards: (options.shards > 1).then(|| {
                 let names = (0..options.shards).map(|number| format!("shard-{number}"));
@@ -241,9 +243,12 @@ impl World {
         world.begin_quorum_calls();
         if world.deletions.is_some() {
             world.after(Duration::from_millis(400), Event::Deletion);
+            world.plan_updates();
         }
         if world.shards.is_some() {
             world.after(Duration::from_millis(400), Event::ReadElsewhere);
+        }
+        if world.returning.is_some() {
             world.after(Duration::from_millis(400), Event::Returning);
         }
         world
@@ -327,6 +332,7 @@ impl World {
                 self.refused(client, operation, attempt);
             }
             Event::QuorumCall(step) => self.quorum_call_step(step),
+            Event::Update { machine } => self.update(machine),
             Event::Deletion => self.delete_or_like(),
             Event::Returning => self.return_user(),
             Event::ReadElsewhere => self.read_elsewhere(),

@@ -50,12 +50,14 @@ pub(super) fn merge<D: Disk>(
         }
     }
     folder.report_skipped(&name, &skipped);
-    let is_image = match bytes.first_chunk() {
-        Some(head) if header::is_intact(head) => u32_at(head, 8) >= IMAGE_VERSION,
-        _ => chunks.iter().any(|chunk| !matches!(chunk[0], 1 | 2)),
+    let version =
+        bytes.first_chunk().filter(|head| header::is_intact(head)).map(|head| u32_at(head, 8));
+    let is_image = match version {
+        Some(version) => version >= IMAGE_VERSION,
+        None => chunks.iter().any(|chunk| !matches!(chunk[0], 1 | 2)),
     };
     if is_image {
-        state.salvage_image(&chunks);
+        state.salvage_image(&chunks, version.map(snapshot::image_format).unwrap_or_default());
     } else {
         state.salvage_chunks(&chunks);
     }

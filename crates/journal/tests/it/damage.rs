@@ -229,7 +229,7 @@ fn newer_formats_are_rejected() {
     commit(&mut journal, &state, 0..3);
     take_snapshot(&mut journal, &state);
     drop(journal);
-    for (name, known) in [("journal-0000000002.log", 2), ("snapshot-0000000001.snap", 3)] {
+    for (name, known) in [("journal-0000000002.log", 3), ("snapshot-0000000001.snap", 4)] {
         let whole = disk.bytes(name).unwrap();
         let mut newer = whole.clone();
         newer[8] = 9;
@@ -241,8 +241,8 @@ fn newer_formats_are_rejected() {
         disk.put(name, &whole);
     }
     let store = String::from_utf8(disk.bytes("store").unwrap()).unwrap();
-    disk.put("store", store.replace("format 1", "format 2").as_bytes());
-    assert!(matches!(open_error(&disk).0, JournalError::NewerFormat { found: 2, known: 1, .. }));
+    disk.put("store", store.replace("format 2", "format 3").as_bytes());
+    assert!(matches!(open_error(&disk).0, JournalError::NewerFormat { found: 3, known: 2, .. }));
 }
 
 #[test]

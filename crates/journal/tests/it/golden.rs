@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use likewise_journal::disk::memory::MemoryDisk;
 use likewise_state::delta::Delta;
 use likewise_state::id::Like;
-use likewise_state::length::CausalLength;
+use likewise_state::length::{Action, CausalLength};
 use likewise_state::value::{Time, Value};
 
 use crate::{assert_holds_exactly, commit, delta_of, open, take_snapshot};
@@ -39,16 +39,16 @@ fn written() -> MemoryDisk {
 }
 
 #[test]
-fn segments_of_version_2_and_snapshots_of_version_3_are_written_unchanged() {
+fn segments_of_version_3_and_snapshots_of_version_4_are_written_unchanged() {
     let disk = written();
     let segment = disk.bytes("journal-0000000001.log").unwrap();
     let snapshot = disk.bytes("snapshot-0000000001.snap").unwrap();
     let store = disk.bytes("store").unwrap();
     assert_eq!(segment.len(), 4096);
     let used = segment.iter().rposition(|&byte| byte != 0).unwrap() + 1;
-    assert_eq!(segment[..used], golden("segment-2.bin", &segment[..used]));
-    assert_eq!(snapshot, golden("snapshot-3.bin", &snapshot));
-    assert_eq!(store, golden("store-1.txt", &store));
+    assert_eq!(segment[..used], golden("segment-3.bin", &segment[..used]));
+    assert_eq!(snapshot, golden("snapshot-4.bin", &snapshot));
+    assert_eq!(store, golden("store-2.txt", &store));
 }
 
 /// A disk with a segment from a golden file.
@@ -63,8 +63,10 @@ fn disk_with(segment: &str) -> MemoryDisk {
 
 #[test]
 fn every_version_can_be_read() {
-    for (segment, at) in [("segment-1.bin", None), ("segment-2.bin", Time::new(1_772_352_900))] {
-        let (_, state, recovery) = open(&disk_with(segment)).unwrap();
+    let at = Time::new(1_772_352_900);
+    for (segment, at) in [("segment-1.bin", None), ("segment-2.bin", at), ("segment-3.bin", at)] {
+        let (journal, state, recovery) = open(&disk_with(segment)).unwrap();
+        assert!(journal.is_of_older_release());
         assert_eq!((recovery.records, recovery.record_entries), (2, 4), "{segment}");
         assert_holds_exactly(&state, 4);
         let value = state.value(Like::new("post-0", "like", "user-3").unwrap());
@@ -74,7 +76,7 @@ fn every_version_can_be_read() {
 
 #[test]
 fn every_version_of_a_snapshot_can_be_read() {
-    for snapshot in ["snapshot-2.bin", "snapshot-3.bin"] {
+    for snapshot in ["snapshot-2.bin", "snapshot-3.bin", "snapshot-4.bin"] {
         let disk = written();
         disk.put("snapshot-0000000001.snap", &golden(snapshot, &[]));
         let (_, state, recovery) = open(&disk).unwrap();
@@ -93,7 +95,32 @@ fn new_records_do_not_go_into_a_segment_of_version_1() {
     let (mut journal, state, _) = open(&disk).unwrap();
     commit(&mut journal, &state, 4..5);
     assert_eq!(disk.bytes("journal-0000000001.log"), before);
-    assert_eq!(disk.bytes("journal-0000000002.log").unwrap()[8], 2);
+    assert_eq!(disk.bytes("journal-0000000002.log").unwrap()[8], 3);
     drop(journal);
     assert_holds_exactly(&open(&disk).unwrap().1, 5);
+}
+
+/// Release 0.2.0 wrote these files while its clock showed the year 2150. It cleared the post `cleared` and the user `ann`,
+/// and deleted the post `deleted`. Then `carl` liked `cleared`, and `ann` the post `after`.
+#[test]
+fn likes_from_a_clock_after_2112_are_kept() {
+    for (first, file) in [(1, "journal-0000000001.log"), (2, "snapshot-0000000001.snap")] {
+        let disk = MemoryDisk::default();
+        for name in ["store", file, &format!("journal-{first:010}.log")] {
+            disk.put(name, &golden(&format!("year-2150/{name}"), &[]));
+        }
+        for _ in 0..2 {
+            let (mut journal, state, _) = open(&disk).unwrap();
+            let like = |post, user| Like::new(post, "like", user).unwrap();
+            assert!(state.has_far_future_floors());
+            assert_eq!(state.totals().likes, 2, "{file}");
+            for kept in [like("cleared", "carl"), like("after", "ann")] {
+                let length = state.length(kept);
+                assert!(length.liked() && length.allows(length.target(Action::Unlike).unwrap()));
+                assert_eq!(state.liked_posts_count(kept.user, kept.kind), 1);
+            }
+            assert!(state.floors_of(like("deleted", "bob")).deleted().is_some());
+            take_snapshot(&mut journal, &state);
+        }
+    }
 }

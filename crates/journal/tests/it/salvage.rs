@@ -7,9 +7,10 @@ use likewise_journal::disk::DiskFile;
 use likewise_journal::salvage::Salvage;
 use likewise_state::chunk::ChunkWriter;
 use likewise_state::codec::Format;
-use likewise_state::floor::{Floor, FloorChange};
+use likewise_state::floor::{Floor, FloorChange, Rule};
 use likewise_state::lattice::Lattice;
 use likewise_state::slot::SLOTS;
+use likewise_state::state::Raised;
 use likewise_state::value::{Time, Value};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
@@ -36,9 +37,27 @@ fn history(snapshots: usize, version: u8) -> History {
         let user = format!("user-{}{}", step % 3 + step / 150 * 2, ["", "x"][step % 2]);
         let like = Like::new(&post, ["like", "like", "heart"][step % 3], &user).unwrap();
         let raised = match step % 97 {
-            10 => state.change_floor(Floor::Post(like.post), FloorChange::Close, step as u64),
-            30 => state.change_floor(Floor::Post(like.post), FloorChange::Clear, step as u64),
-            90 => state.change_floor(Floor::User(like.user), FloorChange::Close, step as u64),
+            10 => change_floor(
+                &state,
+                version,
+                Floor::Post(like.post),
+                FloorChange::Close,
+                step as u64,
+            ),
+            30 => change_floor(
+                &state,
+                version,
+                Floor::Post(like.post),
+                FloorChange::Clear,
+                step as u64,
+            ),
+            90 => change_floor(
+                &state,
+                version,
+                Floor::User(like.user),
+                FloorChange::Close,
+                step as u64,
+            ),
             _ => state.write(like, |before| {
                 let length =
                     CausalLength::new(before.length().value() + 1 + u64::from(step % 7 == 0))?;
@@ -57,6 +76,18 @@ fn history(snapshots: usize, version: u8) -> History {
         }
     }
     History { disk, state, records }
+}
+
+/// Changes a floor by a rule that the snapshot can hold: streams have no lives.
+fn change_floor(
+    state: &State,
+    version: u8,
+    floor: Floor<'_>,
+    change: FloorChange,
+    now: u64,
+) -> Raised {
+    let rule = if version < 3 { Rule::Clock } else { Rule::Lives };
+    state.change_floor_with(floor, change, now, rule, |_, _, _| {})
 }
 
 /// Takes a snapshot. Those of earlier versions get a chunk for each slot, so that few likes make many chunks.
@@ -186,7 +217,7 @@ fn a_damaged_snapshot_without_a_fallback_keeps_its_other_chunks() {
         let (mut journal, mut state, _) = open(&disk).unwrap();
         commit(&mut journal, &state, 0..400);
         let erased = Like::new("p", "like", "erased").unwrap().user;
-        state.change_floor(Floor::User(erased), FloorChange::Close, 1);
+        change_floor(&state, version, Floor::User(erased), FloorChange::Close, 1);
         snapshot(&mut journal, &disk, &state, version);
         for name in names(&disk, ".log") {
             disk.remove(&name).unwrap();
@@ -201,7 +232,7 @@ fn a_damaged_snapshot_without_a_fallback_keeps_its_other_chunks() {
             assert_eq!(salvage.losses[0].first, 1);
             assert!(!state.merge(&salvage.state).0, "version {version}, byte {at}");
             // The floors of users are first in a stream. They are last in an image, after the prefixes of all ids.
-            let is_at_end = at + len > intact.len() - 300;
+            let is_at_end = at + len > intact.len() - 330;
             let likes = salvage.state.totals().likes;
             assert!(likes >= 340 || version == 3 && is_at_end, "{version}, byte {at}: {likes}");
             assert!(

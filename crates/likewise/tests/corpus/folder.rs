@@ -81,16 +81,16 @@ pub(crate) fn unpacked(version: &Version) -> (TempDir, Setup) {
 
 #[test]
 fn a_recorded_folder_opens_with_all_its_likes() {
-    for version in Version::all() {
+    Version::each_at_once(|version| {
         let (_folder, setup) = unpacked(&version);
         let node = setup.start();
         compare(&version, "data.txt", &describe(&node, &exported(&node)));
-    }
+    });
 }
 
 #[test]
 fn a_recorded_folder_accepts_new_likes() {
-    for version in Version::all() {
+    Version::each_at_once(|version| {
         let (_folder, setup) = unpacked(&version);
         let mut node = setup.start();
         let mut expected = exported(&node);
@@ -114,24 +114,24 @@ fn a_recorded_folder_accepts_new_likes() {
             node.restart();
             assert_eq!(exported(&node), expected, "restart {restart}, after {incarnation}");
         }
-    }
+    });
 }
 
 #[test]
 fn a_new_node_copies_a_recorded_folder() {
-    for version in Version::all() {
+    Version::each_at_once(|version| {
         let (folder, setup) = unpacked(&version);
         let node = setup.start();
         let other = member("d", folder.path(), &version.key_file()).join(&node.address).start();
         wait_until_formed(&[&node, &other]);
         assert_eq!(exported(&other), exported(&node));
         compare(&version, "data.txt", &describe(&other, &exported(&other)));
-    }
+    });
 }
 
 #[test]
 fn a_recorded_folder_with_a_damaged_snapshot_is_salvaged_whole() {
-    for version in Version::all() {
+    Version::each_at_once(|version| {
         let (folder, setup) = unpacked(&version);
         let data = setup.data.to_str().unwrap();
         assert!(binary::run(&["data", "check", data]).status.success());
@@ -149,5 +149,5 @@ fn a_recorded_folder_with_a_damaged_snapshot_is_salvaged_whole() {
         let node = member("d", folder.path(), &version.key_file()).start();
         assert!(binary::run(&["restore", saved, "--url", &node.url]).status.success());
         compare(&version, "data.txt", &describe(&node, &exported(&node)));
-    }
+    });
 }

@@ -9,7 +9,7 @@ use sha2::{Digest as _, Sha256};
 use super::description::hex;
 
 /// The version that this release writes: its recordings must also be reproduced to the byte. Older ones are only read.
-pub(crate) const WRITTEN: &str = "v2";
+pub(crate) const WRITTEN: &str = "v3";
 
 /// The maximum size of a version in bytes. Every clone of the repository contains all versions.
 const BYTES_MAX: usize = 200_000;
@@ -51,9 +51,22 @@ impl Version {
         versions
     }
 
+    /// Tests all versions side by side. A node on a recorded folder waits ten seconds for its former peers.
+    pub(crate) fn each_at_once(test: impl Fn(Self) + Sync) {
+        std::thread::scope(|scope| {
+            for version in Self::all() {
+                scope.spawn(|| test(version));
+            }
+        });
+    }
+
     /// The format of its links.
     pub(crate) fn format(&self) -> Format {
-        if self.name == "v1" { Format::V1 } else { Format::V2 }
+        match self.name.as_str() {
+            "v1" => Format::V1,
+            "v2" => Format::V2,
+            _ => Format::V3,
+        }
     }
 
     pub(crate) fn file(&self, name: &str) -> PathBuf {
@@ -81,9 +94,10 @@ impl Version {
 
 /// A SHA-256 over the names and contents of all files of each version, in the order of their names. Add a line for
 /// each new version, and never change one.
-const SUMS: [(&str, &str); 2] = [
+const SUMS: [(&str, &str); 3] = [
     ("v1", "34ac9542da7dfbcedd4aa706016f20a1d87ba6d1c5045d18ae2d83d0f3ca96cf"),
     ("v2", "2d5ea8c7c08a304571f0e7e18b4f1e23ce6ff6909eab2794693d9675c731d3c8"),
+    ("v3", "ae06b8b18a917cde70bb0c77d688f6062f1800c32244f970230fa9d6e57ba8ba"),
 ];
 
 /// All files under `folder`, with their relative paths.

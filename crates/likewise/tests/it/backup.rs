@@ -121,7 +121,7 @@ fn long_ids_do_not_exceed_the_size_of_a_block() {
     for n in 0..2_000 {
         let (post, user) = (format!("{n:0>512}"), format!("{n:x>512}"));
         let like = Like::new(&post, "a-kind-of-thirty-two-characters-", &user).unwrap();
-        state.raise(like, |_| Some(CausalLength::MAX));
+        state.raise(like, |_| CausalLength::new((1 << 51) + 1));
     }
     let bytes = pieces(&state).concat();
     let (parts, footer) = read(&bytes, 1 << 20).unwrap();
@@ -235,15 +235,17 @@ fn other_files_and_newer_formats_are_rejected() {
     let error = read(b"{\"post\":\"p\"}", 100).unwrap_err();
     assert_eq!(error.to_string(), "at byte 0: not a Likewise backup: bad magic bytes");
     let mut later = pieces(&likes(1)).concat();
-    later[format::MAGIC.len()] = 3;
+    later[format::MAGIC.len()] = 4;
     let error = read(&later, 21).unwrap_err().to_string();
-    assert!(error.contains("format version 3 is not supported, only versions up to 2"), "{error}");
+    assert!(error.contains("format version 4 is not supported, only versions up to 3"), "{error}");
     assert_eq!(read(b"", 1).unwrap_err().cause, Cause::Truncated("header"));
 }
 
 #[test]
 fn every_version_can_be_read() {
-    for (name, format) in [("backup-1.bin", Format::V1), ("backup-2.bin", Format::V2)] {
+    for (name, format) in
+        [("backup-1.bin", Format::V1), ("backup-2.bin", Format::V2), ("backup-3.bin", Format::V3)]
+    {
         check_golden(name, format);
     }
 }
@@ -258,7 +260,7 @@ fn check_golden(name: &str, format: Format) {
     let (parts, footer) = read(&golden, 64).unwrap();
     assert_eq!(parts[0].content, Content::Header(header()));
     // Compare only the header: the compressed bytes of a block depend on the library.
-    if format == Format::V2 {
+    if format == Format::V3 {
         assert_eq!(parts[0].bytes, pieces(&state)[0]);
     }
     assert_eq!((footer.entries, footer.ended), (300, 1_790_000_000_500));

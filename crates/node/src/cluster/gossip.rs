@@ -254,6 +254,7 @@ impl Gossip {
         let members: Vec<_> = self.membership.members().cloned().collect();
         known.clone_from(&members);
         drop(known);
+        self.shared.node.set_members(members.iter().map(|member| member.identity.node));
         let targets = self.membership.targets();
         self.shared.targets.send_if_modified(|current| {
             let is_other = *current != targets;

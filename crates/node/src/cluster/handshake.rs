@@ -48,14 +48,15 @@ pub struct Versions {
 
 impl Versions {
     /// The versions that this release speaks.
-    pub const SPOKEN: Self = Self { oldest: 1, newest: 2 };
+    pub const SPOKEN: Self = Self { oldest: 1, newest: 3 };
 
     /// The format of entries and digests on a link that uses this version.
     #[must_use]
     pub const fn format(version: u8) -> Format {
         match version {
             1 => Format::V1,
-            _ => Format::V2,
+            2 => Format::V2,
+            _ => Format::V3,
         }
     }
 }

@@ -31,7 +31,7 @@ use crate::quorum::message::{RoundId, VoterReply, VoterRequest};
 use crate::quorum::request::{Agreed, Level, PostKey};
 use crate::quorum::write::{Step, Target};
 use crate::replication::Replication;
-use crate::write::{Refusal, RequestId};
+use crate::write::RequestId;
 
 /// The number of a read on this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -268,8 +268,8 @@ impl Quorum {
             let length = at.map_or(CausalLength::UNTOUCHED, |at| lengths[at]);
             let listing = reader.lists.then(|| listing.clone()).flatten();
             let agreed =
-                Agreed { likes: *likes, digest: *digest, listing, ..Agreed::on_length(length) };
-            self.answer_reader(&post, reader, agreed, round + 1, replication);
+                Agreed { likes: *likes, digest: *digest, listing, length, rounds: round + 1 };
+            self.answer_reader(&post, reader, agreed, true, replication);
         }
         let Some(read) = self.reads.get_mut(&id) else { return };
         if unlisted.is_empty() {
@@ -289,36 +289,38 @@ impl Quorum {
         }
     }
 
-    /// Answers a reader, or begins the write that it wants.
+    /// Answers a reader, or begins the write that it wants. A length that not all of the majority have is written back.
     fn answer_reader(
         &mut self,
         post: &PostKey,
         reader: Reader,
         agreed: Agreed,
-        rounds: u32,
+        is_everywhere: bool,
         replication: &mut Replication,
     ) {
         let Reader { request, user, action, .. } = reader;
-        self.count_rounds(request, rounds);
-        let target = action.map(|action| agreed.length.target(action));
-        match (target, user) {
-            (Some(None), _) => {
-                self.finish(request, Err(Refusal::Frozen.into()), replication);
+        if let Some(pending) = self.operations.get_mut(&request) {
+            pending.rounds += agreed.rounds;
+        }
+        let target = match (&user, action) {
+            (Some(user), Some(action)) => {
+                self.decide(request, post.like(user), action, Some(agreed.length), replication)
             }
-            (Some(Some(length)), Some(user)) if length != agreed.length => {
-                let post = post.clone();
-                self.write(Target { request, post, user, length, is_change: true }, replication);
+            _ => Ok(agreed.length),
+        };
+        match (target, user) {
+            (Err(refusal), _) => self.finish(request, Err(refusal.into()), replication),
+            (Ok(length), Some(user)) if length != agreed.length || !is_everywhere => {
+                let is_change = action.is_some();
+                self.write(
+                    Target { request, post: post.clone(), user, length, is_change },
+                    replication,
+                );
             }
             _ => {
                 self.metrics.reads += 1;
                 self.finish(request, Ok(agreed), replication);
             }
-        }
-    }
-
-    fn count_rounds(&mut self, request: RequestId, rounds: u32) {
-        if let Some(pending) = self.operations.get_mut(&request) {
-            pending.rounds += rounds;
         }
     }
 
@@ -336,17 +338,8 @@ impl Quorum {
         let is_everywhere = lengths.len() == 1;
         mistake!("the length of a like is not written back" => let is_everywhere = true);
         for reader in std::mem::take(&mut read.readers) {
-            let target = reader.action.map_or(Some(length), |action| length.target(action));
-            match (target, reader.user.clone()) {
-                (Some(target), Some(user)) if target != length || !is_everywhere => {
-                    let (request, is_change) = (reader.request, reader.action.is_some());
-                    self.count_rounds(request, 1);
-                    let post = post.clone();
-                    let target = Target { request, post, user, length: target, is_change };
-                    self.write(target, replication);
-                }
-                _ => self.answer_reader(&post, reader, Agreed::on_length(length), 1, replication),
-            }
+            let agreed = Agreed { rounds: 1, ..Agreed::on_length(length) };
+            self.answer_reader(&post, reader, agreed, is_everywhere, replication);
         }
         self.end_read(id, replication);
     }

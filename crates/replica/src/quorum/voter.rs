@@ -4,6 +4,7 @@
 
 use likewise_state::delta::Delta;
 use likewise_state::mistake;
+use likewise_state::state::PostSummary;
 
 use crate::group_commit::Waiter;
 use crate::limits::ROUND_ENTRIES_MAX;
@@ -49,13 +50,16 @@ impl Quorum {
                 let state = &replication.state;
                 let summary = state.post(post.id(), post.kind());
                 let lengths = users.iter().map(|user| state.length(post.like(user))).collect();
-                let entries = match from {
-                    Some(_) if summary.digest != digest && entries_max > 0 => {
-                        replication.newest_entries(&post, entries_max.min(ROUND_ENTRIES_MAX))
+                let mut entries = Delta::default();
+                if from.is_some() && summary.digest != digest {
+                    if entries_max > 0 {
+                        entries =
+                            replication.newest_entries(&post, entries_max.min(ROUND_ENTRIES_MAX));
                     }
-                    // The coordinator has the same state, or is this node.
-                    _ => Delta::default(),
-                };
+                    for user in &users {
+                        entries.append(&mut state.floor_entries(post.like(user)));
+                    }
+                }
                 self.metrics.entries_sent += entries.len() as u64;
                 let batch = replication.batch_of(state.slot(post.id()));
                 let (digest, likes) = (summary.digest, summary.likes);
@@ -94,11 +98,18 @@ impl Quorum {
             return;
         }
         replication.merge(entries);
-        // Entries under a floor are void. To confirm them would be to promise a like that no reader finds. The
-        // coordinator hears of the floor as this node did, and tells its client.
         let state = &replication.state;
-        if !entries.likes().all(|(like, value)| state.floors_of(like).counts(value.length())) {
-            return;
+        // To confirm a void entry would be to promise a like that no reader finds. The coordinator gets the floors instead.
+        let mut likes = entries.likes();
+        if let Some((like, _)) =
+            likes.find(|(like, it)| !state.floors_of(*like).counts(it.length()))
+        {
+            let PostSummary { likes, digest } = state.post(like.post, like.kind);
+            let entries = state.floor_entries(like);
+            let reply =
+                VoterReply::State { id: round, digest, likes, lengths: Vec::new(), entries };
+            let batch = replication.batch_of(state.slot(like.post));
+            return self.reply_when_durable(batch, from, reply, replication);
         }
         let batches =
             entries.entries().map(|(entry, _)| replication.batch_of(state.slot_of(entry)));

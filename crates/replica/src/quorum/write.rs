@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use likewise_state::delta::Delta;
+use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::mistake;
 use likewise_state::value::{Time, Value};
@@ -29,6 +30,8 @@ pub(super) struct PendingOperation {
     pub(super) step: Step,
     /// How many rounds it has taken so far.
     pub(super) rounds: u32,
+    /// The length that a writer has last seen.
+    seen: Option<CausalLength>,
     /// When the client asked: the time of a like that it writes.
     now: Option<Time>,
     /// Where it belongs in a trace.
@@ -58,7 +61,8 @@ pub(crate) struct Target {
 pub(super) struct QuorumWrite {
     request: RequestId,
     length: CausalLength,
-    is_change: bool,
+    /// `None` for the floors of a clear, a deletion or a reopening.
+    target: Option<Target>,
     entries: Delta,
     /// The voters that have made it durable.
     pub(super) replies: BTreeMap<usize, VoterIdentity>,
@@ -90,27 +94,22 @@ impl Quorum {
             OperationKind::Read { user: None, .. } => level,
             _ => super::request::Level::Quorum,
         });
-        let pending = PendingOperation { deadline, step: Step::Pause, rounds: 0, now, trace };
+        let seen = if let OperationKind::Write { seen, .. } = kind { seen } else { None };
+        let pending = PendingOperation { deadline, step: Step::Pause, rounds: 0, seen, now, trace };
         self.operations.insert(request, pending);
-        if let OperationKind::Write { user, action: Action::Like, .. } = &kind
-            && let Some(deleted) = replication.state.floors_of(post.like(user)).deleted()
-        {
-            return self.finish(request, Err(RequestError::Refused(deleted.into())), replication);
-        }
         let reader = match kind {
-            OperationKind::Write { user, action, seen: Some(seen) } => {
-                let held = replication.state.length(post.like(&user));
-                return match target(held, action, Some(seen)) {
+            OperationKind::Write { user, action, seen: Some(_) } => {
+                match self.decide(request, post.like(&user), action, None, replication) {
                     Ok(length) => {
-                        // As for any write, a like that the client has seen was not given now.
-                        if let Some(pending) = self.operations.get_mut(&request) {
-                            pending.now.take_if(|_| length == seen);
-                        }
                         let target = Target { request, post, user, length, is_change: true };
-                        self.write_or_wait(target, replication);
+                        return self.write_or_wait(target, replication);
                     }
-                    Err(refusal) => self.finish(request, Err(refusal.into()), replication),
-                };
+                    // The voters may know of a reopening or a clear that this node has missed.
+                    Err(Refusal::PostDeleted | Refusal::UserErased | Refusal::Behind) => {
+                        Reader { request, user: Some(user), lists: false, action: Some(action) }
+                    }
+                    Err(refusal) => return self.finish(request, Err(refusal.into()), replication),
+                }
             }
             OperationKind::Write { user, action, seen: None } => {
                 mistake!("a write without a target starts with a guess" => {
@@ -122,10 +121,28 @@ impl Quorum {
             OperationKind::Read { user, lists } => Reader { request, user, lists, action: None },
             OperationKind::Confirm(entries) => {
                 let length = CausalLength::UNTOUCHED;
-                return self.send_write(request, length, true, entries, replication);
+                return self.send_write(request, length, None, entries, replication);
             }
         };
         self.read(level, post, reader, replication);
+    }
+
+    /// The target of a like or unlike. `agreed` is the length at a majority, if the voters were asked.
+    pub(super) fn decide(
+        &self,
+        request: RequestId,
+        like: Like<'_>,
+        action: Action,
+        agreed: Option<CausalLength>,
+        replication: &Replication,
+    ) -> Result<CausalLength, Refusal> {
+        let floors = replication.state.floors_of(like);
+        if let (Some(deleted), Action::Like) = (floors.deleted(), action) {
+            return Err(deleted.into());
+        }
+        let seen = self.operations.get(&request).and_then(|pending| pending.seen);
+        let own = if seen.is_some() { replication.state.length(like) } else { floors.length() };
+        target(own.max(agreed.unwrap_or_default()), action, seen)
     }
 
     /// Sends a target to the voters, once writes to its post are not paused.
@@ -140,14 +157,23 @@ impl Quorum {
 
     /// Sends a target to the voters. From here on the request is bound to it.
     ///
-    /// It is written here like any other write too, so that replication takes it to all nodes.
+    /// It is written here like any other write too, so that replication takes it to all nodes. The floors of the like go
+    /// along. If they make the target void, the voters confirm what this node holds instead.
     pub(super) fn write(&mut self, target: Target, replication: &mut Replication) {
-        let Target { request, post, user, length, is_change } = target;
+        let Target { request, length, is_change, .. } = target;
         // The request may have timed out during a write pause.
-        let Some(&PendingOperation { now, trace, .. }) = self.operations.get(&request) else {
+        let Some(&PendingOperation { seen, now, trace, .. }) = self.operations.get(&request) else {
             return;
         };
-        let held = replication.state.value(post.like(&user));
+        let like = target.post.like(&target.user);
+        let floors = replication.state.floors_of(like);
+        if let Some(deleted) = floors.deleted()
+            && is_change
+            && length.liked()
+        {
+            return self.finish(request, Err(RequestError::Refused(deleted.into())), replication);
+        }
+        let held = replication.state.value(like);
         let memory = replication.peers.memory;
         if memory >= Memory::Critical || is_change && memory.admit(held, length.into()).is_err() {
             return self.finish(request, Err(Refusal::MemoryFull.into()), replication);
@@ -155,17 +181,18 @@ impl Quorum {
         if !replication.takes_entries() {
             return self.finish(request, Err(RequestError::ReadOnly(None)), replication);
         }
-        let mut entries = Delta::default();
-        // An unlike of what no one ever liked changes nothing: there is no entry to write.
-        if length != CausalLength::UNTOUCHED {
-            let like = post.like(&user);
-            // A reader writes back what other nodes hold. They know the time, and repair brings it.
-            let now = now.filter(|_| is_change);
-            let value = if held.length() == length { held } else { Value::new(length, now) };
+        let is_void = floors.length() != CausalLength::UNTOUCHED && length <= floors.length();
+        // Only a new like is given now. Other nodes know the time of a like that the client or a reader has seen.
+        let now = if is_change && seen != Some(length) { now } else { None };
+        let value = if is_void || held.length() == length { held } else { Value::new(length, now) };
+        let mut entries = replication.state.floor_entries(like);
+        if value.length() > floors.length() {
             entries.push(like, value);
             replication.write_target(like, value, trace);
         }
-        self.send_write(request, length, is_change, entries, replication);
+        // A write without `seen` has read from a majority that had no such floor, so it comes before the clear.
+        let answer = if is_change && seen.is_none() { length } else { value.length() };
+        self.send_write(request, answer, Some(target), entries, replication);
     }
 
     /// Sends entries to the voters. The request is done when a majority has made them durable.
@@ -173,7 +200,7 @@ impl Quorum {
         &mut self,
         request: RequestId,
         length: CausalLength,
-        is_change: bool,
+        target: Option<Target>,
         entries: Delta,
         replication: &mut Replication,
     ) {
@@ -185,7 +212,7 @@ impl Quorum {
         let retry_at = replication.now() + VOTER_RETRY_INTERVAL;
         self.next_check = self.next_check.min(retry_at);
         let replies = BTreeMap::new();
-        let write = QuorumWrite { request, length, is_change, entries, replies, retry_at };
+        let write = QuorumWrite { request, length, target, entries, replies, retry_at };
         let merge = write.request(id);
         self.writes.insert(id, write);
         self.send_to_voters(&merge, &BTreeSet::new(), replication);
@@ -260,8 +287,22 @@ impl Quorum {
                 if !entries.is_empty() && replication.takes_entries() {
                     replication.merge(&entries);
                 }
+                self.write_again_if_void(id, replication);
                 self.reported(id, voter, (identity, (digest, likes, lengths)), replication);
             }
+        }
+    }
+
+    /// A voter has answered a write with its floors.
+    fn write_again_if_void(&mut self, id: RoundId, replication: &mut Replication) {
+        let Some(write) = self.writes.get(&id) else { return };
+        let state = &replication.state;
+        // Without room, the write stays open: an error would tell the client that it had no effect.
+        if replication.takes_entries()
+            && write.entries.likes().any(|(like, it)| it.length() <= state.floors_of(like).length())
+            && let Some(target) = self.writes.remove(&id).and_then(|write| write.target)
+        {
+            self.write(target, replication);
         }
     }
 
@@ -340,7 +381,10 @@ impl Quorum {
         let (replied, may_take_effect) = match step {
             Step::Pause => (BTreeSet::new(), false),
             Step::Write(id) => match self.writes.remove(&id) {
-                Some(write) => (write.replies.into_keys().collect(), write.is_change),
+                Some(write) => (
+                    write.replies.into_keys().collect(),
+                    write.target.is_none_or(|it| it.is_change),
+                ),
                 None => (BTreeSet::new(), false),
             },
             Step::Read(id) => (self.leave_read(id, request), false),

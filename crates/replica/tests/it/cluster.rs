@@ -473,7 +473,7 @@ impl TestNode {
             namesake: number,
             identities: None,
             takes_contexts: false,
-            format: Format::V2,
+            format: Format::default(),
             applied: Vec::new(),
             shard: Shard::default(),
         }

@@ -11,10 +11,14 @@ use super::cluster::Cluster;
 use super::quorum::by_majority;
 use super::*;
 
-pub(crate) fn delete() -> Writes {
+pub(crate) fn change(floor: Floor<'_>, change: FloorChange) -> Writes {
     let mut writes = Writes::default();
-    writes.push_floor(Floor::Post(like("ann").post), FloorChange::Close, 1_000_000);
+    writes.push_floor(floor, change, 1_772_352_900_000_000);
     writes
+}
+
+pub(crate) fn delete() -> Writes {
+    change(Floor::Post(like("ann").post), FloorChange::Close)
 }
 
 /// What a client is told about its one write.
@@ -128,4 +132,54 @@ fn deletions_wait_until_all_members_know_them() {
         assert_eq!(outcome(&mut cluster, 0, writes), Err(Refusal::OlderMembers));
     }
     assert_eq!(outcome(&mut cluster, 0, Writes::one(like("ann"), Like, None)), Ok(true));
+}
+
+/// Three voters, and node 3 without a vote. Each change is made on one node, and has reached only one more.
+fn voters_that_know(changes: &[([usize; 2], Floor<'_>, FloorChange)]) -> Cluster {
+    let cluster = Cluster::voting(4, 3);
+    for &([one, other], floor, change) in changes {
+        let state = &cluster.nodes[one].state;
+        state.change_floor(floor, change, 1_772_352_900_000_000);
+        cluster.nodes[other].state.merge_delta(&state.floor_entries(floor));
+    }
+    cluster
+}
+
+#[test]
+fn a_write_by_majority_with_a_version_from_before_a_floor_gets_the_present_version() {
+    let ann = like("ann");
+    let floors = [Floor::Post(ann.post), Floor::Kind(ann.post, ann.kind), Floor::User(ann.user)];
+    for (level, node) in [(Level::Quorum, 0), (Level::Quorum, 3), (Level::Linearizable, 2)] {
+        for floor in floors {
+            let mut cluster = voters_that_know(&[([0, 1], floor, FloorChange::Clear)]);
+            let mut write = |seen| {
+                let written =
+                    cluster.agree(node, by_majority(level, Writes::one(ann, Like, Some(seen))));
+                CausalLength::new(written.unwrap()).unwrap()
+            };
+            let present = write(CausalLength::UNTOUCHED);
+            assert!(!present.liked() && write(present).liked(), "{floor:?} at node {node}");
+        }
+    }
+}
+
+#[test]
+fn a_write_by_majority_follows_deletions_and_reopenings_that_its_node_has_missed() {
+    use FloorChange::{Close, Open};
+    let (post, user) = (Floor::Post(like("ann").post), Floor::User(like("ann").user));
+    for level in [Level::Quorum, Level::Linearizable] {
+        let write = |seen| by_majority(level, Writes::one(like("ann"), Like, seen));
+        for seen in [None, Some(CausalLength::UNTOUCHED)] {
+            let refused = voters_that_know(&[([0, 1], post, Close)]).agree(3, write(seen));
+            assert_eq!(refused.unwrap_err(), Refusal::PostDeleted.into());
+        }
+        // Node 1 alone knows of both reopenings, and is not asked.
+        let deletions = [([1, 3], post, Close), ([1, 3], user, Close)];
+        let reopenings = [([1, 0], post, Open), ([1, 2], user, Open)];
+        let mut cluster = voters_that_know(&[deletions, reopenings].concat());
+        cluster.disconnect(3, 1);
+        assert_eq!(cluster.agree(3, write(None)).unwrap() % 2, 1);
+        cluster.run_until_equal();
+        assert_eq!(cluster.nodes[1].likes(), 1);
+    }
 }

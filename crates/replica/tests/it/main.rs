@@ -4,6 +4,7 @@
 
 mod cluster;
 mod deletions;
+mod update;
 mod durability;
 mod in_sync;
 mod joining;

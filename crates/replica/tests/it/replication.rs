@@ -296,7 +296,7 @@ fn a_deletion_reaches_every_node_and_wins_over_what_a_lagging_one_brings() {
     assert_eq!([0, 1, 2].map(|node| cluster.nodes[node].likes()), [0, 0, 0]);
 }
 
-/// A node of the first release would bring deleted likes back.
+/// A node of release 0.1.0 would bring deleted likes back.
 #[test]
 fn nodes_that_know_no_deletion_prevent_one_and_are_refused_after_it() {
     let mut cluster = Cluster::connected(2);

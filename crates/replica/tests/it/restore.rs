@@ -26,7 +26,7 @@ fn restore(harness: &mut Harness, lengths: &[(&str, u64)]) -> Vec<bool> {
 fn a_restored_length_has_no_upper_limit() {
     let mut harness = Harness::new();
     let far = SEEN_AHEAD_MAX * 7 + 2;
-    let longest = CausalLength::MAX.value();
+    let longest = (1 << 51) + 1;
     let lengths = [("ann", 1), ("bob", 2), ("carl", far), ("dora", longest)];
     assert_eq!(restore(&mut harness, &lengths), [true; 4]);
     for (user, length) in lengths {

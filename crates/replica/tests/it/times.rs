@@ -69,7 +69,7 @@ fn quorum_writes_keep_the_first_time_at_every_node() {
     assert_eq!(cluster.nodes[2].state.value(like("ann")), value(1, 10));
 }
 
-/// Nodes of the first release know no times. Their links carry and compare everything else.
+/// Nodes of release 0.1.0 know no times. Their links carry and compare everything else.
 #[test]
 fn repair_comes_to_rest_between_nodes_with_and_without_times() {
     let mut cluster = Cluster::new(3);

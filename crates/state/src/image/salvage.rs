@@ -6,13 +6,14 @@
 use parking_lot::Mutex;
 
 use super::{ImageLoader, Target};
+use crate::codec::Format;
 use crate::entry::Entry;
 use crate::short_id::TextBuffer;
 use crate::state::State;
 
 impl State {
     /// Merges every entry that these parts of an image hold completely. Call [`Self::settle`] afterwards.
-    pub fn salvage_image(&self, parts: &[&[u8]]) {
+    pub fn salvage_image(&self, parts: &[&[u8]], format: Format) {
         let image = Self::new(self.keys);
         let target = Target { state: &image, other: None };
         let loader = ImageLoader { target, found: Mutex::default() };
@@ -29,7 +30,11 @@ impl State {
                 let entries = posts.likers.of(number).entries().into_iter();
                 for (user, value) in entries.filter(|&(user, _)| image.users.has_id(user)) {
                     image.users.with_text(user, |user| {
-                        self.merge_entry(Entry::stored(post, kind, user), value, |_, _, _| {});
+                        self.merge_entry(
+                            Entry::stored(post, kind, user),
+                            format.read_value(value),
+                            |_, _, _| {},
+                        );
                     });
                 }
             }

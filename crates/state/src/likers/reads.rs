@@ -101,10 +101,13 @@ impl<'a> Likers<'a> {
         word.is_some_and(|word| word >> (self.post % u64::BITS) & 1 == 1)
     }
 
-    /// The greatest causal length that is known of the post. O(lengths of 2 and more).
-    pub(crate) fn longest(self) -> CausalLength {
-        let longer = self.longer().map(|(_, length)| length);
-        longer.max().unwrap_or(CausalLength::LIKED_ONCE).above(self.slot.base(self.post))
+    /// The highest position of the post's entries and floors. O(lengths of 2 and more).
+    pub(crate) fn highest_position(self) -> u64 {
+        let first =
+            if self.count() > 0 { CausalLength::LIKED_ONCE } else { CausalLength::UNTOUCHED };
+        let base = self.base();
+        let position = |length: CausalLength| length.above(base).parts().position;
+        self.longer().map(|(_, length)| position(length)).fold(position(first), u64::max)
     }
 
     /// The causal lengths of 2 and more, without the floor.

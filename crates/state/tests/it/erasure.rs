@@ -9,7 +9,7 @@ use likewise_state::entry::Entry;
 use likewise_state::entry_ref::EntryRef;
 use likewise_state::floor::{Deleted, Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
-use likewise_state::length::{Action, CausalLength};
+use likewise_state::length::Action;
 use likewise_state::slot::SLOTS;
 use likewise_state::state::{Keys, State, TableKey};
 use proptest::prelude::*;
@@ -45,9 +45,21 @@ pub(crate) struct Model {
     users: [u64; USERS],
 }
 
+/// The floor of a like, from the table in `life.rs`.
+fn combined(post: u64, user: u64) -> u64 {
+    const HALF: u64 = 1 << 52;
+    let lives = |floor: u64| floor.saturating_sub(HALF) >> 40 << 40;
+    let steps =
+        |floor: u64| if floor < HALF { floor.div_ceil(1 << 14) * 4 } else { floor % (1 << 40) };
+    match lives(post) + lives(user) {
+        0 => post.max(user),
+        lives => HALF + lives + steps(post).max(steps(user)).min((1 << 40) - 2),
+    }
+}
+
 impl Model {
     fn floor(&self, post: usize, user: usize) -> u64 {
-        self.posts[post].max(self.users[user])
+        combined(self.posts[post], self.users[user])
     }
 
     fn length(&self, post: usize, user: usize) -> u64 {
@@ -68,7 +80,7 @@ impl Model {
 
     fn drop_void(&mut self) {
         let Self { likes, posts, users } = self;
-        likes.retain(|&(post, user), length| *length > posts[post].max(users[user]));
+        likes.retain(|&(post, user), length| *length > combined(posts[post], users[user]));
     }
 }
 
@@ -200,7 +212,7 @@ fn run(step: &Step, nodes: &mut [(State, Model)]) {
 }
 
 fn send_chunks(from: &State, to: &State) {
-    let (mut writer, mut loader) = (ChunkWriter::new(Format::V2), ChunkLoader::default());
+    let (mut writer, mut loader) = (ChunkWriter::default(), ChunkLoader::default());
     // From the last slot on, so that floors come after the likes under them.
     let full = (0..SLOTS).rev().flat_map(|slot| writer.slot(from, slot)).collect::<Vec<_>>();
     for chunk in full.into_iter().chain(writer.finish()) {
@@ -260,7 +272,8 @@ proptest! {
             run(step, &mut nodes);
         }
         nodes.iter().for_each(|(state, model)| check(state, model));
-        for (from, to) in [(0, 1), (1, 2), (2, 0), (0, 1)] {
+        // Twice around, because a like can imply a floor under a pseudonym that its sender does not have.
+        for (from, to) in [(0, 1), (1, 2), (2, 0), (0, 1), (1, 2), (2, 0)] {
             run(&Step::Send { from, to, in_chunks: steps.len() % 2 == 0 }, &mut nodes);
         }
         for (state, model) in &nodes {
@@ -347,12 +360,4 @@ fn the_floor_of_a_user_has_the_id_only_for_a_moment() {
     from.forget_ids();
     let delta = from.delta_of(&[erased.entry.unwrap()]);
     assert_eq!(delta.entries().next().unwrap().0, stored);
-}
-
-#[test]
-fn an_erasure_covers_clocks_that_are_a_minute_ahead() {
-    let state = node(1);
-    let user = Floor::User(UserId::new("ann").unwrap());
-    let erased = state.change_floor(user, FloorChange::Close, 1_000_000_000);
-    assert!(erased.after.length() > CausalLength::new(1_060_000_000).unwrap());
 }

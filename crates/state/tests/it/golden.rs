@@ -87,10 +87,10 @@ fn digests() {
 #[test]
 fn an_unknown_version_is_rejected() {
     let mut bytes = delta().as_bytes().to_vec();
-    bytes[0] = 3;
+    bytes[0] = 4;
     assert_eq!(
         Delta::decode(bytes.clone()).unwrap_err().to_string(),
-        "at byte 1: format version 3 is not supported; this release reads versions up to 2"
+        "at byte 1: format version 4 is not supported; this release reads versions up to 3"
     );
     let state = State::new(Keys::for_tests());
     assert!(ChunkLoader::default().load(&state, &bytes).is_err());

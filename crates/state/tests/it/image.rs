@@ -26,7 +26,7 @@ pub(crate) fn load(parts: &[Vec<u8>], keys: Keys) -> Result<State, DecodeError> 
     for share in 0..3 {
         loaded.check(share, 3)?;
     }
-    loaded.finish();
+    loaded.finish(Format::default());
     state.settle();
     Ok(state)
 }

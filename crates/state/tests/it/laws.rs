@@ -36,7 +36,7 @@ impl Compared {
                 Step::Like(post, kind, user, value) => {
                     let (post, user) = (format!("post-{post}"), format!("user-{user}"));
                     let like = Like::new(&post, KINDS[kind], &user).unwrap();
-                    let _ = state.raise(like, |_| Some(value));
+                    state.merge_entry(like.into(), value, |_, _, _| {});
                 }
                 Step::Floor(post, kind, change, now) => {
                     let post = format!("post-{post}");

@@ -4,6 +4,8 @@
 
 mod by_time;
 mod erasure;
+mod lives;
+mod older;
 mod floors;
 mod golden;
 mod image;

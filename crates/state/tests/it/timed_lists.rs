@@ -87,7 +87,7 @@ fn each_page_has_the_users_who_like_the_post_when_it_is_read() {
     }
 }
 
-/// As after an update from the first release, which knew no times, and after a bulk write without times.
+/// As after an update from release 0.1.0, which knew no times, and after a bulk write without times.
 #[test]
 fn pages_are_whole_if_thousands_of_likes_have_the_same_time() {
     for (users, at) in [(3_000, 0), (USERS, NOW)] {

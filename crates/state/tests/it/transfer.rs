@@ -91,7 +91,7 @@ fn chunks_with_the_longest_ids_do_not_exceed_the_size_limit() {
     for user in 0..3_000 {
         let user = format!("{user:0>512}");
         let like = Like::new(&post, "like", &user).unwrap();
-        let _ = state.raise(like, |_| Some(value(CausalLength::MAX.value(), u32::MAX)));
+        let _ = state.raise(like, |_| Some(value((1 << 51) + 1, u32::MAX)));
     }
     let (copy, mut loader) = (crate::transfer::state(), ChunkLoader::default());
     for chunk in state.chunks() {

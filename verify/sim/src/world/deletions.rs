@@ -1,14 +1,14 @@
-//! Posts and users that are cleared, deleted and opened while likes go on, on machines whose clocks differ.
+//! Clients that clear, delete and reopen posts and users while likes go on, and what docs/deletion.md promises them.
 //!
-//! They have names of their own: the model expects that no other like is lost. Nothing under a floor may be visible on a
-//! node that knows the floor, and in the end all nodes know the highest one.
+//! These posts and users have names of their own, because the model expects that no other like is lost. The checks use
+//! what a client can see: counts, lists, refusals, and the order of versions. They never decode a version.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use likewise_journal::journal::Durability;
-use likewise_replica::write::{Outcome, Writes};
-use likewise_state::codec::Format;
+use likewise_replica::quorum::request::{Consistency, Level};
+use likewise_replica::write::{Writes, Written};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
@@ -16,100 +16,162 @@ use likewise_state::state::State;
 
 use super::{Event, World};
 use crate::clock::wall_clock;
-use crate::model::{DELETED_POSTS, Violation};
+use crate::model::DELETED_POSTS;
+use crate::options::Options;
 use crate::rng::Rng;
 
-/// The users who like these posts.
-const USERS: usize = 12;
+const USERS: [&str; 6] = ["fan-0", "fan-1", "fan-2", "fan-3", "fan-4", "fan-5"];
 
-/// The kinds of their likes.
 const KINDS: [&str; 2] = ["like", "heart"];
 
-/// What a request is about: the number of a post or of a user.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Deleted {
-    Post(usize),
-    User(usize),
+/// The posts and users that no client reopens.
+const FOR_GOOD: [&str; 3] = [DELETED_POSTS[0], USERS[0], USERS[1]];
+
+/// The versions of some likes.
+pub(crate) type Versions = BTreeMap<Like<'static>, CausalLength>;
+
+/// A request of these clients.
+pub(crate) enum Request {
+    Like {
+        like: Like<'static>,
+        /// Whether it is by majority, after a deletion by majority.
+        must_fail: bool,
+    },
+    Change {
+        floor: Floor<'static>,
+        change: FloorChange,
+        by_majority: bool,
+        /// The likes that it covers, as its node showed them.
+        shown: Versions,
+    },
 }
 
-/// The deletions of a run.
+/// What these clients were told.
 pub(super) struct Deletions {
     rng: Rng,
-    /// Whether users are cleared and erased too.
-    erases_users: bool,
-    /// The greatest floors that a node has acknowledged.
-    acknowledged: BTreeMap<Deleted, CausalLength>,
+    /// The last version of each like in any answer.
+    seen: Versions,
+    /// The highest versions that are on a disk.
+    durable: Versions,
+    /// The highest versions that a durable clear or deletion has removed.
+    removed: Versions,
+    /// The highest versions that any node accepted for a post or a user before anyone asked to reopen it.
+    before_reopening: BTreeMap<Floor<'static>, Versions>,
+    reopened: BTreeSet<Floor<'static>>,
+    deleted: BTreeSet<Floor<'static>>,
+    deleted_by_majority: BTreeSet<Floor<'static>>,
 }
 
 impl Deletions {
-    /// One run in five has some, and one in fifteen erases users too, unless an older release takes part, which knows no
-    /// deletions.
-    pub(super) fn of(seed: u64, has_older: bool) -> Option<Self> {
-        let has_some = seed % 5 == 4 && !has_older;
-        has_some.then(|| Self {
-            rng: Rng::new(seed, "deletions"),
-            erases_users: seed % 15 == 9,
-            acknowledged: BTreeMap::new(),
+    pub(super) fn of(options: &Options) -> Option<Self> {
+        options.has_deletions().then(|| Self {
+            rng: Rng::new(options.seed, "deletions"),
+            seen: Versions::new(),
+            durable: Versions::new(),
+            removed: Versions::new(),
+            before_reopening: BTreeMap::new(),
+            reopened: BTreeSet::new(),
+            deleted: BTreeSet::new(),
+            deleted_by_majority: BTreeSet::new(),
         })
+    }
+
+    fn next_request(&mut self, state: &State, by_majority: bool) -> (Writes, Request) {
+        let rng = &mut self.rng;
+        let like = *rng.choose(&all_likes().collect::<Vec<_>>());
+        if rng.chance(0.75) {
+            let action = if rng.chance(0.8) { Action::Like } else { Action::Unlike };
+            // Often the version is from before a deletion, or from after one that the node has not received.
+            let seen = rng.chance(0.3).then(|| self.seen.get(&like).copied().unwrap_or_default());
+            let is_deleted = owners(like).iter().any(|it| self.deleted_by_majority.contains(it));
+            let must_fail = by_majority && is_deleted;
+            return (Writes::one(like, action, seen), Request::Like { like, must_fail });
+        }
+        let owner = *rng.choose(&owners(like));
+        let (floor, change) = match (rng.below(5), owner) {
+            (0, _) => (owner, FloorChange::Close),
+            (1 | 2, _) if !is_for_good(owner) => (owner, FloorChange::Open),
+            (_, Floor::Post(post)) => (Floor::Kind(post, like.kind), FloorChange::Clear),
+            _ => (owner, FloorChange::Clear),
+        };
+        if change == FloorChange::Open {
+            self.reopened.insert(floor);
+        }
+        let shown = covered_by(floor).map(|like| (like, state.length(like)));
+        let shown = shown.filter(|(_, version)| version.liked()).collect();
+        let mut writes = Writes::default();
+        writes.push_floor(floor, change, Writes::NOW);
+        (writes, Request::Change { floor, change, by_majority, shown })
     }
 }
 
 impl World {
-    /// Sends a like, an unlike or a change of a floor to a machine.
+    /// Sends a request to a node. One that is not ready may follow the old rule, so it gets requests only in an update.
     pub(super) fn delete_or_like(&mut self) {
-        let (machines, now) = (self.machines.len(), self.now);
-        let Some(deletions) = self.deletions.as_mut().filter(|_| !self.is_recovering) else {
-            return;
-        };
+        let (Some(deletions), false) = (&mut self.deletions, self.is_recovering) else { return };
         let rng = &mut deletions.rng;
-        let machine = rng.below(machines);
-        let number = rng.below(DELETED_POSTS.len());
-        let post = PostId::new(DELETED_POSTS[number]).expect("it is an id");
-        let kind = *rng.choose(&KINDS);
-        let fan = rng.below(USERS);
-        let user = user_name(fan);
-        let kind = Kind::new(kind).expect("it is a kind");
-        let wait = rng.duration(Duration::from_millis(5)..Duration::from_millis(800));
-        let time = wall_clock(machine, now);
-        let (mut writes, mut about) = (Writes::default(), Deleted::Post(number));
-        let mut raises_floor = false;
-        if deletions.erases_users && rng.chance(0.15) {
-            let micros = time.map_or(0, |time| u64::from(time.seconds()) * 1_000_000);
-            let change = *rng.choose(&[FloorChange::Clear, FloorChange::Close, FloorChange::Open]);
-            about = Deleted::User(fan);
-            raises_floor = true;
-            let user = UserId::new(&user).expect("it is an id");
-            writes.push_floor(Floor::User(user), change, micros);
-        } else if rng.chance(0.8) {
-            let action = if rng.chance(0.7) { Action::Like } else { Action::Unlike };
-            // Some clients repeat what they did before a deletion.
-            let seen = rng.chance(0.3).then(|| CausalLength::new(rng.below(6) as u64)).flatten();
-            let user = UserId::new(&user).expect("it is an id");
-            writes.push(Like { post, kind, user }, action, seen, None);
-        } else {
-            let micros = time.map_or(0, |time| u64::from(time.seconds()) * 1_000_000);
-            let change = *rng.choose(&[FloorChange::Clear, FloorChange::Close, FloorChange::Open]);
-            let is_of_kind = change == FloorChange::Clear && rng.chance(0.5);
-            raises_floor = !is_of_kind || kind.is_like();
-            let floor = if is_of_kind { Floor::Kind(post, kind) } else { Floor::Post(post) };
-            writes.push_floor(floor, change, micros);
-        }
-        if self.machines[machine].is_open() {
-            let node = self.machines[machine].node.as_mut().expect("the node accepts requests");
+        let machine = rng.below(self.machines.len());
+        let wait = rng.duration(Duration::from_millis(1)..Duration::from_millis(250));
+        let by_majority = self.options.quorum.is_some() && rng.chance(0.4);
+        let level = *rng.choose(&[Level::Quorum, Level::Linearizable]);
+        let it = &self.machines[machine];
+        if it.is_ready() || it.is_open() && self.options.has_update() {
+            let node = self.machines[machine].node.as_mut().expect("the node is open");
+            let (mut writes, asked) = deletions.next_request(&node.state, by_majority);
+            if by_majority {
+                writes =
+                    writes.with_consistency(Consistency::Majority(level, Duration::from_secs(1)));
+            }
             let request = node.next_request();
-            node.deletions.insert(request.0, raises_floor.then_some(about));
-            self.write(machine, request, writes.made_at(time));
+            let text = match &asked {
+                Request::Like { like, .. } => format!("{like:?}"),
+                Request::Change { floor, change, .. } => format!("{change:?} {floor:?}"),
+            };
+            node.deletions.insert(request.0, asked);
+            self.record(machine, "request", request.0, || text);
+            let time = wall_clock(self.options.seed, machine, self.now);
+            let micros = time.map_or(0, |time| u64::from(time.seconds()) * 1_000_000);
+            self.write(machine, request, writes.made_at_micros(micros));
         }
         self.after(wait, Event::Deletion);
     }
 
-    /// A node has answered such a request.
-    pub(super) fn deletion_answered(&mut self, machine: usize, about: Deleted, done: &[Outcome]) {
+    /// A node has acknowledged such a request.
+    pub(super) fn deletion_answered(&mut self, machine: usize, request: Request, written: Written) {
         let is_durable = self.is_durable(machine);
-        let Some(deletions) = self.deletions.as_mut().filter(|_| is_durable) else { return };
-        for floor in done.iter().flatten().map(|written| written.value.length()) {
-            let known = deletions.acknowledged.entry(about).or_default();
-            *known = floor.max(*known);
+        // A deletion by the rule of release 0.2.0 promises less.
+        let has_lives = !self.options.has_update();
+        let is_intact = !self.model.has_lost_disk;
+        let told = self.deletions.as_mut().expect("the run has deletions");
+        let version = written.value.length();
+        match request {
+            Request::Like { like, must_fail } => {
+                told.seen.insert(like, version);
+                if is_durable && written.changed {
+                    raise(&mut told.durable, like, version);
+                }
+                for owner in owners(like) {
+                    if version.liked() && !told.reopened.contains(&owner) {
+                        raise(told.before_reopening.entry(owner).or_default(), like, version);
+                    }
+                }
+                if must_fail && version.liked() && is_intact {
+                    self.fail("likes after a deletion are refused", format!("{like:?}"));
+                }
+            }
+            Request::Change { change: FloorChange::Open, .. } => {}
+            Request::Change { floor, change, by_majority, shown } => {
+                if !is_durable || !has_lives && !written.changed {
+                    return;
+                }
+                shown.into_iter().for_each(|(like, it)| raise(&mut told.removed, like, it));
+                if change == FloorChange::Close && has_lives {
+                    told.deleted.insert(floor);
+                    if by_majority && is_for_good(floor) {
+                        told.deleted_by_majority.insert(floor);
+                    }
+                }
+            }
         }
     }
 
@@ -121,86 +183,117 @@ impl World {
         self.machines[machine].durability == Some(Durability::Always)
     }
 
-    /// Checks that a machine knows the floors that were acknowledged.
-    pub(super) fn check_floors(&self, machine: usize, state: &State) -> Result<(), Violation> {
-        let Some(deletions) = self.deletions.as_ref().filter(|_| !self.model.has_lost_disk) else {
-            return Ok(());
-        };
-        for (about, &acknowledged) in &deletions.acknowledged {
-            let (name, floor) = (about.name(), about.floor(state));
-            let is_held = match about {
-                Deleted::Post(_) => {
-                    let slot = state.slot(PostId::new(&name).expect("it is an id"));
-                    self.holder(slot).is_none_or(|shard| shard == self.shard_of(machine))
-                }
-                Deleted::User(_) => true,
-            };
-            if is_held && floor < acknowledged {
-                return Err(format!(
-                    "{name} has the floor {floor}, acknowledged was {acknowledged}"
-                ));
-            }
+    /// Checks what holds on every node at every moment.
+    pub(super) fn check_deletions(&mut self, machine: usize, state: &State) {
+        if self.deletions.is_none() {
+            return;
         }
-        Ok(())
-    }
-}
-
-impl Deleted {
-    fn name(self) -> String {
-        match self {
-            Self::Post(number) => DELETED_POSTS[number].to_owned(),
-            Self::User(number) => user_name(number),
+        let versions: Versions = all_likes().map(|like| (like, state.length(like))).collect();
+        let node = self.machines[machine].node.as_mut().expect("the node runs");
+        let before = std::mem::replace(&mut node.versions, versions.clone());
+        if let Some((like, version)) = before.iter().find(|&(like, it)| versions[like] < *it) {
+            self.fail("versions only grow", format!("n{machine}: {like:?} was at {version}"));
         }
-    }
-
-    fn floor(self, state: &State) -> CausalLength {
-        let name = self.name();
-        match self {
-            Self::Post(_) => {
-                state.floors_of(Like::new(&name, "like", "anyone").expect("these are ids")).length()
-            }
-            Self::User(_) => state.user_floor(UserId::new(&name).expect("it is an id")),
+        if !self.options.has_update() {
+            self.check_deleted_are_empty(machine, state);
         }
-    }
-}
-
-fn user_name(number: usize) -> String {
-    format!("fan-{number}")
-}
-
-/// Checks that nothing under a floor is visible, and that counts fit the entries.
-pub(super) fn check(state: &State) -> Result<(), Violation> {
-    if !state.has_floors() {
-        return Ok(());
-    }
-    for name in DELETED_POSTS {
-        let id = PostId::new(name).expect("it is an id");
-        let entries = state.entries(state.slot(id));
-        for kind_name in KINDS {
-            let kind = Kind::new(kind_name).expect("it is a kind");
-            let of_kind = entries
-                .iter()
-                .filter(|(post, of, user, _)| post == name && of == kind_name && !user.is_empty());
-            let mut liked = 0;
-            for (.., user, value) in of_kind {
-                let floor = state
-                    .floors_of(Like::new(name, kind_name, user).expect("these are ids"))
-                    .length();
-                if value.length() <= floor {
-                    let length = value.length();
-                    return Err(format!("{name}: {user} is at {length}, under the floor {floor}"));
-                }
-                liked += u64::from(value.liked());
-            }
-            if state.count(id, kind) != liked {
-                return Err(format!("{name}: {liked} likes, counted {}", state.count(id, kind)));
+        for Like { post, kind, .. } in covered_by(Floor::User(user(USERS[0]))) {
+            let liked = covered_by(Floor::Kind(post, kind)).filter(|like| versions[like].liked());
+            let users: Vec<&str> = liked.map(|like| like.user.as_str()).collect();
+            let listed = state.likers(post, kind, None, USERS.len());
+            if listed != users || state.count(post, kind) != users.len() as u64 {
+                let detail =
+                    format!("n{machine}: {post:?} lists {listed:?}, and {users:?} like it");
+                self.fail("counts and lists agree with the likes", detail);
             }
         }
     }
-    Ok(())
+
+    pub(super) fn check_deleted_are_empty(&mut self, machine: usize, state: &State) {
+        for like in covered_by(Floor::User(user(USERS[0]))) {
+            if is_deleted(state, Floor::Post(like.post)) && state.count(like.post, like.kind) > 0 {
+                self.fail("a deleted post has no likes", format!("n{machine}: {:?}", like.post));
+            }
+        }
+        for user in USERS.map(user).into_iter().filter(|&user| state.is_erased(user)) {
+            // The last condition is behind `on_disk`.
+            if KINDS.map(kind).iter().any(|&kind| state.liked_posts_count(user, kind) > 0)
+                || state.clean_snapshot_of(user) == u64::MAX
+            {
+                self.fail("an erased user has no likes and no id", format!("n{machine}: {user:?}"));
+            }
+        }
+    }
+
+    /// Checks what holds when all nodes agree.
+    pub(super) fn check_deletions_stand(&mut self, machine: usize, state: &State) {
+        let (Some(told), false) = (&self.deletions, self.model.has_lost_disk) else { return };
+        let holds =
+            |post| self.holder(state.slot(post)).is_none_or(|it| it == self.shard_of(machine));
+        let mut broken = Vec::new();
+        for &floor in told.deleted.iter().filter(|it| it.post().is_none_or(holds)) {
+            if is_for_good(floor) && !is_deleted(state, floor) {
+                broken.push(("only a reopening ends a deletion", format!("{floor:?}")));
+            }
+        }
+        let of_deleted = told.deleted.iter().filter_map(|it| told.before_reopening.get(it));
+        for (&like, &version) in of_deleted.chain([&told.removed]).flatten() {
+            if holds(like.post) && state.length(like) <= version {
+                broken.push(("removed likes stay removed", format!("{like:?} at {version}")));
+            }
+        }
+        for (&like, &version) in &told.durable {
+            if holds(like.post) && state.length(like) < version {
+                broken.push(("no acknowledged write is lost", format!("{like:?} at {version}")));
+            }
+        }
+        if let Some((promise, detail)) = broken.into_iter().next() {
+            self.check(promise, machine, Err(detail));
+        }
+    }
 }
 
-/// Whether a machine of the run is of an older release.
-pub(super) fn has_older(options: &crate::options::Options) -> bool {
-    (0..options.machines).any(|machine| options.format(machine) == Format::V1)
+fn user(name: &'static str) -> UserId<'static> {
+    UserId::new(name).expect("it is an id")
+}
+
+fn kind(name: &'static str) -> Kind<'static> {
+    Kind::new(name).expect("it is a kind")
+}
+
+fn all_likes() -> impl Iterator<Item = Like<'static>> {
+    let posts = DELETED_POSTS.map(|post| PostId::new(post).expect("it is an id"));
+    let kinds = posts.into_iter().flat_map(|post| KINDS.map(|name| (post, kind(name))));
+    kinds.flat_map(|(post, kind)| USERS.map(|name| Like { post, kind, user: user(name) }))
+}
+
+/// The post and the user of a like.
+const fn owners(like: Like<'static>) -> [Floor<'static>; 2] {
+    [Floor::Post(like.post), Floor::User(like.user)]
+}
+
+fn covered_by(floor: Floor<'static>) -> impl Iterator<Item = Like<'static>> {
+    all_likes()
+        .filter(move |&it| owners(it).contains(&floor) || floor == Floor::Kind(it.post, it.kind))
+}
+
+fn is_for_good(owner: Floor<'_>) -> bool {
+    FOR_GOOD.iter().any(|&name| {
+        owner == Floor::User(user(name)) || owner.post().is_some_and(|post| post.as_str() == name)
+    })
+}
+
+/// Whether a node refuses new likes of a post or a user.
+fn is_deleted(state: &State, owner: Floor<'_>) -> bool {
+    let other = Like::new("another post", "like", "another user").expect("these are ids");
+    let like = match owner {
+        Floor::User(user) => Like { user, ..other },
+        _ => Like { post: owner.post().unwrap_or(other.post), ..other },
+    };
+    state.floors_of(like).deleted().is_some()
+}
+
+fn raise(versions: &mut Versions, like: Like<'static>, version: CausalLength) {
+    let known = versions.entry(like).or_default();
+    *known = version.max(*known);
 }

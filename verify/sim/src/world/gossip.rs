@@ -131,6 +131,9 @@ impl World {
                     EventKind::Renewed => self.renewed(machine, event.member.identity.incarnation),
                     _ => {}
                 }
+                if event.kind != EventKind::Renewed {
+                    self.tell_members(machine);
+                }
                 self.check_member_event(machine, &event);
             }
             Output::DuplicateId { .. } => {

@@ -197,7 +197,7 @@ impl World {
         let view = node.membership.view();
         let direction = Self::direction(end.side);
         let other = self.connections[&end.connection].ends[1 - end.side].machine;
-        let format = self.options.format(machine).min(self.options.format(other));
+        let format = self.machines[machine].format.min(self.machines[other].format);
         self.enqueue(machine, Input::LinkOpened { link, peer, direction, format });
         self.send_frame(end, Frame::Notice(view));
         self.drive_membership(machine);

@@ -38,7 +38,12 @@ impl World {
     pub(super) fn add_machine(&mut self, durability: Option<Durability>) -> usize {
         let number = self.machines.len();
         let rate = 1.0 + self.options.drift * (self.rng.range(0..2_001) as f64 / 1_000.0 - 1.0);
-        self.machines.push(Machine::new(address(number), durability, rate));
+        self.machines.push(Machine::new(
+            address(number),
+            durability,
+            rate,
+            self.options.format(number),
+        ));
         self.model.add_machine();
         number
     }
@@ -126,6 +131,8 @@ impl World {
         let bounds = self.options.bounds;
         let quorum_config = self.quorum_config(machine, incarnation, found.identities.as_deref());
         let replica = Replica::with_bounds(node, found.state.clone(), bounds);
+        let was_older = self.options.format(machine) < Format::V3;
+        let replica = if was_older { replica.after_older_release() } else { replica };
         let replica = match quorum_config {
             Some(config) => replica.with_voters(node, config),
             None if let Some(list) = self.shards.clone() => {
@@ -154,6 +161,7 @@ impl World {
             requests: Default::default(),
             quorum_calls: Default::default(),
             deletions: Default::default(),
+            versions: Default::default(),
             shards: Default::default(),
             may_be_ready: is_alone,
             memory: Default::default(),
@@ -167,6 +175,7 @@ impl World {
         self.record(machine, "start", id, || format!("node {id:016x} at {address}"));
         if is_alone {
             self.enqueue(machine, Input::Alone);
+            self.tell_members(machine);
         }
         self.drive_membership(machine);
         self.schedule_turn(machine);

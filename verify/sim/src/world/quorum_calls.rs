@@ -8,6 +8,7 @@ use likewise_replica::input::Input;
 use likewise_replica::quorum::request::{Agreed, Consistency, Level};
 use likewise_replica::write::{Refusal, RequestId, Writes, Written};
 use likewise_state::floor::FloorChange;
+use likewise_state::length::CausalLength;
 
 use super::{Event, World};
 use crate::clock::wall_clock;
@@ -188,7 +189,7 @@ impl World {
         let request = node.next_request();
         node.quorum_calls.insert(request.0, attempt);
         let (level, post) = (clients.sessions[it.session].level, clients.sessions[it.session].post);
-        let now = wall_clock(machine, self.now);
+        let now = wall_clock(self.options.seed, machine, self.now);
         let majority = Consistency::Majority(level, timeout);
         let consistency = if it.is_local { Consistency::Local } else { majority };
         let input = match it.write {
@@ -255,6 +256,12 @@ impl World {
                 return self.local_write_answered(machine, attempt, length.value());
             }
             Call::Raise { to, .. } if length.value() == to => Reply::Done,
+            // A clear has made the target void, and the answer has the present version.
+            Call::Raise { to, .. }
+                if !it.is_clear && length > CausalLength::FROZEN && length.value() > to =>
+            {
+                Reply::Done
+            }
             Call::Set { liked, .. } if length.liked() == liked => Reply::Version(length.value()),
             call => {
                 let detail = format!("n{machine}: {call}: version {length}");

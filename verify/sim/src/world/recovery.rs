@@ -38,7 +38,7 @@ const TIMERS_MAX: usize = 10;
 /// The most timers a member. Most belong to suspicions that it has refuted.
 const TIMERS_OF_ONE_MAX: usize = 10;
 
-/// The most entries of posts that are deleted in some runs: 12 users and a few floors for each of two kinds.
+/// The most entries of posts that are deleted in some runs: 6 users and their floors for each of two kinds.
 const DELETED_ENTRIES_MAX: usize = 3 * 30 + returning::USERS_MAX * (RETURNING_POSTS.len() + 1);
 
 impl World {
@@ -154,7 +154,7 @@ impl World {
             shards.insert(shard);
             roots.insert((shard, self.model.digest(Format::V1, &node.state)));
             // Machines of an older release learn no times.
-            if self.options.format(machine) == Format::V2 {
+            if self.options.format(machine) >= Format::V2 {
                 timed_roots.insert((shard, self.model.digest(Format::V2, &node.state)));
             }
         }
@@ -162,6 +162,7 @@ impl World {
         if different > shards.len() {
             return Err(format!("there are {different} states in {} shards", shards.len()));
         }
+        self.running().try_for_each(|machine| self.check_updated(machine))?;
         self.check_voters()
     }
 
@@ -189,8 +190,10 @@ impl World {
             self.check_idle_queues(machine);
             let checked = self.model.check_state(machine, &state);
             self.check("the state of a node is valid", machine, checked);
-            let floors = self.check_floors(machine, &state);
-            self.check("no acknowledged deletion is lost", machine, floors);
+            self.check_deletions_stand(machine, &state);
+            if self.must_finish_update(machine) {
+                self.check_deleted_are_empty(machine, &state);
+            }
             let returned = self.check_returned(machine, &state);
             self.check("no like after a deletion is lost", machine, returned);
             let lost = self.model.check_promises(machine, |post| self.holds(machine, post));
@@ -233,7 +236,8 @@ impl World {
         let everything = entries * (2 * self.options.padding + ENTRY_BYTES_MAX);
         let batch_bytes = bounds.batch_bytes.max(bounds.batch_bytes_from_peers + everything);
         let known = node.membership.members().count();
-        let (requests, asked) = (bounds.batch_requests, node.quorum_calls.len());
+        let (requests, asked) =
+            (bounds.batch_requests, node.quorum_calls.len() + node.deletions.len());
         let [forwarded, served] = backlog.forwarded;
         let checks = [
             ("quorum requests", backlog.operations, asked),
@@ -259,7 +263,7 @@ impl World {
         let Some(node) = &self.machines[machine].node else { return };
         let backlog = node.replica.backlog();
         let waits = (
-            node.quorum_calls.len(),
+            node.quorum_calls.len() + node.deletions.len(),
             backlog.operations,
             backlog.paused_writes,
             backlog.voter_replies,

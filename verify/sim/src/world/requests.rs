@@ -58,7 +58,11 @@ impl World {
             self.model.request_next(write.key);
         }
         let (trace, span) = ([client as u8; 16], [asked.operation as u8; 8]);
-        let writes = operation.to_writes(&self.model).made_at(wall_clock(machine, self.now));
+        let writes = operation.to_writes(&self.model).made_at(wall_clock(
+            self.options.seed,
+            machine,
+            self.now,
+        ));
         let writes = writes.traced(TraceContext { trace, span, flags: 1 });
         let node = self.machines[machine].node.as_mut().expect("the node accepts requests");
         let request = node.next_request();
@@ -114,9 +118,9 @@ impl World {
             let written = result.and_then(|outcomes| Ok(outcomes[0]?));
             return self.quorum_write_answered(machine, attempt, written);
         }
-        if let Some(about) = node.deletions.remove(&request.0) {
-            let (Some(about), Ok(outcomes)) = (about, result) else { return };
-            return self.deletion_answered(machine, about, &outcomes);
+        if let Some(asked) = node.deletions.remove(&request.0) {
+            let Ok(&[Ok(written)]) = result.as_deref() else { return };
+            return self.deletion_answered(machine, asked, written);
         }
         let Some(RequestRef { client, operation }) = node.requests.remove(&request.0) else {
             return self.fail("each request is answered once", format!("n{machine}: {request:?}"));

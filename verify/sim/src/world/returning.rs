@@ -45,11 +45,14 @@ enum Step {
 }
 
 impl Returning {
-    /// Half of the runs with shards have some, if no disk can lose anything by itself.
+    /// Half of the runs with shards or deletions have some, if no disk can lose anything by itself.
     pub(super) fn of(options: &Options) -> Option<Self> {
         let mut rng = Rng::new(options.seed, "returning users");
         let is_durable = options.durability.iter().all(|it| *it == Some(Durability::Always));
-        let has_some = options.shards > 1 && is_durable && rng.chance(0.5);
+        let has_some = (options.shards > 1 || options.has_deletions())
+            && !options.has_update()
+            && is_durable
+            && rng.chance(0.5);
         has_some.then(|| Self {
             rng,
             user: 0,
@@ -112,10 +115,10 @@ impl World {
             None => returning.rng.below(self.machines.len()),
         };
         let epoch = self.machines[machine].epoch;
-        if !self.machines[machine].is_open() {
+        if !self.machines[machine].is_ready() {
             return;
         }
-        let time = wall_clock(machine, self.now);
+        let time = wall_clock(self.options.seed, machine, self.now);
         let step = returning.next_step();
         let name = user_name(returning.user);
         let user = UserId::new(&name).expect("it is an id");
@@ -185,7 +188,8 @@ impl World {
         for (&(user, post), &is_liked) in &it.liked {
             let name = user_name(user);
             let like = like(post, UserId::new(&name).expect("it is an id"));
-            let is_held = self.holder(state.slot(like.post)) == Some(self.shard_of(machine));
+            let is_held =
+                self.holder(state.slot(like.post)).is_none_or(|it| it == self.shard_of(machine));
             if is_held && Some(user) != unclear && state.length(like).liked() != is_liked {
                 let length = state.length(like);
                 let floor = state.user_floor(like.user);

@@ -6,12 +6,13 @@ use likewise_replica::input::Input;
 use likewise_replica::member::LinkId;
 use likewise_replica::message::Message;
 use likewise_replica::output::Output;
+use likewise_replica::peers::OUTDATED;
 use likewise_replica::peers::PeerStatus;
 use likewise_replica::query;
 use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 
-use super::{Event, World, deletions};
+use super::{Event, World};
 use crate::machine::{Leaving, Node};
 use crate::model::Lengths;
 use crate::storage::{JournalEvent, Work};
@@ -133,7 +134,10 @@ impl World {
             }
             Output::Close { link, reason } => {
                 let Some(&end) = node.links.get(&link) else { return };
-                self.check_close_reason(machine, &reason);
+                // A partition can hide an older node until the others have finished the update.
+                if reason != OUTDATED || !self.options.has_update() {
+                    self.check_close_reason(machine, &reason);
+                }
                 self.close_end(end, &reason);
             }
             Output::Applied { peer, contexts, .. } => {
@@ -248,7 +252,10 @@ impl World {
             self.machines[machine].node.as_mut().expect("the node runs").mark = mark;
             let checked = self.model.check_state(machine, &state);
             self.check("the state of a node is valid", machine, checked);
-            self.check("nothing under a floor is visible", machine, deletions::check(&state));
+            self.check_deletions(machine, &state);
+            if self.machines[machine].format == Format::V2 && state.oldest_format() > Format::V2 {
+                self.fail("an older node gets only what it understands", format!("n{machine}"));
+            }
         }
         self.check_shard(machine);
         self.check_bounds(machine);

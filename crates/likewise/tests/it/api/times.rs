@@ -77,7 +77,7 @@ fn an_order_or_a_cursor_that_does_not_fit_is_refused() {
     }
 }
 
-/// An export of the first release has no times. Its likes were not given during the import.
+/// An export of release 0.1.0 has no times. Its likes were not given during the import.
 #[test]
 fn an_import_keeps_the_times_of_an_export_and_invents_none() {
     let (from, to) = (Served::start(), Served::start());
