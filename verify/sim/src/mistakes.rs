@@ -69,7 +69,7 @@ pub const MISTAKES: &[Mistake] = &[
     Mistake { name: "seen is ignored", seed: 1, found_by: &["the state of a node", "an answer"] },
     Mistake {
         name: "the later write wins",
-        seed: 1,
+        seed: 2,
         found_by: &["the state of a node", "nothing panics"],
     },
     Mistake { name: "the later of two times wins", seed: 2, found_by: &["the state of a node"] },
@@ -85,7 +85,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a second transfer has no start flag",
-        seed: 19,
+        seed: 9,
         found_by: &["the state of a node", "no node rejects", "all nodes converge"],
     },
     Mistake {
@@ -118,13 +118,13 @@ pub const MISTAKES: &[Mistake] = &[
     // Deletions of posts and users. The first mistake is the rule of release 0.2.0.
     Mistake {
         name: "a deletion is a floor at the clock",
-        seed: 9,
+        seed: 89,
         found_by: &[DELETED, ERASED, STAYS, REMOVED],
     },
-    Mistake { name: "an entry does not prove its lives", seed: 9, found_by: &[DELETED, ERASED] },
+    Mistake { name: "an entry does not prove its lives", seed: 39, found_by: &[DELETED, ERASED] },
     Mistake {
         name: "the floor of a like is the highest floor",
-        seed: 9,
+        seed: 29,
         found_by: &[DELETED, ERASED, REMOVED],
     },
     Mistake {
@@ -134,17 +134,17 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "an entry under a floor is merged",
-        seed: 4,
+        seed: 9,
         found_by: &[DELETED, ERASED, AGREE, REMOVED, "nothing panics"],
     },
     Mistake {
         name: "a floor is forgotten by a snapshot",
-        seed: 59,
+        seed: 39,
         found_by: &[STAYS, REMOVED, "all nodes converge"],
     },
     Mistake {
         name: "a deletion that has not heard of another one does nothing",
-        seed: 134,
+        seed: 49,
         found_by: &[STAYS, "all nodes converge", DELETED, ERASED, AGREE, REMOVED],
     },
     Mistake {
@@ -161,7 +161,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "the floor of a user leaves earlier likes",
-        seed: 174,
+        seed: 39,
         found_by: &[DELETED, ERASED, AGREE, REMOVED],
     },
     Mistake {
@@ -177,7 +177,7 @@ pub const MISTAKES: &[Mistake] = &[
     // Voters and coordinators.
     Mistake { name: "a read returns the merged state", seed: 32, found_by: &[POST] },
     Mistake { name: "requests about one user read only one like", seed: 1, found_by: &[POST] },
-    Mistake { name: "a majority of reachable voters is enough", seed: 2, found_by: &[POST, LIKE] },
+    Mistake { name: "a majority of reachable voters is enough", seed: 4, found_by: &[POST, LIKE] },
     Mistake {
         name: "a wiped voter is active at once",
         seed: 23,
@@ -217,7 +217,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "the floor of a user stays in one shard",
-        seed: 124,
+        seed: 8,
         found_by: &["no like after a deletion is lost", STAYS, REMOVED],
     },
     Mistake {
