@@ -172,46 +172,14 @@ impl Reply {
 }
 
 #[cfg(test)]
+mod golden;
+
+#[cfg(test)]
 mod tests {
-    use likewise_state::id::{Kind, Like, PostId};
+    use likewise_state::id::Like;
     use likewise_state::length::{Action, CausalLength};
-    use likewise_state::value::{Time, Value};
 
     use super::*;
-    use crate::query::posts::Count;
-    use crate::write::{Refusal, Written};
-
-    /// Nodes of different releases ask each other, so these bytes never change.
-    #[test]
-    fn questions_and_replies_keep_their_encoding() {
-        let count = Count { post: PostId::new("p").unwrap(), kind: Kind::LIKE };
-        assert_eq!(*Question::read(&count).bytes, *b"\0\x01\x01p\x04like");
-        let like = Like::new("p", "like", "u").unwrap();
-        let writes = Writes::one(like, Action::Like, Some(CausalLength::LIKED_ONCE));
-        let write = Question::write(&writes.clone().made_at(Time::new(258)));
-        assert_eq!(*write.bytes, *b"\x01\x02\x01\0\0\0\x02\x01p\0\x01u\x0a");
-        assert_eq!(
-            Received::decode(&write.bytes),
-            Ok(Received::Write(writes.made_at(Time::new(258))))
-        );
-        let value = Value::new(CausalLength::LIKED_ONCE, Time::new(3));
-        let written = Written { value, changed: true, is_new: false, likes: 5 };
-        for (reply, bytes) in [
-            (Reply::Read(vec![7]), &[0, 7][..]),
-            (
-                Reply::Written(vec![Ok(written), Err(Refusal::PostDeleted)]),
-                &[1, 2, 0, 1, 1, 3, 1, 0, 5, 1, 1],
-            ),
-            (Reply::Written(vec![Err(Refusal::MemoryFull)]), &[1, 1, 1, 10]),
-            (Reply::NotReady, &[2]),
-            (Reply::Overloaded, &[3]),
-            (Reply::Unavailable, &[4]),
-            (Reply::Unanswerable, &[5]),
-        ] {
-            assert_eq!(reply.encode(), bytes);
-            assert_eq!(Reply::decode(bytes), Some(reply));
-        }
-    }
 
     #[test]
     fn only_writes_that_may_be_done_twice_are_repeatable() {

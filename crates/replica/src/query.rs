@@ -36,8 +36,9 @@ macro_rules! table {
             }
         })+
 
-        /// The tag and the type of each query.
-        pub const TABLE: &[(u8, &str)] = &[$(($tag, stringify!($query))),+];
+        /// For tests: the tag and the type of each query, and whether bytes are an answer to it.
+        pub const TABLE: &[(u8, &str, fn(&[u8]) -> bool)] =
+            &[$(($tag, stringify!($query), |bytes| decode_answer::<$query>(bytes).is_ok())),+];
 
         /// Answers an encoded query, unless it is invalid. `None` if that takes long, and `may_take_long` is false.
         #[deny(unreachable_patterns, reason = "two queries have the same tag")]

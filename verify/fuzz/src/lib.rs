@@ -10,6 +10,7 @@
 
 pub mod state;
 pub mod replica;
+pub mod shards;
 pub mod quorum;
 pub mod gossip;
 pub mod stream;
@@ -68,6 +69,7 @@ pub const TARGETS: &[Target] = &[
     state::SHORT_ID,
     replica::REPLICA_MESSAGE,
     replica::REPLICA_LINK,
+    shards::SHARD_PAYLOAD,
     quorum::VOTER_STATE,
     gossip::GOSSIP_PACKET,
     gossip::GOSSIP_BODY,

@@ -150,6 +150,6 @@ fn join(one: Outcome, other: Outcome) -> Outcome {
         value: one.value.max(other.value),
         changed: one.changed || other.changed,
         is_new: one.is_new || other.is_new,
-        likes: one.likes + other.likes,
+        likes: one.likes.saturating_add(other.likes),
     })
 }

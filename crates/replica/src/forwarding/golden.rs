@@ -1,0 +1,183 @@
+//! Nodes of different releases ask each other, so the bytes between shards never change. `payloads.txt` has a line for
+//! each payload; lines are only added. Release 0.2.0 wrote those above the empty line.
+
+use likewise_state::combined::Combination;
+use likewise_state::digest::Digest;
+use likewise_state::floor::{Floor, FloorChange};
+use likewise_state::id::Like;
+use likewise_state::length::{Action, CausalLength};
+use likewise_state::state::Totals;
+use likewise_state::value::{Time, Value};
+
+use super::{Question, Received, Reply};
+use crate::condition::{Condition, Replaces};
+use crate::query::by_time::{Page, Ranks};
+use crate::query::entries::Wanted;
+use crate::query::streams::Position;
+use crate::query::{
+    TABLE, Tagged, all, by_time, entries, feed, posts, scans, streams, until, users,
+};
+use crate::trace::TraceContext;
+use crate::write::{Refusal, Writes, Written};
+
+const GOLDEN: &str = include_str!("../../tests/it/golden/payloads.txt");
+
+fn like() -> Like<'static> {
+    Like::new("post", "heart", "ann").unwrap()
+}
+
+fn length(length: u64) -> CausalLength {
+    CausalLength::new(length).unwrap()
+}
+
+fn time() -> Time {
+    Time::new(1_772_352_900).unwrap()
+}
+
+fn value() -> Value {
+    Value::new(length(301), Some(time()))
+}
+
+fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+fn check(line: &str) {
+    assert!(
+        GOLDEN.lines().any(|golden| golden == line),
+        "changed, or new and to be added:\n{line}"
+    );
+}
+
+fn query<Q: Tagged>(query: Q, answer: Q::Answer) {
+    let reply = Reply::Read(postcard::to_allocvec(&answer).unwrap()).encode();
+    check(&format!("query-{} {} {}", Q::TAG, hex(&Question::read(&query).bytes), hex(&reply)));
+}
+
+fn write(name: &str, push: impl FnOnce(&mut Writes)) {
+    let mut writes = Writes::default();
+    push(&mut writes);
+    let bytes = Question::write(&writes).bytes;
+    check(&format!("write-{name} {}", hex(&bytes)));
+    assert_eq!(Received::decode(&bytes), Ok(Received::Write(writes)));
+}
+
+fn reply(name: &str, reply: Reply) {
+    check(&format!("reply-{name} {}", hex(&reply.encode())));
+    assert_eq!(Reply::decode(&reply.encode()), Some(reply));
+}
+
+#[test]
+fn every_query_has_golden_bytes() {
+    for (tag, name, _) in TABLE {
+        assert!(GOLDEN.contains(&format!("query-{tag} ")), "add {name} to the tests of this file");
+    }
+}
+
+#[test]
+fn queries_about_one_post_keep_their_bytes() {
+    let Like { post, kind, user } = like();
+    let at = Some(time());
+    query(posts::Count { post, kind }, 300);
+    query(posts::Summary { post, kind }, (300, Digest::from_bytes(*b"0123456789abcdef")));
+    query(posts::ValueOf(like()), value());
+    query(posts::IsLiked(like()), true);
+    query(posts::Reactions(post), vec![("heart".into(), 300)]);
+    query(posts::KindsBefore(like()), Some(3));
+    query(posts::Likers { post, kind, after: Some("al"), limit: 2 }, vec!["bob".into()]);
+    let after = Some((at, "al"));
+    query(posts::NewestLikers { post, kind, after, limit: 2 }, vec![("bob".into(), at)]);
+    let history = posts::History { post, kind, since: time(), step: 60, steps: 2 };
+    query(history, vec![0, 300]);
+    query(until::Until { query: history, now: 1_772_353_000 }, vec![0, 300]);
+    query(by_time::CountBetween { post, kind, times: None..=at }, 300);
+    query(by_time::RankOf(like()), Some(([1, 300], at)));
+    for page in [
+        Page::First(None..=at, Ranks::Between(1, -2)),
+        Page::First(None..=at, Ranks::Limit { offset: 1, count: 2 }),
+        Page::After { user: ("al", at), last: ("cid", None) },
+    ] {
+        let answer = (vec![("bob".into(), at)], Some(("cid".into(), None)));
+        query(by_time::LikersByTime { post, kind, is_reversed: true, page }, answer);
+    }
+    query(users::ValuesOfUsers { post, kind, users: vec![user] }, vec![value()]);
+    let random = users::RandomLikers { post, kind, many: 2, is_distinct: true, seed: 7 };
+    query(random, vec!["bob".into()]);
+}
+
+#[test]
+fn queries_about_many_posts_keep_their_bytes() {
+    let Like { post, kind, user } = like();
+    let at = Some(time());
+    let among = Some((2, vec!["bob".into()]));
+    let items = vec![feed::FeedItem { likes: 300, length: Some(length(3)), among }];
+    let among = Some(vec![user]);
+    query(feed::Feed { posts: vec![post], kind, user: Some(user), among, names_max: 2 }, items);
+    query(users::AreLiked { posts: vec![post], kind, users: vec![user], is_all: true }, vec![true]);
+    query(all::LikesOfUser { user, kind }, (300, true));
+    query(all::LikedPosts { user, kind, after: Some((at, "p")), limit: 2 }, vec![("q".into(), at)]);
+    let top = all::Top { kind, since: at, prefix: "p", limit: 2 };
+    query(top, vec![("post".into(), 300)]);
+    query(until::Until { query: top, now: 1_772_353_000 }, vec![("post".into(), 300)]);
+    for combination in [Combination::Intersection, Combination::Union, Combination::Difference] {
+        let scan = scans::ScanLikers { posts: vec![post], kind, combination, cursor: 0, limit: 3 };
+        query(scan, Some((vec!["bob".into()], 300)));
+    }
+    query(scans::ScanPosts { cursor: 0, limit: 2 }, Some((vec!["post".into()], 300)));
+    query(scans::LikedPostsTotal, 300);
+    query(entries::CountAll, Totals { posts: 1, likes: 300, users: 2 });
+    let position = postcard::from_bytes(&[4, 5, 1, 6]).unwrap();
+    assert_eq!(format!("{position:?}"), "Position { slot: 4, post: 5, after: Some(6) }");
+    for wanted in [Wanted::Everything, Wanted::Floors, Wanted::Exported] {
+        let page = entries::EntriesPage { delta: vec![2], next: Some(position), instance: 8 };
+        query(entries::Entries { wanted, position, instance: 7 }, page);
+    }
+    let counts = [(("post".into(), "heart".into()), (300, Some(length(3))))].into();
+    for after in [Position::Now, Position::Log { log: 7, offset: 300 }, Position::Counts(counts)] {
+        let round =
+            streams::Round { text: ":\n".into(), position: after.clone(), is_leaving: true };
+        let posts = vec![post];
+        let next =
+            streams::NextRound { posts, kind: Some(kind), user: Some(user), is_first: true, after };
+        query(next, Some(round));
+    }
+}
+
+#[test]
+fn writes_keep_their_bytes() {
+    let Like { post, kind, user } = like();
+    write("like", |it| it.push(like(), Action::Like, Some(length(2)), Some(time())));
+    write("unlike", |it| it.push(like(), Action::Unlike, None, None));
+    let context = TraceContext { trace: [1; 16], span: [2; 8], flags: 3 };
+    let traced = Writes::one(like(), Action::Like, None).made_at(Some(time())).traced(context);
+    write("traced", |it| *it = traced);
+    for replaces in [Replaces::Any, Replaces::Nothing, Replaces::Earlier, Replaces::Later] {
+        let condition = Condition { adds: replaces != Replaces::Any, replaces };
+        write(&format!("if-{replaces:?}"), |it| it.push_if(condition, like(), time()));
+    }
+    write("entry", |it| it.push_entry(like(), value()));
+    write("post-entry", |it| it.push_entry(Floor::Post(post), length(1_000).into()));
+    write("user-entry", |it| it.push_entry(Floor::User(user), length(1_000).into()));
+    write("kind-Clear", |it| it.push_floor(Floor::Kind(post, kind), FloorChange::Clear, 1_000));
+    for change in [FloorChange::Clear, FloorChange::Close, FloorChange::Open] {
+        write(&format!("post-{change:?}"), |it| it.push_floor(Floor::Post(post), change, 1_000));
+        write(&format!("user-{change:?}"), |it| it.push_floor(Floor::User(user), change, 1_000));
+    }
+}
+
+#[test]
+fn replies_keep_their_bytes() {
+    let written = Written { value: value(), changed: true, is_new: false, likes: 5 };
+    reply("Written", Reply::Written(vec![Ok(written)]));
+    for failure in [Reply::NotReady, Reply::Overloaded, Reply::Unavailable, Reply::Unanswerable] {
+        reply(&format!("{failure:?}"), failure);
+    }
+    // Every refusal, found by its number. Only those with fields read the other two bytes.
+    let refusals = (0..).map_while(|number| postcard::from_bytes::<Refusal>(&[number, 9, 7]).ok());
+    let mut count = 0;
+    for refusal in refusals {
+        reply(&format!("refused-{refusal:?}").replace(' ', ""), Reply::Written(vec![Err(refusal)]));
+        count += 1;
+    }
+    assert_eq!(count, GOLDEN.matches("reply-refused-").count());
+}
