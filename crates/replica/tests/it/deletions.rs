@@ -183,3 +183,30 @@ fn a_write_by_majority_follows_deletions_and_reopenings_that_its_node_has_missed
         assert_eq!(cluster.nodes[1].likes(), 1);
     }
 }
+
+/// The clock of the coordinator is behind the version of a like that only the voters have.
+#[test]
+fn a_clear_by_majority_covers_likes_that_its_coordinator_has_not_received() {
+    let mut cluster = Cluster::voting(4, 3);
+    let ann = like("ann");
+    for voter in &cluster.nodes[..3] {
+        let _ = voter.state.raise(ann, |_| CausalLength::new(901));
+    }
+    let mut writes = Writes::default();
+    writes.push_floor(Floor::Post(ann.post), FloorChange::Clear, 100);
+    assert_eq!(cluster.agree(3, by_majority(Level::Quorum, writes)), Ok(904));
+    let cleared = cluster.nodes[..3].iter().filter(|voter| voter.likes() == 0);
+    assert!(cleared.count() >= 2, "the client was answered before a majority had the floor");
+}
+
+#[test]
+fn a_floor_without_a_time_gets_that_of_its_request() {
+    let clear = |time| {
+        let mut writes = Writes::one(like("ann"), Like, None);
+        writes.push_floor(Floor::Post(like("ann").post), FloorChange::Clear, time);
+        writes
+    };
+    let second = likewise_state::value::Time::new(7);
+    assert_eq!(clear(Writes::NOW).made_at_micros(7_000_123), clear(7_000_123).made_at(second));
+    assert_eq!(clear(5).made_at_micros(7_000_123), clear(5).made_at(second));
+}

@@ -419,3 +419,17 @@ fn a_like_right_after_a_user_was_cleared_is_kept() {
     it.cluster.run_for(Duration::from_secs(10));
     assert_eq!((it.count(0, &posts[0]), it.count(0, &posts[1])), (Ok(1), Ok(0)));
 }
+
+#[test]
+fn a_client_merges_its_own_part_and_a_missing_shard_fails_only_the_other() {
+    let mut it = Sharded::starting();
+    let mut writes = Writes::default();
+    for post in [1, 0].map(|shard| it.post_of(shard)) {
+        writes.push(Like::new(&post, "like", "ann").unwrap(), Action::Like, None, None);
+    }
+    let merged = it.cluster.nodes[0].replica.shared_batch().unwrap().merge(&writes).unwrap();
+    assert_eq!(it.cluster.nodes[0].likes(), 1);
+    let request = it.cluster.request(0, |request| Input::Merged { request, merged });
+    let Answer::Write(Ok(done)) = it.cluster.answer(0, request) else { panic!("both have failed") };
+    assert!(matches!(done.outcomes[..], [Err(Refusal::ShardUnreachable), Ok(_)]), "{done:?}");
+}

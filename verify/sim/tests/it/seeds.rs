@@ -25,6 +25,7 @@ const FOUND: &[(u64, &str)] = &[
     (326_438, "one round that missed a slot counted as proof that a peer has no missing entries"),
     (625_954, "a node left its data to a peer whose disk had failed"),
     (703_483, "readers had to be answered while streams still retransmitted lost bytes"),
+    (91_306_889, "each round of repair queued the entries again that waited for a slow link"),
 ];
 
 /// The number of other seeds, starting at 1.
