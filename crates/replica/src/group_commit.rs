@@ -212,7 +212,7 @@ impl GroupCommit {
         Some((self.last, std::mem::take(&mut self.delta)))
     }
 
-    /// The journal has confirmed all batches up to this one: these waited for it.
+    /// The journal has confirmed all batches up to this one. Returns the waiters of the batch.
     #[inline]
     pub(crate) fn persisted(&mut self, batch: BatchId) -> Vec<Waiter> {
         let persisted = self.in_flight.take_if(|(id, _)| *id <= batch);

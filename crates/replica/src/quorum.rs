@@ -24,16 +24,7 @@
 //! that the post never had: one voter may report like A without B, another one B without A, while other readers see
 //! only A or only B.
 //!
-//! States that were agreed on have been the whole state of the post at some majority. So:
-//!
-//! 1. Any two of them share a voter, whose state only grows. They are equal, or one came after the other.
-//! 2. A write that is done is in every state that is agreed on later, because its majority shares a voter with that
-//!    of the read.
-//! 3. If write A was done before write B began, no agreed state has B without A: a voter in both majorities had A
-//!    before it could report B.
-//!
-//! The agreed states are therefore a history of the post. Each write takes effect just before the first agreed state
-//! that has it, each read just after the state that it saw: that is linearizability.
+//! Any two majorities share a voter, whose state only grows. So the agreed states are a history of the post.
 //!
 //! # Other requests
 //!

@@ -88,7 +88,7 @@ impl WritePauses {
         now < self.until[slot]
     }
 
-    /// Whether writes to any of these slots are paused. Takes none of the slots while there are no pauses.
+    /// Whether writes to any of these slots are paused. Does not compute the slots while there are no pauses.
     pub(crate) fn covers_any(&self, mut slots: impl Iterator<Item = usize>, now: Duration) -> bool {
         !self.ends.is_empty() && slots.any(|slot| self.covers(slot, now))
     }

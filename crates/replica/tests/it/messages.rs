@@ -5,6 +5,7 @@ use std::path::Path;
 use likewise_replica::limits::{CONTEXTS_MAX, QUORUM_MESSAGE_ITEMS_MAX};
 use likewise_replica::member::{Direction, LinkId, Peer};
 use likewise_replica::message::{GROUP_SLOTS, GROUPS, Message};
+use likewise_replica::query::TABLE;
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::quorum::identities::{VoterIdentities, VoterIdentity};
 use likewise_replica::quorum::message::{RoundId, VoterReply, VoterRequest};
@@ -108,6 +109,19 @@ fn all_messages() -> impl Iterator<Item = Message> {
         .chain(every_quorum_message())
         .chain(between_shards)
         .chain([contexts(2)])
+}
+
+#[test]
+fn the_manual_lists_every_kind_of_message_and_every_query() {
+    let mut kinds: Vec<(u8, String)> =
+        all_messages().map(|it| (it.encode(Format::V2)[0], it.name().to_owned())).collect();
+    kinds.sort();
+    let queries = TABLE.iter().map(|(tag, name, _)| (*tag, name.replace("<'_>", "")));
+    let rows = include_str!("../../../../docs/protocol.md").lines().filter_map(|line| {
+        let (number, rest) = line.strip_prefix("| ")?.split_once(" | `")?;
+        Some((number.parse::<u8>().ok()?, rest.split_once('`')?.0.to_owned()))
+    });
+    assert_eq!(rows.collect::<Vec<_>>(), kinds.into_iter().chain(queries).collect::<Vec<_>>());
 }
 
 #[test]
