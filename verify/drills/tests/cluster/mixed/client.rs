@@ -138,12 +138,14 @@ impl Client {
     }
 
     pub(super) fn try_export(&self) -> Result<Likes, String> {
-        let mut response = self.open("GET", "/v1/export", "")?;
+        let response = self.open("GET", "/v1/export", "")?;
         assert_eq!(response.status(), 200);
-        let lines = response.body_mut().read_to_string().map_err(|error| error.to_string())?;
         let mut likes = Likes::new();
-        for line in lines.lines() {
-            let line: Value = serde_json::from_str(line).unwrap();
+        for line in BufReader::new(response.into_body().into_reader()).lines() {
+            let line = line.map_err(|error| error.to_string())?;
+            let line: Value = serde_json::from_str(&line).unwrap();
+            // Versions in an export start again after a clear, and no like here changes so often.
+            assert!(line["seen"].as_u64().unwrap() < 10_000, "{} exports {line}", self.name);
             if line["liked"] == true {
                 let kind = line["kind"].as_str().unwrap_or("like");
                 likes.insert(

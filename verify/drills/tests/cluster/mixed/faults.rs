@@ -136,9 +136,8 @@ fn write_apart(world: &mut World, before_healing: fn(&mut World)) {
         like.user = world.pick(&contested).user;
         let other = world.like();
         given.extend(write_concurrently(world, &like, other, &before.closed));
-    }
-    for client in &world.nodes.clients {
-        for like in client.export().keys() {
+        // With a single cut link, a like can reach a node before the clear that it follows.
+        for like in world.client().export().keys() {
             assert!(before.has(like) || given.contains(like), "{like:?} is back");
         }
     }
