@@ -24,8 +24,11 @@ from_debian() {
     require_installer apt-get "${missing[@]}"
     # The lock is for `update`, which doesn't wait for another one.
     local apt=(flock /var/lib/apt env DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300)
+    local install=("${apt[@]}" install --yes --no-install-recommends "${missing[@]}")
+    # An earlier stage has usually fetched the lists of packages.
+    if as_root "${install[@]}" >/dev/null 2>&1; then return; fi
     as_root "${apt[@]}" update
-    as_root "${apt[@]}" install --yes --no-install-recommends "${missing[@]}" >/dev/null
+    as_root "${install[@]}" >/dev/null
 }
 
 from_conda() {

@@ -7,9 +7,13 @@ use serde_json::Value;
 use crate::view::View;
 use crate::wait::{TIMEOUT, check};
 
+/// The size of each buffer of a connection. Without optimization, zeroing the default of 128 KiB takes longer than a request.
+const BUFFER_BYTES: usize = 16 << 10;
+
 /// A client with a timeout for each request.
 pub fn agent(timeout: Duration) -> ureq::Agent {
     let config = ureq::Agent::config_builder();
+    let config = config.input_buffer_size(BUFFER_BYTES).output_buffer_size(BUFFER_BYTES);
     config.timeout_global(Some(timeout)).http_status_as_error(false).build().into()
 }
 
