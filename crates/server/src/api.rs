@@ -7,10 +7,6 @@ use likewise_access::Access;
 use likewise_access::reload::Reloaded;
 use likewise_node::cluster::Cluster;
 use likewise_node::node::Node;
-use likewise_replica::query::SHORT_LIST_MAX;
-use likewise_replica::quorum::request::PostKey;
-use likewise_state::id::{Kind, PostId};
-use likewise_state::state::State;
 use percent_encoding::{CONTROLS, utf8_percent_encode};
 use prometheus_client::metrics::gauge::Gauge;
 use rustls::ServerConfig;
@@ -88,20 +84,5 @@ impl Api {
             access,
             limits,
         }))
-    }
-
-    /// Reads the users who like a post. If there are many, it does so on a blocking thread.
-    pub(crate) async fn read_list<T: Send + 'static>(
-        &self,
-        post: PostId<'_>,
-        kind: Kind<'_>,
-        read: impl FnOnce(&State, PostId<'_>, Kind<'_>) -> T + Send + 'static,
-    ) -> T {
-        let state = self.node.state();
-        if state.count(post, kind) <= SHORT_LIST_MAX {
-            return read(state, post, kind);
-        }
-        let key = PostKey::new(post, kind);
-        self.node.scan(move |state| read(state, key.id(), key.kind())).await
     }
 }

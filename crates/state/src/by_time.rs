@@ -9,6 +9,7 @@ use roaring::RoaringBitmap;
 
 use crate::id::{Kind, PostId, UserId};
 use crate::interner::UserIndex;
+use crate::interner::listed::OpenList;
 use crate::likers::Liker;
 use crate::state::State;
 use crate::value::Time;
@@ -22,7 +23,7 @@ pub type Times = RangeInclusive<Option<Time>>;
 
 /// Users who like a post, in order, with the times of their likes. It takes eight bytes per user.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct UsersByTime(Vec<Liker>);
+pub struct UsersByTime(Vec<Liker>, OpenList);
 
 impl UsersByTime {
     /// The number of users.
@@ -58,6 +59,7 @@ impl State {
         kind: Kind<'_>,
         user: UserId<'_>,
     ) -> Option<([u64; 2], Option<Time>)> {
+        let _open = self.users.open_list();
         let known = self.users.find(&self.users.key(user.as_str()))?;
         let (key, slot) = self.key(post, kind);
         let (at, count, mut before, same_time) = {
@@ -73,7 +75,7 @@ impl State {
         };
         let is_before = |name: &str| name < user.as_str();
         for (other, _) in same_time {
-            let is_before = self.users.with_text(UserIndex(other), is_before);
+            let is_before = self.users.with_listed(UserIndex(other), is_before);
             before += u64::from(is_before == Some(true));
         }
         Some(([before, count - 1 - before], at))
@@ -91,6 +93,7 @@ impl State {
         is_reversed: bool,
         ranks: impl FnOnce(usize) -> Range<usize>,
     ) -> UsersByTime {
+        let open = self.users.open_list();
         let (key, slot) = self.key(post, kind);
         let (number, likers, ranks) = {
             let posts = self.slots[slot].read();
@@ -119,7 +122,7 @@ impl State {
         if is_reversed {
             users.reverse();
         }
-        UsersByTime(users)
+        UsersByTime(users, open)
     }
 
     /// Sorts the users of a post and returns those at these ranks.
@@ -162,7 +165,7 @@ impl State {
         mut visit: impl FnMut(&str, Option<Time>),
     ) {
         for &(user, time) in &list.0[range] {
-            let _ = self.users.with_text(UserIndex(user), |name| visit(name, time));
+            let _ = self.users.with_listed(UserIndex(user), |name| visit(name, time));
         }
     }
 }

@@ -28,6 +28,7 @@ impl State {
         kind: Kind<'_>,
         combination: Combination,
     ) -> Listing {
+        let open = self.users.open_list();
         let mut users = posts.next().map_or_else(RoaringBitmap::new, |it| self.users_of(it, kind));
         for post in posts {
             if users.is_empty() && combination != Combination::Union {
@@ -40,7 +41,7 @@ impl State {
                 Combination::Difference => users -= others,
             }
         }
-        Listing { digest: Digest::default(), post: None, users }
+        Listing { digest: Digest::default(), post: None, users, open }
     }
 
     fn users_of(&self, post: PostId<'_>, kind: Kind<'_>) -> RoaringBitmap {

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 
 use crate::id_arena::IdArena;
 use crate::id_codec::IdCodec;
@@ -13,6 +13,7 @@ use crate::index::{Index, NUMBERS_MAX};
 use crate::short_id::{ShortId, TextBuffer, is_erased};
 
 pub(crate) mod image;
+pub(crate) mod listed;
 
 /// The number of a user on this node, in order of arrival. It means nothing to other nodes. An index holds fewer than
 /// [`NUMBERS_MAX`] users, so none has one of the numbers below.
@@ -38,6 +39,7 @@ pub(crate) struct Users {
     shards: Box<[RwLock<Shard>]>,
     /// Whether a memory image is being written, which needs the ids of users who are erased meanwhile.
     keeps_erased: AtomicBool,
+    listed: Arc<Mutex<listed::ListedIds>>,
 }
 
 /// A user id that is hashed and encoded, which takes no lock.
@@ -65,7 +67,7 @@ struct Shard {
 impl Users {
     pub(crate) fn new(codec: Arc<IdCodec>) -> Self {
         let shards = (0..SHARDS).map(|_| RwLock::default()).collect();
-        Self { codec, shards, keeps_erased: AtomicBool::new(false) }
+        Self { codec, shards, keeps_erased: AtomicBool::new(false), listed: Arc::default() }
     }
 
     /// Prefetches the index cell of the user with this hash.
@@ -155,20 +157,26 @@ impl Users {
                 let id = self.codec.prefixes.bytes(id, &mut buffer).to_vec();
                 shard.kept.push(ErasedUser { user, id });
             }
+            let id = shard.ids.get(user.local());
+            self.listed.lock().keep(user, self.codec.prefixes.text(id, &mut TextBuffer::default()));
             shard.ids.erase(user.local());
             shard.erased += 1;
         }
     }
 
-    /// Calls `read` with the id of each user. It sorts them by shard to lock each shard once.
+    /// Calls `read` with the id of each user in an open list. It sorts them by shard to lock each shard once.
     pub(crate) fn with_texts(&self, users: &mut [UserIndex], mut read: impl FnMut(&str)) {
         users.sort_unstable_by_key(|user| (user.0 % SHARDS, user.0));
         let mut buffer = TextBuffer::default();
         for group in users.chunk_by(|a, b| a.0 % SHARDS == b.0 % SHARDS) {
             let shard = self.shard(group[0]).read();
-            let ids = group.iter().map(|user| shard.ids.get(user.local()));
-            for id in ids.filter(|id| !is_erased(id)) {
-                read(self.codec.prefixes.text(id, &mut buffer));
+            for &user in group {
+                let id = shard.ids.get(user.local());
+                if !is_erased(id) {
+                    read(self.codec.prefixes.text(id, &mut buffer));
+                } else if let Some(id) = self.listed.lock().id(user) {
+                    read(&id);
+                }
             }
         }
     }

@@ -10,6 +10,7 @@ use roaring::RoaringBitmap;
 use crate::digest::Digest;
 use crate::id::{Kind, PostId};
 use crate::interner::UserIndex;
+use crate::interner::listed::OpenList;
 use crate::sorted_users::LONG_LIST_MIN;
 use crate::state::State;
 
@@ -22,6 +23,7 @@ pub struct Listing {
     /// The slot and the number of the post. `None` if it never had a like.
     pub(crate) post: Option<(usize, u32)>,
     pub(crate) users: RoaringBitmap,
+    pub(crate) open: OpenList,
 }
 
 impl Listing {
@@ -42,6 +44,7 @@ impl State {
     /// The users who like a post now. O(likes of the post), at less than a nanosecond each.
     #[must_use]
     pub fn listing(&self, post: PostId<'_>, kind: Kind<'_>) -> Listing {
+        let open = self.users.open_list();
         let (key, slot) = self.key(post, kind);
         let posts = self.slots[slot].read();
         let floors = self.digest_of_floors(&posts, &key, post);
@@ -50,7 +53,7 @@ impl State {
         };
         let likers = posts.posts.likers.of(number);
         let digest = self.digest_of(likers, post, kind) + floors;
-        Listing { digest, post: Some((slot, number)), users: likers.users() }
+        Listing { digest, post: Some((slot, number)), users: likers.users(), open }
     }
 
     /// The first `limit` users of a listing after `after`, sorted by the bytes of their ids. O(users) for up to 1,000
@@ -87,7 +90,7 @@ impl State {
     ) {
         let Some(first) = listing.users.select(range.start as u32) else { return };
         for user in listing.users.range(first..).take(range.len()) {
-            let _ = self.users.with_text(UserIndex(user), &mut visit);
+            let _ = self.users.with_listed(UserIndex(user), &mut visit);
         }
     }
 

@@ -2,7 +2,6 @@
 
 use std::cmp::Reverse;
 
-use crate::digest::Digest;
 use crate::id::{Kind, PostId};
 use crate::listing::Listing;
 use crate::state::State;
@@ -23,6 +22,7 @@ impl State {
         after: Option<(Option<Time>, &str)>,
         limit: usize,
     ) -> Vec<TimedUser> {
+        let _open = self.users.open_list();
         let (key, slot) = self.key(post, kind);
         let number = self.slots[slot].read().find(&key, &self.codec);
         let Some(number) = number else { return Vec::new() };
@@ -49,7 +49,7 @@ impl State {
             let at = same_time[0].1;
             let after = after.filter(|&(time, _)| time == at).map(|(_, user)| user);
             let users = same_time.iter().map(|&(user, _)| user).collect();
-            let listing = Listing { digest: Digest::default(), post: Some((slot, number)), users };
+            let listing = Listing { post: Some((slot, number)), users, ..Listing::default() };
             let users = self.page(&listing, after, limit - page.len());
             page.extend(users.into_iter().map(|user| (user, at)));
             if page.len() == limit {

@@ -46,10 +46,10 @@ impl State {
     ) -> Vec<String> {
         let list = self.sorted(post, users);
         let start = after.map_or(0, |after| {
-            list.users.partition_point(|&user| self.has_name(user, |name| name <= after))
+            first_where(&list.users, |&user| self.has_name(user, |name| name > after))
         });
         let page = list.users[start..].iter().filter(|&&user| users.contains(user)).take(limit);
-        page.filter_map(|&user| self.users.with_text(UserIndex(user), str::to_owned)).collect()
+        page.filter_map(|&user| self.users.with_listed(UserIndex(user), str::to_owned)).collect()
     }
 
     /// Those at these ranks among some users, sorted by the bytes of their ids. They must like this post, or have liked
@@ -97,7 +97,7 @@ impl State {
         let mut names = String::new();
         let mut ends = Vec::with_capacity(users.size_hint().0);
         for user in users {
-            let _ = self.users.with_text(UserIndex(user), |name| names.push_str(name));
+            let _ = self.users.with_listed(UserIndex(user), |name| names.push_str(name));
             ends.push((user, names.len()));
         }
         let mut start = 0;
@@ -115,9 +115,8 @@ impl State {
         let mut merged = Vec::with_capacity(list.len() + new.len());
         let mut rest = list;
         for &user in new {
-            let name = self.users.with_text(UserIndex(user), str::to_owned).unwrap_or_default();
-            let before =
-                rest.partition_point(|&other| self.has_name(other, |other| other < &*name));
+            let name = self.users.with_listed(UserIndex(user), str::to_owned).unwrap_or_default();
+            let before = first_where(rest, |&other| self.has_name(other, |other| other >= &*name));
             merged.extend_from_slice(&rest[..before]);
             merged.push(user);
             rest = &rest[before..];
@@ -126,7 +125,23 @@ impl State {
         merged
     }
 
-    pub(crate) fn has_name(&self, user: u32, is_wanted: impl FnOnce(&str) -> bool) -> bool {
-        self.users.with_text(UserIndex(user), is_wanted).unwrap_or(false)
+    /// `None` for an erased user.
+    pub(crate) fn has_name(&self, user: u32, is_wanted: impl Fn(&str) -> bool) -> Option<bool> {
+        self.users.with_listed(UserIndex(user), is_wanted)
     }
+}
+
+/// Searches a sorted list for the start of the users that are `is_after`. The search skips users without an answer: a list
+/// that was sorted during an erasure still has the erased user, whose id is gone.
+pub(crate) fn first_where<T>(list: &[T], is_after: impl Fn(&T) -> Option<bool>) -> usize {
+    let mut range = 0..list.len();
+    while !range.is_empty() {
+        let middle = range.start.midpoint(range.end);
+        if list[middle..range.end].iter().find_map(&is_after) == Some(false) {
+            range.start = middle + 1;
+        } else {
+            range.end = middle;
+        }
+    }
+    range.start
 }

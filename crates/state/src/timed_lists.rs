@@ -13,6 +13,7 @@ use crate::likers::Liker;
 use crate::likers::recent::RecentLikes;
 use crate::newest::{Newest, TimedUser};
 use crate::recent_lists::Post;
+use crate::sorted_users::first_where;
 use crate::state::State;
 use crate::value::Time;
 
@@ -63,14 +64,14 @@ impl State {
     ) -> Option<Vec<TimedUser>> {
         let recent = self.recent_likes(post)?;
         let is_after = |&(user, at): &Liker| {
-            after.is_none_or(|(time, last)| match at.cmp(&time) {
-                Ordering::Less => true,
-                Ordering::Greater => false,
+            after.map_or(Some(true), |(time, last)| match at.cmp(&time) {
+                Ordering::Less => Some(true),
+                Ordering::Greater => Some(false),
                 Ordering::Equal => self.has_name(user, |name| name > last),
             })
         };
         let mut recent_likes = recent.likes;
-        recent_likes.retain(is_after);
+        recent_likes.retain(|liker| is_after(liker) == Some(true));
         let mut newest = Newest::new(limit);
         recent_likes.iter().for_each(|&(_, at)| newest.push(at));
         let oldest = newest.oldest();
@@ -80,7 +81,7 @@ impl State {
             likes = self.timed_page(post, recent.number, true, limit, is_after)?;
         }
         likes.extend(recent_likes);
-        let name = |(user, at)| Some((self.users.with_text(UserIndex(user), str::to_owned)?, at));
+        let name = |(user, at)| Some((self.users.with_listed(UserIndex(user), str::to_owned)?, at));
         let mut page: Vec<TimedUser> = likes.into_iter().filter_map(name).collect();
         page.sort_unstable_by(|(one, at), (other, then)| then.cmp(at).then_with(|| one.cmp(other)));
         // A user can be in the list and also return: the list is made while likes come in.
@@ -96,10 +97,10 @@ impl State {
         number: u32,
         is_whole: bool,
         limit: usize,
-        is_after: impl Fn(&Liker) -> bool,
+        is_after: impl Fn(&Liker) -> Option<bool>,
     ) -> Option<Vec<Liker>> {
         let list = self.timed_list(post, number, is_whole)?;
-        let rest = &list.users[list.users.partition_point(|liker| !is_after(liker))..];
+        let rest = &list.users[first_where(&list.users, is_after)..];
         let slot = self.slots[post.0].read();
         let likers = slot.posts.likers.of(post.1);
         let is_unchanged = |&&(user, at): &&Liker| {

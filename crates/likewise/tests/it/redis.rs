@@ -8,6 +8,7 @@ mod clients;
 mod comparison;
 mod conversation;
 mod lists;
+mod removals;
 mod order;
 mod pipelines;
 mod scans;

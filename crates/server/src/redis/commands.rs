@@ -6,7 +6,6 @@ pub(crate) mod writes;
 pub(crate) mod short_reads;
 pub(crate) mod sets;
 pub(crate) mod combined_sets;
-pub(crate) mod random_members;
 pub(crate) mod sorted_sets;
 pub(crate) mod scans;
 pub(crate) mod transaction;
@@ -49,61 +48,6 @@ pub(crate) enum Acl {
     WriteAll,
     /// Permission to administer the node.
     Admin,
-}
-
-/// The implementations, in the order of [`COMMANDS`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Run {
-    Sadd,
-    Srem,
-    Sismember,
-    Smismember,
-    Scard,
-    Smembers,
-    Sscan,
-    Srandmember,
-    Sinter,
-    Sintercard,
-    Sunion,
-    Sdiff,
-    Zadd,
-    Zrem,
-    Zscore,
-    Zmscore,
-    Zcard,
-    Zcount,
-    Zrank,
-    Zrevrank,
-    Zrange,
-    Zrevrange,
-    Zrangebyscore,
-    Zrevrangebyscore,
-    Zscan,
-    Multi,
-    Exec,
-    Discard,
-    Del,
-    Unlink,
-    Type,
-    Exists,
-    Ttl,
-    Pttl,
-    Scan,
-    Dbsize,
-    Ping,
-    Echo,
-    Hello,
-    Auth,
-    Select,
-    Client,
-    Command,
-    Info,
-    Time,
-    Role,
-    Readonly,
-    Readwrite,
-    Reset,
-    Quit,
 }
 
 /// A group of commands in the documentation of Redis.
@@ -169,195 +113,79 @@ const NO_KEYS: [i64; 3] = [0, 0, 0];
 const ONE_KEY: [i64; 3] = [1, 1, 1];
 const ALL_KEYS: [i64; 3] = [1, -1, 1];
 
-/// All commands, the most frequent ones first.
-pub(crate) static COMMANDS: [Command; 50] = [
-    command("sadd", -3, Acl::Write, ONE_KEY, Run::Sadd, "Likes a post as one or more users."),
-    command("srem", -3, Acl::Write, ONE_KEY, Run::Srem, "Unlikes a post as one or more users."),
-    command(
-        "sismember",
-        3,
-        Acl::Read,
-        ONE_KEY,
-        Run::Sismember,
-        "Returns whether a user likes a post.",
-    ),
-    command(
-        "smismember",
-        -3,
-        Acl::Read,
-        ONE_KEY,
-        Run::Smismember,
-        "Returns whether each of several users likes a post.",
-    ),
-    command("scard", 2, Acl::Read, ONE_KEY, Run::Scard, "Counts the likes of a post."),
-    command("smembers", 2, Acl::Read, ONE_KEY, Run::Smembers, "Lists the users who like a post."),
-    command(
-        "sscan",
-        -3,
-        Acl::Read,
-        ONE_KEY,
-        Run::Sscan,
-        "Lists the users who like a post, page by page.",
-    ),
-    command(
-        "srandmember",
-        -2,
-        Acl::Read,
-        ONE_KEY,
-        Run::Srandmember,
-        "Returns random users who like a post.",
-    ),
-    command("sinter", -2, Acl::Read, ALL_KEYS, Run::Sinter, "Lists the users who like all posts."),
-    command(
-        "sintercard",
-        -3,
-        Acl::Read,
-        NO_KEYS,
-        Run::Sintercard,
-        "Counts the users who like all posts.",
-    ),
-    command("sunion", -2, Acl::Read, ALL_KEYS, Run::Sunion, "Lists the users who like any post."),
-    command(
-        "sdiff",
-        -2,
-        Acl::Read,
-        ALL_KEYS,
-        Run::Sdiff,
-        "Lists the users who like the first post, but none of the others.",
-    ),
-    command(
-        "zadd",
-        -4,
-        Acl::Write,
-        ONE_KEY,
-        Run::Zadd,
-        "Likes a post as one or more users, each at a given time.",
-    ),
-    command("zrem", -3, Acl::Write, ONE_KEY, Run::Zrem, "Unlikes a post as one or more users."),
-    command("zscore", 3, Acl::Read, ONE_KEY, Run::Zscore, "Returns when a user liked a post."),
-    command(
-        "zmscore",
-        -3,
-        Acl::Read,
-        ONE_KEY,
-        Run::Zmscore,
-        "Returns when each of several users liked a post.",
-    ),
-    command("zcard", 2, Acl::Read, ONE_KEY, Run::Zcard, "Counts the likes of a post."),
-    command("zcount", 4, Acl::Read, ONE_KEY, Run::Zcount, "Counts the likes of a period."),
-    command(
-        "zrank",
-        -3,
-        Acl::Read,
-        ONE_KEY,
-        Run::Zrank,
-        "Returns how many users liked a post before this one.",
-    ),
-    command(
-        "zrevrank",
-        -3,
-        Acl::Read,
-        ONE_KEY,
-        Run::Zrevrank,
-        "Returns how many users liked a post after this one.",
-    ),
-    command(
-        "zrange",
-        -4,
-        Acl::Read,
-        ONE_KEY,
-        Run::Zrange,
-        "Lists the users who like a post by time, within a range of ranks or times.",
-    ),
-    command(
-        "zrevrange",
-        -4,
-        Acl::Read,
-        ONE_KEY,
-        Run::Zrevrange,
-        "Lists the users who like a post by time, the newest like first.",
-    ),
-    command(
-        "zrangebyscore",
-        -4,
-        Acl::Read,
-        ONE_KEY,
-        Run::Zrangebyscore,
-        "Lists the users who liked a post within a period.",
-    ),
-    command(
-        "zrevrangebyscore",
-        -4,
-        Acl::Read,
-        ONE_KEY,
-        Run::Zrevrangebyscore,
-        "Lists the users who liked a post within a period, the newest like first.",
-    ),
-    command(
-        "zscan",
-        -3,
-        Acl::Read,
-        ONE_KEY,
-        Run::Zscan,
-        "Lists the users who like a post with the times of their likes, page by page.",
-    ),
-    command("multi", 1, Acl::Auth, NO_KEYS, Run::Multi, "Queues the next commands until EXEC."),
-    command("exec", 1, Acl::Auth, NO_KEYS, Run::Exec, "Runs queued commands, without isolation."),
-    command("discard", 1, Acl::Auth, NO_KEYS, Run::Discard, "Drops the queued commands."),
-    command("del", -2, Acl::WriteAll, ALL_KEYS, Run::Del, "Removes all likes of posts."),
-    command("unlink", -2, Acl::WriteAll, ALL_KEYS, Run::Unlink, "Removes all likes of posts."),
-    command(
-        "type",
-        2,
-        Acl::Read,
-        ONE_KEY,
-        Run::Type,
-        "Returns set if the post has likes, else none.",
-    ),
-    command(
-        "exists",
-        -2,
-        Acl::Read,
-        ALL_KEYS,
-        Run::Exists,
-        "Counts the given posts that have likes.",
-    ),
-    command("ttl", 2, Acl::Read, ONE_KEY, Run::Ttl, "Returns -1 if the post has likes, else -2."),
-    command("pttl", 2, Acl::Read, ONE_KEY, Run::Pttl, "Returns -1 if the post has likes, else -2."),
-    command(
-        "scan",
-        -2,
-        Acl::ReadAll,
-        NO_KEYS,
-        Run::Scan,
-        "Lists the posts that have likes, page by page.",
-    ),
-    command("dbsize", 1, Acl::ReadAll, NO_KEYS, Run::Dbsize, "Counts the posts that have likes."),
-    command("ping", -1, Acl::Auth, NO_KEYS, Run::Ping, "Returns PONG, or its argument."),
-    command("echo", 2, Acl::Auth, NO_KEYS, Run::Echo, "Returns its argument."),
-    command("hello", -1, Acl::NoAuth, NO_KEYS, Run::Hello, "Selects the protocol version."),
-    command("auth", -2, Acl::NoAuth, NO_KEYS, Run::Auth, "Authenticates with a token or a JWT."),
-    command("select", 2, Acl::Auth, NO_KEYS, Run::Select, "Selects database 0, the only one."),
-    command("client", -2, Acl::Auth, NO_KEYS, Run::Client, "Names or describes the connection."),
-    command("command", -1, Acl::Auth, NO_KEYS, Run::Command, "Describes the commands."),
-    command("info", -1, Acl::Auth, NO_KEYS, Run::Info, "Describes the node."),
-    command("time", 1, Acl::Auth, NO_KEYS, Run::Time, "Returns the time of the node."),
-    command("role", 1, Acl::Auth, NO_KEYS, Run::Role, "Returns master: every node accepts writes."),
-    command("readonly", 1, Acl::Auth, NO_KEYS, Run::Readonly, "Has no effect."),
-    command("readwrite", 1, Acl::Auth, NO_KEYS, Run::Readwrite, "Has no effect."),
-    command("reset", 1, Acl::NoAuth, NO_KEYS, Run::Reset, "Resets the connection."),
-    command("quit", -1, Acl::NoAuth, NO_KEYS, Run::Quit, "Closes the connection."),
-];
+macro_rules! commands {
+    ($($run:ident = $name:literal, $arity:literal, $acl:ident, $keys:ident, $summary:literal;)*) => {
+        /// The implementations, in the order of [`COMMANDS`].
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub(crate) enum Run {
+            $($run),*
+        }
 
-const fn command(
-    name: &'static str,
-    arity: i64,
-    acl: Acl,
-    keys: [i64; 3],
-    run: Run,
-    summary: &'static str,
-) -> Command {
-    Command { name, arity, acl, keys, summary, run }
+        /// All commands.
+        pub(crate) static COMMANDS: [Command; [$($name),*].len()] = [$(Command {
+            name: $name,
+            arity: $arity,
+            acl: Acl::$acl,
+            keys: $keys,
+            summary: $summary,
+            run: Run::$run,
+        }),*];
+    };
+}
+
+// The most frequent commands come first.
+commands! {
+    Sadd = "sadd", -3, Write, ONE_KEY, "Likes a post as one or more users.";
+    Srem = "srem", -3, Write, ONE_KEY, "Unlikes a post as one or more users.";
+    Sismember = "sismember", 3, Read, ONE_KEY, "Returns whether a user likes a post.";
+    Smismember = "smismember", -3, Read, ONE_KEY, "Returns whether each of several users likes a post.";
+    Scard = "scard", 2, Read, ONE_KEY, "Counts the likes of a post.";
+    Smembers = "smembers", 2, Read, ONE_KEY, "Lists the users who like a post.";
+    Sscan = "sscan", -3, Read, ONE_KEY, "Lists the users who like a post, page by page.";
+    Srandmember = "srandmember", -2, Read, ONE_KEY, "Returns random users who like a post.";
+    Sinter = "sinter", -2, Read, ALL_KEYS, "Lists the users who like all posts.";
+    Sintercard = "sintercard", -3, Read, NO_KEYS, "Counts the users who like all posts.";
+    Sunion = "sunion", -2, Read, ALL_KEYS, "Lists the users who like any post.";
+    Sdiff = "sdiff", -2, Read, ALL_KEYS, "Lists the users who like the first post, but none of the others.";
+    Zadd = "zadd", -4, Write, ONE_KEY, "Likes a post as one or more users, each at a given time.";
+    Zrem = "zrem", -3, Write, ONE_KEY, "Unlikes a post as one or more users.";
+    Zscore = "zscore", 3, Read, ONE_KEY, "Returns when a user liked a post.";
+    Zmscore = "zmscore", -3, Read, ONE_KEY, "Returns when each of several users liked a post.";
+    Zcard = "zcard", 2, Read, ONE_KEY, "Counts the likes of a post.";
+    Zcount = "zcount", 4, Read, ONE_KEY, "Counts the likes of a period.";
+    Zrank = "zrank", -3, Read, ONE_KEY, "Returns how many users liked a post before this one.";
+    Zrevrank = "zrevrank", -3, Read, ONE_KEY, "Returns how many users liked a post after this one.";
+    Zrange = "zrange", -4, Read, ONE_KEY, "Lists the users who like a post by time, within a range of ranks or times.";
+    Zrevrange = "zrevrange", -4, Read, ONE_KEY, "Lists the users who like a post by time, the newest like first.";
+    Zrangebyscore = "zrangebyscore", -4, Read, ONE_KEY, "Lists the users who liked a post within a period.";
+    Zrevrangebyscore = "zrevrangebyscore", -4, Read, ONE_KEY,
+        "Lists the users who liked a post within a period, the newest like first.";
+    Zscan = "zscan", -3, Read, ONE_KEY, "Lists the users who like a post with the times of their likes, page by page.";
+    Multi = "multi", 1, Auth, NO_KEYS, "Queues the next commands until EXEC.";
+    Exec = "exec", 1, Auth, NO_KEYS, "Runs queued commands, without isolation.";
+    Discard = "discard", 1, Auth, NO_KEYS, "Drops the queued commands.";
+    Del = "del", -2, WriteAll, ALL_KEYS, "Removes all likes of posts.";
+    Unlink = "unlink", -2, WriteAll, ALL_KEYS, "Removes all likes of posts.";
+    Type = "type", 2, Read, ONE_KEY, "Returns set if the post has likes, else none.";
+    Exists = "exists", -2, Read, ALL_KEYS, "Counts the given posts that have likes.";
+    Ttl = "ttl", 2, Read, ONE_KEY, "Returns -1 if the post has likes, else -2.";
+    Pttl = "pttl", 2, Read, ONE_KEY, "Returns -1 if the post has likes, else -2.";
+    Scan = "scan", -2, ReadAll, NO_KEYS, "Lists the posts that have likes, page by page.";
+    Dbsize = "dbsize", 1, ReadAll, NO_KEYS, "Counts the posts that have likes.";
+    Ping = "ping", -1, Auth, NO_KEYS, "Returns PONG, or its argument.";
+    Echo = "echo", 2, Auth, NO_KEYS, "Returns its argument.";
+    Hello = "hello", -1, NoAuth, NO_KEYS, "Selects the protocol version.";
+    Auth = "auth", -2, NoAuth, NO_KEYS, "Authenticates with a token or a JWT.";
+    Select = "select", 2, Auth, NO_KEYS, "Selects database 0, the only one.";
+    Client = "client", -2, Auth, NO_KEYS, "Names or describes the connection.";
+    Command = "command", -1, Auth, NO_KEYS, "Describes the commands.";
+    Info = "info", -1, Auth, NO_KEYS, "Describes the node.";
+    Time = "time", 1, Auth, NO_KEYS, "Returns the time of the node.";
+    Role = "role", 1, Auth, NO_KEYS, "Returns master: every node accepts writes.";
+    Readonly = "readonly", 1, Auth, NO_KEYS, "Has no effect.";
+    Readwrite = "readwrite", 1, Auth, NO_KEYS, "Has no effect.";
+    Reset = "reset", 1, NoAuth, NO_KEYS, "Resets the connection.";
+    Quit = "quit", -1, NoAuth, NO_KEYS, "Closes the connection.";
 }
 
 impl Command {
@@ -394,17 +222,4 @@ impl Command {
 pub(crate) const fn is_arity(arity: i64, arguments: usize) -> bool {
     let arguments = arguments as i64;
     if arity < 0 { arguments >= -arity } else { arguments == arity }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_commands_are_in_the_order_of_their_implementations() {
-        for (at, command) in COMMANDS.iter().enumerate() {
-            assert_eq!(command.run as usize, at, "{}", command.name);
-            assert!(format!("{:?}", command.run).eq_ignore_ascii_case(command.name));
-        }
-    }
 }

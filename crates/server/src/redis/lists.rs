@@ -11,7 +11,8 @@ use crate::redis::lists::memory::ListMemory;
 use crate::redis::protocol::reply::{Protocol, Replies};
 use crate::redis::session::{CommandError, Session};
 
-pub(crate) mod fetched;
+mod reads;
+mod fetched;
 mod memory;
 
 /// A list that is written piece by piece.
@@ -25,15 +26,13 @@ pub(crate) struct List {
 pub(crate) enum Members {
     /// All of a listing.
     All(Listing),
-    /// Those at these indexes of a listing.
-    Picked(Listing, Vec<usize>),
     /// Users sorted by time.
     ByTime {
         users: UsersByTime,
         /// Whether each member is followed by its score.
         with_scores: bool,
     },
-    /// Those of posts that other shards hold.
+    /// The answers to queries.
     Fetched(Fetched),
 }
 
@@ -44,7 +43,6 @@ impl List {
             // One piece is written at once, and then counts as a reply.
             _ if members.len() <= LIST_PIECE => 0,
             Members::All(listing) => 2 * listing.len(),
-            Members::Picked(listing, picked) => 2 * listing.len() + size_of_val(&**picked),
             Members::ByTime { users, .. } => 8 * users.len(),
             // These were counted page by page.
             Members::Fetched(_) => 0,
@@ -65,7 +63,6 @@ impl Members {
     pub(crate) fn len(&self) -> usize {
         match self {
             Self::All(listing) => listing.len(),
-            Self::Picked(_, picked) => picked.len(),
             Self::ByTime { users, .. } => users.len(),
             Self::Fetched(fetched) => fetched.len(),
         }
@@ -94,9 +91,6 @@ impl Session {
             Members::All(listing) => {
                 state.for_each_user(listing, part, |name| replies.text(name));
             }
-            Members::Picked(listing, picked) => picked[part].iter().for_each(|&at| {
-                state.for_each_user(listing, at..at + 1, |name| replies.text(name));
-            }),
             Members::ByTime { users, with_scores } => {
                 state.for_each_timed_user(users, part, |name, at| {
                     write_timed(replies, name, at, *with_scores);

@@ -184,10 +184,11 @@ impl Session {
     async fn answer(&mut self, run: Run, arguments: Arguments<'_>) -> Result<Next, CommandError> {
         match run {
             Run::Smismember => self.smismember(arguments).await?,
-            Run::Smembers => return self.smembers(arguments).await,
             Run::Sscan => self.sscan(arguments).await?,
             Run::Srandmember => return self.srandmember(arguments).await,
-            Run::Sinter | Run::Sunion | Run::Sdiff => return self.combine(run, arguments).await,
+            Run::Smembers | Run::Sinter | Run::Sunion | Run::Sdiff => {
+                return self.combine(run, arguments).await;
+            }
             Run::Sintercard => self.sintercard(arguments).await?,
             Run::Zscan => self.zscan(arguments).await?,
             Run::Zmscore => self.zmscore(arguments).await?,

@@ -64,6 +64,11 @@ impl Client {
         self.0.get_mut().write_all(bytes).unwrap();
     }
 
+    /// Waits until the next reply has begun, and leaves it unread.
+    pub(super) fn wait_for_reply(&mut self) {
+        assert!(!self.0.fill_buf().unwrap().is_empty());
+    }
+
     /// Closes the sending side of the connection.
     pub(super) fn close_write(&mut self) {
         self.0.get_mut().shutdown(std::net::Shutdown::Write).unwrap();

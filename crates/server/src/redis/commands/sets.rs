@@ -5,13 +5,12 @@ use likewise_replica::query::feed::Feed;
 use likewise_replica::query::posts::Count;
 use likewise_replica::query::users::AreLiked;
 use likewise_replica::query::{PostQuery, Tagged};
-use likewise_state::combined::Combination;
 use likewise_state::id::{Kind, PostId, UserId};
 
-use crate::redis::arguments::{post, user};
+use crate::redis::arguments::{NOT_AN_INTEGER, SYNTAX_ERROR, post, user};
 use crate::redis::limits::ASKED_MAX;
 use crate::redis::lists::List;
-use crate::redis::protocol::request::Arguments;
+use crate::redis::protocol::request::{Arguments, number};
 use crate::redis::session::{CommandError, Next, Session};
 
 impl Session {
@@ -21,12 +20,6 @@ impl Session {
         query: &Q,
     ) -> Result<Q::Answer, CommandError> {
         self.api.node.read(query).await.map_err(try_again)
-    }
-
-    /// Whether this node holds the likes of a post, and not only nodes of another shard.
-    pub(crate) fn holds(&self, post: PostId<'_>) -> bool {
-        let node = &self.api.node;
-        node.own_shard().is_none_or(|own| own.shard == node.shard_of(post))
     }
 
     pub(crate) async fn smismember(
@@ -70,6 +63,30 @@ impl Session {
         Ok(counts)
     }
 
+    /// Returns one random member, or several: distinct ones for a positive count, possibly repeated
+    /// ones for a negative count.
+    pub(crate) async fn srandmember(
+        &mut self,
+        arguments: Arguments<'_>,
+    ) -> Result<Next, CommandError> {
+        let post = post(arguments.at(1))?;
+        let requested = match arguments.len() {
+            2 => None,
+            3 => Some(number(arguments.at(2)).ok_or(NOT_AN_INTEGER)?),
+            _ => return Err(SYNTAX_ERROR.into()),
+        };
+        let many = requested.map_or(1, i64::unsigned_abs);
+        let is_distinct = requested >= Some(0);
+        let members = self.random(post, many, is_distinct).await?;
+        let list = List::new(self, members)?;
+        match requested {
+            None if list.len() == 0 => self.replies.nothing(),
+            None => {}
+            Some(_) => self.replies.list(list.len()),
+        }
+        Ok(Next::List(list))
+    }
+
     pub(crate) async fn type_of(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {
         let is_set = self.count(post(arguments.at(1))?).await? > 0;
         self.replies.word(if is_set { "set" } else { "none" });
@@ -87,18 +104,6 @@ impl Session {
         let counts = self.counts(arguments.from(1).map(post).collect::<Result<_, _>>()?).await?;
         self.replies.count(counts.iter().filter(|&&likes| likes > 0).count() as u64);
         Ok(())
-    }
-
-    /// Returns a snapshot of all members in no particular order.
-    pub(crate) async fn smembers(
-        &mut self,
-        arguments: Arguments<'_>,
-    ) -> Result<Next, CommandError> {
-        let posts = [post(arguments.at(1))?];
-        let members = self.combined(&posts, Combination::Union).await?;
-        let list = List::new(self, members)?;
-        self.replies.set(list.len());
-        Ok(Next::List(list))
     }
 }
 

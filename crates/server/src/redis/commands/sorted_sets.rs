@@ -1,19 +1,16 @@
 //! Commands that read the users who like a post, as members of a sorted set. The scores are the times of the likes.
 
-use likewise_replica::query::by_time::{CountBetween, LikersByTime, Page, RankOf};
+use likewise_replica::query::by_time::{CountBetween, RankOf};
 use likewise_replica::query::users::ValuesOfUsers;
 use likewise_state::id::{Kind, PostId, UserId};
-use likewise_state::newest::TimedUser;
-use likewise_state::state::State;
 use likewise_state::value::Value;
 
 use crate::redis::arguments::range::MemberRange;
 use crate::redis::arguments::{SYNTAX_ERROR, like, post, score, user};
 use crate::redis::commands::Run;
 use crate::redis::limits::ASKED_MAX;
-use crate::redis::lists::fetched::Fetched;
-use crate::redis::lists::{List, Members, write_timed};
-use crate::redis::protocol::reply::{Protocol, Replies};
+use crate::redis::lists::List;
+use crate::redis::protocol::reply::Protocol;
 use crate::redis::protocol::request::Arguments;
 use crate::redis::session::{CommandError, Next, Session};
 
@@ -86,43 +83,11 @@ impl Session {
         let post = post(arguments.at(1))?;
         let range = MemberRange::parse(run, arguments)?;
         let with_scores = range.with_scores;
-        let members = if self.holds(post) {
-            let read = move |state: &State, post: PostId<'_>, kind: Kind<'_>| {
-                let MemberRange { times, ranks, is_reversed, .. } = range;
-                state.by_time(post, kind, &times, is_reversed, |len| ranks.within(len))
-            };
-            let users = self.api.read_list(post, Kind::LIKE, read).await;
-            Members::ByTime { users, with_scores }
-        } else {
-            Members::Fetched(self.fetch_range(post, range).await?)
-        };
+        let members = self.by_time(post, range).await?;
         let list = List::new(self, members)?;
         // RESP2 lists members and scores alternately, RESP3 in pairs.
         let is_flat = with_scores && self.replies.protocol == Protocol::Two;
         self.replies.list(list.len() * if is_flat { 2 } else { 1 });
         Ok(Next::List(list))
-    }
-
-    /// Fetches a range of the members of a post that another shard holds.
-    async fn fetch_range(
-        &self,
-        post: PostId<'_>,
-        range: MemberRange,
-    ) -> Result<Fetched, CommandError> {
-        let MemberRange { times, ranks, is_reversed, with_scores } = range;
-        let mut members = Fetched::new(self);
-        let write = |replies: &mut Replies, (user, at): &TimedUser| {
-            write_timed(replies, user, *at, with_scores);
-        };
-        let (kind, page) = (Kind::LIKE, Page::First(times, ranks));
-        let (mut users, mut last) =
-            self.read(&LikersByTime { post, kind, is_reversed, page }).await?;
-        members.add(self, &users, write)?;
-        while let (Some((user, at)), Some((last_user, last_at))) = (users.last(), &last) {
-            let page = Page::After { user: (user, *at), last: (last_user, *last_at) };
-            (users, last) = self.read(&LikersByTime { post, kind, is_reversed, page }).await?;
-            members.add(self, &users, write)?;
-        }
-        Ok(members)
     }
 }

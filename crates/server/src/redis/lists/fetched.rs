@@ -1,4 +1,4 @@
-//! Lists of posts that other shards hold. They come page by page, and the reply begins after the last one: it can't be
+//! Lists that queries return. They come page by page, and the reply begins after the last one: it can't be
 //! taken back if the shard is gone before the end.
 
 use std::collections::VecDeque;
@@ -7,7 +7,7 @@ use likewise_replica::query::scans::ScanLikers;
 use likewise_state::combined::Combination;
 use likewise_state::id::{Kind, PostId};
 
-use crate::redis::limits::FETCHED_BYTES_MAX;
+use crate::redis::limits::{FETCHED_BYTES_MAX, LIST_PIECE};
 use crate::redis::lists::memory::ListMemory;
 use crate::redis::protocol::reply::Replies;
 use crate::redis::session::{CommandError, Session};
@@ -41,8 +41,8 @@ impl Fetched {
         let mut page = Replies::default();
         page.protocol = session.replies.protocol;
         members.iter().for_each(|member| write(&mut page, member));
-        self.grow(page.queued().len())?;
         self.len += members.len();
+        self.grow(page.queued().len())?;
         self.pages.push_back(page);
         Ok(())
     }
@@ -58,7 +58,8 @@ impl Fetched {
             )
             .into());
         }
-        self.memory.resize(self.bytes)
+        // One piece is written at once, and then counts as a reply.
+        if self.len > LIST_PIECE { self.memory.resize(self.bytes) } else { Ok(()) }
     }
 
     /// Writes the next page. Returns whether there was one.
