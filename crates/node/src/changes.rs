@@ -15,6 +15,8 @@
 //!
 //! Without subscribers nothing is recorded, and a batch costs the node thread the check of one flag. Recording goes
 //! on for a minute after the last one has left, so that clients can reconnect.
+//!
+//! The log must not undo an erasure: subscribers [`redact`] what they read, and [`Changes::purge`] redacts the log.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -23,13 +25,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use likewise_state::delta::Delta;
+use likewise_state::entry::Entry;
+use likewise_state::floor::{Floor, Floors};
 use likewise_state::state::State;
+use likewise_state::value::Value;
 use parking_lot::{Mutex, MutexGuard};
+use slots::Slots;
 use tokio::sync::watch;
 
 pub mod slots;
-
-use slots::Slots;
 
 /// Bytes of changes in the log. At 50 bytes for each change, this holds 16 seconds of 10,000 likes per second.
 const LOG_BYTES_MAX: usize = 8 << 20;
@@ -39,6 +43,9 @@ const BATCH_BYTES: usize = size_of::<Batch>() + 64;
 
 /// How long recording goes on without subscribers, so that a client can reconnect and resume.
 const IDLE_RETENTION: Duration = Duration::from_secs(60);
+
+/// How long the id of an erased user can stay in the log.
+pub const PURGE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The change feed of a node.
 pub struct Changes {
@@ -115,12 +122,36 @@ impl Changes {
     pub fn publish(&self, delta: Delta, state: &State, now: Instant) {
         let slots = Slots::of(&delta, state);
         let mut log = self.log();
-        if log.subscriptions == 0 && now.saturating_duration_since(log.idle_since) >= IDLE_RETENTION
-        {
+        self.stop_if_idle(&mut log, now);
+        if self.is_recording() {
+            log.push(delta, slots);
+        }
+    }
+
+    /// Removes the ids of erased users from the log, and the whole log if no client has used it for a minute. Call this
+    /// every [`PURGE_INTERVAL`], on a thread that may block. O(changes in the log).
+    pub fn purge(&self, state: &State, now: Instant) {
+        self.stop_if_idle(&mut self.log(), now);
+        // The node thread must not wait for the search.
+        let batches = self.log().batches.clone();
+        for batch in batches {
+            if batch.delta.entries().all(|(entry, value)| redact(entry, value, state) == entry) {
+                continue;
+            }
+            let mut delta = Delta::default();
+            for (entry, value) in batch.delta.entries() {
+                delta.push(redact(entry, value, state), value);
+            }
+            let slots = Slots::of(&delta, state);
+            self.log().replace(&batch, Batch { offset: batch.offset, delta, slots });
+        }
+    }
+
+    fn stop_if_idle(&self, log: &mut Log, now: Instant) {
+        let idle = now.saturating_duration_since(log.idle_since);
+        if log.subscriptions == 0 && idle >= IDLE_RETENTION {
             log.restart();
             self.recording.store(false, Ordering::Release);
-        } else if self.is_recording() {
-            log.push(delta, slots);
         }
     }
 
@@ -169,6 +200,17 @@ impl Log {
         self.batches.push_back(Arc::new(Batch { offset, delta, slots }));
     }
 
+    /// Replaces a batch by one with as many changes, unless the batch was dropped.
+    fn replace(&mut self, old: &Arc<Batch>, new: Batch) {
+        let at = self.batches.partition_point(|it| it.offset + it.delta.len() as u64 <= old.offset);
+        if let Some(batch) = self.batches.get_mut(at)
+            && Arc::ptr_eq(batch, old)
+        {
+            self.bytes = self.bytes - bytes_of(&old.delta) + bytes_of(&new.delta);
+            *batch = Arc::new(new);
+        }
+    }
+
     /// Drops everything and begins a new log, which invalidates all cursors.
     fn restart(&mut self) {
         self.number = self.number.wrapping_add(1);
@@ -192,6 +234,21 @@ impl Log {
             }
             Some(after) => (after, None),
         }
+    }
+}
+
+/// A change without the id of a user who was erased or cleared since. The floor of its kind takes its place: cursors stay
+/// valid, and subscribers count the post again.
+#[must_use]
+pub fn redact<'a>(entry: Entry<'a>, value: Value, state: &State) -> Entry<'a> {
+    match entry {
+        Entry::Like(like) => {
+            let floors = Floors { user: state.user_floor(like.user), ..Floors::default() };
+            let is_kept = floors.counts(value.length()) && floors.deleted().is_none();
+            if is_kept { entry } else { Floor::Kind(like.post, like.kind).into() }
+        }
+        Entry::Floor(Floor::Pseudonym(pseudonym, _)) => Floor::Pseudonym(pseudonym, None).into(),
+        Entry::Floor(_) => entry,
     }
 }
 

@@ -43,7 +43,11 @@ pub async fn serve(
 ) {
     handlers::events::serve(&api);
     let middleware = Middleware::new(config);
-    transport::accept(listener, router(&api, &middleware), &api, &middleware, shutdown).await;
+    let router = router(&api, &middleware);
+    tokio::select! {
+        () = transport::accept(listener, router, &api, &middleware, shutdown) => {}
+        () = handlers::events::purge_log(&api) => {}
+    }
 }
 
 /// The routes, wrapped in their middleware.

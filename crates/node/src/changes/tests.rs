@@ -135,6 +135,18 @@ fn recording_stops_a_while_after_the_last_subscription_ends() {
 }
 
 #[test]
+fn an_unused_log_is_dropped_without_further_changes() {
+    let (state, changes) = (state(), Changes::new(7));
+    let subscription = changes.subscribe(None);
+    changes.publish(delta(0, 3), &state, Instant::now());
+    changes.purge(&state, Instant::now() + IDLE_RETENTION);
+    assert_eq!(changes.log().batches.len(), 1);
+    drop(subscription);
+    changes.purge(&state, Instant::now() + IDLE_RETENTION);
+    assert!(changes.log().batches.is_empty() && !changes.is_recording());
+}
+
+#[test]
 fn a_watcher_wakes_once_for_all_changes_since_it_last_did() {
     let changes = Changes::new(7);
     changes.wake();

@@ -248,7 +248,7 @@ mod tests {
         let detail = detail(&failure, timeout, Retry::ReadFirst);
         assert!(!detail.contains("effect") && detail.ends_with("consistency local"), "{detail}");
         failure.is_contended = true;
-        let detail = super::detail(&failure, timeout);
+        let detail = super::detail(&failure, timeout, Retry::ReadFirst);
         assert!(detail.contains("concurrent writes to the post"), "{detail}");
     }
 }

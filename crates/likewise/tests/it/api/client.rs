@@ -71,7 +71,7 @@ impl Served {
         })
     }
 
-    fn run<F>(serve: F) -> Self
+    pub(crate) fn run<F>(serve: F) -> Self
     where
         F: AsyncFnOnce(
                 std::pin::Pin<Box<dyn Future<Output = ()> + Send>>,

@@ -13,9 +13,9 @@ use std::time::Duration;
 use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
-use likewise_node::changes::{Cursor, Subscription, Watcher};
+use likewise_node::changes::{Cursor, PURGE_INTERVAL, Subscription, Watcher};
 use serde::{Deserialize, Serialize};
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until};
 use utoipa::ToSchema;
 
 use crate::api::Api;
@@ -234,6 +234,17 @@ async fn open(
     };
     tokio::spawn(Stream { api, filter, source }.run(to, open));
     Ok(response)
+}
+
+/// Keeps erased ids out of the change log, also on a node without requests. Never returns.
+pub(crate) async fn purge_log(api: &Api) {
+    loop {
+        sleep(PURGE_INTERVAL).await;
+        if api.node.changes().is_recording() {
+            let node = api.node.clone();
+            api.node.scan(move |state| node.changes().purge(state, Instant::now().into())).await;
+        }
+    }
 }
 
 /// One stream.

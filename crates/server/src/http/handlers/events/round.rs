@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use likewise_node::changes::{Cursor, Gap, Unread};
+use likewise_node::changes::{Cursor, Gap, Unread, redact};
 use likewise_replica::query::streams;
 use likewise_state::digest::Digest;
 use likewise_state::entry::Entry;
@@ -99,9 +99,9 @@ impl<'a> Round<'a> {
                 kinds.push(Kind::LIKE.as_str().to_owned());
             }
             kinds.truncate(ROUND_POSTS_MAX.saturating_sub(self.posts));
-            self.posts += kinds.len();
-            let of_post = self.changes_by_post.entry(name.clone()).or_default();
-            of_post.extend(kinds.into_iter().map(|kind| (kind, 0)));
+            for kind in kinds {
+                self.include(name, &kind, 0);
+            }
         }
     }
 
@@ -118,7 +118,10 @@ impl<'a> Round<'a> {
             }
             let entries = (batch.offset + 1..).zip(batch.delta.entries()).skip(*skipped);
             for (offset, (entry, value)) in entries {
-                match entry {
+                if entry.like().is_some_and(|like| !self.filter.includes(like.post, like.kind)) {
+                    continue;
+                }
+                match redact(entry, value, self.api.node.state()) {
                     Entry::Like(like) => self.add_change(like, value, offset),
                     Entry::Floor(floor) => self.add_deletion(floor),
                 }
@@ -130,33 +133,34 @@ impl<'a> Round<'a> {
     fn add_deletion(&mut self, floor: Floor<'_>) {
         // The floor of a user may have removed likes of any post.
         let Some(post) = floor.post() else { return self.include_named() };
-        for name in self.api.node.state().kinds(post) {
-            let is_covered = floor == Floor::Post(post) || floor == Floor::Kind(post, kind(&name));
-            if is_covered && self.filter.includes(post, kind(&name)) && self.posts < ROUND_POSTS_MAX
-            {
+        let kinds = match floor {
+            Floor::Kind(_, kind) => vec![kind.as_str().to_owned()],
+            _ => self.api.node.state().kinds(post),
+        };
+        for name in kinds {
+            if self.filter.includes(post, kind(&name)) {
+                self.include(post.as_str(), &name, 0);
+            }
+        }
+    }
+
+    /// Includes the count of a post, and adds to its changes.
+    fn include(&mut self, post: &str, kind: &str, changes: u64) {
+        match self.changes_by_post.get_mut(post).and_then(|kinds| kinds.get_mut(kind)) {
+            Some(counted) => *counted += changes,
+            None if self.posts >= ROUND_POSTS_MAX => self.uncounted += 1,
+            None => {
                 self.posts += 1;
-                let of_post = self.changes_by_post.entry(post.as_str().to_owned()).or_default();
-                of_post.entry(name).or_insert(0);
+                let kinds = self.changes_by_post.entry(post.to_owned()).or_default();
+                kinds.insert(kind.to_owned(), changes);
             }
         }
     }
 
     fn add_change(&mut self, like: Like<'_>, value: Value, offset: u64) {
-        let Like { post, kind, user } = like;
-        if !self.filter.includes(post, kind) {
-            return;
-        }
-        let [post, kind, user] = [post.as_str(), kind.as_str(), user.as_str()];
+        let [post, kind, user] = [like.post.as_str(), like.kind.as_str(), like.user.as_str()];
         self.changes_total += 1;
-        let counted = self.changes_by_post.get_mut(post).and_then(|kinds| kinds.get_mut(kind));
-        match counted {
-            Some(changes) => *changes += 1,
-            None if self.posts >= ROUND_POSTS_MAX => self.uncounted += 1,
-            None => {
-                self.posts += 1;
-                self.changes_by_post.entry(post.to_owned()).or_default().insert(kind.to_owned(), 1);
-            }
-        }
+        self.include(post, kind, 1);
         if self.changes_total <= ROUND_CHANGES_MAX {
             let [post, kind, user] = [post, kind, user].map(str::to_owned);
             self.changes.push(Change { post, kind, user, value, offset });
