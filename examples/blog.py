@@ -22,7 +22,7 @@ LIKEWISE = os.environ.get("LIKEWISE_URL", "http://127.0.0.1:8080")
 PAGES = {"/": "Newest", "/trending": "Trending today", "/liked": "Liked by me"}
 
 posts: dict[str, str] = {}  # Titles by id, the oldest post first.
-users: set[str] = set()
+clicks: dict[str, set[tuple[str, str]]] = {}  # The post and `seen` of each saved click, by user.
 
 
 def likewise(method: str, *path: str, body: object = None, **query: str) -> Any:
@@ -42,24 +42,33 @@ def likewise(method: str, *path: str, body: object = None, **query: str) -> Any:
             time.sleep(int(delay))
 
 
+def click(me: str, post: str, seen: str, liked: bool) -> None:
+    """Likes or unlikes. `seen` makes a duplicate harmless, even after an unlike or a clear."""
+    method = "PUT" if liked else "DELETE"
+    like = likewise(method, "posts", post, "likes", me, seen=seen)
+    saved = clicks.setdefault(me, set())
+    # A clear makes the version jump, and the `seen` of older pages void. A new click still counts.
+    was_cleared = like["liked"] != liked and like["version"] > int(seen) + 100
+    if was_cleared and (post, seen) not in saved:
+        likewise(method, "posts", post, "likes", me, seen=str(like["version"]))
+    saved.add((post, seen))
+
+
 def act(me: str, form: dict[str, str]) -> None:
-    """Does what a button says. `seen` makes likes safe to retry, even after an unlike."""
+    """Does what a button says."""
     match form:
         case {"do": "publish", "title": title}:
             # Never reuse an id: Likewise refuses likes for deleted posts.
             posts[str(uuid.uuid4())] = title
-        case {"do": "like", "post": post, "seen": seen} if post in posts:
-            likewise("PUT", "posts", post, "likes", me, seen=seen)
-            users.add(me)
-        case {"do": "unlike", "post": post, "seen": seen} if post in posts:
-            likewise("DELETE", "posts", post, "likes", me, seen=seen)
+        case {"do": "like" | "unlike" as action, "post": post, "seen": seen} if post in posts:
+            click(me, post, seen, liked=action == "like")
         case {"do": "delete", "post": post} if post in posts:
             # The likes go first. If that fails, the post is still there for another attempt.
             likewise("DELETE", "posts", post)
             posts.pop(post, None)
         case {"do": "erase"}:
             likewise("DELETE", "users", me)
-            users.discard(me)
+            clicks.pop(me, None)
 
 
 def select(page: str, me: str) -> list[str]:
@@ -90,7 +99,7 @@ def render(me: str, ids: list[str]) -> str:
 <form method="post"><input name="title" required>
 <button name="do" value="publish">publish</button></form>"""
     # One request for the whole page. `among` takes up to 5,000 users.
-    query = {"posts": list(titles), "user": me, "among": list(users - {me})[:5000]}
+    query = {"posts": list(titles), "user": me, "among": list(clicks.keys() - {me})[:5000]}
     try:
         feed = likewise("POST", "query", body=query, consistency="local")["posts"]
     except OSError:

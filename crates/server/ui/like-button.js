@@ -20,6 +20,8 @@ const POLL_MS = 30_000;
 const IDLE_MS = 40_000;
 /** Failed attempts after which a like rolls back. */
 const ATTEMPTS_MAX = 6;
+/** A version that is further ahead of a write comes from a clear or a reopening, and not from the user's clicks. */
+const CLICKS_AHEAD_MAX = 100;
 const REQUEST_MS = 10_000;
 
 /** Exponential backoff with jitter, so that a node that comes back is not overloaded. */
@@ -76,6 +78,11 @@ class Like {
     return liked === undefined ? likes : likes + this.liked - liked;
   }
 
+  /** Whether a clear has made all earlier writes void. The click still stands, and needs the new version. */
+  get wasCleared() {
+    return (this.known?.version ?? 0) > this.target + CLICKS_AHEAD_MAX;
+  }
+
   update({ likes, liked, version }, isFromStream) {
     // A live stream is newer than the answer to a request.
     if (likes !== undefined && (isFromStream || !this.stream.live)) this.report = { likes, liked, version };
@@ -110,6 +117,7 @@ class Like {
           this.update(await this.request("GET"));
           continue;
         }
+        if (this.wasCleared) isUncertain = false;
         if (isUncertain ? this.target % 2 === Number(wanted) && known.version >= this.target : known.liked === wanted) return;
         // Builds on a write with unknown outcome as if it had succeeded, so that it can't undo this one if it arrives
         // late.
@@ -117,7 +125,7 @@ class Like {
         this.target = from + Number(from % 2 !== Number(wanted));
         this.update(await this.request(wanted ? "PUT" : "DELETE", this.target - 1));
         // A version newer than that write may be a later change from elsewhere, which wins.
-        if (isUncertain && this.wanted === wanted) return;
+        if (isUncertain && this.wanted === wanted && !this.wasCleared) return;
         isUncertain = false;
         if (this.known?.liked !== wanted && ++failures >= ATTEMPTS_MAX) {
           throw new Error("the like keeps changing elsewhere");

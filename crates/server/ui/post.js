@@ -20,6 +20,9 @@ const COPIES_INTERVAL = 5_000;
 /** How often a write is sent if there is no answer. The waits double, starting with one second. */
 const ATTEMPTS_MAX = 4;
 
+/** A version that is further ahead of a write comes from a clear or a reopening, and not from the user's clicks. */
+const CLICKS_AHEAD_MAX = 100;
+
 const USER = "likewise-user";
 const post = subject("post");
 const path = `v1/posts/${segment(post)}`;
@@ -84,20 +87,32 @@ async function switchUser(user) {
   if (mine.user !== user) wanted = null;
   mine = { user, liked: false, version: null };
   showMine();
+  await loadMine();
+}
+
+async function loadMine() {
+  const { user } = mine;
   if (user) update(await get(`${path}/likes/${segment(user)}${query()}`));
 }
 
-/** Saves a like or unlike. All attempts send the version seen before the first one, which makes retries safe. */
+/** Saves a like or unlike. */
 async function write(liked) {
   const author = mine.user;
   if (mine.version === null) await switchUser(author);
   const { user, version } = mine;
   // The user who is named now has not clicked.
   if (user !== author || version === null) throw new Problem(0, "Not sent", "the name was changed");
-  const send = () => (liked ? put : del)(`${path}/likes/${segment(user)}${query({ seen: version })}`);
+  const saved = await send(user, liked, version);
+  // A clear has made the version void, but the click still stands.
+  const wasCleared = saved.liked !== liked && saved.version > version + CLICKS_AHEAD_MAX;
+  return wasCleared ? send(user, liked, saved.version) : saved;
+}
+
+/** Sends a write. All attempts have the same `seen`, which makes retries safe. */
+async function send(user, liked, seen) {
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return await send();
+      return await (liked ? put : del)(`${path}/likes/${segment(user)}${query({ seen })}`);
     } catch (error) {
       if (!(error instanceof Problem) || !error.isTemporary || attempt === ATTEMPTS_MAX) throw error;
       say(byId("outcome"), `${sentence(error.message)} Retrying …`);
@@ -179,6 +194,8 @@ let received = 0;
 
 function onEvent(type, data) {
   if (type === "count") {
+    // Likes that a clear or an erasure removed have no events.
+    if (data.likes < total - received) stale.add(loadMine).add(likers.load);
     showCount(data.likes);
     showMine();
     stale.add(plot.load);

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::browser::{Browser, INSECURE_HOST, TAB, browse};
 use crate::relay::Relay;
-use crate::site::{Site, like, likes, serve_page};
+use crate::site::{RESETS, Site, like, likes, reset, serve_page};
 use crate::{accessibility, screenshots};
 
 /// The button in the shadow root of the element with this id.
@@ -205,6 +205,40 @@ fn a_like_with_a_lost_response_counts_once() {
         let writes = relay.writes();
         let last = writes.last().unwrap();
         assert!(last.starts_with("DELETE ") && last.contains("seen="), "{writes:?}");
+    });
+}
+
+#[test]
+fn the_first_click_after_a_clear_counts() {
+    browse("the_first_click_after_a_clear_counts", node_with_cors, |browser, site| {
+        let node = &site.nodes[0].url;
+        // Without events the button keeps its old version. A failed write makes the outcome of a click uncertain.
+        let html = format!(
+            "<!doctype html><html lang=en><title>Cleared</title><h1>Cleared</h1>
+             <script>
+               const fetched = window.fetch;
+               window.fetch = async (url, options) => {{
+                 if (String(url).includes('/v1/events')) await new Promise(() => {{}});
+                 if (options.method === 'PUT' && window.failures-- > 0) throw new TypeError('lost');
+                 return fetched(url, options);
+               }};
+             </script>
+             <script type=module src='{node}/like-button.js'></script>
+             <like-button id=ann post=hello user=ann></like-button></html>"
+        );
+        browser.open(&serve_page(&html));
+        let ann = Button { browser, id: "ann" };
+        for failures in [1, 0] {
+            for path in RESETS {
+                ann.wait_until_state(false, "idle", 0);
+                reset(node, path);
+                ann.script(&format!("return window.failures = {failures}"));
+                ann.click();
+                ann.wait_until_state(true, "idle", 1);
+                assert!(likes(node, "hello", "ann").unwrap().0, "{path}");
+                ann.click();
+            }
+        }
     });
 }
 

@@ -4,7 +4,7 @@ use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use crate::browser::{Browser, ENTER, TAB, browse};
 use crate::page::at;
-use crate::site::{Site, like, like_earlier, likes};
+use crate::site::{RESETS, Site, like, like_earlier, likes, reset};
 use crate::{accessibility, screenshots};
 
 /// Likes at another node that the page must show.
@@ -237,4 +237,28 @@ fn tab_to(browser: &Browser, name: &str) {
         }
     }
     panic!("the tab key does not reach {name}");
+}
+
+#[test]
+fn the_first_click_on_the_page_after_a_clear_counts() {
+    let start = || Site::start(1, &[]);
+    browse("the_first_click_on_the_page_after_a_clear_counts", start, |browser, site| {
+        browser.open(&site.page("post.html?post=hello"));
+        browser.wait_for_attribute(&at("connection"), "data-state", "live");
+        browser.fill(&at("user"), "ann");
+        browser.press(TAB);
+        let click = |liked| {
+            browser.click(&at("like"));
+            wait_until_liked(site, "ann", liked);
+            browser.wait_for_text("#outcome", "saved.");
+        };
+        click(true);
+        for path in RESETS {
+            click(false);
+            reset(&site.nodes[0].url, path);
+            click(true);
+        }
+        reset(&site.nodes[0].url, "posts/hello");
+        wait_for_pressed(browser, false);
+    });
 }

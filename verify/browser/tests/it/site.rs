@@ -136,6 +136,19 @@ pub(crate) fn like(url: &str, post: &str, user: &str) {
     assert_eq!(answer.unwrap().status(), 200);
 }
 
+/// Ways to make the version of Ann's like of `hello` jump: each clears a path, or deletes and reopens it.
+pub(crate) const RESETS: [&str; 4] =
+    ["posts/hello/likes", "users/ann/likes", "posts/hello", "users/ann"];
+
+/// Does one of [`RESETS`].
+pub(crate) fn reset(url: &str, path: &str) {
+    let url = format!("{url}/v1/{path}");
+    assert_eq!(agent(TIMEOUT).delete(&url).call().unwrap().status(), 200);
+    if !path.ends_with("/likes") {
+        assert_eq!(agent(TIMEOUT).put(&url).send_empty().unwrap().status(), 200);
+    }
+}
+
 /// Whether the user likes the post at the node with this URL, and the version of the like.
 pub(crate) fn likes(url: &str, post: &str, user: &str) -> Result<(bool, u64), String> {
     let answer = get(&format!("{url}/v1/posts/{post}/likes/{user}"))?;
