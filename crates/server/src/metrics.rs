@@ -219,7 +219,7 @@ impl Metrics {
         );
         registry.register(
             "operations",
-            "Completed likes and unlikes, by whether they changed anything",
+            "Completed likes and unlikes, by whether they changed anything; that is unknown for quorum and linearizable writes",
             self.operations.clone(),
         );
     }

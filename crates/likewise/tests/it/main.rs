@@ -32,4 +32,5 @@ mod promql;
 #[cfg(target_os = "linux")]
 mod dashboards;
 mod compose;
+mod reference;
 mod tidy;

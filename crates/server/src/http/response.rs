@@ -17,7 +17,7 @@ use serde::Serialize;
 use crate::budgets::pool::SMALL_BYTES_MAX;
 
 pub mod bulk;
-pub(crate) mod problem;
+pub mod problem;
 pub mod error;
 pub(crate) mod sse;
 

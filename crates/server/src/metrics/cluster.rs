@@ -119,7 +119,7 @@ fn of_links(lines: &mut Lines<'_>, cluster: &Cluster) -> fmt::Result {
     let refused: Vec<_> = metrics.links_refused.all().into_iter().collect();
     lines.counters(
         "link_refused",
-        "Links that failed during the handshake, by reason",
+        "Links that failed during the handshake, by reason; stranger is the wrong node at an address, and twin a duplicate node id",
         None,
         "reason",
         &refused,
@@ -146,7 +146,7 @@ fn of_repair(lines: &mut Lines<'_>, cluster: &Cluster) -> fmt::Result {
     ];
     lines.counters(
         "repair_rounds",
-        "Repair rounds started by this node, by result",
+        "Repair rounds started by this node, by result: same, mended (repaired), busy or failed",
         None,
         "result",
         &rounds,

@@ -12,7 +12,7 @@ const ROUNDS: [&str; 4] = ["1", "2", "3", "more"];
 
 pub(super) fn encode(lines: &mut Lines<'_>, view: &QuorumStatus) -> fmt::Result {
     let online = view.voters.iter().filter(|(_, status)| *status == ReplyStatus::Replied);
-    let help = "Voters that are online, including this node";
+    let help = "Voters that are reachable, including this node";
     lines.gauge("votes_voters_askable", help, online.count() as u64)?;
     let help = "Voters that form a majority";
     lines.gauge("votes_majority", help, view.majority as u64)?;

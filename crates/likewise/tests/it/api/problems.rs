@@ -1,8 +1,5 @@
 //! The errors of every route, and the OpenAPI description.
 
-use std::path::Path;
-
-use likewise_server::http::openapi_json;
 use serde_json::Value;
 
 use super::client::Served;
@@ -175,21 +172,4 @@ fn an_undocumented_method_is_405_with_allow() {
             }
         }
     }
-}
-
-#[test]
-fn the_openapi_description_is_up_to_date() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/openapi.json");
-    if std::env::var_os("LIKEWISE_BLESS").is_some() {
-        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-        std::fs::write(&path, openapi_json()).unwrap();
-    }
-    let committed = std::fs::read_to_string(&path).unwrap_or_default();
-    assert!(
-        committed == openapi_json(),
-        "docs/openapi.json differs from the description in the code; if that is intended, update it:\n\
-         LIKEWISE_BLESS=1 cargo test -p likewise openapi"
-    );
-    let document: Value = serde_json::from_str(&committed).unwrap();
-    assert_eq!(document["openapi"], "3.1.0");
 }

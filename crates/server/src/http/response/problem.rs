@@ -6,17 +6,17 @@ use axum::http::StatusCode;
 
 /// A problem type.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Problem {
+pub struct Problem {
     /// The last segment of its `type`, `/problems/SLUG`.
-    pub(crate) slug: &'static str,
+    pub slug: &'static str,
     /// The status code of the response.
-    pub(crate) status: StatusCode,
+    pub status: StatusCode,
     /// A short summary.
-    pub(crate) title: &'static str,
+    pub title: &'static str,
     /// The `Retry-After` header in seconds, if a retry can help.
-    pub(crate) retry_after: Option<u32>,
+    pub retry_after: Option<u32>,
     /// An explanation, and what to do.
-    pub(crate) about: &'static str,
+    pub about: &'static str,
 }
 
 macro_rules! problems {
@@ -30,7 +30,7 @@ macro_rules! problems {
         };)*
 
         /// All problem types.
-        pub(crate) static ALL: &[&Problem] = &[$(&$name),*];
+        pub static ALL: &[&Problem] = &[$(&$name),*];
     };
 }
 
@@ -56,7 +56,7 @@ problems! {
     KEYS_UNAVAILABLE = "keys-unavailable", SERVICE_UNAVAILABLE, "The keys of the JWT issuer are unavailable", Some(2),
         "The node is fetching the keys of the JWT issuer, or can't reach it, so it can't verify this JWT yet. Retry with the same JWT. Operators find the cause in the node's log.";
     FORBIDDEN = "forbidden", FORBIDDEN, "Permission denied", None,
-        "The token is valid but lacks the permission that this request requires: read, like, write or admin. like is write without deleting and exporting. A JWT allows reading named posts, and reading and writing the likes of its own user.";
+        "The token is valid but lacks the permission that this request requires: read, like, write or admin. like is write without deleting and exporting. A JWT allows reading named posts, and reading and writing the likes of its own user; reads of all posts, such as /v1/top, need a token with read.";
     NOT_FOUND = "not-found", NOT_FOUND, "Not found", None,
         "There is nothing at this path. /openapi.json lists all routes. Ids in a path must not be empty, and a slash within an id must be written as %2F.";
     METHOD_NOT_ALLOWED = "method-not-allowed", METHOD_NOT_ALLOWED, "Method not allowed", None,
@@ -66,7 +66,7 @@ problems! {
     SEEN_TOO_FAR = "seen-too-far", CONFLICT, "The version in `seen` is too far ahead", None,
         "`seen` must be the version from an earlier response for the same post, kind and user. This one is far ahead of the node's version, so it can't be from such a response.";
     FROZEN = "frozen", CONFLICT, "The like can't change any more", None,
-        "This like has changed 2147483647 times, the maximum. It keeps its current state.";
+        "The version of this like has reached its maximum, for example after 2147483647 changes. It keeps its current state.";
     POST_DELETED = "post-deleted", GONE, "The post was deleted", None,
         "The post takes no likes. To open it again, send PUT /v1/posts/{post}: it then begins without likes.";
     USER_ERASED = "user-erased", GONE, "The user was erased", None,

@@ -1,0 +1,95 @@
+//! The page of commands, from the definition of the command line.
+
+use clap::{Arg, Command};
+
+use super::{check_page, row};
+
+/// The options that the page lists only once.
+const CONNECTION: [&str; 3] = ["url", "ca-file", "token-file"];
+
+const OUTPUT: &str = "
+## Words in the output
+
+`likewise members --json` prints the response of `GET /v1/cluster`, which [openapi.json](../openapi.json) describes.
+
+| word | usual term |
+|---|---|
+| `standing` | voter status |
+| `resuming`, `fresh` | the voter is syncing |
+| `settling` | the voter is persisting what it has synced |
+| `owed` | repair pending |
+| `seats`, a file in the data folder | voter identities |
+";
+
+/// The commands that have no subcommands.
+fn leaves(command: &Command) -> Vec<Command> {
+    if !command.has_subcommands() {
+        return vec![command.clone()];
+    }
+    command.get_subcommands().filter(|it| !it.is_hide_set()).flat_map(leaves).collect()
+}
+
+fn is_of_connection(argument: &Arg) -> bool {
+    argument.get_long().is_some_and(|name| CONNECTION.contains(&name))
+}
+
+fn table<'a>(arguments: impl Iterator<Item = &'a Arg>) -> String {
+    let mut rows = String::new();
+    for argument in arguments.filter(|it| !it.is_hide_set() && it.get_id() != "help") {
+        let mut name = format!("`{argument}`");
+        if let Some(variable) = argument.get_env() {
+            name += &format!(", `{}`", variable.display());
+        }
+        let mut help = argument.get_help().unwrap().to_string();
+        if argument.get_action().takes_values() {
+            let values = argument.get_possible_values();
+            let names: Vec<&str> = values.iter().map(|value| value.get_name()).collect();
+            if !names.is_empty() && !argument.is_hide_possible_values_set() {
+                help += &format!(" [values: {}]", names.join(", "));
+            }
+            if let [default] = argument.get_default_values() {
+                help += &format!(" [default: {}]", default.display());
+            }
+        }
+        rows += &row(&[&name, &help]);
+    }
+    if rows.is_empty() {
+        rows
+    } else {
+        format!("\n| argument, variable | meaning |\n|---|---|\n{rows}")
+    }
+}
+
+fn section(command: &mut Command) -> String {
+    let usage = command.render_usage().to_string().replace("Usage: ", "");
+    let name = command.get_bin_name().unwrap();
+    let mut text = format!("\n## {name}\n\n```text\n{usage}\n```\n");
+    if let Some(about) = command.get_long_about() {
+        text += &format!("\n{about}\n");
+    }
+    text += &table(command.get_arguments().filter(|it| !is_of_connection(it)));
+    if let Some(more) = command.get_after_help() {
+        text += &format!("\n```text\n{more}\n```\n");
+    }
+    text
+}
+
+#[test]
+fn the_page_of_commands_is_up_to_date() {
+    let mut program = likewise::args::command().disable_help_subcommand(true);
+    program.build();
+    let mut commands = leaves(&program);
+    let mut page = "# Commands\n\n| command | purpose | connects |\n|---|---|---|\n".to_owned();
+    for command in &commands {
+        let name = command.get_bin_name().unwrap();
+        let link = format!("[`{name}`](#{})", name.replace(' ', "-"));
+        let connects = if command.get_arguments().any(is_of_connection) { "yes" } else { "" };
+        page += &row(&[&link, &command.get_about().unwrap().to_string(), connects]);
+    }
+    page += "\nThe commands that connect to a node also take these options:\n";
+    let like = program.find_subcommand("like").unwrap();
+    page += &table(like.get_arguments().filter(|it| is_of_connection(it)));
+    page += &format!("\n```text\n{}\n```\n", program.get_after_help().unwrap());
+    page.extend(commands.iter_mut().map(section));
+    check_page("commands", &(page + OUTPUT));
+}
