@@ -71,6 +71,12 @@ impl CausalLength {
         Self(self.0 - floor.0)
     }
 
+    /// The length after the first like, or after its removal if this one is even.
+    #[must_use]
+    pub const fn first_alike(self) -> Self {
+        Self(2 - self.0 % 2)
+    }
+
     /// Whether the user likes the post.
     #[must_use]
     pub const fn liked(self) -> bool {

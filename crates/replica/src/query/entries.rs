@@ -5,11 +5,13 @@ use std::ops::ControlFlow;
 use likewise_state::delta::Delta;
 use likewise_state::entries::Position;
 use likewise_state::id::Like;
+use likewise_state::length::CausalLength;
 use likewise_state::state::{State, Totals};
 use likewise_state::value::Value;
 use serde::{Deserialize, Serialize};
 
 use super::{GlobalQuery, Query};
+use crate::limits::SEEN_AHEAD_MAX;
 
 /// A page is full when it has so many bytes.
 const PAGE_BYTES: usize = 1 << 20;
@@ -82,7 +84,10 @@ impl Query for Entries {
 #[must_use]
 pub fn exported(state: &State, like: Like<'_>, value: Value) -> Option<Value> {
     let floor = state.floors_of(like).length();
-    (value.length() > floor).then(|| Value::new(value.length().without(floor), value.at()))
+    let length = (value.length() > floor).then(|| value.length().without(floor))?;
+    // A like that has overtaken a clear is far above the floor that this node knows.
+    let is_far = value.length() > CausalLength::FROZEN && length.value() > SEEN_AHEAD_MAX;
+    Some(Value::new(if is_far { length.first_alike() } else { length }, value.at()))
 }
 
 /// How much there is.
@@ -111,7 +116,6 @@ impl GlobalQuery for CountAll {
 #[cfg(test)]
 mod tests {
     use likewise_state::floor::Floor;
-    use likewise_state::length::CausalLength;
     use likewise_state::state::Keys;
 
     use super::*;
@@ -128,5 +132,18 @@ mod tests {
         assert_eq!(exported(&state, like, liked), None);
         let again = Value::from(CausalLength::new(1_001).unwrap());
         assert_eq!(exported(&state, like, again), Some(liked));
+    }
+
+    #[test]
+    fn a_like_that_has_overtaken_its_clear_is_exported_as_a_first_one() {
+        let state = State::new(Keys::for_tests());
+        let like = Like::new("p", "like", "ann").unwrap();
+        let value = |length: u64| Value::from(CausalLength::new(length).unwrap());
+        for floor in [1 << 50, (1 << 50) + 500_000] {
+            for (more, expected) in [(1, 1), (2, 2), (7, 1)] {
+                assert_eq!(exported(&state, like, value(floor + more)), Some(value(expected)));
+            }
+            state.merge_entry(Floor::Post(like.post).into(), value(floor), |_, _, _| {});
+        }
     }
 }
