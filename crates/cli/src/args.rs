@@ -284,6 +284,9 @@ pub struct ImportArgs {
     /// Encoding of the file, such as windows-1252, if it is neither UTF-8 nor UTF-16
     #[arg(long, value_name = "NAME", value_parser = encoding)]
     pub encoding: Option<&'static Encoding>,
+    /// Give likes again that a clear or a deletion has removed; posts and users must not be deleted any more
+    #[arg(long)]
+    pub anew: bool,
     /// Print the result as JSON
     #[arg(long)]
     pub json: bool,
@@ -334,12 +337,22 @@ pub struct BackupArgs {
 
 /// `likewise restore`
 #[derive(Debug, clap::Args)]
+#[command(group = clap::ArgGroup::new("whose").args(["post", "user"]).multiple(true).requires("anew"))]
 pub struct RestoreArgs {
     /// The file; with --check, `-` reads standard input
     pub file: PathBuf,
     /// Only verify the file and summarize it, without a node
     #[arg(long)]
     pub check: bool,
+    /// Undo a clear or a deletion: give the likes of --post or --user again, and restore nothing else
+    #[arg(long, requires = "whose", conflicts_with = "check")]
+    pub anew: bool,
+    /// With --anew: a post to bring back, which is reopened if it is deleted; may be repeated
+    #[arg(long)]
+    pub post: Vec<String>,
+    /// With --anew: a user whose likes to bring back, who must not be erased any more; may be repeated
+    #[arg(long)]
+    pub user: Vec<String>,
     /// Print the result as JSON
     #[arg(long)]
     pub json: bool,

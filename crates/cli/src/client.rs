@@ -142,6 +142,9 @@ pub enum ClientError {
         /// What is wrong with it, and what to do.
         problem: String,
     },
+    /// A restore with `--anew` can't do what was asked for.
+    #[error("nothing was restored: {0}")]
+    NotRestored(String),
     /// A backup would overwrite a file.
     #[error("{} already exists; choose another name, or overwrite it with --force", file.display())]
     Exists {
@@ -267,8 +270,8 @@ impl Client {
     ///
     /// # Errors
     /// If the node can't be reached or refuses the whole request.
-    pub(crate) fn write_lines(&self, lines: &[u8]) -> Result<BulkAnswer, ClientError> {
-        let path = self.at("/v1/likes");
+    pub(crate) fn write_lines(&self, path: &str, lines: &[u8]) -> Result<BulkAnswer, ClientError> {
+        let path = self.at(path);
         let post = || self.agent.post(&path).header("content-type", "application/x-ndjson");
         let mut response = self.with_retries(|| post().send(lines))?;
         let text = self.text(&mut response)?;

@@ -36,7 +36,7 @@ pub(crate) mod progress;
 
 /// The size of one request, in bytes: small enough for a smooth progress bar, large enough to make the round trip
 /// negligible.
-const REQUEST_BYTES_MAX: usize = 8 << 20;
+pub(crate) const REQUEST_BYTES_MAX: usize = 8 << 20;
 
 /// The longest line that is sent, in bytes. Longer ones are far over the node's limit.
 const LINE_BYTES_MAX: usize = 64 << 10;
@@ -51,8 +51,11 @@ pub(crate) fn run(args: &ImportArgs) -> Result<(), ClientError> {
     let named = Named { post: args.post.clone(), user: args.user.clone(), at: args.at.clone() };
     let (source, text) = Source::open(&args.file, args.encoding, &bar)?;
     let mut imported = Imported::default();
+    let file = source.name.clone();
+    let path = if args.anew { "/v1/likes?anew=all" } else { "/v1/likes" };
     let result = Import::new(source, text, named, args.dates).and_then(|(mut import, text)| {
-        let result = import.all(text, &mut imported, |batch| client.write_lines(&batch.lines));
+        let result =
+            import.all(text, &mut imported, |batch| client.write_lines(path, &batch.lines));
         imported.ignored = import.shapes.ignored();
         result.map_err(|cause| match imported.lines {
             0 => cause,
@@ -72,6 +75,11 @@ pub(crate) fn run(args: &ImportArgs) -> Result<(), ClientError> {
     }
     result?;
     match imported.rejected {
+        0 if imported.void == imported.lines => {
+            let problem =
+                "clears or deletions keep all its likes away; to give them again, add --anew";
+            Err(ClientError::Unusable { file, problem: problem.to_owned() })
+        }
         0 => Ok(()),
         lines => Err(ClientError::Rejected { lines }),
     }

@@ -2,7 +2,7 @@
 
 use likewise_state::codec::Format;
 use likewise_state::entry::Entry;
-use likewise_state::floor::{Deleted, Floor, FloorChange};
+use likewise_state::floor::{Floor, FloorChange, Floors};
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::mistake;
@@ -20,7 +20,12 @@ use crate::trace::TraceContext;
 use crate::update::Understood;
 
 pub(crate) mod division;
+mod anew;
+mod refusal;
 mod wire;
+
+pub use anew::Anew;
+pub use refusal::Refusal;
 
 use division::Division;
 
@@ -76,6 +81,8 @@ pub(crate) enum Change {
         /// When the user liked the post, if that is not now.
         at: Option<Time>,
     },
+    /// The same, although a clear or a deletion has made `seen` void.
+    Anew { anew: Anew, action: Action, seen: CausalLength, at: Option<Time> },
     /// The user likes the post since this time, if the condition holds.
     Conditional { condition: Condition, at: Time },
 }
@@ -83,13 +90,27 @@ pub(crate) enum Change {
 impl Change {
     /// Whether it makes a user like the post.
     const fn likes(self) -> bool {
-        matches!(self, Self::Action { action: Action::Like, .. } | Self::Conditional { .. })
+        match self {
+            Self::Action { action, .. } | Self::Anew { action, .. } => {
+                matches!(action, Action::Like)
+            }
+            Self::Conditional { .. } => true,
+        }
     }
 
-    /// The target of the write at the time `now`, for a like that has the value `held`.
-    pub(crate) fn target(self, held: Value, now: Option<Time>) -> Result<Value, Refusal> {
+    /// The target of the write at the time `now`, for a like that has the value `held`. Only [`Self::Anew`] needs its floors.
+    pub(crate) fn target(
+        self,
+        held: Value,
+        floors: Floors,
+        now: Option<Time>,
+    ) -> Result<Value, Refusal> {
         let (action, seen, at) = match self {
             Self::Action { action, seen, at } => (action, seen, at),
+            Self::Anew { anew, action, seen, at } => match anew.seen(seen, floors) {
+                Some(seen) => (action, Some(seen), at),
+                None => return Ok(held),
+            },
             Self::Conditional { condition, at } if condition.allows(held, at) => {
                 (Action::Like, None, Some(at))
             }
@@ -188,6 +209,18 @@ impl Writes {
         at: Option<Time>,
     ) {
         self.add(Write::Like(like, Change::Action { action, seen, at }));
+    }
+
+    /// Like [`Self::push`], for a `seen` that a clear or a deletion may have made void.
+    pub fn push_anew(
+        &mut self,
+        anew: Anew,
+        like: Like<'_>,
+        action: Action,
+        seen: CausalLength,
+        at: Option<Time>,
+    ) {
+        self.add(Write::Like(like, Change::Anew { anew, action, seen, at }));
     }
 
     /// Appends a like that the user gave at the time `at`, or a correction of its time. It changes nothing if the
@@ -301,9 +334,12 @@ impl Writes {
         memory: Memory,
         on_change: impl OnChange,
     ) -> Result<Raised, Refusal> {
+        let is_anew = matches!(change, Change::Anew { .. });
+        let floors = if is_anew { state.floors_of(like) } else { Floors::default() };
         let mut refusal = None;
         let target = |held| {
-            let target = change.target(held, self.now).and_then(|it| memory.admit(held, it));
+            let target =
+                change.target(held, floors, self.now).and_then(|it| memory.admit(held, it));
             target.map_err(|why| refusal = Some(why)).ok()
         };
         let raised = state.write_with(like, target, on_change);
@@ -357,90 +393,15 @@ pub struct Written {
     pub likes: u64,
 }
 
-/// Why a write was not done, or is not known to be.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-pub enum Refusal {
-    /// The client claims to have seen a length that no client can have seen.
-    #[error(
-        "seen is {seen}, which is more than {max} ahead of version {held} that this node holds: send the version that \
-         an answer gave you",
-        max = SEEN_AHEAD_MAX
-    )]
-    SeenTooFar {
-        /// What the client claims.
-        seen: CausalLength,
-        /// What this node holds.
-        held: CausalLength,
-    },
-    /// The post was deleted.
-    #[error("the post was deleted and takes no likes; open it again with PUT /v1/posts/{{post}}")]
-    PostDeleted,
-    /// The user was erased.
-    #[error(
-        "the user was erased and can't like anything; open it again with PUT /v1/users/{{user}}"
-    )]
-    UserErased,
-    /// The client has seen a version from after a clear or a deletion of which this node has not heard yet.
-    #[error(
-        "this node has not heard yet that the post or the user was cleared; retry in a moment, or use another node"
-    )]
-    Behind,
-    /// Release 0.1.0 knows no floors, and release 0.2.0 no lives.
-    #[error(
-        "some members run a release that doesn't understand this deletion: update all members, then repeat the request"
-    )]
-    OlderMembers,
-    /// The like has changed as often as a like can.
-    #[error("the like has reached version {max}, the largest one, and can't change any more", max = CausalLength::FROZEN)]
-    Frozen,
-    /// No node of the shard that holds the post can be reached.
-    #[error(
-        "no node of the shard that holds the post can be reached; retry in a moment, and see /v1/cluster"
-    )]
-    ShardUnreachable,
-    /// Too much waits in the shard that holds the post.
-    #[error("the shard that holds the post is overloaded; retry in a moment")]
-    ShardOverloaded,
-    /// A node that had the write was lost before it answered, or not all shards that the write concerns have done it.
-    #[error(
-        "a shard did not confirm this write, so its outcome is unknown; retry at once, or read the version and send it \
-         as `seen`"
-    )]
-    OutcomeUnknown,
-    /// No node of the shard that holds the post can write to its disk.
-    #[error(
-        "the shard that holds the post can't write to its disks, and reads go on; the outcome of this write is unknown, \
-         retrying is safe"
-    )]
-    ShardReadOnly,
-    /// The write needs memory, and the node that holds the post is near its limit.
-    #[error(
-        "the node that holds the post is out of memory, and reads go on; retry after the operator has raised memory-max"
-    )]
-    MemoryFull,
-}
-
-impl Refusal {
-    /// Whether the write itself is fine, and the client should send it again later.
+impl Written {
+    /// Whether the user does not like the post, and a clear or a deletion lies between `seen` and the present version.
     #[must_use]
-    pub const fn is_temporary(self) -> bool {
-        matches!(
-            self,
-            Self::ShardUnreachable
-                | Self::ShardOverloaded
-                | Self::OutcomeUnknown
-                | Self::ShardReadOnly
-                | Self::MemoryFull
-        )
-    }
-}
-
-impl From<Deleted> for Refusal {
-    fn from(deleted: Deleted) -> Self {
-        match deleted {
-            Deleted::Post => Self::PostDeleted,
-            Deleted::User => Self::UserErased,
-        }
+    pub fn is_void(self, seen: CausalLength) -> bool {
+        let length = self.value.length();
+        // Only a floor leads to such a length, and a user's own changes are few.
+        !length.liked()
+            && length > CausalLength::FROZEN
+            && length.value() > seen.value() + SEEN_AHEAD_MAX
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! Sending a block twice has no effect, so an interrupted restore can simply be started again.
 
-use std::io::{self, Read, Seek};
+use std::io::{self, Read, Seek, Write};
 
 use indicatif::ProgressBar;
 use likewise_backup::error::BackupError;
@@ -12,8 +12,9 @@ use likewise_server::http::handlers::restore::RestoredAnswer;
 use serde_json::json;
 
 use crate::args::RestoreArgs;
+use crate::backup::anew;
 use crate::backup::take::{check, open, sentence, summary, unread};
-use crate::client::{Client, ClientError};
+use crate::client::{Client, ClientError, counted};
 use crate::commands::print;
 use crate::transfer::{BLOCK_BYTES, is_dash, progress};
 
@@ -46,13 +47,47 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let mut file = open(&args.file)?;
     let size = file.metadata().ok().map(|metadata| metadata.len());
+    if args.anew {
+        return anew::run(args, &client, &mut progress(size).wrap_read(file));
+    }
     let (header, footer) = checked(&name, &mut file, &progress(size))?;
     file.rewind().map_err(unread(&name))?;
     let mut sent = Sent::new(&client, &name, progress(size));
-    let result = sent.all(&mut file);
+    // The file is not locked, so it is checked again on the way.
+    let result =
+        for_each_part(&name, &mut file, |part| sent.part(part)).and_then(|()| sent.request());
     sent.bar.finish_and_clear();
     result.map_err(|cause| sent.interrupted(cause, &footer))?;
+    if sent.void > 0 {
+        let _ = writeln!(
+            io::stderr(),
+            "later clears or deletions keep {} away; to undo one, add --anew with --post or --user",
+            counted(sent.void, "like")
+        );
+    }
     print(sent.report(args.json, &header, &footer))
+}
+
+/// Reads and checks a whole backup.
+pub(super) fn for_each_part(
+    name: &str,
+    file: &mut impl Read,
+    mut visit: impl FnMut(Part) -> Result<(), ClientError>,
+) -> Result<(), ClientError> {
+    let mut reader = Reader::default();
+    let mut piece = vec![0; BLOCK_BYTES];
+    loop {
+        let bytes = match file.read(&mut piece) {
+            Ok(0) => return reader.finish().map(drop).map_err(damaged(name)),
+            Ok(bytes) => bytes,
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
+            Err(error) => return Err(unread(name)(error)),
+        };
+        reader.push(&piece[..bytes]);
+        while let Some(part) = reader.next_part().map_err(damaged(name))? {
+            visit(part)?;
+        }
+    }
 }
 
 fn checked(
@@ -82,31 +117,24 @@ struct Sent<'a> {
     answered: u64,
     entries: u64,
     changed: u64,
+    void: u64,
 }
 
 impl<'a> Sent<'a> {
     fn new(client: &'a Client, name: &'a str, bar: ProgressBar) -> Self {
         let (head, request) = (Vec::new(), Vec::new());
-        Self { client, name, bar, head, request, blocks: 0, answered: 0, entries: 0, changed: 0 }
-    }
-
-    /// Sends the whole file. Checks it again on the way, because the file is not locked.
-    fn all(&mut self, file: &mut impl Read) -> Result<(), ClientError> {
-        let (mut reader, mut piece) = (Reader::default(), vec![0; BLOCK_BYTES]);
-        loop {
-            let bytes = match file.read(&mut piece) {
-                Ok(0) => break,
-                Ok(bytes) => bytes,
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
-                Err(error) => return Err(unread(self.name)(error)),
-            };
-            reader.push(&piece[..bytes]);
-            while let Some(part) = reader.next_part().map_err(damaged(self.name))? {
-                self.part(part)?;
-            }
+        Self {
+            client,
+            name,
+            bar,
+            head,
+            request,
+            blocks: 0,
+            answered: 0,
+            entries: 0,
+            changed: 0,
+            void: 0,
         }
-        reader.finish().map_err(damaged(self.name))?;
-        self.request()
     }
 
     fn part(&mut self, part: Part) -> Result<(), ClientError> {
@@ -128,7 +156,8 @@ impl<'a> Sent<'a> {
         }
         let body = [&self.head[..], &self.request].concat();
         let answer = self.client.post("/v1/restore", MEDIA_TYPE, &body)?;
-        let RestoredAnswer { entries, changed } = answer.read()?;
+        let RestoredAnswer { entries, changed, void } = answer.read()?;
+        self.void = self.void.saturating_add(void);
         self.entries = self.entries.saturating_add(entries);
         self.changed = self.changed.saturating_add(changed);
         self.answered = self.blocks;
@@ -148,6 +177,7 @@ impl<'a> Sent<'a> {
             let mut report = summary(header, footer);
             report["restored"] = json!(self.entries);
             report["changed"] = json!(self.changed);
+            report["void"] = json!(self.void);
             return format!("{report}\n");
         }
         format!(

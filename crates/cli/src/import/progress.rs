@@ -18,6 +18,8 @@ pub(crate) struct Imported {
     pub(crate) lines: u64,
     accepted: u64,
     changed: u64,
+    /// The accepted lines that a clear or a deletion keeps away.
+    pub(crate) void: u64,
     pub(crate) rejected: u64,
     /// The likes that were removed before the export.
     pub(crate) removed: u64,
@@ -35,6 +37,7 @@ impl Imported {
         // The numbers may come from a server that is not a node.
         self.accepted = self.accepted.saturating_add(answer.accepted);
         self.changed = self.changed.saturating_add(answer.changed);
+        self.void = self.void.saturating_add(answer.void);
         self.rejected = self.rejected.saturating_add(answer.rejected);
         for error in &answer.errors {
             let line = error.line;
@@ -79,16 +82,26 @@ impl Imported {
             let likes = counted(self.removed, "like");
             let _ = writeln!(notes, "left out {likes} that had been removed before the export");
         }
+        if self.void > 0 {
+            let lines = counted(self.void, "line");
+            let _ = writeln!(
+                notes,
+                "{lines} had no effect, because the post or the user was cleared or deleted; --anew gives such likes again"
+            );
+        }
         // The node's errors arrive after those of later lines.
         self.errors.sort_by_key(|(number, _)| *number);
-        let Self { accepted, changed, rejected, errors, unit, .. } = self;
+        let Self { accepted, changed, void, rejected, errors, unit, .. } = self;
         if as_json {
             let errors =
                 errors.iter().map(|(line, detail)| json!({ "line": line, "detail": detail }));
-            let report = json!({
+            let mut report = json!({
                 "accepted": accepted, "changed": changed, "rejected": rejected,
                 "errors": errors.collect::<Vec<_>>(),
             });
+            if *void > 0 {
+                report["void"] = json!(void);
+            }
             return print_and_go_on(format!("{report}\n"));
         }
         for (number, detail) in errors {
@@ -109,7 +122,7 @@ mod tests {
     fn rejected_lines_are_numbered_within_the_file() {
         let mut imported = Imported::default();
         let error = |line| vec![LineError { line, detail: "no".to_owned() }];
-        let answer = BulkAnswer { accepted: 4, changed: 1, rejected: 1, errors: error(2) };
+        let answer = BulkAnswer { accepted: 4, changed: 1, void: 0, rejected: 1, errors: error(2) };
         imported.add(&answer, &[11, 12, 14, 15, 16]);
         assert_eq!(imported.errors, [(12, "no".to_owned())]);
         assert_eq!((imported.lines, imported.accepted, imported.rejected), (5, 4, 1));

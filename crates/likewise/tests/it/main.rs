@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 
 mod sharded;
+mod anew;
 mod api;
 mod access;
 mod http_limits;

@@ -18,7 +18,7 @@ use crate::query::{
     TABLE, Tagged, all, by_time, entries, feed, posts, scans, streams, until, users,
 };
 use crate::trace::TraceContext;
-use crate::write::{Refusal, Writes, Written};
+use crate::write::{Anew, Refusal, Writes, Written};
 
 const GOLDEN: &str = include_str!("../../tests/it/golden/payloads.txt");
 
@@ -154,6 +154,11 @@ fn writes_keep_their_bytes() {
     for replaces in [Replaces::Any, Replaces::Nothing, Replaces::Earlier, Replaces::Later] {
         let condition = Condition { adds: replaces != Replaces::Any, replaces };
         write(&format!("if-{replaces:?}"), |it| it.push_if(condition, like(), time()));
+    }
+    for anew in [Anew::Post, Anew::User, Anew::All] {
+        write(&format!("anew-{anew:?}"), |it| {
+            it.push_anew(anew, like(), Action::Like, length(2), None)
+        });
     }
     write("entry", |it| it.push_entry(like(), value()));
     write("post-entry", |it| it.push_entry(Floor::Post(post), length(1_000).into()));

@@ -125,7 +125,7 @@ impl Replica {
             Write::Floor(floor, ..) => {
                 Operation::list(floor.post().unwrap_or(PostId::ALL), Kind::LIKE)
             }
-            Write::Like(_, Change::Conditional { .. }) | Write::Entry(..) => {
+            Write::Like(_, Change::Anew { .. } | Change::Conditional { .. }) | Write::Entry(..) => {
                 panic!("voters take only likes, unlikes and changes of floors")
             }
         };

@@ -11,6 +11,7 @@
 //! | write | number |
 //! |---|---|
 //! | a like or unlike | `(seen + 1) << 1`, or 0 without `seen`; plus 1 for a like |
+//! | the same [anew](Anew), since release 0.3.0 | 1 to 3 in bits 57 and 58; `seen << 1`; plus 1 for a like |
 //! | a change of a floor | bit 59; the change in bits 57 and 58; the time in microseconds |
 //! | the floor of a user in another shard | bits 57 to 59; its length |
 //! | another entry | bit 60; its length |
@@ -23,7 +24,7 @@ use likewise_state::length::{Action, CausalLength};
 use likewise_state::packed::{Item, Packed};
 use likewise_state::value::{Time, Value};
 
-use super::{Change, Write, Writes};
+use super::{Anew, Change, Write, Writes};
 use crate::condition::Condition;
 use crate::limits::WRITES_MAX;
 use crate::quorum::request::Consistency;
@@ -32,6 +33,7 @@ use crate::trace::TraceContext;
 /// The bits from here on are one of the tags below.
 const TAG_SHIFT: u32 = 57;
 const ACTION: u64 = 0;
+const ANEW: u64 = 1;
 const CLEAR: u64 = 4;
 const CLOSE: u64 = 5;
 const OPEN: u64 = 6;
@@ -73,6 +75,9 @@ impl<'a> Write<'a> {
                 let seen = seen.map_or(0, |seen| seen.value() + 1);
                 (ACTION, seen << 1 | u64::from(action == Action::Like), at)
             }
+            Self::Like(_, Change::Anew { anew, action, seen, at }) => {
+                (ANEW + anew as u64, seen.value() << 1 | u64::from(action == Action::Like), at)
+            }
             Self::Like(_, Change::Conditional { condition, at }) => {
                 (CONDITIONAL, condition.to_bits(), Some(at))
             }
@@ -92,12 +97,19 @@ impl<'a> Write<'a> {
     pub(super) fn decode((entry, number, at): Item<'a>) -> Option<Self> {
         let tag = number >> TAG_SHIFT;
         let number = number % (1 << TAG_SHIFT);
+        let action = if number & 1 == 1 { Action::Like } else { Action::Unlike };
         Some(match (tag, entry) {
             (ACTION, Entry::Like(like)) => {
-                let action = if number & 1 == 1 { Action::Like } else { Action::Unlike };
                 let seen =
                     if number < 2 { None } else { Some(CausalLength::new((number >> 1) - 1)?) };
                 Self::Like(like, Change::Action { action, seen, at })
+            }
+            (ANEW..CLEAR, Entry::Like(like)) => {
+                let anew = [Anew::Post, Anew::User, Anew::All][(tag - ANEW) as usize];
+                Self::Like(
+                    like,
+                    Change::Anew { anew, action, seen: CausalLength::new(number >> 1)?, at },
+                )
             }
             (CONDITIONAL, Entry::Like(like)) if number < 8 => Self::Like(
                 like,

@@ -77,3 +77,12 @@ fn an_updated_node_takes_a_member_for_older_until_it_has_met_it() {
         assert_eq!(has_lives(&cluster), expected);
     }
 }
+
+#[test]
+fn a_link_to_an_older_node_ends_when_a_new_deletion_arrives() {
+    let mut cluster = mixed();
+    cluster.nodes[0].state.change_floor(Floor::Post(like("ann").post), FloorChange::Close, 0);
+    cluster.run_for(LONG);
+    assert!(cluster.closed.iter().any(|reason| reason == OUTDATED));
+    assert!(!cluster.nodes[1].state.has_floors());
+}

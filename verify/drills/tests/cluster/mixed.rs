@@ -6,6 +6,8 @@
 //! To add a feature, add a function and a row to one of these two tables.
 //! `LIKEWISE_MIXED_SEED` and `LIKEWISE_MIXED_ROUNDS` choose another or a longer run.
 
+#![allow(clippy::print_stderr, reason = "the output of a failed test lists its steps")]
+
 mod model;
 mod world;
 mod operations;

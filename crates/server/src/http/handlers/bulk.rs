@@ -13,9 +13,10 @@ use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use likewise_replica::limits::WRITES_MAX;
-use likewise_replica::write::Writes;
+use likewise_replica::write::{Anew, Writes};
 use likewise_state::id::Like;
-use likewise_state::length::Action;
+use likewise_state::length::{Action, CausalLength};
+use likewise_state::value::Time;
 
 use crate::api::Api;
 use crate::budgets::pool::{Resource, SMALL_BYTES_MAX};
@@ -28,7 +29,7 @@ use crate::http::limits::{
 };
 use crate::http::middleware::access::Requester;
 use crate::http::request::body::BulkBody;
-use crate::http::request::parameters::Parameters;
+use crate::http::request::parameter::{Form, Parameter, parameters, query};
 use crate::http::response::bulk::{BulkAnswer, LineError};
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
@@ -37,6 +38,15 @@ use crate::http::writes::PendingOutcome;
 pub(crate) mod lines;
 mod items;
 mod visitor;
+
+const ANEW: Parameter = query(
+    "anew",
+    Form::Pattern("^(all|post|user)$"),
+    "Gives likes again that a clear or a deletion has removed. With `all`, each `seen` counts from the last one. With `post` or \
+     `user`, `seen` is the version that the like had, and only the clears and deletions of that side are overruled",
+);
+
+parameters!(ToWrite: ANEW);
 
 /// Writes many likes.
 ///
@@ -51,6 +61,7 @@ mod visitor;
 /// towards the user's budget of changes; beyond it, the request ends with `over-budget` (429).
 #[utoipa::path(
     post, path = "/v1/likes", operation_id = "writeLikes", tag = "likes",
+    params(ToWrite),
     request_body(content = WriteLine<'static>, content_type = "application/x-ndjson",
         description = "One object per line, or an array of them; at most 4 KiB each and 1 GiB in total. Send at least 1 KiB every 30 seconds"),
     responses((status = 200, description = "All valid lines are durable", body = BulkAnswer)),
@@ -62,13 +73,19 @@ pub(crate) async fn write(
     uri: Uri,
     body: Body,
 ) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
+    let anew = match ToWrite::parse(&uri)?.text(&ANEW) {
+        None => None,
+        Some("all") => Some(Anew::All),
+        Some("post") => Some(Anew::Post),
+        Some("user") => Some(Anew::User),
+        Some(text) => return Err(ANEW.invalid(text, "all, post or user")),
+    };
     let visitor = visitor.as_ref();
     let _permit = visitor.is_none().then(|| api.bulk_permit(&body)).transpose()?;
     let lease =
         |visitor| api.budgets.lease(Resource::Bytes, Some(visitor), visitor::bytes_of(&body));
     let _lease = visitor.map(lease).transpose()?;
-    let mut bulk = Bulk::new(&api, &requester, visitor);
+    let mut bulk = Bulk::new(&api, &requester, visitor, anew);
     let read = bulk.read(body).await;
     // Always wait for the chunks in flight, so that the response counts them.
     let persisted = bulk.wait_for_all().await;
@@ -86,6 +103,7 @@ struct Bulk<'a> {
     api: &'a Api,
     requester: &'a Requester,
     visitor: Option<&'a Visitor>,
+    anew: Option<Anew>,
     unchecked: UncheckedLines,
     writes: Writes,
     sources: Vec<Source>,
@@ -98,6 +116,7 @@ struct Bulk<'a> {
 struct Source {
     line: u64,
     action: Action,
+    seen: Option<CausalLength>,
 }
 
 /// A chunk in flight.
@@ -107,11 +126,17 @@ struct PendingChunk {
 }
 
 impl<'a> Bulk<'a> {
-    fn new(api: &'a Api, requester: &'a Requester, visitor: Option<&'a Visitor>) -> Self {
+    fn new(
+        api: &'a Api,
+        requester: &'a Requester,
+        visitor: Option<&'a Visitor>,
+        anew: Option<Anew>,
+    ) -> Self {
         Self {
             api,
             requester,
             visitor,
+            anew,
             unchecked: UncheckedLines::default(),
             writes: Writes::default(),
             sources: Vec::new(),
@@ -158,13 +183,21 @@ impl<'a> Bulk<'a> {
         }
         let pushed = parse(line.bytes).and_then(|write| {
             let like = self.permitted_like(&write)?;
-            self.writes.push(like, write.action(), write.seen(), write.at());
-            self.sources.push(Source { line: line.number, action: write.action() });
+            self.push(line.number, like, &write, write.at());
             Ok(())
         });
         if let Err(detail) = pushed {
             self.tally.reject(line.number, detail);
         }
+    }
+
+    fn push(&mut self, line: u64, like: Like<'_>, write: &WriteLine<'_>, at: Option<Time>) {
+        let source = Source { line, action: write.action(), seen: write.seen() };
+        match self.anew.zip(source.seen) {
+            Some((anew, seen)) => self.writes.push_anew(anew, like, source.action, seen, at),
+            None => self.writes.push(like, source.action, source.seen, at),
+        }
+        self.sources.push(source);
     }
 
     /// The like of a line, if the requester may write it.
@@ -210,10 +243,13 @@ impl<'a> Bulk<'a> {
                 Ok(written) => {
                     self.tally.accepted += 1;
                     self.tally.changed += u64::from(written.changed);
+                    let is_void =
+                        !written.changed && source.seen.is_some_and(|it| written.is_void(it));
+                    self.tally.void += u64::from(is_void && self.anew != Some(Anew::All));
                     self.api.metrics.count_operation(source.action, Some(written.changed));
                 }
                 Err(refusal) if refusal.is_temporary() => {
-                    result = result.and(Err(ApiError::from(*refusal)));
+                    result = result.and_then(|()| Err(ApiError::from(*refusal)));
                 }
                 Err(refusal) => self.tally.reject(source.line, refusal.to_string()),
             }
@@ -243,6 +279,7 @@ fn parse(line: Option<&[u8]>) -> Result<WriteLine<'_>, String> {
 struct Tally {
     accepted: u64,
     changed: u64,
+    void: u64,
     rejected: u64,
     /// Sorted by line, because the node can refuse a line after a later one failed to parse.
     errors: BTreeMap<u64, String>,
@@ -264,6 +301,7 @@ impl Tally {
         BulkAnswer {
             accepted: self.accepted,
             changed: self.changed,
+            void: self.void,
             rejected: self.rejected,
             errors: errors.map(|(line, detail)| LineError { line, detail }).collect(),
         }

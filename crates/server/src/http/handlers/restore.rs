@@ -6,10 +6,12 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
+use likewise_backup::format::BLOCK_ENTRIES_MAX;
 use likewise_backup::reader::{Content, Reader};
 use likewise_replica::limits::WRITES_MAX;
 use likewise_replica::write::Writes;
 use likewise_state::delta::Delta;
+use likewise_state::length::CausalLength;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -17,6 +19,7 @@ use crate::api::Api;
 use crate::http::limits::CHUNKS_IN_FLIGHT_MAX;
 use crate::http::request::body::BulkBody;
 use crate::http::request::parameters::Parameters;
+use crate::http::response::bulk::is_zero;
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
 use crate::http::writes::PendingOutcome;
@@ -29,6 +32,9 @@ pub struct RestoredAnswer {
     pub entries: u64,
     /// Entries that changed something on this node.
     pub changed: u64,
+    /// Likes that a later clear or deletion keeps away. Absent if there are none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub void: u64,
 }
 
 /// Merges a backup, or some of its blocks.
@@ -65,7 +71,8 @@ pub(crate) async fn write(
 /// The state of one request.
 struct Restore<'a> {
     api: &'a Api,
-    in_flight: &'a mut VecDeque<PendingOutcome>,
+    /// The blocks that the node is merging, with the lengths of their entries.
+    in_flight: &'a mut VecDeque<(PendingOutcome, Vec<CausalLength>)>,
     answer: &'a mut RestoredAnswer,
 }
 
@@ -87,19 +94,17 @@ impl Restore<'_> {
 
     /// Sends the entries of a block to the node. Waits while too many are in flight.
     async fn send(&mut self, entries: &Delta) -> Result<(), ApiError> {
+        const { assert!(BLOCK_ENTRIES_MAX <= WRITES_MAX) };
         let mut writes = Writes::default();
+        let mut lengths = Vec::with_capacity(entries.len());
         for (entry, value) in entries.entries() {
             writes.push_entry(entry, value);
-            if writes.len() == WRITES_MAX {
-                self.submit(std::mem::take(&mut writes)).await?;
-            }
+            lengths.push(value.length());
         }
-        if writes.is_empty() { Ok(()) } else { self.submit(writes).await }
-    }
-
-    async fn submit(&mut self, writes: Writes) -> Result<(), ApiError> {
-        self.wait_until_in_flight(CHUNKS_IN_FLIGHT_MAX - 1).await?;
-        self.in_flight.push_back(self.api.submit(writes).await);
+        if !writes.is_empty() {
+            self.wait_until_in_flight(CHUNKS_IN_FLIGHT_MAX - 1).await?;
+            self.in_flight.push_back((self.api.submit(writes).await, lengths));
+        }
         Ok(())
     }
 
@@ -107,18 +112,21 @@ impl Restore<'_> {
     async fn wait_until_in_flight(&mut self, left: usize) -> Result<(), ApiError> {
         let mut result = Ok(());
         while self.in_flight.len() > left {
-            let Some(outcome) = self.in_flight.pop_front() else { break };
+            let Some((outcome, lengths)) = self.in_flight.pop_front() else { break };
             match outcome.await {
                 Ok(outcomes) => {
                     // The memory is full, or some members would not understand a deletion in the backup.
                     if let Some(&refusal) =
                         outcomes.iter().find_map(|outcome| outcome.as_ref().err())
                     {
-                        result = result.and(Err(ApiError::from(refusal)));
+                        result = result.and_then(|()| Err(ApiError::from(refusal)));
                     }
-                    let changed = outcomes.iter().flatten().filter(|written| written.changed);
-                    self.answer.changed += changed.count() as u64;
-                    self.answer.entries += outcomes.iter().flatten().count() as u64;
+                    for (outcome, length) in outcomes.iter().zip(lengths) {
+                        let Ok(written) = outcome else { continue };
+                        self.answer.entries += 1;
+                        self.answer.changed += u64::from(written.changed);
+                        self.answer.void += u64::from(length.liked() && written.is_void(length));
+                    }
                 }
                 Err(error) => result = result.and(Err(error)),
             }

@@ -11,6 +11,9 @@ pub struct BulkAnswer {
     pub accepted: u64,
     /// Accepted lines that changed something.
     pub changed: u64,
+    /// Accepted lines without effect, because their `seen` is from before a clear or a deletion. Absent if there are none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub void: u64,
     /// Invalid lines, which were skipped.
     pub rejected: u64,
     /// The first 100 rejected lines.
@@ -24,4 +27,8 @@ pub struct LineError {
     pub line: u64,
     /// What is wrong with the line, and how to fix it.
     pub detail: String,
+}
+
+pub(crate) const fn is_zero(count: &u64) -> bool {
+    *count == 0
 }

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use likewise_harness::binary;
 
+use super::client::{likes_path, path};
 use super::model::{Like, Likes, Model, Moment};
 use super::nodes::{Nodes, Shape};
 use super::reads::{assert_everything, assert_likes};
@@ -61,6 +62,40 @@ pub(super) fn import(world: &mut World) {
             model.give(&like, at);
         }
     }
+}
+
+/// After a clear, an import with `--anew` gives the likes with their times.
+pub(super) fn import_anew(world: &mut World) {
+    let (file, likes) = table(world);
+    if world.has_older {
+        return;
+    }
+    let client = world.client();
+    for like in likes.keys() {
+        client.delete(&likes_path(&like.of_kind())).ok();
+        world.model.clear(&like.of_kind());
+    }
+    let status = client.command(&["import", &file, "--anew"]).status;
+    assert_eq!(status.success(), likes.keys().all(|like| world.model.accepts(like)));
+    likes.iter().for_each(|(like, at)| world.model.give(like, *at));
+}
+
+/// A backup undoes the deletion of a post, but not the clear of a user.
+pub(super) fn restore_anew(world: &mut World) {
+    let like = world.like();
+    let mut likes = world.model.within(&like.of_post());
+    if world.has_older || likes.is_empty() {
+        return;
+    }
+    back_up(world);
+    let client = world.client();
+    client.delete(&likes_path(&like.of_user())).ok();
+    client.delete(&path(&like.of_post(), "")).ok();
+    client.run(&["restore", &world.backups.last().unwrap().file, "--anew", "--post", &like.post]);
+    world.model.clear(&like.of_user());
+    world.model.clear(&like.of_post());
+    likes.retain(|other, _| other.user != like.user);
+    likes.iter().for_each(|(like, at)| world.model.give(like, *at));
 }
 
 pub(super) fn back_up(world: &mut World) {

@@ -29,6 +29,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
     ("forbidden requests of a visitor", 3, &[], forbidden),
     ("stream", 4, &[], stream),
     ("import", 6, &[], files::import),
+    ("import anew", 3, &[], files::import_anew),
+    ("restore anew", 4, &[], files::restore_anew),
     ("back up", 4, &[], files::back_up),
     ("restore an old backup", 4, &[], files::restore),
     ("restore into a new node", 1, &[], files::restore_elsewhere),

@@ -5,7 +5,7 @@
 use axum::body::{Body, HttpBody};
 use likewise_state::id::Like;
 
-use super::{Bulk, Source};
+use super::Bulk;
 use crate::budgets::pool::SMALL_BYTES_MAX;
 use crate::budgets::visitor::{LINE_WORK, Visitor, at_latest_now};
 use crate::http::handlers::bulk::lines::NumberedLine;
@@ -68,8 +68,7 @@ impl Bulk<'_> {
                 self.tally.reject(line, exceeded.to_string());
                 continue;
             }
-            self.writes.push(like, write.action(), write.seen(), write.at().map(at_latest_now));
-            self.sources.push(Source { line, action: write.action() });
+            self.push(line, like, write, write.at().map(at_latest_now));
         }
         self.submit().await?;
         // If no line passed, nothing else would let other clients use this thread.

@@ -1,0 +1,197 @@
+//! `likewise restore --anew`: undoes a clear or a deletion by giving the likes in a backup again.
+//!
+//! The chosen likes are first merged with the backup's own floors, because a backup can hold likes that were removed while
+//! it was written. That takes as much memory as they take on a node.
+
+use std::collections::BTreeSet;
+use std::io::Read;
+use std::ops::ControlFlow;
+
+use jiff::Timestamp;
+use likewise_backup::reader::Content;
+use likewise_server::http::handlers::users::UserAnswer;
+use likewise_state::digest::DigestKey;
+use likewise_state::id::Like;
+use likewise_state::slot::SLOTS;
+use likewise_state::state::{Keys, State, TableKey};
+use likewise_state::value::Value;
+use serde::Serialize;
+use serde_json::json;
+
+use crate::args::RestoreArgs;
+use crate::backup::restore::for_each_part;
+use crate::client::{Client, ClientError, counted, encoded};
+use crate::commands::print;
+use crate::import::REQUEST_BYTES_MAX;
+
+/// The likes of the named posts and users in a backup.
+struct Chosen<'a> {
+    posts: BTreeSet<&'a str>,
+    users: BTreeSet<&'a str>,
+    state: State,
+}
+
+/// What has become of these likes.
+#[derive(Default, Serialize)]
+struct Report {
+    likes: u64,
+    changed: u64,
+    void: u64,
+    rejected: u64,
+}
+
+pub(super) fn run(
+    args: &RestoreArgs,
+    client: &Client,
+    file: &mut impl Read,
+) -> Result<(), ClientError> {
+    let name = args.file.display().to_string();
+    let chosen = Chosen::read(args, &name, file)?;
+    chosen.check(&name, client)?;
+    let mut report = Report::default();
+    chosen.give(client, &mut report).map_err(|cause| ClientError::Interrupted {
+        after: format!("{} of {name} came back", counted(report.changed, "like")),
+        cause: Box::new(cause),
+    })?;
+    print(if args.json { format!("{}\n", json!(report)) } else { report.text(&name) })
+}
+
+impl<'a> Chosen<'a> {
+    fn read(args: &'a RestoreArgs, name: &str, file: &mut impl Read) -> Result<Self, ClientError> {
+        // The state serves no client, so its keys need not be secret.
+        let keys =
+            Keys { digest: DigestKey::new([0; 16]), table: TableKey::new([0; 16]), instance: 0 };
+        let chosen = Self {
+            posts: args.post.iter().map(String::as_str).collect(),
+            users: args.user.iter().map(String::as_str).collect(),
+            state: State::new(keys),
+        };
+        for_each_part(name, file, |part| {
+            let Content::Block(entries) = part.content else { return Ok(()) };
+            for (entry, value) in entries.entries() {
+                if entry.like().is_none_or(|like| chosen.overruled(like).is_some()) {
+                    chosen.state.merge_entry(entry, value, |_, _, _| {});
+                }
+            }
+            Ok(())
+        })?;
+        chosen.state.settle();
+        Ok(chosen)
+    }
+
+    /// Whose clears and deletions to undo for a like, as the parameter `anew` names them.
+    fn overruled(&self, like: Like<'_>) -> Option<&'static str> {
+        match (self.posts.contains(like.post.as_str()), self.users.contains(like.user.as_str())) {
+            (true, true) => Some("all"),
+            (true, false) => Some("post"),
+            (false, true) => Some("user"),
+            (false, false) => None,
+        }
+    }
+
+    /// Refuses a name without likes, which may be a typo, and a user who is erased.
+    fn check(&self, name: &str, client: &Client) -> Result<(), ClientError> {
+        let mut posts = self.posts.clone();
+        let mut users = self.users.clone();
+        self.for_each_like(|like, _| {
+            posts.remove(like.post.as_str());
+            users.remove(like.user.as_str());
+            Ok(())
+        })?;
+        if let Some(id) = posts.first().or_else(|| users.first()) {
+            return Err(ClientError::NotRestored(format!(
+                "{name} has no likes of {id:?}; check the id, or use a backup from before the deletion"
+            )));
+        }
+        for user in &self.users {
+            let answer = client.get(&format!("/v1/users/{}", encoded(user)))?;
+            if answer.read::<UserAnswer<'_>>()?.erased {
+                return Err(ClientError::NotRestored(format!(
+                    "the user {user:?} is erased; if that was a mistake, first run `likewise erase USER --reopen`"
+                )));
+            }
+        }
+        Ok(())
+    }
+
+    fn give(&self, client: &Client, report: &mut Report) -> Result<(), ClientError> {
+        for post in &self.posts {
+            client.put(&format!("/v1/posts/{}", encoded(post)))?;
+        }
+        for anew in ["post", "user", "all"] {
+            let mut lines = Vec::new();
+            self.for_each_like(|like, value| {
+                if self.overruled(like) == Some(anew) {
+                    let seen = if anew == "all" { 1 } else { value.length().value() };
+                    lines.extend(line(like, seen, value).into_bytes());
+                }
+                if lines.len() < REQUEST_BYTES_MAX {
+                    Ok(())
+                } else {
+                    report.send(client, anew, &mut lines)
+                }
+            })?;
+            report.send(client, anew, &mut lines)?;
+        }
+        Ok(())
+    }
+
+    fn for_each_like(
+        &self,
+        mut visit: impl FnMut(Like<'_>, Value) -> Result<(), ClientError>,
+    ) -> Result<(), ClientError> {
+        let flow = (0..SLOTS).try_for_each(|slot| {
+            self.state.try_for_each_entry(slot, |entry, value| match entry.like() {
+                Some(like) if value.liked() => {
+                    visit(like, value).map_or_else(ControlFlow::Break, ControlFlow::Continue)
+                }
+                _ => ControlFlow::Continue(()),
+            })
+        });
+        flow.break_value().map_or(Ok(()), Err)
+    }
+}
+
+/// A line of `POST /v1/likes`.
+fn line(Like { post, kind, user }: Like<'_>, seen: u64, value: Value) -> String {
+    let mut line = json!({ "post": post.as_str(), "kind": kind.as_str(), "user": user.as_str(), "seen": seen });
+    if let Some(at) = value.at().and_then(|at| Timestamp::from_second(at.seconds().into()).ok()) {
+        line["at"] = json!(at.to_string());
+    }
+    format!("{line}\n")
+}
+
+impl Report {
+    /// Sends the lines, if there are any, and counts their results.
+    fn send(
+        &mut self,
+        client: &Client,
+        anew: &str,
+        lines: &mut Vec<u8>,
+    ) -> Result<(), ClientError> {
+        if lines.is_empty() {
+            return Ok(());
+        }
+        let answer =
+            client.write_lines(&format!("/v1/likes?anew={anew}"), &std::mem::take(lines))?;
+        self.likes += answer.accepted + answer.rejected;
+        self.changed += answer.changed;
+        self.void += answer.void;
+        self.rejected += answer.rejected;
+        Ok(())
+    }
+
+    fn text(&self, name: &str) -> String {
+        let mut text =
+            format!("brought back {} of {} in {name}\n", self.changed, counted(self.likes, "like"));
+        for (likes, why) in [
+            (self.void, "removed by the user, or by another clear or deletion"),
+            (self.rejected, "the user is erased, or the post is deleted"),
+        ] {
+            if likes > 0 {
+                text += &format!("left out {}: {why}\n", counted(likes, "like"));
+            }
+        }
+        text
+    }
+}

@@ -1,0 +1,83 @@
+//! Imports and restores after a clear or a deletion.
+
+use likewise_harness::node::Node;
+use serde_json::Value;
+
+use crate::cli::{output, run, run_with_input};
+
+const TABLE: &str = "post,kind,user,at
+p,like,ann,2021-01-01T00:00:00Z
+p,heart,bob,2022-01-01T00:00:00Z
+p,like,carl,2023-01-01T00:00:00Z
+p,like,dora,2024-01-01T00:00:00Z
+q,like,ann,2025-01-01T00:00:00Z
+";
+
+/// The years of the likes on a node, which tell the rows of the table.
+fn years(url: &str) -> Vec<u32> {
+    let export = output(url, &["export", "-"]);
+    let likes = export.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    let mut years: Vec<u32> = likes.filter_map(|it| it["at"].as_str()?[..4].parse().ok()).collect();
+    years.sort_unstable();
+    years
+}
+
+#[test]
+fn an_import_counts_void_lines_and_gives_them_anew() {
+    let node = Node::start("unused".as_ref(), &["--in-memory"]);
+    let url = &node.url;
+    let import = |flags: &[&str]| run_with_input(url, &[&["import", "-"], flags].concat(), TABLE);
+    output(url, &["delete", "p", "--likes"]);
+    let some = import(&[]);
+    assert!(
+        some.code == Some(0) && some.stderr.contains("3 lines had no effect"),
+        "{}",
+        some.stderr
+    );
+    output(url, &["erase", "bob", "--likes"]);
+    output(url, &["delete", "q"]);
+    output(url, &["delete", "q", "--undo"]);
+    let all = import(&[]);
+    assert!(all.code == Some(1) && all.stderr.contains("add --anew"), "{}", all.stderr);
+    assert_eq!(import(&["--anew"]).code, Some(0));
+    assert_eq!(years(url), [2021, 2022, 2023, 2024, 2025]);
+    output(url, &["unlike", "p", "carl"]);
+    assert_eq!(import(&["--anew"]).stdout, "imported 5 lines: 0 changes, 0 rejected\n");
+}
+
+#[test]
+fn a_backup_undoes_one_deletion_and_no_other() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Node::start(folder.path(), &["--in-memory"]);
+    let url = &node.url;
+    let file = folder.path().join("likes.backup");
+    let file = file.to_str().unwrap();
+    let restore = |flags: &[&str]| run(url, &[&["restore", file], flags].concat());
+    run_with_input(url, &["import", "-"], TABLE);
+    output(url, &["backup", file]);
+    for mistake in [&["delete", "p"][..], &["erase", "ann"], &["erase", "carl", "--likes"]] {
+        output(url, mistake);
+    }
+    assert!(restore(&[]).stderr.contains("keep 5 likes away; to undo one, add --anew"));
+    for (flags, code, error) in [
+        (&["--anew"][..], 2, "--post"),
+        (&["--post", "p"], 2, "--anew"),
+        (&["--anew", "--post", "p", "--post", "typo"], 1, "has no likes of \"typo\""),
+        (&["--anew", "--post", "p", "--user", "ann"], 1, "--reopen"),
+    ] {
+        let refused = restore(flags);
+        assert!(refused.code == Some(code) && refused.stderr.contains(error), "{}", refused.stderr);
+    }
+    assert!(years(url).is_empty());
+
+    let report = restore(&["--anew", "--post", "p"]).stdout;
+    assert!(report.starts_with("brought back 2 of 4 likes"), "{report}");
+    assert_eq!(report.matches("left out 1 like").count(), 2, "{report}");
+    assert_eq!(years(url), [2022, 2024]);
+    output(url, &["unlike", "p", "dora"]);
+    output(url, &["erase", "ann", "--reopen"]);
+    restore(&["--anew", "--user", "ann"]);
+    assert_eq!(years(url), [2022, 2025]);
+    restore(&["--anew", "--user", "ann", "--post", "p"]);
+    assert_eq!(years(url), [2021, 2022, 2025]);
+}
