@@ -26,13 +26,15 @@ pub(crate) struct List {
 pub(crate) enum Members {
     /// All of a listing.
     All(Listing),
+    /// Those at these indexes of a listing.
+    Picked(Listing, Vec<usize>),
     /// Users sorted by time.
     ByTime {
         users: UsersByTime,
         /// Whether each member is followed by its score.
         with_scores: bool,
     },
-    /// The answers to queries.
+    /// Those of posts that other shards hold.
     Fetched(Fetched),
 }
 
@@ -43,6 +45,7 @@ impl List {
             // One piece is written at once, and then counts as a reply.
             _ if members.len() <= LIST_PIECE => 0,
             Members::All(listing) => 2 * listing.len(),
+            Members::Picked(listing, picked) => 2 * listing.len() + size_of_val(&**picked),
             Members::ByTime { users, .. } => 8 * users.len(),
             // These were counted page by page.
             Members::Fetched(_) => 0,
@@ -63,6 +66,7 @@ impl Members {
     pub(crate) fn len(&self) -> usize {
         match self {
             Self::All(listing) => listing.len(),
+            Self::Picked(_, picked) => picked.len(),
             Self::ByTime { users, .. } => users.len(),
             Self::Fetched(fetched) => fetched.len(),
         }
@@ -91,6 +95,9 @@ impl Session {
             Members::All(listing) => {
                 state.for_each_user(listing, part, |name| replies.text(name));
             }
+            Members::Picked(listing, picked) => picked[part].iter().for_each(|&at| {
+                state.for_each_user(listing, at..at + 1, |name| replies.text(name));
+            }),
             Members::ByTime { users, with_scores } => {
                 state.for_each_timed_user(users, part, |name, at| {
                     write_timed(replies, name, at, *with_scores);

@@ -6,7 +6,7 @@ use std::collections::HashSet;
 
 use likewise_replica::query::SHORT_LIST_MAX;
 use likewise_replica::query::by_time::{LikersByTime, Page};
-use likewise_replica::query::users::RandomLikers;
+use likewise_replica::query::users::{RandomLikers, pick};
 use likewise_replica::shards::Shard;
 use likewise_state::combined::Combination;
 use likewise_state::id::{Kind, PostId, UserId};
@@ -85,9 +85,20 @@ impl Session {
         if many > RANDOM_MEMBERS_MAX {
             return Err(too_many(many));
         }
-        let asked_max = if self.holds(post) { usize::MAX } else { ASKED_MAX };
+        if self.holds(post) {
+            let listing =
+                self.snapshot(&[post], |state, posts| state.listing(posts[0], Kind::LIKE)).await;
+            let len = listing.len();
+            if len == 0 || is_distinct && many >= len as u64 {
+                return Ok(Members::All(listing));
+            }
+            return Ok(Members::Picked(
+                listing,
+                pick(&mut self.rng, len, many as usize, is_distinct),
+            ));
+        }
         let (many, mut users) = (many as usize, Vec::new());
-        if is_distinct && many > asked_max {
+        if is_distinct && many > ASKED_MAX {
             let (mut likers, mut seen) = (Likers::new(vec![post], Combination::Union), 0);
             while let Some(page) = likers.next(self).await? {
                 for user in page {
@@ -102,7 +113,7 @@ impl Session {
             }
         } else {
             while users.len() < many {
-                let (many, seed) = (asked_max.min(many - users.len()), self.rng.random());
+                let (many, seed) = (ASKED_MAX.min(many - users.len()), self.rng.random());
                 let query = RandomLikers { post, kind: Kind::LIKE, many, is_distinct, seed };
                 let picked = self.read(&query).await?;
                 let is_last = is_distinct || picked.is_empty();
