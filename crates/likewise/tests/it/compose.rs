@@ -187,7 +187,7 @@ fn prometheus_scrapes_every_node_and_reads_the_alerts() {
     assert_eq!(targets, expected.collect::<Vec<_>>());
     let mounts = words(&compose["services"]["prometheus"]["volumes"]);
     for file in words(&prometheus["rule_files"]) {
-        let mount = format!("./{file}:/etc/prometheus/{file}:ro");
+        let mount = format!("../helm/likewise/files/{file}:/etc/prometheus/{file}:ro");
         assert!(mounts.contains(&mount.as_str()), "{mounts:?}");
     }
     let source = yaml("compose/grafana/provisioning/datasources/prometheus.yml");
