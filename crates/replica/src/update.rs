@@ -70,9 +70,9 @@ impl Update {
 
     pub(crate) fn understood(&self, peers: &Peers) -> Understood {
         let format = peers.links.values().map(|link| link.view.format).min().unwrap_or_default();
-        let may_have_older = !peers.has_caught_up()
-            || self.formats.values().any(|&format| format < Format::V3)
-            || self.was_older && !self.all_members(|node| self.formats.contains_key(node));
+        let needs_proof = self.was_older || !peers.has_caught_up();
+        let may_have_older = self.formats.values().any(|&format| format < Format::V3)
+            || needs_proof && !self.all_members(|node| self.formats.contains_key(node));
         let keeps_old_rule = may_have_older && peers.state.oldest_format() < Format::V3;
         Understood { format, rule: if keeps_old_rule { Rule::Clock } else { Rule::Lives } }
     }
