@@ -165,8 +165,13 @@ impl Replica {
         if !mistake!("changes of clients are taken after the batch was closed") {
             self.replication.send_merged();
         }
-        let output = self.replication.poll().or_else(|| self.next_batch());
-        let output = output.or_else(|| self.poll_forwarding());
+        if let Some(output) = self.replication.poll() {
+            return Some(output);
+        }
+        if let Some(batch) = self.next_batch() {
+            return Some(batch);
+        }
+        let output = if self.forwarding.is_some() { self.poll_forwarding() } else { None };
         if output.is_none() {
             self.replication.commit.publish_pending(self.replication.peers.memory);
         }

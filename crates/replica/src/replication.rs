@@ -366,6 +366,9 @@ impl Replication {
     /// The next message to a peer.
     #[inline]
     pub(crate) fn poll(&mut self) -> Option<Output> {
+        if self.peers.links.is_empty() {
+            return self.peers.poll();
+        }
         self.peers.poll().or_else(|| {
             self.peers.advance();
             self.repair.advance(&mut self.peers);

@@ -99,6 +99,7 @@ impl Change {
     }
 
     /// The target of the write at the time `now`, for a like that has the value `held`. Only [`Self::Anew`] needs its floors.
+    #[inline]
     pub(crate) fn target(
         self,
         held: Value,

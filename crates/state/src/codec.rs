@@ -83,6 +83,7 @@ pub enum DecodeCause {
 }
 
 /// Appends `n` as LEB128: seven bits in each byte, the lowest first.
+#[inline]
 pub fn put_varint(bytes: &mut Vec<u8>, mut n: u64) {
     while n >= 0x80 {
         bytes.push((n as u8) | 0x80);

@@ -22,6 +22,7 @@ pub struct Delta(Packed);
 
 impl Delta {
     /// Appends an entry.
+    #[inline]
     pub fn push<'a>(&mut self, entry: impl Into<Entry<'a>>, value: impl Into<Value>) {
         let value = value.into();
         debug_assert!(value != Value::default(), "an untouched like is not a change");

@@ -60,6 +60,7 @@ impl Packed {
     }
 
     /// Appends an entry, in time proportional to its bytes. The number has at most 63 bits.
+    #[inline]
     pub fn push(&mut self, entry: Entry<'_>, number: u64, time: Option<Time>) {
         let (post, kind, user) = entry.encode();
         // Most lists have one entry: reserve its size at once instead of growing for each field.
@@ -107,12 +108,15 @@ impl Packed {
         self.bytes[0] = self.format as u8;
     }
 
+    #[inline]
     fn is_same_post_as_last(&self, post: PostId<'_>, kind: Kind<'_>) -> bool {
         let Some((start, post_len, kind_len)) = self.last else { return false };
-        let kind = if kind.is_like() { "" } else { kind.as_str() };
         let kind_start = start + post_len + 1;
         &self.bytes[start..start + post_len] == post.as_str().as_bytes()
-            && &self.bytes[kind_start..kind_start + kind_len] == kind.as_bytes()
+            && match kind_len {
+                0 => kind.is_like(),
+                _ => &self.bytes[kind_start..kind_start + kind_len] == kind.as_str().as_bytes(),
+            }
     }
 
     /// The number of entries.

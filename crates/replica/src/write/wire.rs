@@ -93,7 +93,7 @@ impl<'a> Write<'a> {
     }
 
     /// `None` for an item that no node encodes.
-    #[inline]
+    #[inline(always)]
     pub(super) fn decode((entry, number, at): Item<'a>) -> Option<Self> {
         let tag = number >> TAG_SHIFT;
         let number = number % (1 << TAG_SHIFT);
