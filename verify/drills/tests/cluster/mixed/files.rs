@@ -67,9 +67,6 @@ pub(super) fn import(world: &mut World) {
 /// After a clear, an import with `--anew` gives the likes with their times.
 pub(super) fn import_anew(world: &mut World) {
     let (file, likes) = table(world);
-    if world.has_older {
-        return;
-    }
     let client = world.client();
     for like in likes.keys() {
         client.delete(&likes_path(&like.of_kind())).ok();
@@ -84,7 +81,7 @@ pub(super) fn import_anew(world: &mut World) {
 pub(super) fn restore_anew(world: &mut World) {
     let like = world.like();
     let mut likes = world.model.within(&like.of_post());
-    if world.has_older || likes.is_empty() {
+    if likes.is_empty() {
         return;
     }
     back_up(world);
