@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hasher;
+use std::ops::ControlFlow;
 
 use likewise_state::codec::Format;
 use likewise_state::digest::{Digest, DigestKey};
@@ -301,26 +302,23 @@ impl Model {
     /// and the same entries for the same digest.
     pub(crate) fn check_state(&mut self, machine: usize, state: &State) -> Result<(), Violation> {
         let (found, times) = self.entries(state)?;
-        let ahead = found.iter().find(|&(key, length)| self.requested.get(key) < Some(length));
-        if let Some((key, length)) = ahead {
-            let asked = self.requested.get(key);
+        let ahead =
+            side_by_side(&found, &self.requested).find(|&(_, length, asked)| asked < Some(length));
+        if let Some((key, length, asked)) = ahead {
             return Err(format!("{key:?} is at {length}, clients requested at most {asked:?}"));
         }
-        let back =
-            self.observed[machine].iter().find(|&(key, length)| found.get(key) < Some(length));
-        if let Some((key, length)) = back {
-            return Err(format!("{key:?} shrank from {length} to {:?}", found.get(key)));
-        }
-        let is_same_like = |key: &Key| found.get(key) == self.observed[machine].get(key);
-        let moved = self.observed_times[machine].iter().find(|&(key, before)| {
-            let after = times.get(key).copied().flatten();
-            is_same_like(key) && before.is_some_and(|before| after.is_none_or(|it| it > before))
-        });
-        if let Some((key, before)) = moved {
-            return Err(format!(
-                "the time of {key:?} moved from {before:?} to {:?}",
-                times.get(key)
-            ));
+        let lengths = side_by_side(&self.observed[machine], &found);
+        for ((key, before, after), (_, old, new)) in
+            lengths.zip(side_by_side(&self.observed_times[machine], &times))
+        {
+            if after < Some(before) {
+                return Err(format!("{key:?} shrank from {before} to {after:?}"));
+            }
+            if after == Some(before)
+                && old.is_some_and(|old| new.flatten().is_none_or(|it| it > old))
+            {
+                return Err(format!("the time of {key:?} moved from {old:?} to {new:?}"));
+            }
         }
         for (post, name) in self.posts.iter().enumerate().take(self.cleared_from) {
             let of_post = found.range((post, 0)..(post + 1, 0));
@@ -380,23 +378,24 @@ impl Model {
 
     /// All entries of a state.
     fn entries(&self, state: &State) -> Result<(Lengths, Times), Violation> {
-        let (mut found, mut times) = (Lengths::new(), Times::new());
+        let mut found = Vec::new();
         for &slot in &self.slots {
-            let entries = state.entries(slot).into_iter();
-            // Floors of users have none.
-            let is_known = |post: &str, user: &str| !user.is_empty() && !self.is_deletable(post);
-            for (post, kind, user, value) in
-                entries.filter(|(post, _, user, _)| is_known(post, user))
-            {
-                let key = self.by_name.get(&post).zip(self.by_name.get(&user));
-                let Some((&post, &user)) = key.filter(|_| kind == KIND) else {
-                    return Err(format!("no client wrote {post} and {user}"));
-                };
-                found.insert((post, user), value.length().value());
-                times.insert((post, user), value.at());
-            }
+            let unknown = state.try_for_each_entry(slot, |entry, value| {
+                let Some(like) = entry.like() else { return ControlFlow::Continue(()) };
+                let post =
+                    number_in(&self.posts, like.post.as_str()).filter(|&it| it < self.cleared_from);
+                match post.zip(number_in(&self.users, like.user.as_str())) {
+                    Some(key) if like.kind.as_str() == KIND => found.push((key, value)),
+                    _ if self.is_deletable(like.post.as_str()) => {}
+                    _ => return ControlFlow::Break(format!("no client wrote {like:?}")),
+                }
+                ControlFlow::Continue(())
+            });
+            unknown.break_value().map_or(Ok(()), Err)?;
         }
-        Ok((found, times))
+        found.sort_unstable_by_key(|&(key, _)| key);
+        let lengths = found.iter().map(|&(key, value)| (key, value.length().value()));
+        Ok((lengths.collect(), found.iter().map(|&(key, value)| (key, value.at())).collect()))
     }
 
     /// All entries of a state, or none if there is an invalid one, which another check reports.
@@ -410,6 +409,25 @@ impl Model {
         let sum: Digest = slots.map(|&slot| state.slot_digest_in(format, slot)).sum();
         u128::from_le_bytes(sum.to_bytes())
     }
+}
+
+/// The position of a name among names that end with their positions.
+fn number_in(names: &[String], name: &str) -> Option<usize> {
+    let digits = name.bytes().rev().take_while(u8::is_ascii_digit).count();
+    let number: usize = name[name.len() - digits..].parse().ok()?;
+    (names.get(number)? == name).then_some(number)
+}
+
+/// Each key of one map with its values in both. This takes one pass, and every turn of a node is checked.
+fn side_by_side<T: Copy>(
+    one: &BTreeMap<Key, T>,
+    other: &BTreeMap<Key, T>,
+) -> impl Iterator<Item = (Key, T, Option<T>)> {
+    let mut other = other.iter().peekable();
+    one.iter().map(move |(key, &value)| {
+        while other.next_if(|&(it, _)| it < key).is_some() {}
+        (*key, value, other.next_if(|&(it, _)| it == key).map(|(_, &it)| it))
+    })
 }
 
 fn raise(lengths: &mut Lengths, key: Key, length: u64) {
