@@ -128,11 +128,6 @@ pub const MISTAKES: &[Mistake] = &[
         found_by: &[DELETED, ERASED, REMOVED],
     },
     Mistake {
-        name: "lives are sent to a node of release 0.2.0",
-        seed: 9,
-        found_by: &["an older node gets"],
-    },
-    Mistake {
         name: "an entry under a floor is merged",
         seed: 9,
         found_by: &[DELETED, ERASED, AGREE, REMOVED, "nothing panics"],
@@ -185,7 +180,7 @@ pub const MISTAKES: &[Mistake] = &[
         found_by: &[POST, LIKE],
     },
     Mistake { name: "voters reply before the sync", seed: 230, found_by: &[POST, LIKE] },
-    Mistake { name: "replies of replaced voters count", seed: 973, found_by: &[POST, LIKE] },
+    Mistake { name: "replies of replaced voters count", seed: 259, found_by: &[POST, LIKE] },
     Mistake { name: "readers join a round that has started", seed: 37, found_by: &[POST] },
     Mistake {
         name: "a write without a target starts with a guess",

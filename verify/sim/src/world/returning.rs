@@ -127,7 +127,7 @@ impl World {
             Step::Write(post, action) => writes.push(like(post, user), action, None, None),
             Step::Change(change) => {
                 // With a clock near 1970, a floor depends on the likes that a shard knows.
-                let time = time.filter(|_| returning.user.is_multiple_of(2));
+                let time = time.filter(|_| returning.user % 2 == 1);
                 let micros = time.map_or(0, |time| u64::from(time.seconds()) * 1_000_000);
                 writes.push_floor(Floor::User(user), change, micros);
             }
