@@ -150,7 +150,7 @@ impl Replication {
             return self.answer(request, Answer::Write(Err(RequestError::Overloaded)));
         }
         let state = self.state.clone();
-        let understood = if writes.raises_floors() {
+        let understood = if writes.concerns_floors() {
             self.update.understood(&self.peers)
         } else {
             Understood::default()

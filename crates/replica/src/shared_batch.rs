@@ -85,7 +85,7 @@ impl SharedBatch {
     #[must_use]
     pub fn merge(&self, writes: &Writes) -> Option<Merged> {
         assert!(writes.len() <= WRITES_MAX, "a request of {} writes", writes.len());
-        if writes.raises_floors() || writes.consistency != Consistency::Local {
+        if writes.concerns_floors() || writes.consistency != Consistency::Local {
             return None;
         }
         match self.own_shard.as_ref().and_then(|own| Division::new(writes, &self.state, own)) {

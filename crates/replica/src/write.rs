@@ -55,17 +55,18 @@ impl<'a> Write<'a> {
         }
     }
 
-    /// The oldest format that can hold the result.
-    const fn oldest_format(self) -> Format {
+    /// The oldest format whose nodes understand the write.
+    pub(crate) const fn oldest_format(self) -> Format {
         match self {
             Self::Entry(_, value) if value.length().needs_lives() => Format::V3,
+            Self::Like(_, Change::Anew { .. }) => Format::V3,
             Self::Entry(Entry::Floor(_), _) | Self::Floor(..) => Format::V2,
             Self::Entry(Entry::Like(_), _) | Self::Like(..) => Format::V1,
         }
     }
 
-    /// Whether it is a floor, or an entry whose lives imply floors.
-    fn raises_floor(self) -> bool {
+    /// Whether it changes, implies or overrules a floor.
+    fn concerns_floor(self) -> bool {
         self.oldest_format() > Format::V1
     }
 }
@@ -144,8 +145,8 @@ pub struct Writes {
     pub(crate) now: Option<Time>,
     pub(crate) trace: Option<TraceContext>,
     pub(crate) consistency: Consistency,
-    /// Whether any of them can raise a floor.
-    raises_floors: bool,
+    /// Whether any of them changes, implies or overrules a floor.
+    concerns_floors: bool,
 }
 
 impl Writes {
@@ -170,7 +171,7 @@ impl Writes {
     /// Like [`Self::made_at`], in microseconds since 1970. Changes of floors that have no time get this one.
     #[must_use]
     pub fn made_at_micros(mut self, now: u64) -> Self {
-        if self.raises_floors {
+        if self.concerns_floors {
             for write in std::mem::take(&mut self.packed).iter().filter_map(Write::decode) {
                 match write {
                     Write::Floor(floor, change, Self::NOW) => self.push_floor(floor, change, now),
@@ -245,7 +246,7 @@ impl Writes {
 
     #[inline]
     fn add(&mut self, write: Write<'_>) {
-        self.raises_floors |= write.raises_floor();
+        self.concerns_floors |= write.concerns_floor();
         let (entry, number, at) = write.encode();
         self.packed.push(entry, number, at);
     }
@@ -276,9 +277,9 @@ impl Writes {
         })
     }
 
-    /// Whether any of them can raise a floor.
-    pub(crate) const fn raises_floors(&self) -> bool {
-        self.raises_floors
+    /// Whether any of them changes, implies or overrules a floor.
+    pub(crate) const fn concerns_floors(&self) -> bool {
+        self.concerns_floors
     }
 
     /// Merges the writes into a state, and reports each change. Changes of
@@ -302,7 +303,7 @@ impl Writes {
                     self.merge_like(state, like, change, memory, &mut on_change)
                 }
                 _ if write.oldest_format() > understood.format => Err(Refusal::OlderMembers),
-                _ if write.raises_floor() && memory == Memory::Exhausted => {
+                _ if write.concerns_floor() && memory == Memory::Exhausted => {
                     Err(Refusal::MemoryFull)
                 }
                 Write::Entry(Entry::Like(like), value)

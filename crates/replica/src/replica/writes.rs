@@ -9,6 +9,7 @@
 
 use std::time::Duration;
 
+use likewise_state::codec::Format;
 use likewise_state::entry::Entry;
 use likewise_state::id::{Kind, PostId};
 
@@ -18,7 +19,7 @@ use crate::output::{Answer, Durable, Output};
 use crate::quorum::request::{Agreed, Consistency, Level, Operation};
 use crate::replica::Replica;
 use crate::write::division::{Division, Joined, OWN_PART};
-use crate::write::{Change, Merged, RequestId, Write, Writes, Written};
+use crate::write::{Change, Merged, Refusal, RequestId, Write, Writes, Written};
 
 /// A write that waits for a majority of the voters.
 pub(super) struct MajorityWrite {
@@ -34,6 +35,9 @@ impl Replica {
     pub(super) fn write(&mut self, request: RequestId, writes: Writes) {
         if let Consistency::Majority(level, timeout) = writes.consistency {
             return self.write_by_majority(request, writes, level, timeout);
+        }
+        if self.is_too_new(&writes) {
+            return self.refuse_too_new(request);
         }
         let own = self.forwarding.as_ref().map(|forwarding| &forwarding.own);
         let divided = own.and_then(|own| Division::new(&writes, &self.replication.state, own));
@@ -82,6 +86,18 @@ impl Replica {
         }
     }
 
+    /// Whether a member would misread these writes, if they were forwarded to it.
+    fn is_too_new(&self, writes: &Writes) -> bool {
+        writes.concerns_floors()
+            && self.replication.update.understood(&self.replication.peers).format < Format::V3
+            && writes.iter().any(|write| write.oldest_format() >= Format::V3)
+    }
+
+    fn refuse_too_new(&mut self, request: RequestId) {
+        self.divided.remove(&request);
+        self.replication.answer(request, Answer::Write(Err(Refusal::OlderMembers.into())));
+    }
+
     fn forward(&mut self, request: RequestId, mut division: Division) {
         for (part, (shard, question)) in (OWN_PART + 1..).zip(division.unsent.drain(..)) {
             self.ask(request, part, shard, question);
@@ -101,6 +117,9 @@ impl Replica {
             Some(Joined::Answer(answer)) => {
                 self.divided.remove(&request);
                 self.replication.answer(request, answer);
+            }
+            Some(Joined::SecondRound(floors, _)) if self.is_too_new(&floors) => {
+                self.refuse_too_new(request)
             }
             Some(Joined::SecondRound(floors, outcomes)) => {
                 self.write(request, floors);

@@ -77,7 +77,7 @@ impl Division {
         let (_, here) = parts.remove(OWN_PART);
         let unsent = parts.iter().map(|(shard, part)| (*shard, Question::write(part))).collect();
         let outcomes = vec![Vec::new(); writes.len()];
-        let with_floors = writes.raises_floors.then(|| writes.clone());
+        let with_floors = writes.concerns_floors.then(|| writes.clone());
         Some((here, Self { unsent, open, outcomes, with_floors, first_round: None }))
     }
 

@@ -36,7 +36,7 @@ pub enum Refusal {
     Behind,
     /// Release 0.1.0 knows no floors, and release 0.2.0 no lives.
     #[error(
-        "some members run a release that doesn't understand this deletion: update all members, then repeat the request"
+        "some members run a release that doesn't understand this write: update all members, then repeat the request"
     )]
     OlderMembers,
     /// The like has changed as often as a like can.

@@ -62,8 +62,8 @@ impl Writes {
         if packed.len() > WRITES_MAX || packed.iter().any(|item| Write::decode(item).is_none()) {
             return Err(reader.error(DecodeCause::NumberTooLarge));
         }
-        let raises_floors = packed.iter().filter_map(Write::decode).any(Write::raises_floor);
-        Ok(Self { packed, now, trace, raises_floors, consistency: Consistency::Local })
+        let concerns_floors = packed.iter().filter_map(Write::decode).any(Write::concerns_floor);
+        Ok(Self { packed, now, trace, concerns_floors, consistency: Consistency::Local })
     }
 }
 

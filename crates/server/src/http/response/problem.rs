@@ -74,7 +74,7 @@ problems! {
     BEHIND = "behind", SERVICE_UNAVAILABLE, "The node is behind the version in `seen`", Some(1),
         "`seen` is from after a moment at which the post or the user was cleared or deleted, and this node has not heard of that yet. Retry after the number of seconds in Retry-After, or use another node.";
     OLDER_MEMBERS = "older-members", CONFLICT, "Some members can't delete", None,
-        "A member runs a release that does not know deletions, and would bring the likes back. Update all members, then repeat the request.";
+        "A member runs a release that would misread this deletion, restore or import. Update all members, then repeat the request.";
     BODY_TOO_LARGE = "body-too-large", PAYLOAD_TOO_LARGE, "The body is too large", None,
         "The limit is 1 MiB for JSON bodies and 1 GiB for bulk bodies. Split the body into several requests.";
     PRECONDITION_FAILED = "precondition-failed", PRECONDITION_FAILED, "Conditional writes are not supported", None,
