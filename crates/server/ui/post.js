@@ -195,7 +195,7 @@ let received = 0;
 function onEvent(type, data) {
   if (type === "count") {
     // Likes that a clear or an erasure removed have no events.
-    if (data.likes < total - received) stale.add(loadMine).add(likers.load);
+    if (data.likes < (total ?? 0) - received) stale.add(loadMine).add(likers.load);
     showCount(data.likes);
     showMine();
     stale.add(plot.load);
