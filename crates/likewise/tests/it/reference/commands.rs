@@ -41,6 +41,10 @@ fn table<'a>(arguments: impl Iterator<Item = &'a Arg>) -> String {
             name += &format!(", `{}`", variable.display());
         }
         let mut help = argument.get_help().unwrap().to_string();
+        // The page must be the same on every machine.
+        if argument.get_env().is_some_and(|variable| variable == "LIKEWISE_NAME") {
+            help.replace_range(help.find("[default: ").unwrap().., "[default: the host name]");
+        }
         if argument.get_action().takes_values() {
             let values = argument.get_possible_values();
             let names: Vec<&str> = values.iter().map(|value| value.get_name()).collect();
