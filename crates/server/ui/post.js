@@ -191,11 +191,14 @@ async function refresh() {
 
 /** Changes since the last count. */
 let received = 0;
+/** The last count of the stream, with the changes since. */
+let expected = 0;
 
 function onEvent(type, data) {
   if (type === "count") {
     // Likes that a clear or an erasure removed have no events.
-    if (data.likes < (total ?? 0) - received) stale.add(loadMine).add(likers.load);
+    if (data.likes < expected) stale.add(loadMine).add(likers.load);
+    expected = data.likes;
     showCount(data.likes);
     showMine();
     stale.add(plot.load);
@@ -203,6 +206,7 @@ function onEvent(type, data) {
     received = 0;
   } else if (type === "change") {
     received += 1;
+    expected += data.liked ? 1 : -1;
     update(data);
     likers.change(data);
   } else if (type === "gap") {
@@ -215,6 +219,7 @@ function onEvent(type, data) {
 async function begin() {
   const [current] = await Promise.all([get(`${path}${query()}`), likers.load(), switchUser(field.value)]);
   showCount(current.likes);
+  expected = current.likes;
   showMine();
   opening?.stop();
   connected.live();
