@@ -217,7 +217,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "the floors of a user differ between shards",
-        seed: 8,
+        seed: 525,
         found_by: &["no like after a deletion is lost"],
     },
     Mistake {
