@@ -1,6 +1,8 @@
 //! Imports and restores after a clear or a deletion.
 
+use likewise_harness::client::agent;
 use likewise_harness::node::Node;
+use likewise_harness::wait::TIMEOUT;
 use serde_json::Value;
 
 use crate::cli::{output, run, run_with_input};
@@ -43,6 +45,16 @@ fn an_import_counts_void_lines_and_gives_them_anew() {
     assert_eq!(years(url), [2021, 2022, 2023, 2024, 2025]);
     output(url, &["unlike", "p", "carl"]);
     assert_eq!(import(&["--anew"]).stdout, "imported 5 lines: 0 changes, 0 rejected\n");
+}
+
+#[test]
+fn an_unlike_anew_removes_a_like_that_only_the_import_will_bring() {
+    let node = Node::start("unused".as_ref(), &["--in-memory"]);
+    output(&node.url, &["delete", "p", "--likes"]);
+    let unlike = r#"{"post":"p","user":"carl","liked":false,"seen":1}"#;
+    agent(TIMEOUT).post(format!("{}/v1/likes?anew=all", node.url)).send(unlike).unwrap();
+    run_with_input(&node.url, &["import", "-", "--anew"], TABLE);
+    assert_eq!(years(&node.url), [2021, 2022, 2024, 2025]);
 }
 
 #[test]
