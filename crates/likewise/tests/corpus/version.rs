@@ -97,7 +97,7 @@ impl Version {
 const SUMS: [(&str, &str); 3] = [
     ("v1", "34ac9542da7dfbcedd4aa706016f20a1d87ba6d1c5045d18ae2d83d0f3ca96cf"),
     ("v2", "2d5ea8c7c08a304571f0e7e18b4f1e23ce6ff6909eab2794693d9675c731d3c8"),
-    ("v3", "ae06b8b18a917cde70bb0c77d688f6062f1800c32244f970230fa9d6e57ba8ba"),
+    ("v3", "d0ba1b1ff909912e0650bc7873d028488477415a2b92c4ea94cea8ad2c4d21a9"),
 ];
 
 /// All files under `folder`, with their relative paths.
