@@ -147,6 +147,12 @@ impl Drop for Changes<'_> {
     }
 }
 
+/// Whether these bytes begin as a part of an image does.
+#[must_use]
+pub fn may_be_part(bytes: &[u8]) -> bool {
+    Part::read(&mut Reader::new(bytes)).is_ok()
+}
+
 /// The key of the hash tables in an image, from its first part.
 ///
 /// # Errors

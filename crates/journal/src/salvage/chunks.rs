@@ -4,6 +4,7 @@
 //! index of the next chunk are unknown. The search tries each offset from which lengths lead from chunk to chunk.
 
 use likewise_state::id::ID_BYTES_MAX;
+use likewise_state::image;
 use likewise_state::state::State;
 
 use super::Folder;
@@ -11,9 +12,6 @@ use crate::disk::Disk;
 use crate::error::JournalError;
 use crate::header::{self, HEADER_BYTES, u32_at};
 use crate::snapshot::{self, CHUNK_HEADER_BYTES, FOOTER_BYTES, IMAGE_VERSION, checksum};
-
-/// A chunk begins with the kind of a part of an image, 0 to 5, or with the version of a stream, 1 or 2.
-const FIRST_BYTE_MAX: u8 = 5;
 
 /// How many plausible chunks must follow each other before the search computes a checksum.
 const CHAIN_MIN: usize = 3;
@@ -54,7 +52,7 @@ pub(super) fn merge<D: Disk>(
         bytes.first_chunk().filter(|head| header::is_intact(head)).map(|head| u32_at(head, 8));
     let is_image = match version {
         Some(version) => version >= IMAGE_VERSION,
-        None => chunks.iter().any(|chunk| !matches!(chunk[0], 1 | 2)),
+        None => chunks.iter().any(|chunk| !may_be_of_stream(chunk)),
     };
     if is_image {
         state.salvage_image(&chunks, version.map(snapshot::image_format).unwrap_or_default());
@@ -62,6 +60,11 @@ pub(super) fn merge<D: Disk>(
         state.salvage_chunks(&chunks);
     }
     Ok(())
+}
+
+/// A chunk of a stream begins with its version.
+const fn may_be_of_stream(chunk: &[u8]) -> bool {
+    matches!(chunk, [1 | 2, ..])
 }
 
 struct Search<'a> {
@@ -114,7 +117,9 @@ impl<'a> Search<'a> {
     fn begins_chain(&self, start: usize) -> bool {
         let mut offset = start;
         let mut chunks = 0;
-        while let Some((chunk @ [0..=FIRST_BYTE_MAX, ..], _)) = self.unchecked(offset) {
+        while let Some((chunk, _)) = self.unchecked(offset)
+            && (may_be_of_stream(chunk) || image::may_be_part(chunk))
+        {
             chunks += 1;
             let is_long = chunks >= CHAIN_MIN && offset - start > ID_BYTES_MAX;
             offset += CHUNK_HEADER_BYTES + chunk.len();
