@@ -2,8 +2,8 @@
 //!
 //! A floor outlives its user, so it must not contain the id. It has a *pseudonym* instead, a keyed hash of 128 bits. The
 //! key is random and part of the entry, because a backup can be restored into a cluster with other secrets. A node
-//! reuses the keys that it knows. There is more than one only if several nodes erased their first users at once, or
-//! after such a restore.
+//! reuses the keys that it knows. There is more than one only if several nodes erased their first users at once, if a
+//! like of a reopened user reached a node before any floor did, or after such a restore.
 
 use std::collections::{BTreeMap, VecDeque};
 
