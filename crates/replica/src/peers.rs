@@ -229,7 +229,7 @@ impl Peers {
         direction: Direction,
         format: Format,
     ) {
-        if format < self.state.oldest_format() {
+        if self.is_outdated(format) {
             return self.close(link, OUTDATED.to_owned());
         }
         let is_same_shard = peer.shard == self.shard;
@@ -387,8 +387,13 @@ impl Peers {
         self.links.get(&link).map_or_else(View::default, |link| link.view)
     }
 
+    fn is_outdated(&self, format: Format) -> bool {
+        format < self.state.oldest_format()
+            && !mistake!("lives are sent to a node of release 0.2.0")
+    }
+
     pub(crate) fn send_bytes(&mut self, link: LinkId, message: Vec<u8>) {
-        if self.state.has_floors() && self.view(link).format < self.state.oldest_format() {
+        if self.state.has_floors() && self.is_outdated(self.view(link).format) {
             return self.close(link, OUTDATED.to_owned());
         }
         self.outputs.push_back(Output::Send { link, message });

@@ -128,6 +128,11 @@ pub const MISTAKES: &[Mistake] = &[
         found_by: &[DELETED, ERASED, REMOVED],
     },
     Mistake {
+        name: "lives are sent to a node of release 0.2.0",
+        seed: 1009,
+        found_by: &["an older node gets"],
+    },
+    Mistake {
         name: "an entry under a floor is merged",
         seed: 9,
         found_by: &[DELETED, ERASED, AGREE, REMOVED, "nothing panics"],

@@ -30,7 +30,7 @@ pub(crate) type Key = (usize, usize);
 /// Posts that are deleted in some runs. Nothing is expected of their likes here.
 pub(crate) const DELETED_POSTS: [&str; 3] = ["gone-0", "gone-1", "gone-2"];
 
-/// Posts that users like again after they were cleared or erased, in some runs with shards. The same holds for them.
+/// Posts that have likes again after a clear or a reopening, in some runs. The same holds for them.
 pub(crate) const RETURNING_POSTS: [&str; 4] = ["back-0", "back-1", "back-2", "back-3"];
 
 /// The lengths of some likes.

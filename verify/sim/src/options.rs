@@ -207,7 +207,7 @@ impl Options {
     /// later, has release 0.1.0, which knows neither shards nor deletions.
     #[must_use]
     pub fn format(&self, machine: usize) -> Format {
-        if self.has_update() && machine < self.machines {
+        if self.has_update() {
             Format::V2
         } else if self.seed % 4 == 3
             && machine % 2 == 1

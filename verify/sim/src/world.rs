@@ -334,7 +334,7 @@ impl World {
             Event::QuorumCall(step) => self.quorum_call_step(step),
             Event::Update { machine } => self.update(machine),
             Event::Deletion => self.delete_or_like(),
-            Event::Returning => self.return_user(),
+            Event::Returning => self.return_owner(),
             Event::ReadElsewhere => self.read_elsewhere(),
         }
     }

@@ -1,8 +1,8 @@
-//! Users who are cleared or erased, and then like posts in all shards again. Each user sends one request at a time, to one
-//! node.
+//! Users or posts that are cleared, or deleted and reopened, and then have likes again. Such an *owner* gets one request at
+//! a time, at one node.
 //!
-//! If one shard had a higher floor for the user than the others, repair would copy it and remove the new likes. So the last
-//! acknowledged like or unlike of each post must remain at the end. The check drops a user whose request had an unknown
+//! The last acknowledged like or unlike must remain at the end, on all nodes. It could be lost if it overtook the reopening,
+//! or if one shard had a higher floor for a user than the others. The check drops an owner whose request had an unknown
 //! outcome, or was answered by another node, because the order of the writes is then unknown.
 
 use std::collections::BTreeMap;
@@ -11,31 +11,39 @@ use std::time::Duration;
 use likewise_journal::journal::Durability;
 use likewise_replica::write::{Outcome, RequestId, Writes};
 use likewise_state::floor::{Floor, FloorChange};
-use likewise_state::id::{Kind, Like, PostId, UserId};
+use likewise_state::id::Like;
 use likewise_state::length::Action;
 use likewise_state::state::State;
 
 use super::{Event, World};
 use crate::clock::wall_clock;
-use crate::model::{RETURNING_POSTS, Violation};
+use crate::model::{KIND, RETURNING_POSTS, Violation};
 use crate::options::Options;
 use crate::rng::Rng;
 
 /// The most users of a run.
 pub(super) const USERS_MAX: usize = 40;
 
-/// The users of a run, one after the other.
+/// The owners of a run, one after the other.
 pub(super) struct Returning {
     rng: Rng,
-    /// The present user.
-    user: usize,
-    /// The machine of this user, its epoch, and how often it had chosen a node to ask.
+    side: Side,
+    /// The present owner.
+    owner: usize,
+    /// The machine of this owner, its epoch, and how often it had chosen a node to ask.
     home: Option<(usize, u64, u64)>,
     /// The request in flight, and what it does.
     open: Option<(RequestId, Step)>,
-    is_erased: bool,
-    /// Whether a user likes a post, by both numbers.
+    is_deleted: bool,
+    /// Whether a like exists, by the numbers of its owner and of its other side.
     liked: BTreeMap<(usize, usize), bool>,
+}
+
+/// What the owners of a run are.
+#[derive(Clone, Copy)]
+enum Side {
+    Users,
+    Posts,
 }
 
 #[derive(Clone, Copy)]
@@ -44,52 +52,80 @@ enum Step {
     Change(FloorChange),
 }
 
+impl Side {
+    const fn owners_max(self) -> usize {
+        match self {
+            Self::Users => USERS_MAX,
+            Self::Posts => RETURNING_POSTS.len(),
+        }
+    }
+
+    /// The post and the user of a like.
+    fn ids(self, owner: usize, other: usize) -> (&'static str, String) {
+        let (post, user) = match self {
+            Self::Users => (other, owner),
+            Self::Posts => (owner, other),
+        };
+        (RETURNING_POSTS[post], format!("back-{user}"))
+    }
+
+    const fn floor(self, like: Like<'_>, change: FloorChange) -> Floor<'_> {
+        match (self, change) {
+            (Self::Users, _) => Floor::User(like.user),
+            (Self::Posts, FloorChange::Clear) => Floor::Kind(like.post, like.kind),
+            (Self::Posts, FloorChange::Close | FloorChange::Open) => Floor::Post(like.post),
+        }
+    }
+}
+
 impl Returning {
-    /// Half of the runs with shards or deletions have some, if no disk can lose anything by itself.
+    /// Half of the runs with shards or deletions have users, and the other runs with deletions have posts. No disk may lose
+    /// anything by itself.
     pub(super) fn of(options: &Options) -> Option<Self> {
         let mut rng = Rng::new(options.seed, "returning users");
+        let side = if rng.chance(0.5) { Side::Users } else { Side::Posts };
+        let has_owners = match side {
+            Side::Users => options.has_deletions() || options.shards > 1,
+            Side::Posts => options.has_deletions(),
+        };
         let is_durable = options.durability.iter().all(|it| *it == Some(Durability::Always));
-        let has_some = (options.shards > 1 || options.has_deletions())
-            && !options.has_update()
-            && is_durable
-            && rng.chance(0.5);
-        has_some.then(|| Self {
+        (has_owners && is_durable && !options.has_update()).then(|| Self {
             rng,
-            user: 0,
+            side,
+            owner: 0,
             home: None,
             open: None,
-            is_erased: false,
+            is_deleted: false,
             liked: BTreeMap::new(),
         })
     }
 
     fn next_step(&mut self) -> Step {
-        if self.is_erased {
+        if self.is_deleted {
             return Step::Change(FloorChange::Open);
         }
         if self.rng.chance(0.08) {
             return Step::Change(*self.rng.choose(&[FloorChange::Clear, FloorChange::Close]));
         }
         let action = if self.rng.chance(0.5) { Action::Like } else { Action::Unlike };
-        // Most change one post again and again, so that its shard knows the longest likes.
-        let post = if self.rng.chance(0.7) { 0 } else { self.rng.below(RETURNING_POSTS.len()) };
-        Step::Write(post, action)
+        // Most change one like again and again, so that its shard knows the longest likes.
+        let other = if self.rng.chance(0.7) { 0 } else { self.rng.below(RETURNING_POSTS.len()) };
+        Step::Write(other, action)
     }
 
-    /// Continues with another user. Nothing is known of the present one if `is_unclear`.
+    /// Continues with another owner. Nothing is known of the present one if `is_unclear`.
     fn begin_next(&mut self, is_unclear: bool) {
-        let user = self.user;
         if is_unclear {
-            self.liked.retain(|&(of, _), _| of != user);
+            self.liked.retain(|&(owner, _), _| owner != self.owner);
         }
-        self.user += 1;
-        (self.home, self.open, self.is_erased) = (None, None, false);
+        self.owner += 1;
+        (self.home, self.open, self.is_deleted) = (None, None, false);
     }
 }
 
 impl World {
-    /// The present user does the next thing, if the last one is done.
-    pub(super) fn return_user(&mut self) {
+    /// Sends the next request of the present owner, if the last one is answered.
+    pub(super) fn return_owner(&mut self) {
         let Some(mut returning) = self.returning.take() else { return };
         if !self.is_recovering {
             let wait = returning.rng.jitter(Duration::from_millis(60), 0.1);
@@ -107,7 +143,7 @@ impl World {
                 returning.begin_next(returning.open.is_some());
             }
         }
-        if returning.open.is_some() || returning.user >= USERS_MAX {
+        if returning.open.is_some() || returning.owner >= returning.side.owners_max() {
             return;
         }
         let machine = match returning.home {
@@ -120,16 +156,18 @@ impl World {
         }
         let time = wall_clock(self.options.seed, machine, self.now);
         let step = returning.next_step();
-        let name = user_name(returning.user);
-        let user = UserId::new(&name).expect("it is an id");
         let mut writes = Writes::default();
         match step {
-            Step::Write(post, action) => writes.push(like(post, user), action, None, None),
+            Step::Write(other, action) => {
+                let (post, user) = returning.side.ids(returning.owner, other);
+                writes.push(like(post, &user), action, None, None);
+            }
             Step::Change(change) => {
+                let (post, user) = returning.side.ids(returning.owner, 0);
                 // With a clock near 1970, a floor depends on the likes that a shard knows.
-                let time = time.filter(|_| returning.user % 2 == 1);
+                let time = time.filter(|_| returning.owner % 2 == 1);
                 let micros = time.map_or(0, |time| u64::from(time.seconds()) * 1_000_000);
-                writes.push_floor(Floor::User(user), change, micros);
+                writes.push_floor(returning.side.floor(like(post, &user), change), change, micros);
             }
         }
         let node = self.machines[machine].node.as_mut().expect("it is open");
@@ -140,7 +178,7 @@ impl World {
         self.write(machine, request, writes.made_at(time));
     }
 
-    /// A node has answered. Returns false if the request was of no such user.
+    /// A node has answered. Returns false if the request was of no such owner.
     pub(super) fn returning_answered(
         &mut self,
         machine: usize,
@@ -156,7 +194,7 @@ impl World {
         let it = self.returning.as_mut().expect("it has made the request");
         let is_same = it.home.is_some_and(|(home, begun, _)| (home, begun) == (machine, epoch));
         let open = it.open.take_if(|(open, _)| is_same && *open == request);
-        // The user may have been forgotten since.
+        // The owner may have been forgotten since.
         let Some((_, step)) = open else { return true };
         let is_done = outcomes.is_some_and(|outcomes| outcomes.iter().all(Result::is_ok));
         if !is_done || it.home != Some((machine, epoch, choices)) {
@@ -164,38 +202,35 @@ impl World {
             return true;
         }
         match step {
-            Step::Write(post, action) => {
-                it.liked.insert((it.user, post), action == Action::Like);
+            Step::Write(other, action) => {
+                it.liked.insert((it.owner, other), action == Action::Like);
             }
             Step::Change(change) => {
-                it.is_erased = change == FloorChange::Close;
-                let user = it.user;
-                it.liked
-                    .iter_mut()
-                    .filter(|((of, _), _)| *of == user)
-                    .for_each(|(_, it)| *it = false);
+                it.is_deleted = change == FloorChange::Close;
+                for (_, is_liked) in it.liked.range_mut((it.owner, 0)..) {
+                    *is_liked = false;
+                }
             }
         }
         true
     }
 
-    /// Checks that a machine holds what was acknowledged to these users last.
+    /// Checks that a machine holds what was acknowledged for these owners last.
     pub(super) fn check_returned(&self, machine: usize, state: &State) -> Result<(), Violation> {
         let Some(it) = self.returning.as_ref().filter(|_| !self.model.has_lost_disk) else {
             return Ok(());
         };
-        let unclear = it.open.map(|_| it.user);
-        for (&(user, post), &is_liked) in &it.liked {
-            let name = user_name(user);
-            let like = like(post, UserId::new(&name).expect("it is an id"));
+        let unclear = it.open.map(|_| it.owner);
+        for (&(owner, other), &is_liked) in &it.liked {
+            let (post, user) = it.side.ids(owner, other);
+            let like = like(post, &user);
             let is_held =
                 self.holder(state.slot(like.post)).is_none_or(|it| it == self.shard_of(machine));
-            if is_held && Some(user) != unclear && state.length(like).liked() != is_liked {
-                let length = state.length(like);
-                let floor = state.user_floor(like.user);
+            let length = state.length(like);
+            if is_held && Some(owner) != unclear && length.liked() != is_liked {
+                let floors = state.floors_of(like);
                 return Err(format!(
-                    "{name} likes {}: {is_liked}, but it is at {length}, with the floor {floor}",
-                    like.post.as_str()
+                    "{user} likes {post}: {is_liked}, but it is at {length}, with {floors:?}"
                 ));
             }
         }
@@ -203,10 +238,6 @@ impl World {
     }
 }
 
-fn user_name(number: usize) -> String {
-    format!("back-{number}")
-}
-
-fn like(post: usize, user: UserId<'_>) -> Like<'_> {
-    Like { post: PostId::new(RETURNING_POSTS[post]).expect("it is an id"), kind: Kind::LIKE, user }
+fn like<'a>(post: &'a str, user: &'a str) -> Like<'a> {
+    Like::new(post, KIND, user).expect("these are ids")
 }

@@ -29,7 +29,7 @@ pub(crate) struct ShardRequests {
     read: BTreeMap<Key, CausalLength>,
     /// The numbers of questions that must not be done twice, were sent, and have no reply.
     sent_once: BTreeSet<u64>,
-    /// Requests of returning users.
+    /// Requests of returning users and posts.
     pub(super) returning: BTreeSet<u64>,
     /// How often the node has chosen another one to ask.
     pub(super) choices: u64,

@@ -134,7 +134,7 @@ impl World {
             }
             Output::Close { link, reason } => {
                 let Some(&end) = node.links.get(&link) else { return };
-                // A partition can hide an older node until the others have finished the update.
+                // An older node can arrive after the others have finished the update.
                 if reason != OUTDATED || !self.options.has_update() {
                     self.check_close_reason(machine, &reason);
                 }

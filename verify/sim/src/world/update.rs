@@ -1,4 +1,5 @@
-//! An update from release 0.2.0 during a run: each machine restarts with the new release at some time.
+//! An update from release 0.2.0 during a run: each machine restarts with the new release at some time. A machine that is
+//! added begins with the old release too, so the others may have finished the update without it.
 //!
 //! A node of release 0.2.0 is the shipped replica with links of version 2. It is never told the members, so it keeps the
 //! old rule for deletions.
@@ -16,6 +17,9 @@ use crate::rng::Rng;
 /// The time of a restart, and between two attempts to update a node that is leaving.
 const WAIT: Duration = Duration::from_millis(300);
 
+/// How long a machine that is added keeps the old release.
+const ADDED_UPDATE_AFTER: Duration = Duration::from_secs(5);
+
 impl World {
     pub(super) fn plan_updates(&mut self) {
         let mut rng = Rng::new(self.options.seed, "updates");
@@ -24,6 +28,12 @@ impl World {
                 let at = rng.duration(Duration::ZERO..self.options.fault_phase * 3 / 4);
                 self.at(at, Event::Update { machine });
             }
+        }
+    }
+
+    pub(super) fn plan_update_of_added(&mut self, machine: usize) {
+        if self.options.has_update() {
+            self.after(ADDED_UPDATE_AFTER, Event::Update { machine });
         }
     }
 

@@ -7,6 +7,7 @@ use likewise_sim::options::Options;
 use likewise_sim::run::Totals;
 use likewise_sim::schedule::{Fault, Kind, Planned};
 use likewise_sim::world::World;
+use likewise_state::codec::Format;
 
 use super::*;
 
@@ -25,6 +26,8 @@ const FOUND: &[(u64, &str)] = &[
     (326_438, "one round that missed a slot counted as proof that a peer has no missing entries"),
     (625_954, "a node left its data to a peer whose disk had failed"),
     (703_483, "readers had to be answered while streams still retransmitted lost bytes"),
+    (91_200_079, "the simulator added a node of release 0.1.0 after a deletion, which is refused"),
+    (91_200_319, "the same"),
     (91_306_889, "each round of repair queued the entries again that waited for a slow link"),
 ];
 
@@ -36,6 +39,15 @@ fn seeds_that_found_a_bug_pass() {
     for (seed, bug) in FOUND {
         let (result, _) = run(&RunSpec::seed(*seed), Trace::hashing());
         assert!(result.is_ok(), "seed {seed} ({bug}): {result:?}");
+    }
+}
+
+/// The nodes would rightly refuse such a machine, and it is never updated.
+#[test]
+fn no_run_with_deletions_has_a_machine_of_release_0_1() {
+    for options in (1..10_000).map(Options::of).filter(Options::has_deletions) {
+        let mut with_added = 0..options.machines + 2;
+        assert!(with_added.all(|it| options.format(it) > Format::V1), "seed {}", options.seed);
     }
 }
 
