@@ -4,7 +4,7 @@
 //! nodes has two links, one for the changes of each. About every 5 seconds, a node compares its state with one
 //! peer's, and repairs what differs.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -61,6 +61,8 @@ pub(crate) struct Peers {
     next_status: Duration,
     /// What the last status had in place of the digest: see [`readiness`].
     last_unfit: Option<Digest>,
+    /// The peers that were fit and had other likes at their last status, since this node has stalled.
+    ahead: BTreeSet<NodeId>,
     repairs: u64,
     next_repair: Duration,
     /// Peers to compare states with ahead of their turn, and when.
@@ -126,8 +128,6 @@ pub(crate) struct Link {
     frames: usize,
     /// The digest of the peer's state, when it last told it.
     root: Option<Digest>,
-    /// Whether the peer was fit then and had other likes, while this node was stalled.
-    is_ahead: bool,
 }
 
 /// The trace contexts of a frame, and when they came in.
@@ -158,6 +158,7 @@ impl Peers {
             frames_due: Duration::MAX,
             next_status: Duration::ZERO,
             last_unfit: None,
+            ahead: BTreeSet::new(),
             repairs: 0,
             next_repair: REPAIR_INTERVAL,
             repairs_due: BTreeMap::new(),
@@ -260,9 +261,8 @@ impl Peers {
             }
         }
         let (chunks, traced) = (ChunkLoader::default(), VecDeque::new());
-        let link_state =
-            Link { peer, direction, view, chunks, traced, frames: 0, root: None, is_ahead: false };
-        self.links.insert(link, link_state);
+        let opened = Link { peer, direction, view, chunks, traced, frames: 0, root: None };
+        self.links.insert(link, opened);
     }
 
     pub(crate) fn closed(&mut self, link: LinkId) {

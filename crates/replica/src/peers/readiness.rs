@@ -1,7 +1,8 @@
 //! Whether the likes of this node are fit to be read, and what it tells its peers about that.
 //!
 //! A node is *stalled* while its memory or its disk is too full for the changes of peers. If a peer goes on, the stalled
-//! node is *behind*, and clients should read at that peer. If all nodes are stalled, none is behind, and reads go on.
+//! node is *behind*, and clients should read at that peer. The node stays behind while that peer is down: it still
+//! lacks the likes. If all nodes are stalled, none is behind, and reads go on.
 //!
 //! To tell the two cases apart, only a node that is fit sends its digest in a [`Status`](Message::Status). Other nodes send
 //! one of two reserved values, which older releases take for a digest that differs from theirs.
@@ -86,12 +87,20 @@ impl Peers {
         self.writable
     }
 
-    pub(crate) const fn set_writable(&mut self, writable: bool) {
+    pub(crate) fn set_writable(&mut self, writable: bool) {
         self.writable = writable;
+        self.room_changed();
     }
 
-    pub(crate) const fn set_memory(&mut self, memory: Memory) {
+    pub(crate) fn set_memory(&mut self, memory: Memory) {
         self.memory = memory;
+        self.room_changed();
+    }
+
+    fn room_changed(&mut self) {
+        if !self.is_stalled() {
+            self.ahead.clear();
+        }
     }
 
     /// Whether the changes of peers have to wait. Then there is no use in finding out what is missing here.
@@ -100,7 +109,7 @@ impl Peers {
     }
 
     pub(crate) fn is_behind(&self) -> bool {
-        self.is_stalled() && self.links.values().any(|link| link.is_ahead)
+        !self.ahead.is_empty()
     }
 
     /// Whether this node should wait to catch up with a peer. A stalled peer repairs nothing, so a node that has data of its
@@ -144,9 +153,14 @@ impl Peers {
         let is_stalled = self.is_stalled();
         let Some(known) = self.links.get_mut(&link) else { return };
         known.root = Some(root);
-        known.is_ahead = is_stalled
-            && known.view.scope == Scope::Everything
-            && ![STALLED, CATCHING_UP, known.view.root_digest(&self.state)].contains(&root);
+        // A peer that catches up after a restart still has its likes.
+        if is_stalled && known.view.scope == Scope::Everything && root != CATCHING_UP {
+            if root == STALLED || root == known.view.root_digest(&self.state) {
+                self.ahead.remove(&known.peer.node);
+            } else {
+                self.ahead.insert(known.peer.node);
+            }
+        }
         self.root_received(link);
     }
 }

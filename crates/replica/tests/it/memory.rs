@@ -81,6 +81,33 @@ fn a_node_without_room_acknowledges_nothing_and_catches_up_later() {
 }
 
 #[test]
+fn a_node_stays_behind_without_its_peer_until_it_has_room() {
+    let mut cluster = Cluster::connected(2);
+    cluster.handle(1, Input::Memory(Memory::Critical));
+    cluster.like(0, 1, 1);
+    cluster.run_for(SETTLED);
+    cluster.disconnect(0, 1);
+    cluster.run_for(SETTLED);
+    assert_eq!(behind(&cluster), [false, true]);
+    for memory in [Memory::Full, Memory::Critical] {
+        cluster.handle(1, Input::Memory(memory));
+        cluster.run_for(SETTLED);
+        assert_eq!(behind(&cluster), [false, false]);
+    }
+}
+
+#[test]
+fn a_node_is_no_longer_behind_when_its_peer_stalls_too() {
+    let mut cluster = Cluster::connected(2);
+    cluster.handle(1, Input::Memory(Memory::Critical));
+    cluster.like(0, 1, 1);
+    cluster.run_for(SETTLED);
+    cluster.handle(0, Input::Memory(Memory::Critical));
+    cluster.run_for(SETTLED);
+    assert_eq!(behind(&cluster), [false, false]);
+}
+
+#[test]
 fn reads_go_on_if_no_node_is_fitter() {
     let mut cluster = Cluster::new(3);
     cluster.recover(0, 1, 1);
