@@ -244,10 +244,23 @@ impl Session {
         if !command.must_not_fail() || self.must_authenticate() {
             self.check_permission(command.acl)?;
         }
-        if self.api.node.is_joining() && !matches!(command.acl, Acl::NoAuth | Acl::Auth) {
-            return Err(format!("LOADING {}", self.api.node.status().detail).into());
+        if !matches!(command.acl, Acl::NoAuth | Acl::Auth) {
+            self.check_joined()?;
         }
         Ok(command)
+    }
+
+    /// Returns an error while a new node waits for its peers, because it would answer as if there were no likes.
+    pub(crate) fn check_joined(&self) -> Result<(), CommandError> {
+        if self.api.node.is_joining() {
+            return Err(format!("LOADING {}", self.api.node.status().detail).into());
+        }
+        Ok(())
+    }
+
+    /// Whether a client that has passed [`Self::check_permission`] also meets this requirement.
+    pub(crate) fn is_permitted(&self, acl: Acl) -> bool {
+        self.login.as_ref().is_none_or(|login| login.caller.has(acl.required()))
     }
 
     /// Checks whether the client may run commands with this requirement.

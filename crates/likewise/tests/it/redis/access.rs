@@ -59,6 +59,8 @@ fn a_user_can_write_only_their_own_likes() {
         let reply = client.say(all);
         assert!(reply.starts_with("-NOPERM ") && reply.contains("read"), "{reply}");
     }
+    let info = client.say("INFO");
+    assert!(info.contains("redis_version") && !info.contains("keys="), "{info}");
     assert_eq!(client.say("SCARD q"), "0", "a member was written before all were checked");
 }
 

@@ -97,3 +97,14 @@ fn long_posts_are_combined() {
     let reply = client.ask(&many).to_string();
     assert!(reply.starts_with("-ERR 1001 posts are too many"), "{reply}");
 }
+
+#[test]
+fn a_node_that_waits_for_its_peers_tells_no_number_of_posts() {
+    let node = node(&["--cluster", "127.0.0.1:0", "--expect-nodes", "2"]);
+    let mut client = Client::of(&node);
+    for line in ["DBSIZE", "INFO keyspace"] {
+        let reply = client.say(line);
+        assert!(reply.starts_with("-LOADING "), "{line}: {reply}");
+    }
+    assert!(client.say("INFO").contains("Keyspace unknown"));
+}

@@ -1,13 +1,9 @@
 //! Commands that describe the node: `COMMAND`, `INFO`, `TIME` and `ROLE`.
 
-use std::fmt::Write;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use likewise_replica::query::scans::LikedPostsTotal;
-
 use crate::redis::arguments::subcommands::{self, Subcommand};
-use crate::redis::commands::sets::try_again;
-use crate::redis::commands::{COMMANDS, Command, Run};
+use crate::redis::commands::{Acl, COMMANDS, Command, Run};
 use crate::redis::protocol::reply::Replies;
 use crate::redis::protocol::request::{Arguments, number};
 use crate::redis::session::{CommandError, Session};
@@ -108,19 +104,15 @@ impl Session {
             // Every node accepts writes.
             sections.push("# Replication\r\nrole:master\r\n".to_owned());
         }
-        if requested("keyspace") {
+        if requested("keyspace") && self.is_permitted(Acl::ReadAll) {
             let is_named = arguments.from(1).any(|it| it.eq_ignore_ascii_case(b"keyspace"));
-            let mut section = "# Keyspace\r\n".to_owned();
-            match self.api.node.read_all(&LikedPostsTotal).await {
-                Ok(0) => {}
-                Ok(posts) => {
-                    let _ = write!(section, "db0:keys={posts},expires=0,avg_ttl=0\r\n");
-                }
-                Err(error) if is_named => return Err(try_again(error)),
-                // Some clients connect only if INFO succeeds, and may need no post of that shard.
-                Err(error) => section = format!("# Keyspace unknown: {error}\r\n"),
-            }
-            sections.push(section);
+            sections.push(match self.count_posts().await {
+                Ok(0) => "# Keyspace\r\n".to_owned(),
+                Ok(posts) => format!("# Keyspace\r\ndb0:keys={posts},expires=0,avg_ttl=0\r\n"),
+                Err(error) if is_named => return Err(error),
+                // Some clients connect only if INFO succeeds, and may need no post of a missing shard.
+                Err(error) => format!("# Keyspace unknown: {error}\r\n"),
+            });
         }
         self.replies.page(&sections.join("\r\n"));
         Ok(())

@@ -90,11 +90,16 @@ impl Session {
         }))
     }
 
-    /// Counts the posts that have likes.
     pub(crate) async fn dbsize(&mut self) -> Result<(), CommandError> {
-        let posts = self.api.node.read_all(&LikedPostsTotal).await.map_err(try_again)?;
+        let posts = self.count_posts().await?;
         self.replies.count(posts);
         Ok(())
+    }
+
+    /// Counts the posts that have likes.
+    pub(crate) async fn count_posts(&mut self) -> Result<u64, CommandError> {
+        self.check_joined()?;
+        self.api.node.read_all(&LikedPostsTotal).await.map_err(try_again)
     }
 
     fn write_page(&mut self, items: &[String], cursor: u64) {
