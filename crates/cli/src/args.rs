@@ -173,15 +173,21 @@ pub struct UsersArgs {
 pub struct DeleteArgs {
     /// The post
     pub post: String,
-    /// Only remove the likes; the post takes new ones at once
+    /// Only remove the likes of one kind; the post takes new ones at once
     #[arg(long)]
     pub likes: bool,
+    /// With --likes: the kind to remove [default: like]
+    #[arg(long, requires = "likes")]
+    pub kind: Option<String>,
     /// Take likes again, after the post was deleted; `likewise restore --anew` also brings its likes back
     #[arg(long, alias = "undo", conflicts_with = "likes")]
     pub reopen: bool,
     /// Print the node's answer as JSON
     #[arg(long)]
     pub json: bool,
+    /// The consistency.
+    #[command(flatten)]
+    pub consistency: ConsistencyArgs,
     /// The node.
     #[command(flatten)]
     pub node: NodeArgs,
@@ -192,7 +198,7 @@ pub struct DeleteArgs {
 pub struct EraseArgs {
     /// The user
     pub user: String,
-    /// Only remove the likes; the user can like posts again at once
+    /// Only remove the likes, of all kinds; the user can like posts again at once
     #[arg(long)]
     pub likes: bool,
     /// Let the user like posts again, after an erasure; the earlier likes stay removed
@@ -205,6 +211,9 @@ pub struct EraseArgs {
     /// Print the node's answer as JSON
     #[arg(long)]
     pub json: bool,
+    /// The consistency.
+    #[command(flatten)]
+    pub consistency: ConsistencyArgs,
     /// The node.
     #[command(flatten)]
     pub node: NodeArgs,

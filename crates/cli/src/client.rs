@@ -129,7 +129,7 @@ pub enum ClientError {
         found: u64,
     },
     /// Some lines of an import were rejected.
-    #[error("rejected {} and imported the rest; fix the file and import it again", counted(*lines, "line"))]
+    #[error("rejected {}; any others are imported, so remove the cause and import the file again", counted(*lines, "line"))]
     Rejected {
         /// How many.
         lines: u64,

@@ -196,19 +196,30 @@ fn likes(args: &LikesArgs) -> Result<(), ClientError> {
     })
 }
 
-/// Deletes a post or a user, clears its likes only, or reopens it.
-fn remove(client: &Client, path: &str, likes: bool, reopen: bool) -> Result<Answer, ClientError> {
+/// Deletes a post or a user, clears its likes only, or reopens it. Each of the `parameters` begins with `&`.
+fn remove(
+    client: &Client,
+    path: &str,
+    parameters: &str,
+    likes: bool,
+    reopen: bool,
+) -> Result<Answer, ClientError> {
+    let query = parameters.replacen('&', "?", 1);
     match (likes, reopen) {
-        (true, _) => client.delete(&format!("{path}/likes")),
-        (_, true) => client.put(path),
-        _ => client.delete(path),
+        (true, _) => client.delete(&format!("{path}/likes{query}")),
+        (_, true) => client.put(&format!("{path}{query}")),
+        _ => client.delete(&format!("{path}{query}")),
     }
 }
 
 fn delete(args: &DeleteArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let path = format!("/v1/posts/{}", encoded(&args.post));
-    let answer = remove(&client, &path, args.likes, args.reopen)?;
+    let mut parameters = consistency(&args.consistency);
+    if let Some(kind) = &args.kind {
+        parameters += &format!("&kind={}", encoded(kind));
+    }
+    let answer = remove(&client, &path, &parameters, args.likes, args.reopen)?;
     if args.json {
         return print(format!("{answer}\n"));
     }

@@ -19,7 +19,8 @@ const INTERVALS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(60
 pub(super) fn run(args: &EraseArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let path = format!("/v1/users/{}", encoded(&args.user));
-    let answer = super::remove(&client, &path, args.likes, args.reopen)?;
+    let parameters = super::consistency(&args.consistency);
+    let answer = super::remove(&client, &path, &parameters, args.likes, args.reopen)?;
     // The response to an erasure has these fields too.
     let ClearedUserAnswer { user, removed } = answer.read()?;
     let removed = counted(removed, "like");
@@ -40,7 +41,7 @@ fn wait(client: &Client, node: &NodeArgs, path: &str) -> Result<(), ClientError>
     let mut waiting_for = String::new();
     loop {
         let left = match erasure.unconfirmed() {
-            Ok(left) if left.is_empty() => return super::print("no member has the id any more\n"),
+            Ok(left) if left.is_empty() => break,
             Ok(left) => left.join(", "),
             // The wait can take a day, in which the node may restart.
             Err(error) if is_temporary(&error) => format!("the node ({error})"),
@@ -54,6 +55,10 @@ fn wait(client: &Client, node: &NodeArgs, path: &str) -> Result<(), ClientError>
         sleep(interval);
         interval = (interval * 2).min(INTERVALS[1]);
     }
+    super::print_and_go_on("no member has the id any more\n")?;
+    let names: BTreeSet<&str> = erasure.members.values().map(Member::name).collect();
+    let _ = writeln!(io::stderr(), "confirmed by {}", Vec::from_iter(names).join(", "));
+    Ok(())
 }
 
 fn is_temporary(error: &ClientError) -> bool {
@@ -74,6 +79,12 @@ struct Erasure<'a> {
 struct View {
     id: String,
     members: Vec<Member>,
+    voters: Vec<Voter>,
+}
+
+#[derive(Deserialize)]
+struct Voter {
+    name: String,
 }
 
 #[derive(Clone, Deserialize)]
@@ -81,6 +92,12 @@ struct Member {
     id: String,
     name: Option<String>,
     http: Option<String>,
+}
+
+impl Member {
+    fn name(&self) -> &str {
+        self.name.as_deref().unwrap_or(&self.id)
+    }
 }
 
 impl Erasure<'_> {
@@ -109,7 +126,13 @@ impl Erasure<'_> {
             if listed.members.iter().all(|listed| listed.id != member.id) {
                 reason += "; no longer listed as a member: if its data is destroyed, start this command again";
             }
-            left.push(format!("{} ({reason})", member.name.unwrap_or(member.id)));
+            left.push(format!("{} ({reason})", member.name()));
+        }
+        // Nodes that have restarted know a voter that is down only from their settings.
+        for Voter { name } in &listed.voters {
+            if self.members.values().all(|member| member.name() != name) {
+                left.push(format!("{name} (a voter that no node can reach)"));
+            }
         }
         Ok(left)
     }

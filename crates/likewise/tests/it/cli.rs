@@ -276,7 +276,36 @@ fn a_command_waits_until_the_id_is_on_no_disk() {
     let erased = run(&node.url, &["erase", "carl", "--wait"]);
     assert_eq!(erased.stdout, "carl is erased, with 1 like\nno member has the id any more\n");
     assert!(erased.stderr.contains("(on its disk)"), "{erased:?}");
+    assert!(erased.stderr.contains("confirmed by "), "{erased:?}");
     assert_eq!(output(&node.url, &["erase", "carl", "--undo"]), "carl can like posts\n");
+}
+
+#[test]
+fn a_clear_takes_a_kind_and_deletions_take_a_consistency() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = node(folder.path());
+    output(&node.url, &["like", "p", "carl"]);
+    output(&node.url, &["like", "p", "carl", "--kind", "heart"]);
+    let clear = ["delete", "p", "--likes", "--kind", "heart", "--consistency", "local"];
+    assert_eq!(output(&node.url, &clear), "p: removed 1 like\n");
+    assert_eq!(output(&node.url, &["users", "p"]), "carl\n");
+    for [command, id] in [["delete", "p"], ["erase", "carl"]] {
+        let refused = run(&node.url, &[command, id, "--consistency", "quorum"]);
+        assert!(refused.code == Some(1) && refused.stderr.contains("voters"), "{refused:?}");
+    }
+}
+
+#[test]
+fn a_waiting_erasure_names_a_voter_that_is_no_member() {
+    let cluster = Cluster::start_with(2, &["--erase-within", "1s", "--voters", "a,b,c"]);
+    let mut command = binary::command();
+    command.args(["erase", "carl", "--wait", "--url", &cluster.nodes[0].url]);
+    let log = Log::default();
+    let _erase =
+        Process::start(command.stdout(Stdio::piped()).stderr(Stdio::piped()), &log).unwrap();
+    let is_about_voter = |line: &String| line.contains("waiting for c (a voter");
+    let found = log.wait_for(0, TIMEOUT, |lines| lines.iter().position(is_about_voter));
+    assert!(found.is_some(), "{:?}", log.from(0));
 }
 
 #[test]
