@@ -13,7 +13,9 @@
 #     docker cp NAME:/data - | tar t                              data files, also of a stopped container
 #     docker run --rm -it --pid container:NAME --network container:NAME --cap-add SYS_PTRACE busybox
 #
-# In busybox, run `ls -l /proc/1/root/data /proc/1/fd`. In Kubernetes: `kubectl debug -it POD --image busybox --target likewise`.
+# In busybox, run `ls -l /proc/1/root/data /proc/1/fd`. In Kubernetes:
+#
+#     kubectl debug -it POD --image busybox --target likewise --profile=restricted
 
 ARG RUST_IMAGE=rust:1.95-slim-bookworm
 # Any other base must have glibc 2.34 or later and libgcc_s, as Debian 12 does.

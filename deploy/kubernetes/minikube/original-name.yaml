@@ -1,4 +1,4 @@
-# The name of the original service, for existing clients inside the cluster.
+# A second name of the service, which existing clients of the plain-text routes use inside the cluster.
 apiVersion: v1
 kind: Service
 metadata:

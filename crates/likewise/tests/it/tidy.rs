@@ -230,3 +230,17 @@ fn no_file_contains_an_absolute_path_of_a_developer() {
     }
     assert_none("use a path relative to the project", &found);
 }
+
+#[test]
+fn the_figures_in_the_readme_are_those_of_the_benchmarks() {
+    let read = |name| std::fs::read_to_string(root().join(name)).unwrap();
+    let (readme, benchmarks) = (read("README.md"), read("bench/README.md"));
+    let is_figure = |cell: &&str| cell.replace(',', "").parse::<u64>().is_ok();
+    let rows = readme.lines().map(|row| Vec::from_iter(row.split([' ', '|']).filter(is_figure)));
+    let rows: Vec<Vec<&str>> = rows.filter(|figures| figures.len() >= 4).collect();
+    assert!(!rows.is_empty(), "the README has no table of figures");
+    for figures in rows {
+        let has_all = |row: &str| figures.iter().all(|figure| row.contains(figure));
+        assert!(benchmarks.lines().any(has_all), "no row of bench/README.md has {figures:?}");
+    }
+}

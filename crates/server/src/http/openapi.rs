@@ -33,7 +33,7 @@ use crate::http::response::error::{ApiError, PROBLEM_JSON, ProblemDocument};
         (name = "likes", description = "Like, unlike and read single likes"),
         (name = "posts", description = "Counts and lists"),
         (name = "users", description = "What users like"),
-        (name = "original", description = "The original API, kept for compatibility"),
+        (name = "original", description = "Plain-text routes, kept for compatibility"),
         (name = "pages", description = "Web pages"),
         (name = "operation", description = "For operators"),
     ),

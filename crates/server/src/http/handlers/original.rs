@@ -1,4 +1,4 @@
-//! The original API of the service that Likewise replaces, with compatible responses.
+//! The plain-text routes. Existing clients depend on the exact wording of their responses.
 //!
 //! Differences: invalid JSON returns 400 instead of 200, unknown paths return 404 instead of the
 //! node's name, and users are sorted. Clients that accept JSON explicitly get JSON.
@@ -165,7 +165,7 @@ fn wants_json(headers: &HeaderMap) -> bool {
     prefers(headers, "application/json", "text/plain")
 }
 
-/// The likes of a post, for clients of the original API that accept JSON.
+/// The likes of a post, for clients of the plain-text routes that accept JSON.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = ClassicLikes)]
 pub(crate) struct ClassicAnswer<'a> {
