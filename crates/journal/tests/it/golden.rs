@@ -11,7 +11,7 @@ use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::value::{Time, Value};
 
-use crate::{assert_holds_exactly, commit, delta_of, open, take_snapshot};
+use crate::{assert_holds_exactly, commit, delta_of, open, state, take_snapshot};
 
 fn golden(name: &str, bytes: &[u8]) -> Vec<u8> {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/it/golden").join(name);
@@ -122,5 +122,39 @@ fn likes_from_a_clock_after_2112_are_kept() {
             assert!(state.floors_of(like("deleted", "bob")).deleted().is_some());
             take_snapshot(&mut journal, &state);
         }
+    }
+}
+
+/// Release 0.2.0 wrote this folder, and all its entries as one delta. The snapshot has sets of all three forms, hash
+/// tables of several pages for posts and for users, ids in all encodings, and floors of all sorts. Two likes, a deletion
+/// and an erasure arrived while the snapshot was written.
+#[test]
+fn a_large_image_of_version_3_opens_whole() {
+    let file = |name: &str| golden(&format!("large-3/{name}"), &[]);
+    let entries = Delta::decode(file("entries.bin")).unwrap();
+    let disk = MemoryDisk::default();
+    for name in ["store", "journal-0000000001.log", "snapshot-0000000001.snap"] {
+        disk.put(name, &file(name));
+    }
+    let expected = state();
+    expected.merge_delta(&entries);
+    // The second start reads the snapshot that this release has made of it.
+    for _ in 0..2 {
+        let (mut journal, state, _) = open(&disk).unwrap();
+        assert_eq!(state.totals().likes, 5_572);
+        assert_eq!(state.root_digest(), expected.root_digest());
+        for (like, value) in entries.likes() {
+            assert_eq!(state.value(like), value, "{like:?}");
+            assert_eq!(state.post(like.post, like.kind), expected.post(like.post, like.kind));
+            let [posts, expected_posts] =
+                [&state, &expected].map(|it| it.liked_posts(like.user, like.kind, None, 100));
+            assert_eq!(posts, expected_posts, "{like:?}");
+        }
+        for user in ["erased", "erased meanwhile"] {
+            let like = Like::new("bitmap", "like", user).unwrap();
+            assert!(state.is_erased(like.user) && !state.length(like).liked());
+        }
+        assert_eq!(state.merge_delta(&entries), 0);
+        take_snapshot(&mut journal, &state);
     }
 }
