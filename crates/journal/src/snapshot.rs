@@ -17,7 +17,8 @@ use likewise_state::chunk::ChunkLoader;
 use likewise_state::codec::{DecodeError, Format};
 use likewise_state::image::{self, ImageLoader};
 use likewise_state::mistake;
-use likewise_state::state::{State, TableKey};
+use likewise_state::state::State;
+use likewise_state::table_key::TableKey;
 
 use crate::disk::{Disk, DiskFile};
 use crate::error::{Corruption, JournalError};

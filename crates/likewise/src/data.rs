@@ -17,7 +17,8 @@ use likewise_journal::error::JournalError;
 use likewise_journal::salvage::Salvage;
 use likewise_state::digest::DigestKey;
 use likewise_state::slot::SLOTS;
-use likewise_state::state::{Keys, TableKey, Totals};
+use likewise_state::state::{Keys, Totals};
+use likewise_state::table_key::TableKey;
 
 use crate::args::{DataCommand, FolderArgs};
 use crate::data::report::Report;

@@ -34,7 +34,8 @@ use likewise_replica::shards::Shard;
 use likewise_server::api::{Api, ApiConfig};
 use likewise_server::listener::listen;
 use likewise_server::{http, redis, tls};
-use likewise_state::state::{Keys, State, TableKey};
+use likewise_state::state::{Keys, State};
+use likewise_state::table_key::TableKey;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 

@@ -15,8 +15,8 @@ use std::sync::Arc;
 
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
-use likewise_state::entry_ref::EntryRef;
 use likewise_state::mistake;
+use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::value::Value;
 
 use crate::member::LinkId;

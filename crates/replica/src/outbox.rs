@@ -11,9 +11,9 @@ use std::time::Duration;
 
 use likewise_state::chunk::ChunkWriter;
 use likewise_state::codec::Format;
-use likewise_state::entry_ref::EntryRef;
 use likewise_state::mistake;
 use likewise_state::state::State;
+use likewise_state::state::entry_ref::EntryRef;
 
 use crate::limits::{Bounds, IN_FLIGHT_BYTES_MAX};
 use crate::message::Message;

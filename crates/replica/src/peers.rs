@@ -11,9 +11,9 @@ use std::time::Duration;
 use likewise_state::chunk::ChunkLoader;
 use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
-use likewise_state::entry_ref::EntryRef;
 use likewise_state::mistake;
 use likewise_state::state::State;
+use likewise_state::state::entry_ref::EntryRef;
 
 use crate::limits::{
     Bounds, PEERS_MAX, PENDING_REPAIR_ROUNDS, REPAIR_INTERVAL, REPAIR_START_DELAY, TICK_MAX,

@@ -3,9 +3,9 @@
 
 use std::collections::VecDeque;
 
-use likewise_state::entry_ref::EntryRef;
-use likewise_state::erasure::USER_FLOORS_SLOT;
 use likewise_state::slot::SLOTS;
+use likewise_state::state::entry_ref::EntryRef;
+use likewise_state::state::erasure::USER_FLOORS_SLOT;
 
 use crate::limits::RECENT_CHANGES_MAX;
 use crate::output::BatchId;

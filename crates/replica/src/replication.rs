@@ -18,10 +18,10 @@ use std::time::Duration;
 use likewise_state::codec::DecodeError;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
-use likewise_state::entry_ref::EntryRef;
 use likewise_state::id::Like;
 use likewise_state::mistake;
 use likewise_state::state::State;
+use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::value::Value;
 
 use crate::error::RequestError;

@@ -21,9 +21,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
-use likewise_state::entry_ref::EntryRef;
 use likewise_state::mistake;
 use likewise_state::state::State;
+use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::value::Value;
 use parking_lot::Mutex;
 

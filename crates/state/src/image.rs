@@ -21,16 +21,17 @@ use std::collections::BTreeSet;
 
 use parking_lot::Mutex;
 
-use crate::chunk::{ChunkLoader, ChunkWriter};
-use crate::codec::{DecodeCause, DecodeError, Format, Reader, put_varint};
-use crate::delta::Delta;
-use crate::interner::image::HighestUsers;
-use crate::interner::{ErasedUser, UserIndex, Users};
-use crate::short_id::image::PrefixSet;
-use crate::slot::{SLOTS, Slot};
-use crate::state::{Keys, State, TableKey, Totals};
-use crate::user_posts::image::ChangedPosts;
-use crate::user_posts::{PostRef, UserPosts};
+use crate::encoding::codec::{DecodeCause, DecodeError, Format, Reader, put_varint};
+use crate::encoding::delta::Delta;
+use crate::indexes::user_posts::image::ChangedPosts;
+use crate::indexes::user_posts::{PostRef, UserPosts};
+use crate::reconciliation::chunk::{ChunkLoader, ChunkWriter};
+use crate::state::{Keys, State, Totals};
+use crate::storage::interner::image::HighestUsers;
+use crate::storage::interner::{ErasedUser, UserIndex, Users};
+use crate::storage::short_id::image::PrefixSet;
+use crate::storage::slot::{SLOTS, Slot};
+use crate::storage::table_key::TableKey;
 
 mod salvage;
 

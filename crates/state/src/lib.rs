@@ -20,82 +20,39 @@
 //! # Ok::<(), likewise_state::id::IdError>(())
 //! ```
 //!
-//! The crate is pure: it opens no files or sockets, reads no clock and starts no threads. The modules in reading order:
+//! The crate is pure: it opens no files or sockets, reads no clock and starts no threads. Each folder imports only from
+//! those above it in this table, which a test checks:
 //!
-//! | modules | subject |
+//! | folder | subject |
 //! |---|---|
-//! | [`length`], [`lattice`], [`value`] | the counter of one like, the laws that every merge obeys, and the time of a like |
-//! | [`life`], [`floor`] | how a deletion wins over everything before it |
-//! | [`id`], [`entry`], [`codec`] | valid ids, likes and floors as entries, and bounded decoding |
-//! | [`packed`], [`delta`] | changes, as they are written to disk and sent to peers |
-//! | [`digest`] | a hash of a set of likes that is updated in constant time |
-//! | [`short_id`], `id_codec`, `id_arena`, `index`, `interner` | ids in memory: encoded, stored once, found by hash |
-//! | `gaps`, `time_column`, `user_set`, `likers` | the users who like a post and since when, as a sorted list or a bitmap of numbers |
-//! | `user_posts` | the posts that each user ever liked |
-//! | [`slot`], [`state`], `deletion`, `merge_post`, `entries` | all likes of a node, in 1,024 slots; how they come and go |
-//! | `user_floors`, [`erasure`], `erased_ids` | users who were cleared or erased |
-//! | [`prefetch`], [`entry_ref`] | batches of likes, references to likes |
-//! | [`listing`], `recent_lists`, `sorted_users`, `timed_lists`, [`newest`], [`liked_posts`] | pages of users and posts, by id and by time |
-//! | [`by_time`], [`combined`], [`post_scan`] | a post as a sorted list, several posts as sets, and all posts |
-//! | [`friends`], [`history`], `top`, `reactions` | who of some users likes a post, how many likes came when, the posts with the most, and the kinds of a post |
-//! | [`chunk`], [`sketch`] | what replicas exchange to become equal: whole slots, or only the difference |
+//! | `algebra` | likes and deletions, and how they merge |
+//! | `encoding` | entries as bytes and as digests |
+//! | `storage` | how ids and sets of users are packed in memory |
+//! | `indexes` | what is derived from the storage: the posts of users, and sorted lists |
+//! | [`state`] | all likes of a node, and every change of them |
+//! | `reads` | lists and counts |
+//! | [`query`] | what clients ask, also of other nodes |
+//! | `reconciliation` | what replicas exchange to become equal |
 //! | [`image`] | the state as it is in memory, for a fast restart |
-//! | [`query`], `wire` | what clients ask, also of other nodes, and the ids and values in these questions |
-//! | `older` | the deletions of earlier releases |
-//! | `mistake` | points where the simulator plants a mistake; readers can skip them |
+//!
+//! `mistake` has the points where the simulator plants a mistake; readers can skip them.
 
-pub mod length;
-pub mod lattice;
-pub mod value;
-pub mod life;
-pub mod floor;
-pub mod id;
-pub mod entry;
-pub mod codec;
-pub mod packed;
-pub mod delta;
-pub mod digest;
-pub mod short_id;
-mod id_codec;
-mod id_arena;
-mod index;
-mod interner;
-mod gaps;
-mod time_column;
-mod user_set;
-mod likers;
-mod user_posts;
-pub mod slot;
+mod algebra;
+mod encoding;
+mod storage;
+mod indexes;
 pub mod state;
-mod deletion;
-mod user_floors;
-pub mod erasure;
-mod erased_ids;
-mod merge_post;
-pub mod entries;
-pub mod prefetch;
-pub mod listing;
-mod recent_lists;
-mod sorted_users;
-mod timed_lists;
-pub mod newest;
-pub mod liked_posts;
-pub mod by_time;
-pub mod combined;
-pub mod post_scan;
-pub mod friends;
-pub mod history;
-mod top;
-mod reactions;
-pub mod entry_ref;
-pub mod chunk;
-pub mod sketch;
-pub mod image;
+mod reads;
 pub mod query;
-mod older;
-mod wire;
+mod reconciliation;
+pub mod image;
 #[cfg(not(mistakes))]
 mod mistake;
 
+pub use algebra::{entry, floor, id, lattice, length, life, value};
+pub use encoding::{codec, delta, digest, packed};
 #[cfg(mistakes)]
 pub use likewise_mistakes::mistake;
+pub use reads::{by_time, combined, friends, liked_posts, listing, newest, post_scan};
+pub use reconciliation::{chunk, sketch, slot_reader};
+pub use storage::{short_id, slot, table_key};

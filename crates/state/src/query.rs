@@ -12,14 +12,14 @@
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::id::PostId;
+use crate::algebra::id::PostId;
 use crate::state::State;
 
 /// Makes a query a [`PostQuery`] about the post in this field.
 macro_rules! post_query {
     ($query:ty, $($field:tt)+) => {
         impl super::PostQuery for $query {
-            fn post(&self) -> $crate::id::PostId<'_> {
+            fn post(&self) -> $crate::algebra::id::PostId<'_> {
                 self.$($field)+
             }
         }

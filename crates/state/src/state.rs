@@ -8,64 +8,52 @@
 //! Threads can share the state. Readers take the read lock of a slot, and writers its write lock. To avoid deadlocks,
 //! the lock of a user shard, or of the floors of users, may be taken while a slot is locked, but never the reverse.
 //! [`State::keep_user_floors`] comes before all of them.
+//!
+//! | modules | subject |
+//! |---|---|
+//! | `deletion`, [`erasure`], `erased_ids` | posts and users that are cleared or deleted |
+//! | `merge_post`, `prefetch` | many likes at once |
+//! | [`entries`], [`entry_ref`] | reading entries, and references to them |
+//! | `older` | the deletions of earlier releases |
 
-use std::hash::Hasher;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use parking_lot::RwLock;
 use serde::{Deserialize, Serialize};
-use siphasher::sip::SipHasher13;
-use siphasher::sip128::{Hasher128, SipHasher24};
 
-use crate::codec::Format;
-use crate::delta::Delta;
-use crate::digest::{Digest, DigestKey, Digests, PostHasher};
-use crate::entry::Entry;
-use crate::entry_ref::EntryRef;
-use crate::erasure::USER_FLOORS_SLOT;
-use crate::floor::{Deleted, Floors, Target};
-use crate::id::{Kind, Like, PostId, UserId};
-use crate::id_codec::IdCodec;
-use crate::interner::{UserIndex, UserKey, Users};
-use crate::lattice::{Changed, Lattice};
-use crate::length::CausalLength;
-use crate::likers::Likers;
+use crate::algebra::entry::Entry;
+use crate::algebra::floor::{Deleted, Floors, Target};
+use crate::algebra::id::{Kind, Like, PostId, UserId};
+use crate::algebra::lattice::{Changed, Lattice};
+use crate::algebra::length::CausalLength;
+use crate::algebra::value::Value;
+use crate::encoding::codec::Format;
+use crate::encoding::delta::Delta;
+use crate::encoding::digest::{Digest, DigestKey, Digests, PostHasher};
+use crate::indexes::sorted_users::SortedUsers;
+use crate::indexes::timed_lists::TimedLists;
+use crate::indexes::user_posts::{PostRef, UserPosts};
 use crate::mistake;
-use crate::older::SeenFloors;
-use crate::recent_lists::RecentLists;
-use crate::slot::{PostKey, SLOTS, Slot};
-use crate::sorted_users::SortedList;
-use crate::timed_lists::TimedList;
-use crate::user_floors::UserFloors;
-use crate::user_posts::{PostRef, UserPosts};
-use crate::value::Value;
+use crate::state::entry_ref::EntryRef;
+use crate::state::erasure::USER_FLOORS_SLOT;
+use crate::state::older::SeenFloors;
+use crate::storage::id_codec::IdCodec;
+use crate::storage::interner::{UserIndex, UserKey, Users};
+use crate::storage::likers::Likers;
+use crate::storage::slot::{PostKey, SLOTS, Slot};
+use crate::storage::table_key::TableKey;
+use crate::storage::user_floors::UserFloors;
 
-/// The key of the hash tables. It is random on each node, so that clients can't cause collisions on purpose.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub struct TableKey(pub(crate) [u8; 16]);
-
-impl TableKey {
-    /// A key from 16 random bytes.
-    #[must_use]
-    pub const fn new(bytes: [u8; 16]) -> Self {
-        Self(bytes)
-    }
-
-    /// Another random number, from which the key can't be computed.
-    pub(crate) fn derive(&self, purpose: &[u8]) -> u128 {
-        let mut hasher = SipHasher24::new_with_key(&self.0);
-        hasher.write(purpose);
-        hasher.finish128().as_u128()
-    }
-
-    pub(crate) fn hash(&self, bytes: &[u8]) -> u64 {
-        let mut hasher = SipHasher13::new_with_key(&self.0);
-        hasher.write(bytes);
-        hasher.finish()
-    }
-}
+mod deletion;
+pub mod erasure;
+mod erased_ids;
+mod merge_post;
+mod prefetch;
+pub mod entries;
+pub mod entry_ref;
+mod older;
 
 /// The random numbers of a state.
 #[derive(Clone, Copy)]
@@ -93,14 +81,12 @@ pub struct State {
     pub(crate) slots: Box<[RwLock<Slot>]>,
     pub(crate) users: Users,
     pub(crate) user_posts: UserPosts,
-    /// At most 4, 8 and 0.008 MB each for a million users.
-    pub(crate) sorted_users: RecentLists<SortedList, 8>,
-    pub(crate) timed_lists: RecentLists<TimedList, 8>,
-    pub(crate) newest_likes: RecentLists<TimedList, 1_024>,
+    pub(crate) sorted_users: SortedUsers,
+    pub(crate) timed_lists: TimedLists,
     pub(crate) user_floors: RwLock<UserFloors>,
     pub(crate) seen_floors: SeenFloors,
     pub(crate) has_user_floors: AtomicBool,
-    /// Locked while a user's floor is raised, and shared by threads that write meanwhile: see [`crate::erasure`].
+    /// Locked while a user's floor is raised, and shared by threads that write meanwhile: see [`crate::state::erasure`].
     pub(crate) user_floors_change: RwLock<()>,
     /// The number of the snapshot that began last.
     pub(crate) snapshot: AtomicU64,
@@ -172,9 +158,8 @@ impl State {
             slots,
             users: Users::new(codec.clone()),
             user_posts: UserPosts::default(),
-            sorted_users: RecentLists::default(),
-            timed_lists: RecentLists::default(),
-            newest_likes: RecentLists::default(),
+            sorted_users: SortedUsers::default(),
+            timed_lists: TimedLists::default(),
             user_floors: RwLock::default(),
             seen_floors: SeenFloors::default(),
             has_user_floors: AtomicBool::new(false),

@@ -10,10 +10,11 @@ use std::ops::ControlFlow;
 
 use likewise_state::codec::Format;
 use likewise_state::digest::{Digest, DigestKey};
-use likewise_state::erasure::USER_FLOORS_SLOT;
 use likewise_state::floor::Floor;
 use likewise_state::id::{Kind, Like, PostId};
-use likewise_state::state::{Keys, State, TableKey};
+use likewise_state::state::erasure::USER_FLOORS_SLOT;
+use likewise_state::state::{Keys, State};
+use likewise_state::table_key::TableKey;
 use likewise_state::value::Time;
 
 use crate::rng::Fnv;

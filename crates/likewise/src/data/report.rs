@@ -4,8 +4,8 @@ use std::fmt;
 use std::time::{Duration, UNIX_EPOCH};
 
 use likewise_journal::salvage::{Loss, Salvage};
-use likewise_state::erasure::USER_FLOORS_SLOT;
 use likewise_state::slot::SLOTS;
+use likewise_state::state::erasure::USER_FLOORS_SLOT;
 use likewise_state::value::Time;
 use serde::Serialize;
 

@@ -14,9 +14,9 @@ use likewise_journal::snapshot;
 use likewise_replica::shards::OwnShard;
 use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
-use likewise_state::erasure::USER_FLOORS_SLOT;
 use likewise_state::slot::SLOTS;
 use likewise_state::state::State;
+use likewise_state::state::erasure::USER_FLOORS_SLOT;
 use serde::{Deserialize, Serialize};
 
 const NAME: &str = "shards";

@@ -188,6 +188,38 @@ fn only_the_http_server_uses_its_modules() {
     assert_none("move what both ports need next to api.rs", &offenders);
 }
 
+#[test]
+fn the_folders_of_the_state_import_in_one_direction() {
+    const FOLDERS: [&str; 10] = [
+        "mistake",
+        "algebra",
+        "encoding",
+        "storage",
+        "indexes",
+        "state",
+        "reads",
+        "query",
+        "reconciliation",
+        "image",
+    ];
+    let rank = |path: &str| {
+        let folder = path.split(|it: char| !it.is_alphanumeric()).next();
+        FOLDERS.iter().position(|&it| Some(it) == folder)
+    };
+    let mut offenders = Vec::new();
+    for (name, text) in files(".rs") {
+        let Some(module) = name.strip_prefix("crates/state/src/") else { continue };
+        let shipped = text.lines().take_while(|line| *line != "#[cfg(test)]");
+        for line in shipped.filter(|line| !line.trim_start().starts_with("//")) {
+            let Some((_, import)) = line.split_once(" crate::") else { continue };
+            if rank(import).is_none() || rank(import) > rank(module) {
+                offenders.push(format!("{name}: {line}"));
+            }
+        }
+    }
+    assert_none("name the folder, and import only from those above it in lib.rs", &offenders);
+}
+
 /// The locks of `verify/schedules` work only under its scheduler.
 #[test]
 fn shipped_crates_do_not_depend_on_the_schedules() {

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use likewise_replica::query::entries::{Entries, Wanted};
 use likewise_replica::shards::Shard;
 use likewise_state::delta::Delta;
-use likewise_state::entries::Position;
+use likewise_state::state::entries::Position;
 
 use super::{Node, RequestError};
 

@@ -4,7 +4,8 @@ use std::time::Instant;
 
 use likewise_journal::disk::file::FileDisk;
 use likewise_state::digest::DigestKey;
-use likewise_state::state::{Keys, TableKey};
+use likewise_state::state::Keys;
+use likewise_state::table_key::TableKey;
 
 use super::*;
 

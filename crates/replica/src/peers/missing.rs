@@ -1,7 +1,7 @@
 //! Sends a peer the entries that repair, or a voter that copies the state, has found missing there.
 
-use likewise_state::entry_ref::EntryRef;
 use likewise_state::sketch::salted;
+use likewise_state::state::entry_ref::EntryRef;
 
 use super::Peers;
 use super::scope::Scope;

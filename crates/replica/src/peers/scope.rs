@@ -5,9 +5,9 @@ use std::ops::Range;
 
 use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
-use likewise_state::entry_ref::SlotReader;
-use likewise_state::erasure::USER_FLOORS_SLOT;
+use likewise_state::slot_reader::SlotReader;
 use likewise_state::state::State;
+use likewise_state::state::erasure::USER_FLOORS_SLOT;
 
 /// Which entries two nodes both hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,9 +3,9 @@
 use std::ops::ControlFlow;
 
 use likewise_state::delta::Delta;
-use likewise_state::entries::Position;
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
+use likewise_state::state::entries::Position;
 use likewise_state::state::{State, Totals};
 use likewise_state::value::Value;
 use serde::{Deserialize, Serialize};

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use likewise_state::digest::Digest;
-use likewise_state::entry_ref::EntryRef;
 use likewise_state::mistake;
 use likewise_state::sketch::decode;
+use likewise_state::state::entry_ref::EntryRef;
 
 use super::sketch::SlotSketch;
 use super::{Repair, group_digest, mark};

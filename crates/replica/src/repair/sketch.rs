@@ -3,9 +3,10 @@
 //!
 //! To hash a large state takes seconds. So a sketch is made in steps, and the node does its other work in between.
 
-use likewise_state::entry_ref::{EntryRef, SlotReader};
 use likewise_state::sketch::{Encoder, element};
+use likewise_state::slot_reader::SlotReader;
 use likewise_state::state::State;
+use likewise_state::state::entry_ref::EntryRef;
 
 use crate::peers::scope::View;
 

@@ -12,9 +12,9 @@ use likewise_replica::query::{
     GlobalQuery, Query, QueryError, Tagged, answer, decode_answer, encode,
 };
 use likewise_state::delta::Delta;
-use likewise_state::entries::Position;
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::state::entries::Position;
 use likewise_state::state::{Keys, State};
 use likewise_state::value::{Time, Value};
 

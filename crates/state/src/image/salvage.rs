@@ -6,10 +6,10 @@
 use parking_lot::Mutex;
 
 use super::{ImageLoader, Target};
-use crate::codec::Format;
-use crate::entry::Entry;
-use crate::short_id::TextBuffer;
+use crate::algebra::entry::Entry;
+use crate::encoding::codec::Format;
 use crate::state::State;
+use crate::storage::short_id::TextBuffer;
 
 impl State {
     /// Merges every entry that these parts of an image hold completely. Call [`Self::settle`] afterwards.

@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 
 use super::until::Until;
 use super::{GlobalQuery, Query};
-use crate::id::{Kind, UserId};
-use crate::liked_posts::TimedPost;
+use crate::algebra::id::{Kind, UserId};
+use crate::algebra::value::Time;
+use crate::reads::liked_posts::TimedPost;
 use crate::state::State;
-use crate::value::Time;
 
 /// How many posts a user likes, and whether the user was erased.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]

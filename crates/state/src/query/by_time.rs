@@ -5,11 +5,11 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use super::{Query, SHORT_LIST_MAX};
-use crate::by_time::{Times, UsersByTime};
-use crate::id::{Kind, Like, PostId};
-use crate::newest::TimedUser;
+use crate::algebra::id::{Kind, Like, PostId};
+use crate::algebra::value::Time;
+use crate::reads::by_time::{Times, UsersByTime};
+use crate::reads::newest::TimedUser;
 use crate::state::State;
-use crate::value::Time;
 
 /// Bytes of one page. Each takes O(likes), so it is larger than that of a [scan](super::scans).
 const PAGE_BYTES_MAX: usize = 1 << 20;

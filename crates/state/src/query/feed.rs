@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::Query;
-use crate::friends::LikedBy;
-use crate::id::{Kind, Like, PostId, UserId};
-use crate::length::CausalLength;
+use crate::algebra::id::{Kind, Like, PostId, UserId};
+use crate::algebra::length::CausalLength;
+use crate::reads::friends::LikedBy;
 use crate::state::State;
 
 /// Looking up whether more users like the posts takes long: some milliseconds.

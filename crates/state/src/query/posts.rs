@@ -4,11 +4,11 @@ use serde::{Deserialize, Serialize};
 
 use super::until::Until;
 use super::{Query, SHORT_LIST_MAX};
-use crate::digest::Digest;
-use crate::id::{Kind, Like, PostId};
-use crate::newest::TimedUser;
+use crate::algebra::id::{Kind, Like, PostId};
+use crate::algebra::value::{Time, Value};
+use crate::encoding::digest::Digest;
+use crate::reads::newest::TimedUser;
 use crate::state::{PostSummary, State};
-use crate::value::{Time, Value};
 
 /// How many users like a post.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]

@@ -5,9 +5,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::{GlobalQuery, Query, SHORT_LIST_MAX};
-use crate::combined::Combination;
-use crate::id::{Kind, PostId};
-use crate::post_scan::CURSOR_BITS;
+use crate::algebra::id::{Kind, PostId};
+use crate::reads::combined::Combination;
+use crate::reads::post_scan::CURSOR_BITS;
 use crate::state::State;
 
 /// A page of ids, and the cursor of the next one, which is 0 at the end. `None` if another process has issued the cursor.

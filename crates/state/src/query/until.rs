@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use super::all::Top;
 use super::posts::History;
 use super::{GlobalQuery, Query};
+use crate::algebra::value::Time;
 use crate::state::State;
-use crate::value::Time;
 
 /// A query whose window of time ends now.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]

@@ -5,9 +5,9 @@ use rand::{Rng, RngExt, SeedableRng};
 use serde::{Deserialize, Serialize};
 
 use super::{Query, SHORT_LIST_MAX};
-use crate::id::{Kind, Like, PostId, UserId};
+use crate::algebra::id::{Kind, Like, PostId, UserId};
+use crate::algebra::value::Value;
 use crate::state::State;
-use crate::value::Value;
 
 /// Reading more likes takes long: more than a millisecond if they are not in the cache.
 const LIKES_MAX: usize = 4_096;

@@ -6,12 +6,13 @@ use likewise_state::chunk::{ChunkLoader, ChunkWriter};
 use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
-use likewise_state::entry_ref::EntryRef;
 use likewise_state::floor::{Deleted, Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::Action;
 use likewise_state::slot::SLOTS;
-use likewise_state::state::{Keys, State, TableKey};
+use likewise_state::state::entry_ref::EntryRef;
+use likewise_state::state::{Keys, State};
+use likewise_state::table_key::TableKey;
 use proptest::prelude::*;
 
 pub(crate) const POSTS: usize = 3;

@@ -7,7 +7,8 @@ use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::image::{ImageLoader, table_key};
 use likewise_state::length::CausalLength;
-use likewise_state::state::{Keys, State, TableKey};
+use likewise_state::state::{Keys, State};
+use likewise_state::table_key::TableKey;
 use proptest::prelude::*;
 
 use crate::erasure::{self, Model, POSTS, USERS, any_step};

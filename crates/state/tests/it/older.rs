@@ -6,7 +6,8 @@ use likewise_state::floor::{Floor, FloorChange, Rule};
 use likewise_state::id::Like;
 use likewise_state::lattice::Lattice;
 use likewise_state::slot::SLOTS;
-use likewise_state::state::{Keys, State, TableKey};
+use likewise_state::state::{Keys, State};
+use likewise_state::table_key::TableKey;
 
 use crate::lives::{NOW, ann, click, one, state};
 use FloorChange::{Clear, Close, Open};

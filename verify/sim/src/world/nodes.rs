@@ -14,7 +14,8 @@ use likewise_replica::membership::{Identity, JoinTimeout, Membership};
 use likewise_replica::replica::Replica;
 use likewise_replica::shards::OwnShard;
 use likewise_state::codec::Format;
-use likewise_state::state::{Keys, State, TableKey};
+use likewise_state::state::{Keys, State};
+use likewise_state::table_key::TableKey;
 
 use super::{Event, World};
 use crate::clock::Clock;

@@ -1,7 +1,8 @@
 //! Which packets can change the membership, and which links get a notice.
 
 use likewise_journal::disk::file::FileDisk;
-use likewise_state::state::{Keys, State, TableKey};
+use likewise_state::state::{Keys, State};
+use likewise_state::table_key::TableKey;
 
 use super::*;
 use crate::cluster::faults::Faults;

@@ -1,0 +1,15 @@
+//! The CRDT: what a like and a deletion are, and how two of them merge. It knows no bytes and no memory layout.
+//!
+//! | modules | subject |
+//! |---|---|
+//! | [`length`], [`lattice`], [`value`] | the counter of one like, the laws that every merge obeys, and the time of a like |
+//! | [`life`], [`floor`] | how a deletion wins over everything before it |
+//! | [`id`], [`entry`] | valid ids, and likes and floors as entries |
+
+pub mod length;
+pub mod lattice;
+pub mod value;
+pub mod life;
+pub mod floor;
+pub mod id;
+pub mod entry;

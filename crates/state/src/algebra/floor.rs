@@ -1,0 +1,228 @@
+//! Floors: how a deletion of a post or a user wins over everything that came before it.
+//!
+//! A floor is one more causal length, and covers many likes at once. Likes under a floor are void: their entries are
+//! dropped, and if a lagging node, a delayed request or an old backup brings one of them again, nothing happens.
+//!
+//! | change | the floor moves | modulo 4 |
+//! |---|---|---|
+//! | clear | above the clock and above all likes that the node knows, within the present [life](crate::algebra::life) | 0 |
+//! | delete | to the end of the life | 2, *closed* |
+//! | reopen | to the start of the next life | 0 |
+//!
+//! So a clock only decides whether a clear covers likes that its node has not seen. A closed post or user has no entries,
+//! whatever the clocks and the order of delivery.
+
+use crate::algebra::id::{Kind, PostId, UserId};
+use crate::algebra::length::CausalLength;
+use crate::algebra::life::{CLOCK_MAX, END, LAST_LIFE, LIMIT, Parts};
+use crate::mistake;
+
+/// An erasure by [`Rule::Clock`] covers likes of nodes whose clocks are up to a minute ahead, in microseconds.
+const CLOCKS_AHEAD: u64 = 60_000_000;
+
+/// Names a floor by the likes that it covers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Floor<'a> {
+    /// The likes of a post, of all kinds.
+    Post(PostId<'a>),
+    /// The likes of a post that are of one kind.
+    Kind(PostId<'a>, Kind<'a>),
+    /// The likes of a user. This is how a request names the floor. It is never stored in this form.
+    User(UserId<'a>),
+    /// The likes of the user with this pseudonym. The id is only present on the way to peers, to save them a search.
+    Pseudonym(PseudonymText<'a>, Option<UserId<'a>>),
+}
+
+/// What a floor has in place of a user's id, because the floor outlives the user.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct PseudonymText<'a>(pub(crate) PostId<'a>);
+
+impl<'a> Floor<'a> {
+    /// The post, unless this is the floor of a user.
+    #[must_use]
+    pub const fn post(self) -> Option<PostId<'a>> {
+        match self {
+            Self::Post(post) | Self::Kind(post, _) => Some(post),
+            Self::User(_) | Self::Pseudonym(..) => None,
+        }
+    }
+}
+
+/// The lengths of the floors that cover one like.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Floors {
+    /// The floor of its post.
+    pub post: CausalLength,
+    /// The floor of its kind on that post.
+    pub kind: CausalLength,
+    /// The floor of its user.
+    pub user: CausalLength,
+}
+
+/// What takes no likes any more.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Deleted {
+    /// The post.
+    Post,
+    /// The user.
+    User,
+}
+
+impl Floors {
+    /// Whether an entry of the like with this length counts. Every other entry is void, and is not kept.
+    ///
+    /// An entry proves that its lives have begun. So it counts under several floors exactly if it counts under each alone.
+    #[must_use]
+    #[inline]
+    pub fn counts(self, length: CausalLength) -> bool {
+        if !length.needs_lives() {
+            return length > self.highest();
+        }
+        let parts = length.parts();
+        let post = self.post.max(parts.start_of_post());
+        let user = self.user.max(parts.start_of_user());
+        parts.position <= LIMIT && length > Self { post, user, ..self }.length()
+    }
+
+    /// The length of the like while it has no entry: the lives of the post and the user, at the higher position.
+    #[must_use]
+    #[inline]
+    pub fn length(self) -> CausalLength {
+        if !self.highest().needs_lives() || mistake!("the floor of a like is the highest floor") {
+            return self.highest();
+        }
+        let post = self.post.max(self.kind).parts();
+        let user = self.user.parts();
+        let position = post.position.max(user.position);
+        let combined = Parts { post_life: post.post_life, user_life: user.user_life, position };
+        // The maximum matters only for floors that no node makes.
+        combined.floor().max(self.highest())
+    }
+
+    #[inline]
+    fn highest(self) -> CausalLength {
+        self.post.max(self.kind).max(self.user)
+    }
+
+    /// Whether the user or the post is deleted.
+    #[must_use]
+    pub const fn deleted(self) -> Option<Deleted> {
+        match (is_closed(self.user), is_closed(self.post)) {
+            (true, _) => Some(Deleted::User),
+            (false, true) => Some(Deleted::Post),
+            (false, false) => None,
+        }
+    }
+}
+
+/// What to do with a post or a user. One kind of likes can only be cleared.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FloorChange {
+    /// Start again from zero. New likes are welcome at once.
+    Clear,
+    /// Delete it.
+    Close,
+    /// Take likes again.
+    Open,
+}
+
+/// How deletions and reopenings move a floor.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Rule {
+    /// They end a life, and begin the next one.
+    #[default]
+    Lives,
+    /// A deletion is a clear plus 2, and a reopening adds 2. A later clear on a node that has not heard of the deletion
+    /// beats it. This is the rule of release 0.2.0, and of the [last life](LAST_LIFE).
+    Clock,
+}
+
+/// What a node knows when it changes a floor.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Known {
+    /// The floor of the post or the user.
+    pub(crate) owner: CausalLength,
+    /// The highest position of the likes and floors that are to be covered.
+    pub(crate) position: u64,
+}
+
+/// How far to raise a floor.
+#[derive(Clone, Copy)]
+pub(crate) enum Target {
+    /// To the length of an entry.
+    Length(CausalLength),
+    /// As a client asks for, at this time in microseconds since 1970.
+    Change(FloorChange, u64, Rule),
+}
+
+impl Target {
+    /// The next length of a floor, or `None` if nothing is to be done. `known` is only called for a change.
+    pub(crate) fn length(
+        self,
+        floor: Floor<'_>,
+        known: impl FnOnce() -> Known,
+    ) -> Option<CausalLength> {
+        match self {
+            Self::Length(length) => Some(length),
+            Self::Change(change, now, rule) => change.target(floor, known(), now, rule),
+        }
+    }
+}
+
+impl FloorChange {
+    fn target(self, floor: Floor<'_>, known: Known, now: u64, rule: Rule) -> Option<CausalLength> {
+        mistake!("a deletion is a floor at the clock" => let rule = Rule::Clock);
+        let owner = known.owner.parts();
+        let (next_life, ahead) = match floor.post() {
+            Some(_) => (Parts { post_life: owner.post_life + 1, ..Parts::default() }, 0),
+            None => (Parts { user_life: owner.user_life + 1, ..Parts::default() }, CLOCKS_AHEAD),
+        };
+        let has_end = rule == Rule::Lives && owner.post_life.max(owner.user_life) < LAST_LIFE;
+        let clear = |now: u64| {
+            let highest = now.min(CLOCK_MAX).max(owner.position).max(known.position);
+            Parts { position: (highest / 4 * 4 + 4).min(LIMIT), ..owner }.floor()
+        };
+        match (self, is_closed(known.owner)) {
+            (Self::Clear, true) | (Self::Open, false) => None,
+            (Self::Clear, false) => Some(clear(now)),
+            _ if matches!(floor, Floor::Kind(..)) => None,
+            (Self::Close, _) if has_end => Some(Parts { position: END, ..owner }.floor()),
+            (Self::Open, true) if has_end => Some(next_life.floor()),
+            // Deleting again removes what has beaten the first deletion.
+            (Self::Close, true) if known.position <= owner.position => None,
+            (Self::Close, _) => CausalLength::new(clear(now.saturating_add(ahead)).value() + 2),
+            (Self::Open, true) => CausalLength::new(known.owner.value() + 2),
+        }
+    }
+}
+
+/// Whether a post or a user with this floor is deleted.
+#[must_use]
+pub const fn is_closed(floor: CausalLength) -> bool {
+    floor.value() % 4 == 2
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{FloorChange::*, *};
+
+    #[test]
+    fn the_rule_of_the_clock_makes_the_floors_of_release_0_2() {
+        let target = |change: FloorChange, floor, owner, position, now| {
+            let known = Known { owner: CausalLength::new(owner).unwrap(), position };
+            change.target(floor, known, now, Rule::Clock).map(CausalLength::value)
+        };
+        let post = Floor::Post(PostId::new("p").unwrap());
+        let user = Floor::User(UserId::new("ann").unwrap());
+        assert_eq!(target(Clear, post, 0, 7, 1_000), Some(1_004));
+        assert_eq!(target(Close, post, 0, 7, 1_000), Some(1_006));
+        assert_eq!(target(Close, user, 0, 7, 1_000), Some(60_001_006));
+        // A clock that is behind does not matter.
+        assert_eq!(target(Close, post, 1_004, 1_009, 5), Some(1_014));
+        assert_eq!(target(Open, post, 1_014, 0, 5), Some(1_016));
+        // Repeated requests change nothing.
+        assert_eq!(target(Close, post, 1_014, 1_014, 5_000), None);
+        assert_eq!(target(Clear, post, 1_014, 1_014, 5_000), None);
+        assert_eq!(target(Open, post, 1_016, 1_016, 5_000), None);
+    }
+}

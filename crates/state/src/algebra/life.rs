@@ -1,0 +1,153 @@
+//! Lives: how one causal length orders the likes, clears, deletions and reopenings of a post and a user.
+//!
+//! A post or a user starts in life 0, and each reopening begins the next life. A length stands for both lives and a
+//! *position* in them:
+//!
+//! | length | meaning |
+//! |---|---|
+//! | below 2^52 | both lives are 0, and the length is the position |
+//! | otherwise | `2^52 + (life of the post << 46) + (life of the user << 40) + steps`; the position is `steps << 12` |
+//!
+//! ```text
+//! 0              a clear: the clock in microseconds         CLOCK_MAX            LIMIT       END
+//! ├─ likes ──────────────┼─ likes ──────────────────────────────┼──── reserve ─────┼──────────┤ a deletion
+//! ```
+//!
+//! Only a deletion reaches the end of a life, so no like, clear or clock can beat it. The floor of a post has 0 as the
+//! life of the user, and the other way around.
+
+use crate::algebra::length::CausalLength;
+
+/// The last life. It has no end, so that it can be reopened any number of times: see [`Rule`](crate::algebra::floor::Rule).
+pub const LAST_LIFE: u64 = 63;
+
+/// The lengths of later lives start here.
+const LATER_LIVES: u64 = 1 << 52;
+
+/// The position of a deletion.
+pub(crate) const END: u64 = LATER_LIVES - 2;
+
+/// The highest position of a like or a clear.
+pub(crate) const LIMIT: u64 = LATER_LIVES - (1 << 20);
+
+/// The highest position that a clock or a client can ask for, in the year 2103. Positions above it are reached only one
+/// change at a time, so a wrong clock can't use up a life.
+pub(crate) const CLOCK_MAX: u64 = LATER_LIVES - (1 << 48);
+
+const POST_SHIFT: u32 = 46;
+const USER_SHIFT: u32 = 40;
+const STEPS: u64 = 1 << USER_SHIFT;
+
+/// The positions in one step.
+const STEP: u64 = LATER_LIVES / STEPS;
+
+/// The parts of a causal length.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Parts {
+    pub(crate) post_life: u64,
+    pub(crate) user_life: u64,
+    pub(crate) position: u64,
+}
+
+impl Parts {
+    /// The floor at this position. After the first lives it is rounded up to four steps, because a floor modulo 4 tells
+    /// whether it is closed.
+    pub(crate) fn floor(self) -> CausalLength {
+        let lives = self.post_life << POST_SHIFT | self.user_life << USER_SHIFT;
+        let length = match (lives, self.position) {
+            (0, ..=LIMIT) => self.position,
+            (0, _) => END,
+            (_, ..=LIMIT) => LATER_LIVES + lives + self.position.div_ceil(4 * STEP) * 4,
+            (_, _) => LATER_LIVES + lives + STEPS - 2,
+        };
+        CausalLength::new(length).expect("no life is beyond the last one")
+    }
+
+    /// The floor with which the life of the post began.
+    pub(crate) fn start_of_post(self) -> CausalLength {
+        Self { post_life: self.post_life, ..Self::default() }.floor()
+    }
+
+    /// The floor with which the life of the user began.
+    pub(crate) fn start_of_user(self) -> CausalLength {
+        Self { user_life: self.user_life, ..Self::default() }.floor()
+    }
+}
+
+impl CausalLength {
+    pub(crate) const fn parts(self) -> Parts {
+        let length = self.value();
+        if length < LATER_LIVES + STEPS {
+            return Parts { post_life: 0, user_life: 0, position: length };
+        }
+        Parts {
+            post_life: length >> POST_SHIFT & LAST_LIFE,
+            user_life: length >> USER_SHIFT & LAST_LIFE,
+            position: length % STEPS * STEP,
+        }
+    }
+
+    /// Whether it is the end of a life or in a later one. Releases before 0.3.0 would misread it.
+    #[must_use]
+    pub const fn needs_lives(self) -> bool {
+        self.value() > LIMIT
+    }
+
+    /// Whether a client may raise a like from this length to `target`. A target in another life would forge a reopening.
+    #[must_use]
+    #[inline]
+    pub fn allows(self, target: Self) -> bool {
+        if target.value() < CLOCK_MAX || target <= self {
+            return true;
+        }
+        let bound = if target.value() - self.value() <= 2 { LIMIT } else { CLOCK_MAX };
+        target < Parts { position: bound, ..self.parts() }.floor()
+    }
+
+    /// The length for one that a release before 0.3.0 has written. Its clock could reach the numbers that now mean lives,
+    /// if it showed the year 2112 or later. Such lengths move into the reserve, and keep their order within each period
+    /// of 4.4 years.
+    pub(crate) fn renumbered(self) -> Self {
+        if !self.needs_lives() {
+            return self;
+        }
+        let length = CLOCK_MAX + (1 << 46) + self.value() % (1 << 47);
+        Self::new(length).expect("it is in the reserve")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn plus(length: CausalLength, more: u64) -> CausalLength {
+        CausalLength::new(length.value() + more).unwrap()
+    }
+
+    #[test]
+    fn floors_have_the_documented_numbers() {
+        for (post_life, user_life, position, length) in [
+            (0, 0, 1_004, 1_004),
+            (0, 0, END, (1 << 52) - 2),
+            (1, 0, 0, (1 << 52) + (1 << 46)),
+            (0, 1, 1, (1 << 52) + (1 << 40) + 4),
+            (63, 63, END, (1 << 53) - 2),
+        ] {
+            let floor = Parts { post_life, user_life, position }.floor();
+            assert_eq!(floor.value(), length);
+            assert_eq!(floor.parts().floor(), floor);
+        }
+    }
+
+    #[test]
+    fn a_client_stays_in_its_life_and_enters_the_reserve_only_step_by_step() {
+        for (post_life, user_life) in [(0, 0), (0, 1), (5, 62)] {
+            let at = |position| Parts { post_life, user_life, position }.floor();
+            assert!(at(0).allows(plus(at(0), 1_000)));
+            assert!(at(CLOCK_MAX).allows(plus(at(CLOCK_MAX), 1)));
+            assert!(!at(CLOCK_MAX).allows(plus(at(CLOCK_MAX), 1_000)));
+            assert!(!at(LIMIT).allows(plus(at(LIMIT), 1)));
+            assert!(!at(END).allows(plus(at(END), 2)));
+        }
+    }
+}

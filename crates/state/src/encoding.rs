@@ -1,0 +1,14 @@
+//! Entries as bytes and as hashes, which are the same on all nodes and in all later releases.
+//!
+//! | modules | subject |
+//! |---|---|
+//! | [`codec`] | versions of formats, and bounded decoding |
+//! | [`packed`], [`delta`] | changes, as they are written to disk and sent to peers |
+//! | [`digest`] | a hash of a set of likes that is updated in constant time |
+//! | `wire` | ids and values in the queries between nodes |
+
+pub mod codec;
+pub mod packed;
+pub mod delta;
+pub mod digest;
+mod wire;

@@ -1,0 +1,203 @@
+//! The encoding of a list of entries with a number and a time each, for deltas and client writes.
+//!
+//! ```text
+//! version 2 or 3
+//! entry*:  varint  0 = same post and kind as the entry before; else the post's length in bytes
+//!          [post, kind length (0 = the default kind), kind]   unless the same
+//!          varint user length, user
+//!          varint (number << 1 | has a time), 4 bytes of time if it has one
+//! ```
+//!
+//! Version 1 has no times, and the number is not shifted.
+//!
+//! Consecutive entries of one post contain its id once. The same bytes go to disk and to peers, so a batch is encoded
+//! only once.
+
+use crate::algebra::entry::Entry;
+use crate::algebra::id::{Kind, PostId};
+use crate::algebra::value::Time;
+use crate::encoding::codec::{DecodeCause, DecodeError, Format, Reader, put_kind, put_varint};
+
+/// The most bytes that an entry takes besides its ids: three lengths, the number and the time.
+const ENTRY_BYTES_MORE: usize = 2 + 1 + 2 + 10 + 4;
+
+/// An append-only list of (entry, number, time).
+#[derive(Clone, Debug)]
+pub struct Packed {
+    format: Format,
+    bytes: Vec<u8>,
+    len: usize,
+    /// The offset of the last entry's post, the post's length, and the length of the kind after it.
+    last: Option<(usize, usize, usize)>,
+}
+
+impl PartialEq for Packed {
+    /// `last` is only a cache.
+    fn eq(&self, other: &Self) -> bool {
+        self.bytes == other.bytes
+    }
+}
+
+impl Eq for Packed {}
+
+impl Default for Packed {
+    fn default() -> Self {
+        Self::new(Format::V2)
+    }
+}
+
+impl Packed {
+    /// An empty list. One of version 1 drops the times.
+    #[must_use]
+    pub fn new(format: Format) -> Self {
+        Self { format, bytes: vec![format as u8], len: 0, last: None }
+    }
+
+    /// The format of the encoded list.
+    #[must_use]
+    pub const fn format(&self) -> Format {
+        self.format
+    }
+
+    /// Appends an entry, in time proportional to its bytes. The number has at most 63 bits.
+    #[inline]
+    pub fn push(&mut self, entry: Entry<'_>, number: u64, time: Option<Time>) {
+        let (post, kind, user) = entry.encode();
+        // Most lists have one entry: reserve its size at once instead of growing for each field.
+        if self.is_empty() {
+            let ids = [post.as_str(), kind.as_str(), user.as_str()];
+            self.bytes.reserve(ids.map(str::len).iter().sum::<usize>() + ENTRY_BYTES_MORE);
+        }
+        if self.is_same_post_as_last(post, kind) {
+            self.bytes.push(0);
+        } else {
+            let post = post.as_str();
+            put_varint(&mut self.bytes, post.len() as u64);
+            let start = self.bytes.len();
+            self.bytes.extend_from_slice(post.as_bytes());
+            put_kind(&mut self.bytes, kind);
+            let kind_len = self.bytes.len() - start - post.len() - 1;
+            self.last = Some((start, post.len(), kind_len));
+        }
+        let user = user.as_str();
+        put_varint(&mut self.bytes, user.len() as u64);
+        self.bytes.extend_from_slice(user.as_bytes());
+        match self.format {
+            Format::V1 => put_varint(&mut self.bytes, number),
+            Format::V2 | Format::V3 => {
+                put_varint(&mut self.bytes, number << 1 | u64::from(time.is_some()));
+                time.iter().for_each(|time| self.bytes.extend(time.seconds().to_le_bytes()));
+            }
+        }
+        self.len += 1;
+    }
+
+    /// Appends all entries of another list. O(bytes).
+    pub fn append(&mut self, other: &Self) {
+        self.require(other.format);
+        self.bytes.extend_from_slice(&other.bytes[1..]);
+        self.len += other.len;
+        // The next entry contains its post again.
+        self.last = None;
+    }
+
+    /// Raises the version to one with the same layout.
+    pub(crate) fn require(&mut self, format: Format) {
+        assert!((self.format == Format::V1) == (format == Format::V1), "another layout");
+        self.format = self.format.max(format);
+        self.bytes[0] = self.format as u8;
+    }
+
+    #[inline]
+    fn is_same_post_as_last(&self, post: PostId<'_>, kind: Kind<'_>) -> bool {
+        let Some((start, post_len, kind_len)) = self.last else { return false };
+        let kind_start = start + post_len + 1;
+        &self.bytes[start..start + post_len] == post.as_str().as_bytes()
+            && match kind_len {
+                0 => kind.is_like(),
+                _ => &self.bytes[kind_start..kind_start + kind_len] == kind.as_str().as_bytes(),
+            }
+    }
+
+    /// The number of entries.
+    #[must_use]
+    pub const fn len(&self) -> usize {
+        self.len
+    }
+
+    /// Whether there are no entries.
+    #[must_use]
+    pub const fn is_empty(&self) -> bool {
+        self.len == 0
+    }
+
+    /// The encoded list.
+    #[must_use]
+    pub fn as_bytes(&self) -> &[u8] {
+        &self.bytes
+    }
+
+    /// Validates an encoded list. `check` tells whether a number is valid.
+    ///
+    /// # Errors
+    /// The first invalid entry and its offset.
+    pub fn decode(bytes: Vec<u8>, mut check: impl FnMut(u64) -> bool) -> Result<Self, DecodeError> {
+        let mut entries = Entries::new(&bytes)?;
+        let mut len = 0;
+        while let Some(entry) = entries.read() {
+            let (_, number, _) = entry?;
+            if !check(number) {
+                return Err(entries.reader.error(DecodeCause::Length(number)));
+            }
+            len += 1;
+        }
+        let format = entries.format;
+        // The next entry repeats its post: a few bytes more, and simpler than looking for the last one.
+        Ok(Self { format, bytes, len, last: None })
+    }
+
+    /// The entries, in the order in which they were pushed.
+    pub fn iter(&self) -> impl Iterator<Item = Item<'_>> {
+        let mut entries = Entries::new(&self.bytes).expect("packed bytes start with the version");
+        std::iter::from_fn(move || {
+            entries.read().map(|entry| entry.expect("packed bytes were checked when they came in"))
+        })
+    }
+}
+
+/// An entry with its number and its time.
+pub type Item<'a> = (Entry<'a>, u64, Option<Time>);
+
+struct Entries<'a> {
+    format: Format,
+    reader: Reader<'a>,
+    post: Option<(PostId<'a>, Kind<'a>)>,
+}
+
+impl<'a> Entries<'a> {
+    fn new(bytes: &'a [u8]) -> Result<Self, DecodeError> {
+        let (format, reader) = Format::read(bytes)?;
+        Ok(Self { format, reader, post: None })
+    }
+
+    #[inline]
+    fn read(&mut self) -> Option<Result<Item<'a>, DecodeError>> {
+        if self.reader.is_at_end() { None } else { Some(self.read_entry()) }
+    }
+
+    fn read_entry(&mut self) -> Result<Item<'a>, DecodeError> {
+        match self.reader.varint()? {
+            0 => {}
+            len => self.post = Some((self.reader.post(len)?, self.reader.kind()?)),
+        }
+        let (post, kind) =
+            self.post.ok_or_else(|| self.reader.error(DecodeCause::NothingBefore))?;
+        let entry = Entry::decode(post, kind, self.reader.user()?);
+        let number = self.reader.varint()?;
+        match self.format {
+            Format::V1 => Ok((entry, number, None)),
+            _ if number & 1 == 0 => Ok((entry, number >> 1, None)),
+            _ => Ok((entry, number >> 1, self.reader.time()?)),
+        }
+    }
+}

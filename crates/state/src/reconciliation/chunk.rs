@@ -1,0 +1,340 @@
+//! The whole state as a stream of chunks of bounded size, for snapshots and for bulk transfer to peers.
+//!
+//! ```text
+//! version 2 or 3
+//! varint   number of users that are new in this stream; each: varint length, id
+//! group*:  varint post length, post, kind length (0 = the default kind), kind
+//!          varint (entries << 1 | has times); each:
+//!                varint (gap to the user number before << 1 | has a length)
+//!                varint length, where it is not 1
+//!                4 bytes of time, if the group has times and the user likes the post; 0 = unknown
+//! ```
+//!
+//! Version 1 has no times, and the number of entries is not shifted.
+//!
+//! The first chunk that refers to a user contains the id. Users are numbered from 0 in the order of their ids in the
+//! stream, and later chunks refer to these numbers. So chunks must be read in order. Within a group the numbers
+//! ascend, so that most gaps take one or two bytes. A large post is split into several groups.
+
+use std::collections::BTreeMap;
+
+use crate::algebra::entry::Entry;
+use crate::algebra::id::{ID_BYTES_MAX, Kind, PostId, UserId};
+use crate::algebra::length::CausalLength;
+use crate::algebra::value::{Time, Value};
+use crate::encoding::codec::{DecodeCause, DecodeError, Format, Reader, put_kind, put_varint};
+use crate::mistake;
+use crate::state::State;
+use crate::storage::interner::UserIndex;
+use crate::storage::short_id::TextBuffer;
+use crate::storage::slot::SLOTS;
+
+mod salvage;
+
+/// A chunk ends when it has at least this many bytes.
+const CHUNK_BYTES: usize = 64 << 10;
+
+/// The most entries in a group. This bounds how far a chunk can grow beyond [`CHUNK_BYTES`].
+const GROUP_ENTRIES_MAX: usize = 1_024;
+
+/// The largest chunk: a full one plus a group of users with the longest ids. Readers reject a larger one.
+pub const CHUNK_BYTES_MAX: usize = CHUNK_BYTES + (GROUP_ENTRIES_MAX + 2) * (ID_BYTES_MAX + 24);
+
+const NO_NUMBER: u32 = u32::MAX;
+
+impl State {
+    /// The whole state in chunks of at most [`CHUNK_BYTES_MAX`] bytes. Other threads can write meanwhile: each slot is
+    /// consistent in itself, and merging needs no more.
+    pub fn chunks(&self) -> impl Iterator<Item = Vec<u8>> {
+        let mut stream = ChunkWriter::default();
+        let mut ready = Vec::new().into_iter();
+        let mut slots = 0..SLOTS;
+        std::iter::from_fn(move || {
+            loop {
+                if let Some(chunk) = ready.next() {
+                    return Some(chunk);
+                }
+                ready = match slots.next() {
+                    Some(slot) => stream.slot(self, slot).into_iter(),
+                    None => return stream.finish(),
+                };
+            }
+        })
+    }
+}
+
+/// Writes the chunks of one stream, slot by slot.
+#[derive(Default)]
+pub struct ChunkWriter {
+    format: Format,
+    /// The number in this stream of each user, by user index, and that of the user of floors.
+    numbers: Vec<u32>,
+    floor_number: Option<u32>,
+    users: u32,
+    chunk: Chunk,
+}
+
+#[derive(Default)]
+struct Chunk {
+    new_users: u64,
+    new_user_bytes: Vec<u8>,
+    groups: Vec<u8>,
+}
+
+impl Chunk {
+    fn take(&mut self, format: Format) -> Option<Vec<u8>> {
+        if self.groups.is_empty() {
+            return None;
+        }
+        let chunk = std::mem::take(self);
+        let mut bytes = vec![format as u8];
+        put_varint(&mut bytes, chunk.new_users);
+        bytes.extend_from_slice(&chunk.new_user_bytes);
+        bytes.extend_from_slice(&chunk.groups);
+        assert!(bytes.len() <= CHUNK_BYTES_MAX, "a chunk of {} bytes", bytes.len());
+        Some(bytes)
+    }
+}
+
+impl ChunkWriter {
+    /// A stream for readers of `format`.
+    #[must_use]
+    pub fn new(format: Format) -> Self {
+        Self { format, ..Self::default() }
+    }
+
+    /// The chunks that are full after a slot. Its last entries are in the first chunk of the next slot.
+    pub fn slot(&mut self, state: &State, slot: usize) -> Vec<Vec<u8>> {
+        let mut full = Vec::new();
+        // Floors first, because they cover likes in all slots.
+        for (pseudonym, floor) in state.copy_user_floors(slot) {
+            pseudonym.with_entry(None, |entry| {
+                let (post, kind, _) = entry.encode();
+                self.group(state, post, kind, &[(UserIndex::FLOOR, floor.into())]);
+            });
+            full.extend(self.take_if_full());
+        }
+        let posts = state.copy_slot(slot);
+        let mut buffer = TextBuffer::default();
+        for number in posts.numbers() {
+            let (post, kind) = posts.ids(number, &state.codec, &mut buffer);
+            for entries in posts.likers.of(number).entries().chunks(GROUP_ENTRIES_MAX) {
+                self.group(state, post, kind, entries);
+                full.extend(self.take_if_full());
+            }
+        }
+        full
+    }
+
+    fn take_if_full(&mut self) -> Option<Vec<u8>> {
+        let bytes = self.chunk.groups.len() + self.chunk.new_user_bytes.len();
+        if bytes >= CHUNK_BYTES { self.chunk.take(self.format) } else { None }
+    }
+
+    /// The last chunk, unless it is empty.
+    pub fn finish(&mut self) -> Option<Vec<u8>> {
+        self.chunk.take(self.format)
+    }
+
+    fn group(
+        &mut self,
+        state: &State,
+        post: PostId<'_>,
+        kind: Kind<'_>,
+        entries: &[(UserIndex, Value)],
+    ) {
+        let mut numbered: Vec<(u32, Value)> = Vec::with_capacity(entries.len());
+        for &(user, value) in entries {
+            numbered.extend(self.number(state, user).map(|number| (number, value)));
+        }
+        numbered.sort_unstable();
+        let has_times =
+            self.format >= Format::V2 && entries.iter().any(|(_, value)| value.at().is_some());
+        let groups = &mut self.chunk.groups;
+        put_varint(groups, post.as_str().len() as u64);
+        groups.extend_from_slice(post.as_str().as_bytes());
+        put_kind(groups, kind);
+        let len = numbered.len() as u64;
+        put_varint(
+            groups,
+            if self.format == Format::V1 { len } else { len << 1 | u64::from(has_times) },
+        );
+        let mut last = 0;
+        for (number, value) in numbered {
+            let has_length = value.length() != CausalLength::LIKED_ONCE;
+            put_varint(groups, u64::from(number - last) << 1 | u64::from(has_length));
+            if has_length {
+                put_varint(groups, value.length().value());
+            }
+            if has_times && value.liked() {
+                groups.extend(value.at().map_or(0, Time::seconds).to_le_bytes());
+            }
+            last = number;
+        }
+    }
+
+    /// The number of a user in this stream, unless the user has been erased since the slot was copied.
+    fn number(&mut self, state: &State, user: UserIndex) -> Option<u32> {
+        if user == UserIndex::FLOOR {
+            let known = self.floor_number;
+            let number = known.unwrap_or_else(|| self.add_user(""));
+            return Some(*self.floor_number.insert(number));
+        }
+        let at = user.0 as usize;
+        if self.numbers.len() <= at {
+            self.numbers.resize(at + 1, NO_NUMBER);
+        }
+        if self.numbers[at] == NO_NUMBER {
+            self.numbers[at] = state.users.with_text(user, |text| self.add_user(text))?;
+        }
+        Some(self.numbers[at])
+    }
+
+    /// The number of a user who is new in this stream.
+    fn add_user(&mut self, id: &str) -> u32 {
+        put_varint(&mut self.chunk.new_user_bytes, id.len() as u64);
+        self.chunk.new_user_bytes.extend_from_slice(id.as_bytes());
+        self.chunk.new_users += 1;
+        self.users += 1;
+        self.users - 1
+    }
+}
+
+/// Merges the chunks of one stream into a state.
+#[derive(Default)]
+pub struct ChunkLoader {
+    users: Vec<UserIndex>,
+    /// The ids that are [`UserIndex::UNNUMBERED`], by number in the stream: erased users, and the empty id of floors.
+    unnumbered: BTreeMap<usize, Box<str>>,
+}
+
+/// A chunk whose new users have been added to the state.
+pub struct ResolvedChunk<'a>(Format, Reader<'a>);
+
+impl ChunkLoader {
+    /// Merges the next chunk into `state`, which must be the same for all chunks, and returns its number of entries.
+    ///
+    /// # Errors
+    /// The first invalid part and its offset. The entries before it have been merged, and are valid.
+    pub fn load(&mut self, state: &State, chunk: &[u8]) -> Result<usize, DecodeError> {
+        let chunk = self.resolve(state, chunk)?;
+        let merged = self.merge(state, &chunk);
+        state.settle();
+        merged
+    }
+
+    /// Like [`Self::load`], and calls `on_new` for each entry that has changed the state.
+    ///
+    /// # Errors
+    /// Those of [`Self::load`].
+    pub fn load_with(
+        &mut self,
+        state: &State,
+        chunk: &[u8],
+        mut on_new: impl FnMut(Entry<'_>, Value),
+    ) -> Result<usize, DecodeError> {
+        let chunk = self.resolve(state, chunk)?;
+        let merged = self.merge_with(state, &chunk, Some(&mut on_new));
+        state.settle();
+        merged
+    }
+
+    /// The first half of [`Self::load`]: adds the new users of the next chunk. This must be done in order.
+    ///
+    /// # Errors
+    /// Those of [`Self::load`].
+    pub fn resolve<'a>(
+        &mut self,
+        state: &State,
+        chunk: &'a [u8],
+    ) -> Result<ResolvedChunk<'a>, DecodeError> {
+        let (format, mut reader) = Format::read(chunk)?;
+        mistake!("each chunk starts with an empty user table" => self.users.clear());
+        for _ in 0..reader.varint()? {
+            let id = reader.user()?;
+            if id == UserId::FLOOR || state.is_erased(id) {
+                self.unnumbered.insert(self.users.len(), id.as_str().into());
+                self.users.push(UserIndex::UNNUMBERED);
+            } else {
+                self.users.push(state.user_to_insert(id));
+            }
+        }
+        Ok(ResolvedChunk(format, reader))
+    }
+
+    /// The second half of [`Self::load`], which takes most of the time. Several threads can merge chunks in any order.
+    /// Call [`State::settle`] after the last one.
+    ///
+    /// # Errors
+    /// Those of [`Self::load`].
+    pub fn merge(&self, state: &State, chunk: &ResolvedChunk<'_>) -> Result<usize, DecodeError> {
+        self.merge_with(state, chunk, None)
+    }
+
+    fn merge_with(
+        &self,
+        state: &State,
+        ResolvedChunk(format, reader): &ResolvedChunk<'_>,
+        mut on_new: Option<OnNew<'_>>,
+    ) -> Result<usize, DecodeError> {
+        let mut reader = reader.clone();
+        let mut entries = 0;
+        let mut likes = Vec::new();
+        while !reader.is_at_end() {
+            let len = reader.varint()?;
+            let (post, kind) = (reader.post(len)?, reader.kind()?);
+            likes.clear();
+            entries += read_group(*format, &mut reader, |number, value| {
+                let known = usize::try_from(number).ok().and_then(|at| self.users.get(at));
+                let user = *known.ok_or(DecodeCause::UnknownUser(number))?;
+                if user != UserIndex::UNNUMBERED && !value.length().needs_lives() {
+                    likes.push((user, value));
+                } else if let Some(id) = self.id(state, number as usize) {
+                    state.merge_entry(Entry::stored(post, kind, &id), value, |entry, value, _| {
+                        if let Some(on_new) = &mut on_new {
+                            on_new(entry, value);
+                        }
+                    });
+                }
+                Ok(())
+            })?;
+            state.merge_post(post, kind, &mut likes, |user, value| {
+                if let Some(on_new) = &mut on_new {
+                    state.users.with_text(user, |id| on_new(Entry::stored(post, kind, id), value));
+                }
+            });
+        }
+        Ok(entries)
+    }
+
+    /// The id with this number in the stream, unless the user was erased since.
+    fn id(&self, state: &State, number: usize) -> Option<Box<str>> {
+        let unnumbered = self.unnumbered.get(&number).cloned();
+        unnumbered.or_else(|| state.users.with_text(self.users[number], |id| id.into()))
+    }
+}
+
+/// Is told of the entries that have changed the state. It is optional because looking up their ids takes time.
+type OnNew<'a> = &'a mut dyn FnMut(Entry<'_>, Value);
+
+/// Reads the entries of a group, each as the number of its user and its value. Returns how many there are.
+fn read_group(
+    format: Format,
+    reader: &mut Reader<'_>,
+    mut visit: impl FnMut(u64, Value) -> Result<(), DecodeCause>,
+) -> Result<usize, DecodeError> {
+    let (len, has_times) = match (format, reader.varint()?) {
+        (Format::V1, len) => (len, false),
+        (_, len) => (len >> 1, len & 1 == 1),
+    };
+    let mut number = 0u64;
+    for _ in 0..len {
+        let head = reader.varint()?;
+        number = number.saturating_add(head >> 1);
+        let length = if head & 1 == 1 { reader.length()? } else { CausalLength::LIKED_ONCE };
+        let at = if has_times && length.liked() { reader.time()? } else { None };
+        visit(number, format.read_value(Value::new(length, at)))
+            .map_err(|cause| reader.error(cause))?;
+    }
+    Ok(len as usize)
+}

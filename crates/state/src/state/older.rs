@@ -1,0 +1,126 @@
+//! What releases before 0.3.0 can take of a state, and what their data needs.
+//!
+//! Their deletions follow [`Rule::Clock`](crate::algebra::floor::Rule::Clock). Merging leaves such an *old deletion* as it is,
+//! because its reopening may still be on the way. The replica repeats it when all members are updated and in sync.
+
+use std::ops::ControlFlow;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use crate::algebra::floor::{Floor, is_closed};
+use crate::algebra::id::UserId;
+use crate::algebra::length::CausalLength;
+use crate::algebra::life::{CLOCK_MAX, END, Parts};
+use crate::encoding::codec::Format;
+use crate::encoding::delta::Delta;
+use crate::indexes::user_posts::PostRef;
+use crate::state::State;
+use crate::state::erasure::USER_FLOORS_SLOT;
+use crate::storage::interner::UserIndex;
+use crate::storage::slot::{SLOTS, Slot};
+
+/// The sorts of floors that a state has had.
+#[derive(Default)]
+pub(crate) struct SeenFloors {
+    any: AtomicBool,
+    lives: AtomicBool,
+    far_future: AtomicBool,
+    old_deletions: AtomicU64,
+}
+
+impl SeenFloors {
+    pub(crate) fn add(&self, floor: CausalLength) {
+        self.any.store(true, Ordering::Relaxed);
+        if floor.needs_lives() {
+            self.lives.store(true, Ordering::Relaxed);
+        } else if floor.value() > CLOCK_MAX {
+            self.far_future.store(true, Ordering::Relaxed);
+        }
+        if is_old_deletion(floor) {
+            self.old_deletions.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+}
+
+const fn is_old_deletion(floor: CausalLength) -> bool {
+    is_closed(floor) && !floor.needs_lives()
+}
+
+impl State {
+    /// Whether any post or user was ever cleared or deleted.
+    #[must_use]
+    pub fn has_floors(&self) -> bool {
+        self.seen_floors.any.load(Ordering::Relaxed)
+    }
+
+    /// The oldest format whose readers understand all floors of this state.
+    #[must_use]
+    pub fn oldest_format(&self) -> Format {
+        match (self.has_floors(), self.seen_floors.lives.load(Ordering::Relaxed)) {
+            (_, true) => Format::V3,
+            (true, false) => Format::V2,
+            (false, false) => Format::V1,
+        }
+    }
+
+    /// Whether a floor was made by a clock that showed the year 2103 or later.
+    #[must_use]
+    pub fn has_far_future_floors(&self) -> bool {
+        self.seen_floors.far_future.load(Ordering::Relaxed)
+    }
+
+    /// How many old deletions have been loaded, merged or made since the start. O(1).
+    #[must_use]
+    pub fn old_deletions_seen(&self) -> u64 {
+        self.seen_floors.old_deletions.load(Ordering::Relaxed)
+    }
+
+    /// Adds the entries that repeat the old deletions of a slot, until `entries` has `max`. O(floors of the slot).
+    pub fn repeat_old_deletions(&self, slot: usize, entries: &mut Delta, max: usize) {
+        let end = Parts { position: END, ..Parts::default() }.floor();
+        let mut add = |floor: Floor<'_>| {
+            if entries.len() < max {
+                entries.push(floor, end);
+            }
+        };
+        for (entry, value) in self.floors(slot).entries() {
+            if let Some(post) = entry.post()
+                && entry == Floor::Post(post).into()
+                && is_old_deletion(value.length())
+            {
+                add(Floor::Post(post));
+            }
+        }
+        if slot != USER_FLOORS_SLOT {
+            return;
+        }
+        let floors = self.user_floors.read();
+        for (pseudonym, _) in floors.never_reopened().filter(|&(_, it)| is_old_deletion(it)) {
+            pseudonym.with_floor(None, &mut add);
+        }
+        // A user who has likes left is known by id, whatever the pseudonyms say.
+        for (user, _) in floors.of_users().filter(|&(_, it)| is_old_deletion(it)) {
+            self.users.with_text(user, |id| UserId::new(id).map(|id| add(Floor::User(id))));
+        }
+    }
+
+    /// Rebuilds the slots of an older image that have lengths to be [renumbered](CausalLength::renumbered).
+    pub(crate) fn renumber(&self) {
+        for slot in (0..SLOTS).filter(|&slot| self.slots[slot].read().posts.likers.needs_lives()) {
+            let mut entries = Delta::default();
+            let _: ControlFlow<()> = self.try_for_each_entry(slot, |entry, value| {
+                entries.push(entry, Format::V2.read_value(value));
+                ControlFlow::Continue(())
+            });
+            let Slot { posts, .. } = std::mem::take(&mut *self.slots[slot].write());
+            for post in posts.numbers() {
+                let post_ref = PostRef::new(slot, post, posts.is_default_kind(post));
+                for (user, _) in posts.likers.of(post).entries() {
+                    if user != UserIndex::FLOOR {
+                        self.user_posts.remove(user, post_ref);
+                    }
+                }
+            }
+            self.merge_deltas(&[entries]);
+        }
+    }
+}

@@ -1,0 +1,220 @@
+//! A hash table from ids to their numbers, at about five bytes for each.
+//!
+//! It uses open addressing with cells of 32 bits: 26 for the number, and 6 of the hash to skip most other ids without
+//! reading them. The ids themselves are kept elsewhere, so the caller compares them.
+//!
+//! The table is split into pages of a few thousand numbers, which are filled to seven eighths and then grow by a
+//! quarter. When there are too many numbers for the pages, one page is added and takes half of the numbers of another
+//! one (linear hashing). So an insertion never moves more than a few thousand numbers, however large the table is.
+//!
+//! Source: W. Litwin, "Linear hashing: a new tool for file and table addressing", VLDB 1980.
+
+use crate::encoding::codec::{DecodeCause, DecodeError, Reader, put_u32s, put_varint};
+use crate::storage::prefetch::prefetch;
+
+/// Numbers in each page, on average. Pages that were not split recently have up to twice as many.
+const PAGE_NUMBERS: usize = 1_024;
+
+const NUMBER_BITS: u32 = 26;
+
+/// The most numbers in an index, 67 million. One more is a panic that names this limit.
+pub(crate) const NUMBERS_MAX: u32 = (1 << NUMBER_BITS) - 1;
+
+/// An empty cell. No number is so large.
+const EMPTY: u32 = u32::MAX;
+
+/// The numbers by hash. They are never removed.
+#[derive(Clone, Default)]
+pub(crate) struct Index {
+    pages: Vec<Page>,
+    len: usize,
+}
+
+#[derive(Clone, Default)]
+struct Page {
+    cells: Box<[u32]>,
+    len: u32,
+}
+
+impl Index {
+    /// The number with this hash for which `matches` is true. O(1).
+    pub(crate) fn find(&self, hash: u64, matches: impl FnMut(u32) -> bool) -> Option<u32> {
+        self.pages.get(page_of(hash, self.pages.len()))?.find(hash, matches)
+    }
+
+    /// Prefetches the first cell that [`Self::find`] reads.
+    pub(crate) fn prefetch_cell(&self, hash: u64) {
+        if let Some(page) = self.pages.get(page_of(hash, self.pages.len())) {
+            prefetch(&page.cells[page.position(hash)]);
+        }
+    }
+
+    /// Inserts a new number. `hash_of` returns the hash of an existing one. O(1) amortised.
+    pub(crate) fn insert(&mut self, hash: u64, number: u32, hash_of: impl Fn(u32) -> u64) {
+        assert!(number < NUMBERS_MAX, "a slot or a shard of users can have 67 million ids");
+        if self.len >= self.pages.len() * PAGE_NUMBERS {
+            self.add_page(&hash_of);
+        }
+        let page = page_of(hash, self.pages.len());
+        self.pages[page].insert(hash, number, hash_of);
+        self.len += 1;
+    }
+
+    /// Appends the table to `bytes`. It is valid as long as the hashes are the same.
+    pub(crate) fn write(&self, bytes: &mut Vec<u8>) {
+        put_varint(bytes, self.pages.len() as u64);
+        for page in &self.pages {
+            put_varint(bytes, page.cells.len() as u64);
+            put_u32s(bytes, &page.cells);
+        }
+    }
+
+    /// Reads the table of the numbers below `len`.
+    pub(crate) fn read(reader: &mut Reader<'_>, len: u32) -> Result<Self, DecodeError> {
+        let mut index = Self::default();
+        for _ in 0..reader.varint()? {
+            let cells = reader.varint()?;
+            let cells = reader.u32s(cells)?;
+            let taken = cells.iter().filter(|&&cell| cell != EMPTY);
+            let page_len = taken.clone().count();
+            // Lookups end at an empty cell.
+            let is_valid =
+                page_len < cells.len() && taken.clone().all(|cell| cell & NUMBERS_MAX < len);
+            if !is_valid {
+                return Err(reader.error(DecodeCause::Image("hash table")));
+            }
+            index.len += page_len;
+            index.pages.push(Page { cells, len: page_len as u32 });
+        }
+        let is_whole = index.len == len as usize;
+        if is_whole { Ok(index) } else { Err(reader.error(DecodeCause::Image("hash table"))) }
+    }
+
+    fn add_page(&mut self, hash_of: &impl Fn(u32) -> u64) {
+        let added = self.pages.len();
+        self.pages.reserve_exact(1 + added / 8);
+        self.pages.push(Page::default());
+        if added == 0 {
+            return;
+        }
+        let split = added - (1 << added.ilog2());
+        let hashed = self.pages[split].hashed(hash_of).into_iter();
+        let (stay, move_out): (Vec<_>, Vec<_>) =
+            hashed.partition(|&(hash, _)| page_of(hash, added + 1) == split);
+        self.pages[split] = Page::of(&stay);
+        self.pages[added] = Page::of(&move_out);
+    }
+}
+
+/// The page of a hash: its lowest bits, or one bit less if that page doesn't exist yet.
+fn page_of(hash: u64, pages: usize) -> usize {
+    let mask = pages.next_power_of_two().wrapping_sub(1);
+    let page = hash as usize & mask;
+    if page < pages { page } else { page & mask >> 1 }
+}
+
+/// Six bits of the hash that choose neither the page, the position in it, nor the shard.
+fn tag_of(hash: u64) -> u32 {
+    ((hash >> 20) as u32) << NUMBER_BITS
+}
+
+impl Page {
+    fn of(hashed: &[(u64, u32)]) -> Self {
+        let mut page = Self { cells: vec![EMPTY; cells_for(hashed.len())].into(), len: 0 };
+        for &(hash, number) in hashed {
+            page.put(hash, number);
+        }
+        page
+    }
+
+    /// All numbers with their hashes. They are sorted, so that `hash_of` reads the ids sequentially.
+    fn hashed(&self, hash_of: impl Fn(u32) -> u64) -> Vec<(u64, u32)> {
+        let taken = self.cells.iter().filter(|&&cell| cell != EMPTY);
+        let mut numbers: Vec<u32> = taken.map(|cell| cell & NUMBERS_MAX).collect();
+        numbers.sort_unstable();
+        numbers.into_iter().map(|number| (hash_of(number), number)).collect()
+    }
+
+    /// The first position of a hash: its bits 26 to 57, scaled to the number of cells.
+    fn position(&self, hash: u64) -> usize {
+        ((u64::from((hash >> 26) as u32) * self.cells.len() as u64) >> 32) as usize
+    }
+
+    fn find(&self, hash: u64, mut matches: impl FnMut(u32) -> bool) -> Option<u32> {
+        let tag = tag_of(hash);
+        let mut at = self.position(hash);
+        // There is always an empty cell.
+        while self.cells[at] != EMPTY {
+            let cell = self.cells[at];
+            if (cell ^ tag) <= NUMBERS_MAX && matches(cell & NUMBERS_MAX) {
+                return Some(cell & NUMBERS_MAX);
+            }
+            at = self.next(at);
+        }
+        None
+    }
+
+    fn next(&self, at: usize) -> usize {
+        if at + 1 == self.cells.len() { 0 } else { at + 1 }
+    }
+
+    fn insert(&mut self, hash: u64, number: u32, hash_of: impl Fn(u32) -> u64) {
+        if (self.len as usize + 1) * 8 > self.cells.len() * 7 {
+            *self = Self::of(&self.hashed(hash_of));
+        }
+        self.put(hash, number);
+    }
+
+    fn put(&mut self, hash: u64, number: u32) {
+        let mut at = self.position(hash);
+        while self.cells[at] != EMPTY {
+            at = self.next(at);
+        }
+        self.cells[at] = tag_of(hash) | number;
+        self.len += 1;
+    }
+}
+
+/// A quarter more cells than at seven eighths full, and at least one empty cell.
+const fn cells_for(numbers: usize) -> usize {
+    numbers * 10 / 7 + 3
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::storage::table_key::TableKey;
+
+    #[test]
+    fn every_number_is_found_at_each_size() {
+        let key = TableKey::new([3; 16]);
+        let hash_of = |number: u32| key.hash(&number.to_le_bytes());
+        let mut index = Index::default();
+        assert_eq!(index.find(hash_of(0), |_| true), None);
+        for number in 0..20_000 {
+            index.insert(hash_of(number), number, hash_of);
+            if number.is_power_of_two() || number % 4_999 == 0 {
+                for wanted in 0..number + 50 {
+                    let found = index.find(hash_of(wanted), |found| found == wanted);
+                    assert_eq!(found, (wanted <= number).then_some(wanted), "of {number}");
+                }
+            }
+        }
+        let cells: usize = index.pages.iter().map(|page| page.cells.len()).sum();
+        assert!(cells < 20_000 * 10 / 7 + 100, "{cells} cells");
+        let most = index.pages.iter().map(|page| page.len as usize).max().unwrap_or(0);
+        assert!(most < 3 * PAGE_NUMBERS, "a page of {most} numbers");
+    }
+
+    #[test]
+    fn numbers_with_the_same_hash_are_distinguished() {
+        let mut index = Index::default();
+        for number in 0..100 {
+            index.insert(7, number, |_| 7);
+        }
+        for number in 0..100 {
+            assert_eq!(index.find(7, |found| found == number), Some(number));
+        }
+        assert_eq!(index.find(7, |_| false), None);
+    }
+}

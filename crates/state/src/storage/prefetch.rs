@@ -1,0 +1,14 @@
+//! Loads memory into the cache before it is needed, so that the cache misses of several lookups overlap.
+
+/// How many likes are prefetched together: enough to keep the memory busy, and few enough that the data of the first is
+/// still in the cache when the last one is prefetched.
+pub(crate) const GROUP_LEN: usize = 16;
+
+/// Loads the cache line of `value` without waiting for it. Does nothing on platforms without a safe function for it.
+#[inline]
+pub(crate) fn prefetch<T>(value: &T) {
+    #[cfg(target_arch = "x86_64")]
+    safe_arch::prefetch_t0(value);
+    #[cfg(not(target_arch = "x86_64"))]
+    let _ = value;
+}
