@@ -260,12 +260,12 @@ impl State {
         if entry.is_none() {
             self.user_posts.push(user, PostRef::new(number, post, like.kind.is_like()));
         }
-        let likers = &mut slot.posts.likers;
-        likers.raise(post, user, (before, after), change.lengths, |user, value| {
-            self.entry_digests(&hasher, user, value).lengths
+        let hash = |user, value| self.entry_digests(&hasher, user, value).lengths;
+        let likes = slot.change(post, |likers| {
+            likers.raise(post, user, (before, after), change.lengths, hash);
+            likers.of(post).count()
         });
-        let likes = likers.of(post).count();
-        slot.update_totals(before, after, change);
+        slot.digests += change;
         let entry = EntryRef::new(number, post, user);
         on_change(like.into(), after, entry);
         Raised { before, after, likes, entry: Some(entry), deleted }
@@ -364,18 +364,12 @@ impl State {
     /// The numbers of posts, likes and users. O(slots).
     #[must_use]
     pub fn totals(&self) -> Totals {
-        let slots = self.slots.iter().map(|lock| lock.read());
-        let of_slots = slots.map(|slot| Totals {
-            posts: slot.posts.len() as u64,
-            likes: slot.likes,
-            users: 0,
-        });
-        let sum = of_slots.fold(Totals::default(), |sum, slot| Totals {
-            posts: sum.posts + slot.posts,
-            likes: sum.likes + slot.likes,
-            users: 0,
-        });
-        Totals { users: self.users.len(), ..sum }
+        let mut totals = Totals { users: self.users.len(), ..Totals::default() };
+        for slot in self.slots.iter().map(RwLock::read) {
+            totals.posts += slot.posts_total();
+            totals.likes += slot.totals().likes;
+        }
+        totals
     }
 
     /// The slot whose digest an entry is part of.

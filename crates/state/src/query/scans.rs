@@ -102,10 +102,6 @@ pub struct LikedPostsTotal;
 impl Query for LikedPostsTotal {
     type Answer = u64;
 
-    fn is_long(&self, _: &State) -> bool {
-        true
-    }
-
     fn answer(&self, state: &State) -> u64 {
         state.liked_posts_total()
     }

@@ -3,7 +3,7 @@
 use crate::state::State;
 use crate::storage::index::NUMBERS_MAX;
 use crate::storage::short_id::TextBuffer;
-use crate::storage::slot::{Posts, SLOTS};
+use crate::storage::slot::SLOTS;
 
 /// The bits of a cursor of [`State::scan_posts`].
 pub const CURSOR_BITS: u32 = 36;
@@ -29,7 +29,7 @@ impl State {
                     return (found, Some(slot as u64 * SLOT_POSTS_MAX + u64::from(number)));
                 }
                 read += 1;
-                if is_liked(posts, number) {
+                if posts.likers.of(number).count() > 0 && posts.is_default_kind(number) {
                     let (post, _) = posts.ids(number, &self.codec, &mut buffer);
                     found.push(post.as_str().to_owned());
                 }
@@ -39,14 +39,9 @@ impl State {
         (found, None)
     }
 
-    /// How many posts have likes of the default kind. O(posts), at a few nanoseconds each.
+    /// How many posts have likes of the default kind. O(slots).
     #[must_use]
     pub fn liked_posts_total(&self) -> u64 {
-        let count = |posts: &Posts| posts.numbers().filter(|&it| is_liked(posts, it)).count();
-        self.slots.iter().map(|slot| count(&slot.read().posts) as u64).sum()
+        self.slots.iter().map(|slot| slot.read().totals().liked_posts).sum()
     }
-}
-
-fn is_liked(posts: &Posts, number: u32) -> bool {
-    posts.likers.of(number).count() > 0 && posts.is_default_kind(number)
 }

@@ -4,7 +4,6 @@ use crate::algebra::entry::Entry;
 use crate::algebra::floor::{Floor, FloorChange, Floors, Known, Rule, Target};
 use crate::algebra::id::{Kind, Like, PostId, UserId};
 use crate::algebra::length::CausalLength;
-use crate::algebra::value::Value;
 use crate::encoding::delta::Delta;
 use crate::encoding::digest::{Digest, Digests, PostHasher};
 use crate::indexes::user_posts::PostRef;
@@ -167,7 +166,7 @@ impl State {
         let change = hasher.digests(b"", to.into()) - hasher.digests(b"", own.into());
         slot.digests += change;
         let hash = |user, value| self.entry_digests(&hasher, user, value).lengths;
-        slot.posts.likers.set_floor(holder, to, change.lengths, hash);
+        slot.change(holder, |likers| likers.set_floor(holder, to, change.lengths, hash));
         for post in slot.covered_by(&key, &self.codec) {
             self.drop_void(slot, number, post, to);
         }
@@ -182,9 +181,8 @@ impl State {
         let hasher = PostHasher::new(&self.keys.digest, id, kind);
         let post_ref = PostRef::new(number, post, kind.is_like());
         let hash = |user, value| self.entry_digests(&hasher, user, value).lengths;
-        for (user, value) in slot.posts.likers.raise_base(post, floor, hash) {
-            let change = Digests::default() - self.entry_digests(&hasher, user, value);
-            slot.update_totals(value, Value::default(), change);
+        for (user, value) in slot.change(post, |likers| likers.raise_base(post, floor, hash)) {
+            slot.digests += Digests::default() - self.entry_digests(&hasher, user, value);
             self.user_posts.remove(user, post_ref);
         }
     }

@@ -108,7 +108,7 @@ impl State {
     /// The likes in the slot that has the most. O(slots).
     #[must_use]
     pub fn largest_slot(&self) -> u64 {
-        self.slots.iter().map(|slot| slot.read().likes).max().unwrap_or(0)
+        self.slots.iter().map(|slot| slot.read().totals().likes).max().unwrap_or(0)
     }
 
     /// The number of entries of a slot, including removed likes. O(posts of the slot).

@@ -240,7 +240,8 @@ impl State {
         let (id, kind) = slot.posts.ids(post.number(), &self.codec, &mut buffer);
         let hasher = PostHasher::new(&self.keys.digest, id, kind);
         let digests = hasher.digests(name, value);
-        slot.posts.likers.drop_entry(post.number(), user, value, digests.lengths);
-        slot.update_totals(value, Value::default(), Digests::default() - digests);
+        let post = post.number();
+        slot.change(post, |likers| likers.drop_entry(post, user, value, digests.lengths));
+        slot.digests += Digests::default() - digests;
     }
 }

@@ -43,15 +43,14 @@ impl State {
             // When a node restarts, nearly all posts are new. Inserting all users at once is much faster.
             let before = slot.digests.lengths;
             self.for_each_prefetched(entries, |user, value| {
-                let change = self.entry_digests(&hasher, user, value);
-                slot.update_totals(Value::default(), value, change);
+                slot.digests += self.entry_digests(&hasher, user, value);
                 on_new(user, value);
             });
             let post = slot.insert(&key, &self.codec);
             let digest = slot.digests.lengths - before;
             let post_ref = PostRef::new(number, post, kind.is_like());
             sorted.iter().for_each(|&(user, _)| self.user_posts.push(user, post_ref));
-            return slot.posts.likers.fill(post, &sorted, digest);
+            return slot.change(post, |likers| likers.fill(post, &sorted, digest));
         }
         self.for_each_prefetched(entries, |user, after| {
             let entry = found.and_then(|post| slot.posts.likers.of(post).entry(user));
@@ -63,11 +62,9 @@ impl State {
                 }
                 let change = self.entry_digests(&hasher, user, after)
                     - self.entry_digests(&hasher, user, entry.unwrap_or_default());
-                let likers = &mut slot.posts.likers;
-                likers.raise(post, user, (before, after), change.lengths, |user, value| {
-                    self.entry_digests(&hasher, user, value).lengths
-                });
-                slot.update_totals(before, after, change);
+                let hash = |user, value| self.entry_digests(&hasher, user, value).lengths;
+                slot.change(post, |it| it.raise(post, user, (before, after), change.lengths, hash));
+                slot.digests += change;
                 on_new(user, after);
             }
         });

@@ -94,11 +94,6 @@ impl SlotLikers {
         self.sets.push(PackedUserSet::default());
     }
 
-    /// The number of posts. O(1).
-    pub(crate) const fn len(&self) -> usize {
-        self.sets.len()
-    }
-
     /// Prefetches the 24 bytes of a post.
     pub(crate) fn prefetch_set(&self, post: u32) {
         prefetch(&self.sets[post as usize]);
@@ -298,9 +293,9 @@ impl SlotLikers {
         held.filter(|&(_, floor)| floor != CausalLength::UNTOUCHED)
     }
 
-    /// How many posts have a floor and no likes.
-    pub(crate) fn empty_posts(&self) -> usize {
-        self.floors.keys().filter(|&&post| self.of(post).entries_len() <= 1).count()
+    /// Whether a post without likes has a floor, and no unlikes either.
+    pub(crate) fn is_emptied(&self, post: u32) -> bool {
+        self.floors.contains_key(&post) && self.of(post).longer().next().is_none()
     }
 
     /// Frees what the users of a post take.

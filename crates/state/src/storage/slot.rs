@@ -9,7 +9,6 @@ use std::collections::BTreeSet;
 use crate::algebra::floor::Floors;
 use crate::algebra::id::{Kind, PostId};
 use crate::algebra::length::CausalLength;
-use crate::algebra::value::Value;
 use crate::encoding::digest::{Digest, Digests};
 use crate::storage::id_arena::IdArena;
 use crate::storage::id_codec::IdCodec;
@@ -18,6 +17,9 @@ use crate::storage::likers::{Likers, SlotLikers};
 use crate::storage::short_id::{ShortId, TextBuffer, label};
 
 mod image;
+mod totals;
+
+use totals::SlotTotals;
 
 /// The number of slots. It is part of the protocol: peers refer to slots by number.
 pub const SLOTS: usize = 1_024;
@@ -31,8 +33,7 @@ pub(crate) struct Slot {
     pub(crate) posts: Posts,
     /// The digests of all entries in the slot.
     pub(crate) digests: Digests,
-    /// The number of likes of all posts.
-    pub(crate) likes: u64,
+    totals: SlotTotals,
 }
 
 /// The posts by number. They are never removed.
@@ -71,12 +72,6 @@ fn hash_of(codec: &IdCodec, post: u64, label: &str) -> u64 {
 }
 
 impl Slot {
-    /// Updates the digests and the number of likes after an entry has changed.
-    pub(crate) fn update_totals(&mut self, before: Value, after: Value, change: Digests) {
-        self.digests += change;
-        self.likes = self.likes + u64::from(after.liked()) - u64::from(before.liked());
-    }
-
     /// Prefetches the index cell of the post with this hash and the default kind. Other kinds are rare, and work
     /// without it.
     pub(crate) fn prefetch_cell(&self, hash: u64) {
@@ -126,7 +121,8 @@ impl Slot {
         if self.posts.likers.has_floors() {
             let floors = self.floors(key, codec);
             let base = floors.post.max(floors.kind);
-            let void = self.posts.likers.raise_base(number, base, |_, _| Digest::default());
+            let void = self
+                .change(number, |likers| likers.raise_base(number, base, |_, _| Digest::default()));
             debug_assert!(void.is_empty(), "a new post has no likes");
         }
         number
@@ -187,12 +183,6 @@ impl Slot {
 }
 
 impl Posts {
-    /// The number of posts, without those that were deleted. A post with two kinds of reactions counts twice. O(1), plus
-    /// O(floors).
-    pub(crate) fn len(&self) -> usize {
-        self.likers.len() - self.likers.empty_posts()
-    }
-
     /// The numbers of all posts.
     pub(crate) const fn numbers(&self) -> std::ops::Range<u32> {
         0..self.ids.len()

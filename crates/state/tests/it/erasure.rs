@@ -1,6 +1,6 @@
 //! Deletions of posts and users together, against a model: three nodes that exchange entries in every way they can.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use likewise_state::chunk::{ChunkLoader, ChunkWriter};
 use likewise_state::codec::Format;
@@ -233,8 +233,20 @@ fn send_deltas(from: &State, to: &State) {
     }
 }
 
+fn check_totals(state: &State, model: &Model) {
+    let liked = model.likes.iter().filter(|(_, length)| *length % 2 == 1);
+    let liked_posts: BTreeSet<usize> = liked.map(|(&(post, _), _)| post).collect();
+    assert_eq!(state.liked_posts_total(), liked_posts.len() as u64);
+    let mut posts: BTreeSet<usize> = model.likes.keys().map(|&(post, _)| post).collect();
+    let with_entries = posts.len() as u64;
+    // A post without a floor stays when its last user is erased.
+    posts.extend((0..POSTS).filter(|&post| model.posts[post] == 0));
+    assert!((with_entries..=posts.len() as u64).contains(&state.totals().posts));
+}
+
 /// Checks everything that a node shows against its model.
 pub(crate) fn check(state: &State, model: &Model) {
+    check_totals(state, model);
     for post in 0..POSTS {
         let name = post_name(post);
         let post_id = PostId::new(&name).unwrap();

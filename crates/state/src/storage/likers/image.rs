@@ -57,12 +57,12 @@ impl SlotLikers {
         Self { sets, heap, ..Self::default() }
     }
 
-    /// Adds the next post with its users. Returns how many like it, and the number of entries.
+    /// Adds the next post with its users. Returns the number of its entries.
     pub(crate) fn read(
         &mut self,
         reader: &mut Reader<'_>,
         highest: &mut HighestUsers,
-    ) -> Result<(u64, u64), DecodeError> {
+    ) -> Result<u64, DecodeError> {
         let head = reader.varint()?;
         let (likes, has_digest, has_more) = (head >> 2, head & 2 > 0, head & 1 > 0);
         let invalid = |reader: &Reader<'_>| reader.error(DecodeCause::Image("list of likes"));
@@ -85,7 +85,7 @@ impl SlotLikers {
             (_, None) => return Err(invalid(reader)),
         }
         let more = if has_more { self.read_more(post, reader, highest)? } else { 0 };
-        Ok((likes, likes + more))
+        Ok(likes + more)
     }
 
     /// Reads floors and causal lengths. Returns the number of entries that are no likes.

@@ -35,7 +35,7 @@ fn raise(likers: &mut SlotLikers, model: &mut Model, post: u32, user: u32, to: u
 }
 
 fn check(likers: &SlotLikers, model: &Model) {
-    for post in 0..likers.len() as u32 {
+    for post in 0..likers.sets.len() as u32 {
         let of_post = model.range((post, 0)..=(post, u32::MAX));
         let expected: Vec<(UserIndex, Value)> =
             of_post.map(|(&(_, user), &value)| (UserIndex(user), value)).collect();

@@ -13,7 +13,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Posts, Slot};
+use super::{Posts, Slot, SlotTotals};
 use crate::encoding::codec::{DecodeCause, DecodeError, Reader, put_varint};
 use crate::encoding::digest::{Digest, Digests};
 use crate::storage::id_arena::IdArena;
@@ -47,7 +47,7 @@ impl Slot {
         }
         bytes.extend(self.digests.lengths.to_bytes());
         bytes.extend(self.digests.values.to_bytes());
-        put_varint(bytes, self.likes);
+        put_varint(bytes, self.totals.likes);
         let mut posts = Vec::with_capacity(2 * bytes.len());
         let heap = self.posts.numbers().map(|post| likers.write(post, &mut posts)).sum::<usize>();
         put_varint(bytes, heap as u64);
@@ -78,15 +78,15 @@ impl Slot {
         // Lists have at most twice their bytes, to grow.
         let heap = reader.below(2 * bytes + 1, "size of a heap")?;
         let mut likers = SlotLikers::with_capacity(posts, heap);
-        let (mut found, mut entries) = (0, 0);
+        let mut entries = 0;
         for _ in 0..posts {
-            let (likes, of_post) = likers.read(reader, users)?;
-            (found, entries) = (found + likes, entries + of_post);
-        }
-        if found != likes {
-            return Err(reader.error(DecodeCause::Image("number of likes")));
+            entries += likers.read(reader, users)?;
         }
         let posts = Posts { ids, likers };
-        Ok((Self { index, reactions, posts, digests, likes }, entries))
+        let totals = SlotTotals::of(&posts);
+        if totals.likes != likes {
+            return Err(reader.error(DecodeCause::Image("number of likes")));
+        }
+        Ok((Self { index, reactions, posts, digests, totals }, entries))
     }
 }
