@@ -75,9 +75,18 @@ impl UserPosts {
         self.0[(user.0 % SHARDS) as usize].lock().push((user.0 / SHARDS) as usize, post);
     }
 
-    /// Removes a post from those of a user. O(posts of the user).
-    pub(crate) fn remove(&self, user: UserIndex, post: PostRef) {
-        self.0[(user.0 % SHARDS) as usize].lock().remove((user.0 / SHARDS) as usize, post);
+    /// Removes posts from those of their users. It reads each user's list once: O(posts of these users).
+    pub(crate) fn remove(&self, mut likes: Vec<(UserIndex, PostRef)>) {
+        likes.sort_unstable();
+        for of_user in likes.chunk_by(|(one, _), (other, _)| one == other) {
+            let (user, _) = of_user[0];
+            let mut shard = self.0[(user.0 % SHARDS) as usize].lock();
+            let user = (user.0 / SHARDS) as usize;
+            for &(_, post) in of_user {
+                shard.remember(user, post);
+            }
+            shard.retain(user, |post| of_user.binary_search_by_key(&post, |&(_, it)| it).is_err());
+        }
     }
 
     /// Replaces the posts of a user. O(posts of the user).
@@ -127,11 +136,24 @@ impl Shard {
         }
     }
 
-    fn remove(&mut self, user: usize, post: PostRef) {
-        self.remember(user, post);
-        let mut posts = self.take(user);
-        posts.retain(|&other| other != post);
-        posts.into_iter().for_each(|post| self.push(user, post));
+    /// Shortens a list where it is. The rest of its space becomes a hole.
+    fn retain(&mut self, user: usize, is_kept: impl Fn(PostRef) -> bool) {
+        let head = self.users.get(user).copied().unwrap_or(0);
+        let mut kept = Vec::new();
+        for post in self.take(user).into_iter().filter(|&post| is_kept(post)) {
+            put_varint(&mut kept, post.0);
+        }
+        if kept.is_empty() {
+            return;
+        }
+        self.users[user] = head;
+        if head.is_multiple_of(2) {
+            let mut list = Vec::new();
+            put_varint(&mut list, kept.len() as u64);
+            list.extend_from_slice(&kept);
+            self.heap[(head >> 1) as usize - 1..][..list.len()].copy_from_slice(&list);
+            self.used += space_for(list.len());
+        }
     }
 
     fn take(&mut self, user: usize) -> Vec<PostRef> {
@@ -259,7 +281,8 @@ mod tests {
             assert_eq!(post.is_default_kind(), step % 7 > 0);
             let of_user = model.entry(user).or_default();
             if step % 11 == 0 && !of_user.is_empty() {
-                posts.remove(UserIndex(user), of_user.remove(of_user.len() / 2));
+                let removed = of_user.len() / 2..of_user.len().min(of_user.len() / 2 + 3);
+                posts.remove(of_user.drain(removed).map(|post| (UserIndex(user), post)).collect());
             }
             posts.push(UserIndex(user), post);
             of_user.push(post);
@@ -275,11 +298,23 @@ mod tests {
     }
 
     #[test]
+    fn an_image_remembers_only_the_posts_that_are_removed() {
+        let posts = UserPosts::default();
+        let likes = (0..1_000).map(|number| (UserIndex(0), PostRef::new(0, number, false)));
+        likes.clone().for_each(|(user, post)| posts.push(user, post));
+        posts.remember_changes(true);
+        posts.remove(likes.step_by(2).collect());
+        assert_eq!(posts.of(UserIndex(0)).len(), 500);
+        assert_eq!(posts.0[0].lock().changed.as_ref().map(Vec::len), Some(500));
+    }
+
+    #[test]
     fn a_list_that_fits_its_space_keeps_it() {
         for len in 1..5_000 {
             let space = space_for(len);
             assert!((len..=len + 3 + len / 4).contains(&space), "{space} bytes for {len}");
             assert_eq!(space_for(space), space);
+            assert!(space_for(len - 1) <= space);
             let mut bytes = Vec::new();
             put_varint(&mut bytes, len as u64);
             assert_eq!(bytes.len(), varint_len(len as u64));

@@ -167,24 +167,31 @@ impl State {
         slot.digests += change;
         let hash = |user, value| self.entry_digests(&hasher, user, value).lengths;
         slot.change(holder, |likers| likers.set_floor(holder, to, change.lengths, hash));
-        for post in slot.covered_by(&key, &self.codec) {
-            self.drop_void(slot, number, post, to);
-        }
+        let covered = slot.covered_by(&key, &self.codec).into_iter();
+        let dropped = covered.flat_map(|post| self.drop_void(slot, number, post, to)).collect();
+        self.user_posts.remove(dropped);
         let entry = Some(EntryRef::new(number, holder, UserIndex::FLOOR));
         Raised { after: to.into(), entry, ..Raised::unchanged(before, 0) }
     }
 
-    /// Drops the entries of a post under a floor.
-    fn drop_void(&self, slot: &mut Slot, number: usize, post: u32, floor: CausalLength) {
+    /// Drops the entries of a post under a floor, and returns them.
+    fn drop_void(
+        &self,
+        slot: &mut Slot,
+        number: usize,
+        post: u32,
+        floor: CausalLength,
+    ) -> Vec<(UserIndex, PostRef)> {
         let mut buffer = TextBuffer::default();
         let (id, kind) = slot.posts.ids(post, &self.codec, &mut buffer);
         let hasher = PostHasher::new(&self.keys.digest, id, kind);
         let post_ref = PostRef::new(number, post, kind.is_like());
         let hash = |user, value| self.entry_digests(&hasher, user, value).lengths;
-        for (user, value) in slot.change(post, |likers| likers.raise_base(post, floor, hash)) {
+        let void = slot.change(post, |likers| likers.raise_base(post, floor, hash));
+        for &(user, value) in &void {
             slot.digests += Digests::default() - self.entry_digests(&hasher, user, value);
-            self.user_posts.remove(user, post_ref);
         }
+        void.into_iter().map(|(user, _)| (user, post_ref)).collect()
     }
 
     /// The digest of the floors that cover a post and are held by another kind, and of those of all users. Voters that

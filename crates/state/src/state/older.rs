@@ -114,11 +114,9 @@ impl State {
             let Slot { posts, .. } = std::mem::take(&mut *self.slots[slot].write());
             for post in posts.numbers() {
                 let post_ref = PostRef::new(slot, post, posts.is_default_kind(post));
-                for (user, _) in posts.likers.of(post).entries() {
-                    if user != UserIndex::FLOOR {
-                        self.user_posts.remove(user, post_ref);
-                    }
-                }
+                let users = posts.likers.of(post).entries().into_iter().map(|(user, _)| user);
+                let users = users.filter(|&user| user != UserIndex::FLOOR);
+                self.user_posts.remove(users.map(|user| (user, post_ref)).collect());
             }
             self.merge_deltas(&[entries]);
         }

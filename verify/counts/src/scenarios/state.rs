@@ -3,6 +3,7 @@
 use likewise_state::chunk::ChunkLoader;
 use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::sketch::{Encoder, decode, element};
@@ -22,6 +23,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     Scenario { name: "state: 100 lookups, a post with 5,000", run: || length(Shape::HOT) },
     Scenario { name: "state: a page of 100 users, a post with 5,000", run: page },
     Scenario { name: "state: the top 10 of 1,000 posts", run: top },
+    Scenario { name: "state: the totals of 10,000 posts, half deleted", run: totals },
+    Scenario { name: "state: a post with 1,000 kinds, deleted", run: delete_kinds },
     Scenario { name: "state: the digests of all slots", run: digests },
     Scenario { name: "state: a delta of 1,000 likes, written", run: write_delta },
     Scenario { name: "state: a delta of 1,000 likes, read and merged", run: merge_delta },
@@ -111,6 +114,24 @@ fn top() {
     raise(&state, &likes(&names)[..10], Action::Like);
     let top = counted(|| state.top(Kind::LIKE, None, "", 10));
     assert!(top.len() == 10 && top.iter().all(|&(_, likes)| likes == 6));
+}
+
+fn totals() {
+    let state = Shape { posts: 10_000, likes: 1 }.state();
+    for like in likes(&names((0..5_000).map(|post| (post, 0)))) {
+        state.change_floor(Floor::Post(like.post), FloorChange::Close, 0);
+    }
+    assert_eq!(counted(|| (state.totals().posts, state.liked_posts_total())), (5_000, 5_000));
+}
+
+fn delete_kinds() {
+    let state = State::new(Keys::for_tests());
+    let kinds: Vec<String> = (0..1_000).map(|number| format!("kind-{number}")).collect();
+    let like = |kind| Like::new("post", kind, "user").expect("these are ids");
+    let likes: Vec<Like<'_>> = kinds.iter().map(|kind| like(kind)).collect();
+    raise(&state, &likes, Action::Like);
+    counted(|| state.change_floor(Floor::Post(likes[0].post), FloorChange::Close, 0));
+    assert_eq!(state.totals().likes, 0);
 }
 
 fn digests() {
