@@ -210,8 +210,8 @@ pub const ROUND_ENTRIES_MAX: usize = 2_048;
 /// Changes that a node remembers in order, over all posts. At ten thousand a second that is more than a second.
 pub const RECENT_CHANGES_MAX: usize = 16_384;
 
-/// How long the id of a user who was erased here goes to other nodes along with the floor, so that they find the user
-/// at once. A node that hears of it later compares the floor with all users.
+/// The longest time that the id of a user who was erased here goes to other nodes along with the floor, so that they find
+/// the user at once. A node that hears of it later compares the floor with all users.
 pub const ERASED_ID_TIME: Duration = Duration::from_secs(5);
 
 /// How long all members must be in sync before a node repeats the deletions of an older release, and how long it waits

@@ -216,7 +216,8 @@ impl Replication {
     /// Takes what a client has changed to the disk and to every peer.
     fn changed(&mut self, entry: Entry<'_>, value: Value, at: EntryRef) {
         if entry.post().is_none() {
-            self.forget_ids_at = Some(self.now() + ERASED_ID_TIME);
+            // A later erasure must not postpone it, or a steady stream of erasures would keep all ids.
+            self.forget_ids_at.get_or_insert(self.peers.now + ERASED_ID_TIME);
         }
         self.commit_entry(entry, value, at);
         self.peers.changed(at);

@@ -1,5 +1,6 @@
 //! Deleted posts refuse likes at every level, and deletions wait until all members know them.
 
+use likewise_replica::limits::ERASED_ID_TIME;
 use likewise_replica::quorum::request::{Level, Operation};
 use likewise_replica::write::Refusal;
 use likewise_state::codec::Format;
@@ -49,6 +50,23 @@ fn a_deleted_post_refuses_likes_and_takes_unlikes_at_every_level() {
             assert!(ask(Unlike).unwrap().is_multiple_of(2), "{level:?}");
         }
     }
+}
+
+#[test]
+fn an_erased_id_is_forgotten_while_other_erasures_go_on() {
+    let mut cluster = Cluster::connected(1);
+    let has_id = |cluster: &Cluster| {
+        let state = &cluster.nodes[0].state;
+        let floors = state.delta_of(&state.user_floor_refs());
+        String::from_utf8_lossy(floors.as_bytes()).contains("user-0")
+    };
+    for number in 0..ERASED_ID_TIME.as_secs() + 2 {
+        let user = format!("user-{number}");
+        let erase = change(Floor::User(like(&user).user), FloorChange::Close);
+        assert_eq!(outcome(&mut cluster, 0, erase), Ok(true));
+        assert!(number > 0 || has_id(&cluster), "peers get the id at first");
+    }
+    assert!(!has_id(&cluster));
 }
 
 #[test]
