@@ -15,7 +15,7 @@ build_ahead() {
     case $1 in
         smoke | examples | clusters | drills) use_optimized_binary ;;
         pages) use_optimized_binary && .ci/lab ;;
-        update) .ci/previous-release ;;
+        update | kubernetes) .ci/previous-release ;;
     esac
 }
 
