@@ -2,13 +2,15 @@
 //!
 //! Sources: RFC 7519 (JWT), RFC 7515 (signatures), RFC 8725 (best practices), RFC 9864 (names of algorithms).
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::errors::ErrorKind;
 use jsonwebtoken::{Algorithm, Validation, decode, decode_header};
-use serde_json::{Map, Value};
+use serde_json::Value;
+use serde_json::value::RawValue;
 
 use crate::denial::Denial;
 use crate::jwks::Keys;
@@ -38,26 +40,31 @@ pub struct ClaimRules {
     pub user_claim: Option<String>,
 }
 
-/// The claims of a JWT, by name.
-type Claims = Map<String, Value>;
+/// The claims of a JWT, by name. Only those that are needed are parsed: others may hold what `Value` refuses, such as a
+/// name that JavaScript has cut inside an emoji.
+type Claims = BTreeMap<String, Box<RawValue>>;
 
 impl ClaimRules {
     /// Checks the audience and returns the user. The library checks times and issuer.
-    fn user(&self, mut claims: Claims) -> Result<String, Denial> {
+    fn user(&self, claims: &Claims) -> Result<String, Denial> {
+        let claim = |name: &str| {
+            let text = claims.get(name).map_or("null", |claim| claim.get());
+            serde_json::from_str::<Value>(text).map_err(|_| Denial::Claims)
+        };
         let is_ours = |audience: &Value| self.audiences.iter().any(|ours| audience == ours);
-        let is_for_this_node = match claims.get(self.audience_claim.as_deref().unwrap_or("aud")) {
-            None | Some(Value::Null) => self.audiences.is_empty(),
+        let is_for_this_node = match claim(self.audience_claim.as_deref().unwrap_or("aud"))? {
+            Value::Null => self.audiences.is_empty(),
             // A node without an audience refuses JWTs that have one, as RFC 7519 requires.
-            Some(Value::Array(audiences)) => audiences.iter().any(is_ours),
-            Some(audience) => is_ours(audience),
+            Value::Array(audiences) => audiences.iter().any(is_ours),
+            audience => is_ours(&audience),
         };
         if !is_for_this_node {
             return Err(Denial::Audience);
         }
-        match claims.remove(self.user_claim.as_deref().unwrap_or("sub")) {
-            Some(Value::String(user)) => Ok(user),
+        match claim(self.user_claim.as_deref().unwrap_or("sub"))? {
+            Value::String(user) => Ok(user),
             // A number that was rounded could be the id of another user.
-            Some(Value::Number(user)) if !user.is_f64() => Ok(user.to_string()),
+            Value::Number(user) if !user.is_f64() => Ok(user.to_string()),
             _ => Err(Denial::Claims),
         }
     }
@@ -106,7 +113,7 @@ impl Verifier {
                 }
             };
             match decoded {
-                Ok(decoded) => return self.rules.user(decoded.claims),
+                Ok(decoded) => return self.rules.user(&decoded.claims),
                 Err(error) => denial = denied(error.kind()),
             }
             // The signature is checked first: if anything else is wrong, no other key can help.

@@ -3,6 +3,8 @@
 //! The files in the folder `jwt` were created by PyJWT, an independent implementation. `jwks.json` has the public keys,
 //! and `jwts.json` has a JWT for each key and some invalid ones.
 
+use std::fmt::Display;
+
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::hmac;
@@ -39,13 +41,13 @@ pub fn now() -> i64 {
 }
 
 /// A JWT that is signed with the valid secret by HS256.
-pub fn signed(claims: &Value) -> String {
+pub fn signed(claims: &impl Display) -> String {
     signed_by(SECRET, &json!({ "alg": "HS256", "kid": "h" }), claims)
 }
 
 /// A JWT that is signed by HMAC-SHA-256, with any header.
-pub fn signed_by(secret: &[u8], header: &Value, claims: &Value) -> String {
-    let part = |value: &Value| URL_SAFE_NO_PAD.encode(value.to_string());
+pub fn signed_by(secret: &[u8], header: &Value, claims: &impl Display) -> String {
+    let part = |value: &dyn Display| URL_SAFE_NO_PAD.encode(value.to_string());
     let message = format!("{}.{}", part(header), part(claims));
     let key = hmac::Key::new(hmac::HMAC_SHA256, secret);
     let signature = hmac::sign(&key, message.as_bytes());

@@ -105,6 +105,14 @@ fn required_claims_must_be_present_and_valid() {
 }
 
 #[test]
+fn other_claims_may_hold_any_json() {
+    for other in [r#""\ud83d""#.to_owned(), "9".repeat(400)] {
+        let claims = claims("ann").to_string().replacen('{', &format!(r#"{{"name":{other},"#), 1);
+        assert_eq!(verifier().user(&signed(&claims)), ann());
+    }
+}
+
+#[test]
 fn an_integer_is_the_user_with_these_digits() {
     for id in [json!(0), json!(-7), json!(u64::MAX)] {
         let jwt = signed(&but(claims("ann"), "sub", id.clone()));
