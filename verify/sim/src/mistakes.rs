@@ -121,7 +121,7 @@ pub const MISTAKES: &[Mistake] = &[
         seed: 89,
         found_by: &[DELETED, ERASED, STAYS, REMOVED],
     },
-    Mistake { name: "an entry does not prove its lives", seed: 39, found_by: &[DELETED, ERASED] },
+    Mistake { name: "an entry does not prove its lives", seed: 89, found_by: &[DELETED, ERASED] },
     Mistake {
         name: "the floor of a like is the highest floor",
         seed: 29,
