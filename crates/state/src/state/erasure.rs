@@ -128,7 +128,11 @@ impl State {
         is_settled: bool,
     ) -> Option<u32> {
         let mut floors = self.user_floors.write();
+        let ends_suspicion = to.needs_lives() && floors.is_suspected(pseudonym);
         let number = floors.raise(pseudonym, to, &self.keys.digest)?;
+        if ends_suspicion {
+            self.seen_floors.see_old_deletions_again();
+        }
         if !is_settled {
             floors.unsettled.push(number);
         }

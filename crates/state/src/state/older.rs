@@ -39,6 +39,13 @@ impl SeenFloors {
             self.old_deletions.fetch_add(1, Ordering::Relaxed);
         }
     }
+
+    /// Old deletions that could not be repeated so far may be repeated now.
+    pub(crate) fn see_old_deletions_again(&self) {
+        if self.old_deletions.load(Ordering::Relaxed) > 0 {
+            self.old_deletions.fetch_add(1, Ordering::Relaxed);
+        }
+    }
 }
 
 const fn is_old_deletion(floor: CausalLength) -> bool {
@@ -68,7 +75,7 @@ impl State {
         self.seen_floors.far_future.load(Ordering::Relaxed)
     }
 
-    /// How many old deletions have been loaded, merged or made since the start. O(1).
+    /// A number that grows whenever there may be more old deletions to repeat. It is 0 if there never was one. O(1).
     #[must_use]
     pub fn old_deletions_seen(&self) -> u64 {
         self.seen_floors.old_deletions.load(Ordering::Relaxed)

@@ -213,14 +213,19 @@ impl UserFloors {
     /// whether two pseudonyms stand for the same user, so any higher open floor is suspected.
     pub(crate) fn never_reopened(&self) -> impl Iterator<Item = (Pseudonym, CausalLength)> {
         let mut highest_open = BTreeMap::new();
-        for (pseudonym, floor) in self.iter().filter(|&(_, it)| !is_closed(it) && !it.needs_lives())
-        {
+        for (pseudonym, floor) in self.iter().filter(|&(_, it)| is_open_in_first_life(it)) {
             let highest = highest_open.entry(pseudonym.key).or_insert(floor);
             *highest = floor.max(*highest);
         }
         self.iter().filter(move |&(pseudonym, floor)| {
             highest_open.iter().all(|(&key, &open)| key == pseudonym.key || open < floor)
         })
+    }
+
+    /// Whether this floor can keep others out of [`Self::never_reopened`].
+    pub(crate) fn is_suspected(&self, pseudonym: Pseudonym) -> bool {
+        self.keys.len() > 1
+            && self.find(pseudonym).is_some_and(|number| is_open_in_first_life(self.get(number).1))
     }
 
     /// The floors of the users who have a number on this node.
@@ -232,4 +237,8 @@ impl UserFloors {
     pub(crate) fn recent(&self) -> impl Iterator<Item = u32> {
         self.recent.iter().copied()
     }
+}
+
+const fn is_open_in_first_life(floor: CausalLength) -> bool {
+    !is_closed(floor) && !floor.needs_lives()
 }

@@ -54,6 +54,22 @@ fn a_user_who_was_reopened_under_another_pseudonym_is_not_erased_again() {
 }
 
 #[test]
+fn an_old_erasure_is_repeated_once_no_floor_can_be_its_reopening() {
+    let [mut state, peer] =
+        [1, 2].map(|key| State::new(Keys { table: TableKey::new([key; 16]), ..Keys::for_tests() }));
+    let bob = Floor::User(Like::new("p", "like", "bob").unwrap().user);
+    by_clock(&state, Floor::User(ann().user), Close, NOW);
+    by_clock(&peer, bob, Clear, 2 * NOW);
+    let _ = state.merge(&peer);
+    assert_eq!(repeat_old_deletions(&state), 0);
+    let seen = state.old_deletions_seen();
+    peer.change_floor(bob, Close, NOW);
+    let _ = state.merge(&peer);
+    assert!(state.old_deletions_seen() > seen);
+    assert_eq!(repeat_old_deletions(&state), 1);
+}
+
+#[test]
 fn a_delta_has_version_3_exactly_if_it_needs_lives() {
     let state = state();
     state.change_floor(Floor::User(ann().user), Clear, u64::MAX);

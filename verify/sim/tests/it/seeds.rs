@@ -29,6 +29,7 @@ const FOUND: &[(u64, &str)] = &[
     (91_200_079, "the simulator added a node of release 0.1.0 after a deletion, which is refused"),
     (91_200_319, "the same"),
     (91_306_889, "each round of repair queued the entries again that waited for a slow link"),
+    (93_075_349, "an old erasure was not repeated once no other floor could be its reopening"),
 ];
 
 /// The number of other seeds, starting at 1.
