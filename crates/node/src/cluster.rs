@@ -23,14 +23,14 @@
 //! | [`verdict`] | whether the cluster is in sync |
 //!
 //! Each node opens a link to each member, so two nodes have two links. A node sends its changes only over the link
-//! that it has opened, from an outbox that lives as long as that link. The state of a member decides about both:
+//! that it has opened, from an outbox. Without a link, the outbox is a bounded backlog that waits for the next one:
 //!
-//! | member | the link that this node opens to it | the outbox for it |
-//! |---|---|---|
-//! | alive or suspect | opened, and reopened whenever it breaks | filled and sent while there is a link |
-//! | down | kept while it works, not reopened | kept with the link: perhaps only UDP packets are lost |
-//! | left or forgotten | closed at once | dropped; if the member returns, repair finds what it lacks |
-//! | restarted, or at a new address | closed, and opened to the new address | dropped; repair finds what it lacks |
+//! | member | the link that this node opens to it |
+//! |---|---|
+//! | alive or suspect | opened, and reopened whenever it breaks |
+//! | down | kept while it works, not reopened: perhaps only UDP packets are lost |
+//! | left or forgotten | closed at once |
+//! | restarted, or at a new address | closed, and opened to the new address |
 //!
 //! The link that a member opens to this node is independent of this. It ends when the member closes or replaces it,
 //! or sends nothing for too long.

@@ -62,6 +62,7 @@ mod group_commit;
 pub mod shared_batch;
 pub mod peers;
 mod outbox;
+mod backlogs;
 pub mod trace;
 pub mod message;
 mod repair;

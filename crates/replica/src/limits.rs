@@ -168,6 +168,24 @@ pub const PENDING_REPAIR_ROUNDS: u32 = 3;
 /// peers would send the same slots.
 pub const TRANSFER_IDLE_TIME: Duration = Duration::from_millis(500);
 
+/// How long a node collects changes for a peer without a link. Then it drops that backlog, and repair finds the changes.
+pub const BACKLOG_TIME: Duration = Duration::from_secs(10 * 60);
+
+/// Backlogs of one node. Together they have at most [`OUTBOX_ENTRIES_MAX`] entries: 12 MB, in up to 24 MB of allocations.
+/// At either bound the longest one is dropped.
+pub const BACKLOGS_MAX: usize = 8;
+
+/// How long after its first link a restarted node waits for the backlogs of its peers. Then it repairs without them. A
+/// peer withholds its first status for as long.
+pub const BACKLOG_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The same for a member that has no link yet, and may be down. Enough for a handshake between continents.
+pub const MEMBER_LINK_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// Time until slots that differ are compared again while a backlog is on its way, or while this node catches up. Ten ticks
+/// of a small cluster, and shorter than [`REPAIR_RETRY_INTERVAL`], because readiness waits for it.
+pub const CATCH_UP_INTERVAL: Duration = Duration::from_millis(50);
+
 // Quorums.
 
 /// Voters. More would make every request slower and nothing safer. Other nodes still take every request.
@@ -302,7 +320,7 @@ pub const PROBE_INTERVAL: Duration = Duration::from_millis(500);
 pub const PROBE_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// How long a suspect has to refute the suspicion, in a cluster of up to ten members. Then it is marked down: peers
-/// send it no changes any more, and repair it when it is back.
+/// open no links to it until it is back.
 pub const SUSPICION_TIMEOUT: Duration = Duration::from_millis(2_500);
 
 /// How often each update of a member is passed on. It should grow with the logarithm of the members: this is enough for

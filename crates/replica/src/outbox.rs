@@ -5,6 +5,7 @@
 //! it waits is sent with its latest causal length.
 //!
 //! An outbox is bounded: when it is full it is emptied, and repair finds what was in it.
+//! When its link closes, the entries that were not acknowledged become a [backlog](crate::backlogs).
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -24,6 +25,9 @@ pub(crate) struct Outbox {
     bounds: Bounds,
     format: Format,
     entries: VecDeque<EntryRef>,
+    /// How many of the first entries are of the backlog, and the last frame that had any.
+    backlog: usize,
+    backlog_frame: u64,
     /// Since when the oldest of the entries waits.
     waiting_since: Option<Duration>,
     /// The trace contexts of the entries, for a peer that takes them.
@@ -46,19 +50,26 @@ pub(crate) struct Outbox {
 /// A frame that the peer has not acknowledged.
 struct Frame {
     number: u64,
-    entries: usize,
+    entries: Vec<EntryRef>,
     bytes: usize,
     since: Duration,
 }
 
 impl Outbox {
-    /// The outbox of a link that has this format.
-    pub(crate) fn new(bounds: Bounds, format: Format) -> Self {
+    /// The outbox of a link that has this format, and begins with a backlog.
+    pub(crate) fn new(
+        bounds: Bounds,
+        format: Format,
+        backlog: Vec<EntryRef>,
+        now: Duration,
+    ) -> Self {
         Self {
             bounds,
             format,
-            entries: VecDeque::new(),
-            waiting_since: None,
+            backlog: backlog.len(),
+            backlog_frame: 0,
+            waiting_since: (!backlog.is_empty()).then_some(now),
+            entries: backlog.into(),
             contexts: WaitingContexts::default(),
             after_contexts: None,
             slots: VecDeque::new(),
@@ -72,6 +83,12 @@ impl Outbox {
         }
     }
 
+    /// The entries that the peer has not acknowledged, the oldest first. Whole slots are left to repair.
+    pub(crate) fn into_unacknowledged(self) -> Vec<EntryRef> {
+        let sent = self.in_flight.into_iter().flat_map(|frame| frame.entries);
+        sent.chain(self.entries).collect()
+    }
+
     /// Adds an entry. False if the outbox was full, and has been emptied.
     pub(crate) fn push(&mut self, entry: EntryRef, now: Duration) -> bool {
         self.waiting_since.get_or_insert(now);
@@ -80,6 +97,7 @@ impl Outbox {
             return true;
         }
         self.entries = VecDeque::new();
+        self.backlog = 0;
         self.contexts.clear();
         self.waiting_since = None;
         false
@@ -147,7 +165,11 @@ impl Outbox {
             entries.dedup();
             self.waiting_since = (!self.entries.is_empty()).then_some(since);
             let delta = state.delta_of(&entries);
-            let frame = self.next_frame(delta.len(), delta.as_bytes().len(), since);
+            let frame = self.next_frame(entries, delta.as_bytes().len(), since);
+            if self.backlog > 0 {
+                self.backlog = self.backlog.saturating_sub(taken);
+                self.backlog_frame = frame;
+            }
             let (contexts, delta) = (self.contexts.take(taken), Message::Delta { frame, delta });
             if contexts.is_empty() {
                 return Some(delta);
@@ -157,11 +179,11 @@ impl Outbox {
         }
         let chunk = self.next_chunk(state)?;
         self.chunks_sent += 1;
-        let frame = self.next_frame(0, chunk.len(), now);
+        let frame = self.next_frame(Vec::new(), chunk.len(), now);
         Some(Message::Chunk { frame, first: self.chunks_sent == 1, chunk })
     }
 
-    fn next_frame(&mut self, entries: usize, bytes: usize, since: Duration) -> u64 {
+    fn next_frame(&mut self, entries: Vec<EntryRef>, bytes: usize, since: Duration) -> u64 {
         self.in_flight_bytes += bytes;
         self.last_frame += 1;
         self.in_flight.push_back(Frame { number: self.last_frame, entries, bytes, since });
@@ -201,6 +223,11 @@ impl Outbox {
         !self.slots.is_empty() || !self.chunks.is_empty() || self.stream.is_some()
     }
 
+    /// Whether a part of the backlog has not been acknowledged.
+    pub(crate) fn has_backlog(&self) -> bool {
+        self.backlog > 0 || !self.has_acknowledged(self.backlog_frame)
+    }
+
     /// The number of the last frame that was sent.
     pub(crate) const fn last_frame(&self) -> u64 {
         self.last_frame
@@ -228,7 +255,7 @@ impl Outbox {
 
     /// Entries that the peer has not acknowledged, including those that wait to be sent.
     pub(crate) fn entries(&self) -> usize {
-        self.entries.len() + self.in_flight.iter().map(|frame| frame.entries).sum::<usize>()
+        self.entries.len() + self.in_flight.iter().map(|frame| frame.entries.len()).sum::<usize>()
     }
 
     /// How long the oldest of them has been waiting.

@@ -15,9 +15,10 @@ use likewise_state::mistake;
 use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
 
+use crate::backlogs::Backlogs;
 use crate::limits::{
-    Bounds, PEERS_MAX, PENDING_REPAIR_ROUNDS, REPAIR_INTERVAL, REPAIR_START_DELAY, TICK_MAX,
-    TICK_MIN, TICK_PER_PEER,
+    BACKLOG_TIMEOUT, Bounds, PEERS_MAX, PENDING_REPAIR_ROUNDS, REPAIR_INTERVAL, REPAIR_START_DELAY,
+    TICK_MAX, TICK_MIN, TICK_PER_PEER,
 };
 use crate::member::{Direction, LinkId, NodeId, Peer};
 use crate::memory::Memory;
@@ -32,6 +33,7 @@ mod schedule;
 mod missing;
 mod progress;
 mod readiness;
+mod resuming;
 mod status;
 
 use progress::Progress;
@@ -55,6 +57,11 @@ pub(crate) struct Peers {
     pub(crate) links: BTreeMap<LinkId, Link>,
     /// The peers that this node sends its changes to, because it has opened a link to them.
     pub(crate) receivers: BTreeMap<NodeId, Receiver>,
+    backlogs: Backlogs,
+    /// The other members, in all states.
+    members: BTreeSet<NodeId>,
+    /// When the first link of this node opened.
+    first_link: Option<Duration>,
     /// The earliest time at which an outbox has a frame to send. Checking hundreds of outboxes after each input would
     /// take most of a node's time.
     frames_due: Duration,
@@ -105,6 +112,8 @@ pub(crate) struct Receiver {
     pub(crate) link: LinkId,
     pub(crate) view: View,
     pub(crate) outbox: Outbox,
+    /// Until when the status waits for the backlog. `None` once the backlog has arrived.
+    first_status_due: Option<Duration>,
     pub(crate) overflows: u64,
     /// Rounds of repair until this node is sure that the peer lacks nothing but what is in its outbox.
     pending_rounds: u32,
@@ -145,8 +154,9 @@ fn root_digests(state: &State) -> impl FnMut(View) -> Digest {
 
 impl Peers {
     pub(crate) fn new(me: NodeId, state: Arc<State>, bounds: Bounds) -> Self {
+        let came_with_data = state.root_digest() != Digest::default();
         Self {
-            came_with_data: state.root_digest() != Digest::default(),
+            came_with_data,
             state,
             me,
             shard: Shard::default(),
@@ -155,6 +165,9 @@ impl Peers {
             may_work: false,
             links: BTreeMap::new(),
             receivers: BTreeMap::new(),
+            backlogs: Backlogs::new(bounds.outbox_entries, came_with_data),
+            members: BTreeSet::new(),
+            first_link: None,
             frames_due: Duration::MAX,
             next_status: Duration::ZERO,
             last_unfit: None,
@@ -182,6 +195,7 @@ impl Peers {
     pub(crate) fn begin_turn(&mut self, now: Duration) {
         self.now = now;
         self.may_work = true;
+        self.backlogs.expire(now);
     }
 
     /// Whether a piece of long work may be done: true once for each input.
@@ -242,34 +256,50 @@ impl Peers {
                 let reason = format!("this node replicates to {PEERS_MAX} peers already");
                 return self.close(link, reason);
             }
-            let delay = if self.me < peer.node { Duration::ZERO } else { REPAIR_START_DELAY };
-            let receiver = Receiver {
-                link,
-                view,
-                outbox: Outbox::new(self.bounds, format),
-                overflows: 0,
-                pending_rounds: PENDING_REPAIR_ROUNDS,
-                // There is nothing to catch up with in another shard.
-                bootstrapped: if is_same_shard { None } else { Some(false) },
-                takes_contexts: peer.takes_contexts,
-                busy_delay: Duration::ZERO,
-            };
-            self.receivers.insert(peer.node, receiver);
-            self.repairs_due.insert(peer.node, self.now + delay);
-            if self.of_this_shard().count() >= self.expected_peers {
-                self.expected_peers = 0;
-            }
+            self.add_receiver(link, &peer, view);
+        } else {
+            // The awaited entries were lost with an earlier link, and a backlog must not count in their place.
+            self.awaited.take_if(|awaited| awaited.from == peer.node);
         }
-        let (chunks, traced) = (ChunkLoader::default(), VecDeque::new());
+        self.first_link.get_or_insert(self.now);
+        let (node, chunks, traced) = (peer.node, ChunkLoader::default(), VecDeque::new());
         let opened = Link { peer, direction, view, chunks, traced, frames: 0, root: None };
         self.links.insert(link, opened);
+        self.end_backlog(node);
+    }
+
+    /// Sends the changes for a peer on this link from now on, beginning with the peer's backlog.
+    fn add_receiver(&mut self, link: LinkId, peer: &Peer, view: View) {
+        self.suspend(peer.node);
+        let is_same_shard = view.scope == Scope::Everything;
+        let backlog = if is_same_shard { self.backlogs.take(peer.node) } else { Vec::new() };
+        let outbox = Outbox::new(self.bounds, view.format, backlog, self.now);
+        self.frames_due = self.frames_due.min(outbox.next_deadline());
+        let receiver = Receiver {
+            link,
+            view,
+            outbox,
+            first_status_due: is_same_shard.then_some(self.now + BACKLOG_TIMEOUT),
+            overflows: 0,
+            // Also with a backlog: the peer may have lost entries that it had acknowledged.
+            pending_rounds: PENDING_REPAIR_ROUNDS,
+            // There is nothing to catch up with in another shard.
+            bootstrapped: if is_same_shard { None } else { Some(false) },
+            takes_contexts: peer.takes_contexts,
+            busy_delay: Duration::ZERO,
+        };
+        self.receivers.insert(peer.node, receiver);
+        let delay = if self.me < peer.node { Duration::ZERO } else { REPAIR_START_DELAY };
+        self.repairs_due.insert(peer.node, self.now + delay);
+        if self.of_this_shard().count() >= self.expected_peers {
+            self.expected_peers = 0;
+        }
     }
 
     pub(crate) fn closed(&mut self, link: LinkId) {
         let Some(closed) = self.links.remove(&link) else { return };
         if self.receivers.get(&closed.peer.node).is_some_and(|receiver| receiver.link == link) {
-            self.receivers.remove(&closed.peer.node);
-            self.repairs_due.remove(&closed.peer.node);
+            self.suspend(closed.peer.node);
         }
         if closed.direction == Direction::Incoming {
             self.transfer.take_if(|(node, _)| *node == closed.peer.node);
@@ -281,6 +311,7 @@ impl Peers {
     pub(crate) fn changed(&mut self, entry: EntryRef) {
         self.last_change = self.now;
         self.progress.changed(1);
+        self.backlogs.push(entry);
         let mut emptied = Vec::new();
         for (&node, receiver) in &mut self.receivers {
             if receiver.view.scope == Scope::UserFloors {
@@ -350,6 +381,7 @@ impl Peers {
                 let node = known.peer.node;
                 if self.receivers.get(&node).is_some_and(|receiver| receiver.link == link) {
                     self.with_outbox(node, |outbox| outbox.acknowledged(frame));
+                    self.end_backlog(node);
                 }
             }
             (Direction::Incoming, Message::Status { root }) => self.status_received(link, root),

@@ -1,8 +1,8 @@
 //! Anti-entropy repair: two nodes compare their states, and send each other the entries that the other one lacks.
 //!
-//! Replication sends each change to each peer once. A peer misses changes when its link breaks, when its outbox
-//! overflows, when it was down, or when it is new. Repair finds them, however they got lost. Its cost depends on how
-//! much differs, not on how much there is:
+//! Replication sends each change to each peer once. A peer misses changes when their sender crashes, when its outbox
+//! overflows, when it was down for long, or when it is new. Repair finds them, however they got lost. Its traffic
+//! depends on how much differs, and its work on the size of the slots that differ:
 //!
 //! 1. **Compare** digests: of the whole state, then of groups of slots, then of slots. Usually all are equal,
 //!    and repair ends here.
@@ -18,6 +18,7 @@
 //! |-----------------|-----------------|-----------------------------------------------------------------------|
 //! | comparing       | `Equal`         | done                                                                  |
 //! | comparing       | `Slots`         | sketching the first slots; or confirming, if changes are in transit   |
+//! | comparing       | `Slots`         | another round soon, if a [backlog](crate::backlogs) is on its way     |
 //! | confirming      | a moment        | comparing again; only slots that differ every time count              |
 //! | sketching       | the sketch      | sends it, and is in stage *sent*                                      |
 //! | sent            | `More`          | sketching more                                                        |
@@ -33,8 +34,8 @@ use likewise_state::slot::SLOTS;
 use likewise_state::state::State;
 
 use crate::limits::{
-    REPAIR_CHECK_DELAY, REPAIR_COMPARISONS_MAX, REPAIR_RETRY_INTERVAL, REPAIR_TIMEOUT,
-    SYMBOLS_FIRST, SYMBOLS_MAX, SYMBOLS_PER_DIFFERENCE,
+    CATCH_UP_INTERVAL, REPAIR_CHECK_DELAY, REPAIR_COMPARISONS_MAX, REPAIR_RETRY_INTERVAL,
+    REPAIR_TIMEOUT, SYMBOLS_FIRST, SYMBOLS_MAX, SYMBOLS_PER_DIFFERENCE,
 };
 use crate::member::{Direction, LinkId, NodeId};
 use crate::message::{GROUP_SLOTS, GROUPS, Message};
@@ -63,7 +64,7 @@ struct Round {
     node: NodeId,
     salt: u64,
     stage: Stage,
-    /// Whether no entry had changed for a while when it began.
+    /// Whether no entry had changed for a while at each of its comparisons.
     is_quiet: bool,
     /// Slots that differed in each comparison so far.
     suspected: Option<Vec<u16>>,
@@ -361,11 +362,15 @@ impl Repair {
             self.metrics.equal += 1;
             return round.end(peers);
         }
-        // A node that has not caught up loses nothing by sketching slots that differ only for a moment.
-        let is_in_doubt = !round.is_quiet && peers.has_likes_of_a_peer();
-        if is_in_doubt && is_narrowing && round.comparisons < REPAIR_COMPARISONS_MAX {
+        if peers.has_backlog_for(round.node) || peers.awaits_backlogs() {
+            return peers.repair_again(round.node, CATCH_UP_INTERVAL);
+        }
+        round.is_quiet &= peers.quiet_time() > REPAIR_RETRY_INTERVAL;
+        if !round.is_quiet && is_narrowing && round.comparisons < REPAIR_COMPARISONS_MAX {
+            let is_urgent = !peers.has_likes_of_a_peer();
+            let delay = if is_urgent { CATCH_UP_INTERVAL } else { REPAIR_RETRY_INTERVAL };
             round.suspected = Some(differing);
-            round.stage = Stage::Confirming(peers.now + REPAIR_RETRY_INTERVAL);
+            round.stage = Stage::Confirming(peers.now + delay);
             self.round = Some(round);
             return;
         }

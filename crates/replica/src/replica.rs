@@ -143,6 +143,7 @@ impl Replica {
             Input::Alone => self.replication.peers.set_caught_up(),
             Input::Joining { peers } => self.replication.peers.expect(peers),
             Input::Members(members) => {
+                self.replication.peers.set_members(&members);
                 self.replication.update.set_members(members, &self.replication.peers)
             }
             Input::Memory(memory) => self.replication.peers.set_memory(memory),

@@ -10,7 +10,7 @@
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
 
-use super::scope::Scope;
+use super::scope::{Scope, View};
 use super::{Awaited, Peers, root_digests};
 use crate::limits::{ROUNDS_TO_CATCH_UP, STATUS_INTERVAL};
 use crate::member::{LinkId, NodeId};
@@ -43,8 +43,9 @@ impl Peers {
         self.caught_up
     }
 
-    pub(crate) const fn set_caught_up(&mut self) {
+    pub(crate) fn set_caught_up(&mut self) {
         self.caught_up = true;
+        self.backlogs.end_restart();
     }
 
     /// Whether this node has not caught up yet, and the peer on this link is of the same shard.
@@ -62,7 +63,9 @@ impl Peers {
     pub(super) fn check_caught_up(&mut self) {
         if self.awaited.take_if(|awaited| awaited.entries == 0).is_some() {
             self.completed_rounds += 1;
-            self.caught_up |= self.completed_rounds >= ROUNDS_TO_CATCH_UP;
+            if self.completed_rounds >= ROUNDS_TO_CATCH_UP {
+                self.set_caught_up();
+            }
         }
     }
 
@@ -122,13 +125,18 @@ impl Peers {
         self.receivers.get(&node)?.bootstrapped
     }
 
-    /// Tells the peers the status of this node: regularly, and at once when it becomes fit or unfit.
-    pub(super) fn send_status(&mut self) {
-        let unfit = match (self.is_stalled(), self.has_caught_up()) {
+    /// What a status has in place of the digest, if this node is not fit.
+    fn unfit(&self) -> Option<Digest> {
+        match (self.is_stalled(), self.has_caught_up()) {
             (true, _) => Some(STALLED),
             (false, false) => Some(CATCHING_UP),
             (false, true) => None,
-        };
+        }
+    }
+
+    /// Tells the peers the status of this node: regularly, and at once when it becomes fit or unfit.
+    pub(super) fn send_status(&mut self) {
+        let unfit = self.unfit();
         if self.now < self.next_status && unfit == self.last_unfit {
             return;
         }
@@ -137,15 +145,21 @@ impl Peers {
         self.note_progress();
         let state = self.state.clone();
         let mut root = root_digests(&state);
-        let links: Vec<LinkId> = self.receivers.values().map(|it| it.link).collect();
+        let told = self.receivers.iter().filter(|&(&node, _)| !self.withholds_status(node));
+        let links: Vec<LinkId> = told.map(|(_, receiver)| receiver.link).collect();
         for link in links {
-            let view = self.view(link);
-            let root = match (unfit, view.scope) {
-                (Some(unfit), Scope::Everything) => unfit,
-                _ => root(view),
-            };
-            self.send(link, &Message::Status { root });
+            self.send_status_on(link, &mut root);
         }
+    }
+
+    /// Tells one peer the status of this node. `root` computes the digest of a view.
+    pub(super) fn send_status_on(&mut self, link: LinkId, root: impl FnOnce(View) -> Digest) {
+        let view = self.view(link);
+        let root = match (self.unfit(), view.scope) {
+            (Some(unfit), Scope::Everything) => unfit,
+            _ => root(view),
+        };
+        self.send(link, &Message::Status { root });
     }
 
     /// A peer has told its status.

@@ -116,7 +116,10 @@ impl Peers {
         let node = self.links[&link].peer.node;
         let receiver = self.receivers.get(&node);
         let is_transferring = receiver.is_some_and(|receiver| receiver.outbox.is_transferring());
-        is_transferring || self.is_stalled() || self.has_other_transfer(node)
+        is_transferring
+            || self.is_stalled()
+            || self.has_other_transfer(node)
+            || self.awaits_backlogs()
     }
 
     /// A round is over, and everything that it found missing at a peer is in the outbox.

@@ -88,7 +88,9 @@ impl Repair {
         let is_taken = self.response.as_ref().is_some_and(|response| {
             response.link != link && peers.now < response.last_heard + REPAIR_TIMEOUT
         });
-        if is_taken || peers.is_busy_for(link) {
+        // A backlog refuses only sketches. By comparing, the peer learns soonest that nothing else is missing.
+        let has_backlog = peers.has_backlog_for(peers.links[&link].peer.node);
+        if is_taken || has_backlog || peers.is_busy_for(link) {
             return peers.send(link, &Message::Busy);
         }
         self.response = None;

@@ -45,6 +45,8 @@ pub(crate) struct Cluster {
     /// The number of comparisons of states, and of all repair requests that need a reply.
     pub(crate) comparisons: u64,
     pub(crate) repair_requests: u64,
+    /// The slots that nodes have begun to sketch.
+    pub(crate) sketched_slots: usize,
     /// Bytes sent on all links: to find differences, to transfer entries, and others.
     pub(crate) repair_bytes: u64,
     pub(crate) frame_bytes: u64,
@@ -103,6 +105,7 @@ impl Cluster {
             sent: 0,
             comparisons: 0,
             repair_requests: 0,
+            sketched_slots: 0,
             repair_bytes: 0,
             frame_bytes: 0,
             other_bytes: 0,
@@ -329,6 +332,9 @@ impl Cluster {
         self.comparisons += u64::from(matches!(decoded, Message::Compare { .. }));
         self.repair_requests +=
             u64::from(matches!(decoded, Message::Compare { .. } | Message::Sketch { .. }));
+        if let Message::SketchSlots { slots, .. } = &decoded {
+            self.sketched_slots += slots.len();
+        }
         if matches!(decoded, Message::Contexts { .. }) {
             self.contexts_to.push(to);
         }

@@ -16,6 +16,7 @@ mod queries;
 mod quorum;
 mod repair;
 mod replication;
+mod restart;
 mod restore;
 mod seen;
 mod shards;

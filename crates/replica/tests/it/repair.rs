@@ -57,6 +57,8 @@ fn one_difference_among_ten_thousand_costs_less_than_a_kibibyte() {
 #[test]
 fn finding_a_hundred_differences_costs_less_than_sending_them() {
     let mut cluster = diverged(10_000, [50, 50]);
+    // Nodes that have just started or changed would compare once more, to confirm the differences.
+    cluster.run_for(SETTLING_TIME);
     cluster.connect(0, 1);
     cluster.run_until_equal();
     assert!(
