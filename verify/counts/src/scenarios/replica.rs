@@ -22,6 +22,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     Scenario { name: "replica: 100 likes replicated and acknowledged", run: replicate },
     Scenario { name: "replica: repair of equal states", run: || repair(0) },
     Scenario { name: "replica: repair of 20 differences in 2,000", run: || repair(20) },
+    Scenario {
+        name: "replica: a restart that missed 1,000 likes, of 10,000",
+        run: || restart(10_000),
+    },
+    Scenario {
+        name: "replica: a restart that missed 1,000 likes, of 100,000",
+        run: || restart(100_000),
+    },
 ];
 
 /// Two replicas with instant disks and links.
@@ -59,6 +67,15 @@ impl Pair {
                 self.handle(node, Input::LinkOpened { link, peer, direction, format });
             }
         }
+    }
+
+    /// Replica 1 loses its links, and begins anew with its state.
+    fn kill(&mut self) {
+        self.wire.clear();
+        self.replicas[1] = Replica::new(NodeId(1), self.states[1].clone());
+        [0, 1]
+            .into_iter()
+            .for_each(|link| self.handle(0, Input::LinkClosed { link: LinkId(link) }));
     }
 
     fn handle(&mut self, node: usize, input: Input) {
@@ -135,4 +152,22 @@ fn repair(differences: usize) {
     });
     assert_eq!(pair.states[0].root_digest(), pair.states[1].root_digest());
     assert_eq!(pair.states[0].totals().likes, (2_000 + differences) as u64);
+}
+
+/// The work of both replicas until the restarted one has caught up must not grow with the likes that they hold.
+fn restart(held: usize) {
+    let old = names((0..held).map(|n| (n / 5, n)));
+    let missed = names((0..1_000).map(|n| (n, 1_000_000 + n)));
+    let mut pair = Pair::new(&likes(&old), &[]);
+    pair.connect();
+    pair.run_until(|pair| pair.replicas.iter().all(Replica::has_caught_up));
+    pair.kill();
+    let mut writes = Writes::default();
+    likes(&missed).iter().for_each(|&like| writes.push(like, Action::Like, None, None));
+    pair.handle(0, Input::Write { request: RequestId(1), writes });
+    counted(|| {
+        pair.connect();
+        pair.run_until(|pair| pair.replicas[1].has_caught_up() && pair.replicas[0].is_flushed());
+    });
+    assert_eq!(pair.states[1].totals().likes, (held + 1_000) as u64);
 }
