@@ -56,17 +56,18 @@ fn one_difference_among_ten_thousand_costs_less_than_a_kibibyte() {
 
 #[test]
 fn finding_a_hundred_differences_costs_less_than_sending_them() {
-    let mut cluster = diverged(10_000, [50, 50]);
-    // Nodes that have just started or changed would compare once more, to confirm the differences.
-    cluster.run_for(SETTLING_TIME);
-    cluster.connect(0, 1);
-    cluster.run_until_equal();
-    assert!(
-        cluster.repair_bytes < cluster.frame_bytes,
-        "{} bytes to find {}",
-        cluster.repair_bytes,
-        cluster.frame_bytes
-    );
+    // The cost depends on the salt, and so on the time: a round that overlooks a slot takes another one.
+    let (mut repair_bytes, mut frame_bytes) = (0, 0);
+    for seconds in 1..=4 {
+        let mut cluster = diverged(10_000, [50, 50]);
+        // Nodes that have just started would compare once more, to confirm the differences.
+        cluster.run_for(Duration::from_secs(seconds));
+        cluster.connect(0, 1);
+        cluster.run_until_equal();
+        repair_bytes += cluster.repair_bytes;
+        frame_bytes += cluster.frame_bytes;
+    }
+    assert!(repair_bytes < frame_bytes, "{repair_bytes} bytes to find {frame_bytes}");
 }
 
 #[test]
