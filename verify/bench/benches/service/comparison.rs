@@ -1,135 +1,258 @@
-//! Measures servers side by side, and formats the rows of a table with their results.
+//! Compares Likewise with Valkey and PostgreSQL, which keep the same: the time of each like, the likes of each post
+//! and of each user, and a count for each post.
+//!
+//! All servers run on the same core and take turns, so that a slow moment of the machine affects all of them.
 
+mod workloads;
+mod memory;
+
+use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
-use crate::service::LoadResult;
-use crate::{Scale, grouped};
+use likewise_harness::node::Setup;
+use likewise_harness::wait::{check, wait_until};
 
-/// The CPU utilization from which the load generator counts as busy.
-const BUSY: f64 = 0.95;
+use self::workloads::{Data, IDS, Workload};
+use crate::Scale;
+use crate::competitors::Competitors;
+use crate::cores::Cores;
+use crate::figures::{grouped, median_by, milliseconds, print_head, print_row};
+use crate::likes::{Like, Random};
+use crate::load::{Pool, Run, write_all};
+use crate::node::Node;
+use crate::postgres::Postgres;
+use crate::protocol::Protocol::{self, Http, RedisPort, Sql};
+use crate::service::{Durability, START_TIMEOUT, Service};
+use crate::valkey::Valkey;
 
-/// The resolution of CPU times, in seconds.
-const TICK: f64 = 0.01;
+/// The columns with ratios: a name, the dividend and the divisor.
+const RATIOS: [(&str, Protocol, Protocol); 3] = [
+    ("HTTP ÷", Http, Protocol::Valkey),
+    ("Redis port ÷", RedisPort, Protocol::Valkey),
+    ("HTTP ÷", Http, Sql),
+];
 
-/// The measurements of one run.
-#[derive(Clone, Copy)]
-pub(crate) struct Run {
-    per_second: f64,
-    /// Requests per second of CPU time of the server.
-    per_cpu_second: f64,
-    p50: Duration,
-    p99: Duration,
-    /// Whether the load generator was at its limit, so that the server could do more.
-    load_was_busy: bool,
+/// A server is idle if its CPU time, which has a resolution of 10 ms, stays the same for this long.
+const IDLE_WINDOW: Duration = Duration::from_millis(50);
+
+pub(crate) fn run(folder: &Path, scale: Scale) {
+    // Shorter runs, because the tables take some 250 of them.
+    let scale = Scale { time: scale.time * 3 / 5, ..scale };
+    let cores = Cores::divide();
+    let competitors = Competitors::find(folder);
+    let comparison = Comparison { folder, scale, cores: &cores, competitors: &competitors };
+    let data = Data::new(scale.likes);
+    let likes = Arc::new(data.likes());
+    let method = format!(
+        "{cores}; requests a second (p99), median of {} runs of {:?}",
+        scale.runs, scale.time
+    );
+
+    let servers = comparison.start(Durability::Never, &[Http, RedisPort, Protocol::Valkey, Sql]);
+    servers.load(&likes);
+    servers.print_head(&format!("A likes table with {}: {method}", workloads::describe(&likes)));
+    servers.print_rows(&workloads::READS, data);
+    // The reads have built the indexes that a server builds on demand.
+    servers.print_bytes(likes.len());
+    servers.print_rows(&workloads::WRITES, data);
+    drop(servers);
+    let servers = comparison.start(Durability::Always, &[Http, RedisPort, Protocol::Valkey, Sql]);
+    servers.load(&likes);
+    servers.print_rows(&workloads::DURABLE_WRITES, data);
+    drop(servers);
+
+    let servers = comparison.start(Durability::Never, &[RedisPort, Protocol::Valkey]);
+    servers.print_head(&format!(
+        "Plain sets, for which Valkey keeps no times and one direction: {method}"
+    ));
+    servers.print_rows(&workloads::SETS, data);
+    drop(servers);
+    comparison
+        .start(Durability::Always, &[RedisPort, Protocol::Valkey])
+        .print_rows(&workloads::DURABLE_SETS, data);
+
+    memory::run(&comparison);
 }
 
-impl Run {
-    /// A run that had this number of requests, or of likes if a request has several.
-    pub(crate) fn new(result: &LoadResult, requests: u64) -> Self {
-        let LoadResult { measured, server_seconds, load_seconds } = result;
-        let (requests, elapsed) = (requests as f64, measured.elapsed.as_secs_f64());
-        Self {
-            per_second: requests / elapsed,
-            // A short run may take less CPU time than the resolution.
-            per_cpu_second: requests / server_seconds.max(TICK),
-            p50: measured.quantile(0.5),
-            p99: measured.quantile(0.99),
-            load_was_busy: *load_seconds > BUSY * elapsed,
+/// What all tables have in common.
+struct Comparison<'a> {
+    folder: &'a Path,
+    scale: Scale,
+    cores: &'a Cores,
+    competitors: &'a Competitors,
+}
+
+impl Comparison<'_> {
+    /// Starts an empty server for each of these protocols, unless the server is not installed.
+    fn start(&self, durability: Durability, protocols: &[Protocol]) -> Servers {
+        let folder = self.folder.join("servers");
+        if folder.exists() {
+            std::fs::remove_dir_all(&folder).expect("the folder can be removed");
         }
+        let start =
+            |&protocol| self.cores.start_server(|| self.start_one(&folder, durability, protocol));
+        Servers { all: protocols.iter().filter_map(start).collect(), scale: self.scale }
+    }
+
+    fn start_one(
+        &self,
+        folder: &Path,
+        durability: Durability,
+        protocol: Protocol,
+    ) -> Option<Server> {
+        let node = |name| Node::start(Setup::single(&folder.join(name)), durability);
+        let (name, service): (&str, Box<dyn Service>) = match protocol {
+            Http => ("Likewise, HTTP", Box::new(node("http"))),
+            RedisPort => ("Likewise, Redis port", Box::new(node("port").over_redis_port())),
+            Protocol::Valkey => {
+                let (name, program) = self.competitors.valkey.as_ref()?;
+                (name, Box::new(Valkey::start(program, folder, durability)))
+            }
+            Sql => {
+                (self.competitors.postgres.as_ref()?, Box::new(Postgres::start(folder, durability)))
+            }
+        };
+        Some(Server {
+            name: name.to_owned(),
+            protocol,
+            empty_bytes: service.memory_bytes(),
+            service,
+        })
     }
 }
 
-/// Runs a workload. The number identifies the run.
-type RunWorkload<W> = Box<dyn Fn(&W, u32) -> Run>;
-
-/// A server in a comparison, with workloads of type `W`.
-pub(crate) struct Contender<W> {
-    pub(crate) name: String,
-    /// The interface of Likewise that it is compared with.
-    pub(crate) baseline: Option<&'static str>,
-    /// Whether it supports the workload.
-    pub(crate) supports: fn(&W) -> bool,
-    pub(crate) run_once: RunWorkload<W>,
+/// A column of a table.
+struct Server {
+    name: String,
+    protocol: Protocol,
+    service: Box<dyn Service>,
+    /// Its memory before the first like.
+    empty_bytes: f64,
 }
 
-/// Measures workload number `at`, and prints its row. Returns the row with the rates per second of CPU time.
-pub(crate) fn print_row<W>(
-    name: &str,
-    contenders: &[Contender<W>],
-    workload: &W,
-    at: usize,
-    scale: Scale,
-) -> String {
-    let runs = medians(contenders, workload, at, scale);
-    println!("{}", row(name, contenders, &runs, |run| run.per_second, rate_and_times));
-    let cpu = |run: &Run| grouped(run.per_cpu_second);
-    row(name, contenders, &runs, |run| run.per_cpu_second, cpu) + "\n"
+impl Server {
+    fn bytes_per_like(&self, likes: usize) -> f64 {
+        (self.service.memory_bytes() - self.empty_bytes) / likes as f64
+    }
+
+    /// Waits for the end of snapshots and other background work, which would slow down the next server.
+    fn wait_until_idle(&self) {
+        wait_until("the server is idle", START_TIMEOUT, || {
+            let before = self.service.process().cpu_seconds();
+            std::thread::sleep(IDLE_WINDOW);
+            check(self.service.process().cpu_seconds() == before, || self.name.clone())
+        });
+    }
+
+    /// Opens the connections for a workload, if the server supports it.
+    fn connect(&self, workload: &Workload, data: Data) -> Option<Pool> {
+        let request = (workload.request)(data, &mut Random::new(0));
+        let is_supported = self.protocol.append(&mut Vec::new(), IDS, &request) > 0;
+        is_supported.then(|| Pool::open(self.service.endpoint(), workload.connections))
+    }
+
+    /// Runs a workload. All servers get the same requests for the same `seed`.
+    fn run(&self, pool: &Pool, workload: &Workload, data: Data, time: Duration, seed: u64) -> Run {
+        let (protocol, request) = (self.protocol, workload.request);
+        let run = pool.measure(time, move |number, to| {
+            protocol.append(to, IDS, &request(data, &mut Random::new(seed ^ number)))
+        });
+        self.wait_until_idle();
+        run
+    }
 }
 
-/// The median run of each server that supports the workload. The servers take turns, so that a slow moment of the
-/// machine affects all of them.
-fn medians<W>(
-    contenders: &[Contender<W>],
-    workload: &W,
-    at: usize,
+/// A figure in a table, and its text.
+type Cell = Option<(f64, String)>;
+
+/// The servers of a table.
+struct Servers {
+    all: Vec<Server>,
     scale: Scale,
-) -> Vec<Option<Run>> {
-    let mut runs = vec![Vec::new(); contenders.len()];
-    for number in 0..scale.runs {
-        let number = (at * scale.runs + number) as u32;
-        for (contender, runs) in contenders.iter().zip(&mut runs) {
-            if (contender.supports)(workload) {
-                runs.push((contender.run_once)(workload, number));
+}
+
+impl Servers {
+    fn load(&self, likes: &Arc<Vec<Like>>) {
+        for server in &self.all {
+            let (likes, numbers) = (likes.clone(), 0..likes.len() as u32);
+            write_all(server.service.endpoint(), IDS, numbers, move |number| {
+                likes[number as usize]
+            });
+            server.service.maintain();
+            server.wait_until_idle();
+        }
+    }
+
+    /// The ratios of which both servers are present: a name, and the positions of dividend and divisor.
+    fn ratios(&self) -> impl Iterator<Item = (&str, usize, usize)> {
+        let position = |protocol| self.all.iter().position(|server| server.protocol == protocol);
+        RATIOS.into_iter().filter_map(move |(name, ours, theirs)| {
+            Some((name, position(ours)?, position(theirs)?))
+        })
+    }
+
+    fn print_head(&self, title: &str) {
+        let ratios = Vec::from_iter(self.ratios().map(|(name, _, theirs)| {
+            let server = self.all[theirs].name.split(' ').next().unwrap_or_default();
+            format!("{name} {server}")
+        }));
+        let mut columns = vec![""];
+        columns.extend(self.all.iter().map(|server| server.name.as_str()));
+        columns.extend(ratios.iter().map(String::as_str));
+        print_head(title, &columns);
+    }
+
+    fn print_rows(&self, workloads: &[Workload], data: Data) {
+        for workload in workloads {
+            self.print_row(workload.name, &self.measure(workload, data));
+        }
+    }
+
+    fn measure(&self, workload: &Workload, data: Data) -> Vec<Cell> {
+        // Each row and each run writes other likes.
+        let mix = |seed: u64, byte| Random::new(seed ^ u64::from(byte)).next();
+        let mut seeds = Random::new(workload.name.bytes().fold(0, mix));
+        let pools = Vec::from_iter(self.all.iter().map(|server| server.connect(workload, data)));
+        let mut runs = Vec::from_iter(self.all.iter().map(|_| Vec::new()));
+        for round in 0..=self.scale.runs {
+            let seed = seeds.next();
+            for ((server, pool), runs) in self.all.iter().zip(&pools).zip(&mut runs) {
+                let Some(pool) = pool else { continue };
+                let run = server.run(pool, workload, data, self.scale.time, seed);
+                // The first round fills the caches of the server and of its connections.
+                if round > 0 {
+                    runs.push(run);
+                }
             }
         }
+        runs.into_iter().map(|runs| median_cell(runs, workload.batch)).collect()
     }
-    let median = |mut runs: Vec<Run>| {
-        runs.sort_by(|a, b| a.per_second.total_cmp(&b.per_second));
-        runs.get(runs.len() / 2).copied()
-    };
-    runs.into_iter().map(median).collect()
+
+    fn print_bytes(&self, likes: usize) {
+        let cell = |server: &Server| {
+            let bytes = server.bytes_per_like(likes);
+            Some((bytes, format!("{bytes:.0}")))
+        };
+        self.print_row("bytes a like (less is better)", &Vec::from_iter(self.all.iter().map(cell)));
+    }
+
+    fn print_row(&self, name: &str, cells: &[Cell]) {
+        let texts = cells.iter().map(|cell| Some(cell.as_ref()?.1.clone()));
+        let ratios = self.ratios().map(|(_, ours, theirs)| {
+            Some(format!("{:.2}", cells[ours].as_ref()?.0 / cells[theirs].as_ref()?.0))
+        });
+        print_row(name, &Vec::from_iter(texts.chain(ratios).map(Option::unwrap_or_default)));
+    }
 }
 
-/// The header of a table, with a column for each server and for its ratio.
-pub(crate) fn head<W>(contenders: &[Contender<W>]) -> String {
-    let (mut names, mut line) = ("| |".to_owned(), "|---|".to_owned());
-    for contender in contenders {
-        names += &format!(" {} |", contender.name);
-        line += "---:|";
-        if contender.baseline.is_some() {
-            names += " ratio |";
-            line += "---:|";
-        }
+/// The rate and latency of the median run. `≥` means that the load generator was at its limit.
+fn median_cell(runs: Vec<Run>, batch: usize) -> Cell {
+    if runs.is_empty() {
+        return None;
     }
-    format!("{names}\n{line}")
-}
-
-/// A row of a table. `show` formats a result, and `value` is compared in the ratios.
-pub(crate) fn row<W, R>(
-    name: &str,
-    contenders: &[Contender<W>],
-    results: &[Option<R>],
-    value: fn(&R) -> f64,
-    show: fn(&R) -> String,
-) -> String {
-    let of = |name| {
-        let at = contenders.iter().position(|contender| contender.name == name)?;
-        results[at].as_ref().map(value)
-    };
-    let mut cells = format!("| {name} |");
-    for (contender, result) in contenders.iter().zip(results) {
-        cells += &result.as_ref().map_or_else(|| " |".to_owned(), |it| format!(" {} |", show(it)));
-        if let Some(baseline) = contender.baseline {
-            let ratio = of(baseline).zip(result.as_ref()).map(|(ours, it)| ours / value(it));
-            cells += &ratio.map_or_else(|| " |".to_owned(), |ratio| format!(" {ratio:.2} |"));
-        }
-    }
-    cells
-}
-
-/// Formats the requests per second, and the median and 99th percentile of the latency.
-fn rate_and_times(run: &Run) -> String {
-    let [p50, p99] = [run.p50, run.p99].map(|time| time.as_secs_f64() * 1e3);
-    let at_least = if run.load_was_busy { "≥ " } else { "" };
-    format!("{at_least}{}, {p50:.2} / {p99:.2} ms", grouped(run.per_second))
+    let Run { measured, load_was_busy } = median_by(runs, |run| run.measured.rate());
+    let rate = measured.rate() * batch as f64;
+    let at_least = if load_was_busy { "≥ " } else { "" };
+    Some((rate, format!("{at_least}{} ({})", grouped(rate), milliseconds(measured.quantile(0.99)))))
 }

@@ -2,48 +2,42 @@
 
 use std::path::Path;
 
-use crate::{postgres, redis};
+use crate::{postgres, valkey};
 
-/// The versions of the installed servers.
+/// The programs that speak the protocol of Redis, the preferred one first.
+const PROGRAMS: [(&str, &str); 2] = [("Valkey", "valkey-server"), ("Redis", "redis-server")];
+
+/// The installed servers, each with its name and version.
 pub(crate) struct Competitors {
-    pub(crate) redis: Option<String>,
-    pub(crate) valkey: Option<String>,
+    /// Valkey, or Redis if Valkey is missing, and its program.
+    pub(crate) valkey: Option<(String, &'static str)>,
     pub(crate) postgres: Option<String>,
-    /// The servers that are skipped, with the reasons.
-    skipped: Vec<String>,
 }
 
 impl Competitors {
-    /// Finds the installed servers, and checks that their accounts can access `folder`.
+    /// Finds the installed servers whose accounts can access `folder`, and prints those that are skipped.
     pub(crate) fn find(folder: &Path) -> Self {
-        let mut skipped = Vec::new();
-        let mut found = |name: &str, version: Option<String>| {
-            if version.is_none() {
-                skipped.push(format!("{name} (not installed)"));
-            }
-            version
-        };
-        let redis = found("Redis", redis::version("redis-server"));
-        let valkey = found("Valkey", redis::version("valkey-server"));
-        let mut postgres = found("PostgreSQL", postgres::version());
-        if postgres.is_some() && !postgres::can_access(folder) {
-            let folder = folder.display();
-            skipped.push(format!(
-                "PostgreSQL (it refuses to run as root, and other accounts can't access {folder}; set LIKEWISE_BENCH_FOLDER)"
+        let valkey = PROGRAMS.into_iter().find_map(|(name, program)| {
+            Some((format!("{name} {}", valkey::version(program)?), program))
+        });
+        if valkey.is_none() {
+            skip("Valkey: it is not installed");
+        }
+        let mut postgres = postgres::version().map(|version| format!("PostgreSQL {version}"));
+        if postgres.is_none() {
+            skip("PostgreSQL: it is not installed");
+        } else if !postgres::can_access(folder) {
+            skip(&format!(
+                "PostgreSQL: it refuses to run as root, and other accounts can't access {}; set LIKEWISE_BENCH_FOLDER",
+                folder.display()
             ));
             postgres = None;
         }
-        assert!(
-            skipped.is_empty() || std::env::var_os("CI").is_none(),
-            "CI must not skip {skipped:?}"
-        );
-        Self { redis, valkey, postgres, skipped }
+        Self { valkey, postgres }
     }
+}
 
-    /// Prints the skipped servers.
-    pub(crate) fn report(&self) {
-        if !self.skipped.is_empty() {
-            println!("Skipped: {}.\n", self.skipped.join(", "));
-        }
-    }
+fn skip(what: &str) {
+    assert!(std::env::var_os("CI").is_none(), "CI must not skip {what}");
+    println!("Skipped {what}.");
 }

@@ -1,15 +1,25 @@
-//! Throughput, latency, memory and restart time of a node by the number of likes, as a table.
+//! Memory, restarts and latencies of a node with very many likes, optionally next to another binary.
 
-use std::path::Path;
-use std::time::Duration;
+use std::path::{Path, PathBuf};
+use std::thread;
+use std::time::{Duration, Instant};
 
-use crate::competitors::Competitors;
+use likewise_cli::load::Measured;
+use likewise_harness::node::Setup;
+
+use crate::Scale;
 use crate::cores::Cores;
-use crate::likes::{Like, Random};
+use crate::figures::{grouped, median, median_by, milliseconds, print_head, print_row};
+use crate::http::call;
+use crate::ids::Ids;
+use crate::likes::{END, Like, Random, arrival};
+use crate::load::{Connection, Pool, write_all};
 use crate::node::Node;
-use crate::protocol::{Counts, Protocol};
-use crate::service::{Durability, Service, measure, start_time, write_all};
-use crate::{Scale, grouped};
+use crate::protocol::{Protocol, Request};
+use crate::service::{Durability, Service};
+
+/// The variable with the path of a binary to compare with.
+const BASELINE: &str = "LIKEWISE_BENCH_BASELINE";
 
 /// Likes per post, or a few less if a user is chosen twice.
 const LIKES_PER_POST: u32 = 10;
@@ -17,98 +27,149 @@ const LIKES_PER_POST: u32 = 10;
 /// The average number of posts that a user likes.
 const POSTS_PER_USER: u32 = 20;
 
-/// Likes per bulk load. Each bulk load has its own timeout.
-const LOAD_LIKES: u32 = 10_000_000;
+/// The post with a hundredth of all likes.
+const POPULAR_POST: u32 = 0;
 
-/// The number of clients. Each waits for a response before it sends the next request.
+/// The number of clients for the rates.
 const CONNECTIONS: usize = 64;
 
-/// Requests per second, and their 99th percentile latency in milliseconds.
-#[derive(Clone, Copy)]
-struct Throughput {
-    per_second: f64,
-    p99: f64,
-}
+/// The number of starts after a stop. The table shows the median.
+const STARTS: usize = 3;
 
-/// The measurements of a node with a number of likes.
-struct Measurement {
-    likes: Throughput,
-    counts: Throughput,
-    /// Bytes of memory per like.
-    bytes: f64,
-    /// Seconds from the start after `kill -9` to the first response.
-    after_kill: f64,
-    /// The same after an orderly stop, before which the node takes a snapshot.
-    after_stop: f64,
-}
+/// Appends a request about a random post and user, so that requests don't benefit from the CPU cache.
+type Ask = fn(Like, &mut Vec<u8>) -> usize;
 
-pub(crate) fn run(folder: &Path, scale: Scale, _competitors: &Competitors) {
+const QUERIES: [(&str, Ask); 4] = [
+    ("newest 50 likes of the most liked post", |_, to| {
+        append(to, &Request::NewestOfPost { post: POPULAR_POST })
+    }),
+    ("likes of a user", |like, to| append(to, &Request::NewestOfUser { user: like.user })),
+    ("top 10", |_, to| call(to, "GET", "/v1/top?limit=10")),
+    ("top 10 of the last day", |_, to| append(to, &Request::TopOfDay)),
+];
+
+const RATES: [(&str, Ask); 2] = [
+    ("counts", |like, to| append(to, &Request::Count { post: like.post })),
+    ("likes", |like, to| append(to, &Request::Like(like))),
+];
+
+/// The name of a row, and its figure for one binary.
+type Figure = (String, String);
+
+pub(crate) fn run(folder: &Path, scale: Scale) {
     let cores = Cores::divide();
-    println!("### Growth: {cores}; median of {} runs\n", scale.runs);
-    println!(
-        "| likes | likes/s, p99 | counts/s, p99 | bytes per like | start after a stop | after `kill -9` |"
-    );
-    println!("|---:|---:|---:|---:|---:|---:|");
-    for likes_held in scale.growth {
-        let it =
-            measure_at(&folder.join(format!("growth-{likes_held}")), likes_held, scale, &cores);
-        let throughput =
-            |Throughput { per_second, p99 }| format!("{}, {p99:.2} ms", grouped(per_second));
-        println!(
-            "| {} | {} | {} | {:.1} | {:.2} s | {:.2} s |",
-            grouped(likes_held.into()),
-            throughput(it.likes),
-            throughput(it.counts),
-            it.bytes,
-            it.after_stop,
-            it.after_kill
+    let data = Data { likes: scale.growth_likes };
+    let setup = Setup::single(&folder.join("measured"));
+    let mut nodes = vec![cores.start_server(|| Node::start(setup, Durability::Never))];
+    let mut columns = vec!["", "Likewise"];
+    if let Some(binary) = std::env::var_os(BASELINE).map(PathBuf::from) {
+        // Loading takes most of the time and is not timed, so the baseline loads meanwhile, on the other core.
+        let setup = Setup { binary, ..Setup::single(&folder.join("baseline")) };
+        nodes.push(Node::start(setup, Durability::Never));
+        columns.push("baseline");
+    }
+    let mut figures = thread::scope(|scope| {
+        let loads = Vec::from_iter(
+            nodes.iter_mut().map(|node| scope.spawn(move || fill_and_stop(node, data))),
         );
+        Vec::from_iter(loads.into_iter().map(|load| vec![load.join().expect("the load succeeds")]))
+    });
+    for (mut node, figures) in nodes.into_iter().zip(&mut figures) {
+        figures.extend(restarts(&mut node, data, &cores));
+        figures.extend(QUERIES.map(|(name, ask)| latency(&node, data, scale, name, ask)));
+        figures.extend(RATES.map(|(name, ask)| rate(&node, data, scale, name, ask)));
     }
-    println!();
+    let [likes, posts, users] = [data.likes, data.posts(), data.users()].map(grouped);
+    print_head(&format!("{likes} likes of {posts} posts by {users} users: {cores}"), &columns);
+    for (row, (name, _)) in figures[0].iter().enumerate() {
+        print_row(name, &Vec::from_iter(figures.iter().map(|column| column[row].1.clone())));
+    }
 }
 
-fn measure_at(folder: &Path, likes_held: u32, scale: Scale, cores: &Cores) -> Measurement {
-    std::fs::create_dir_all(folder).expect("the folder can be created");
-    let node = cores.start_server(|| Node::start(folder, Durability::Never));
+fn fill_and_stop(node: &mut Node, data: Data) -> Figure {
     let empty = node.memory_bytes();
-    let (posts, users) = (likes_held / LIKES_PER_POST, likes_held / POSTS_PER_USER);
-    for first in (0..likes_held).step_by(LOAD_LIKES as usize) {
-        write_all(&node, LOAD_LIKES.min(likes_held - first) as usize, move |number| {
-            let number = first + number as u32;
-            let user = Random::new(number.into()).below(users);
-            Like { post: number / LIKES_PER_POST, user }
-        });
-    }
-    let bytes = (node.memory_bytes() - empty) / f64::from(likes_held);
-    let throughput = |ask: fn(&mut Vec<u8>, Like) -> usize| {
-        let runs = (1..=scale.runs as u64).map(|run| {
-            let time = Duration::from_secs_f64(scale.seconds);
-            // Random posts and users, so that requests don't benefit from the CPU cache.
-            let ask = move |number, to: &mut Vec<u8>| {
-                let mut random = Random::new(run << 40 | number);
-                ask(to, Like { post: random.below(posts), user: random.below(users) })
-            };
-            let measured = measure(&node, CONNECTIONS, time, ask).measured;
-            Throughput {
-                per_second: measured.requests as f64 / measured.elapsed.as_secs_f64(),
-                p99: measured.quantile(0.99).as_secs_f64() * 1e3,
-            }
-        });
-        median(runs.collect())
-    };
-    let likes = throughput(<Node as Service>::Protocol::like);
-    let counts = throughput(|to, like| <Node as Service>::Protocol::count(to, like.post));
-    drop(node);
-    // Only one run, because loading a hundred million likes takes minutes.
-    let start = || cores.start_server(|| start_time::<Node>(folder, Durability::Never));
-    let after_kill = start().as_secs_f64();
-    cores.start_server(|| Node::start(folder, Durability::Never)).stop();
-    let after_stop = start().as_secs_f64();
-    std::fs::remove_dir_all(folder).expect("the folder can be removed");
-    Measurement { likes, counts, bytes, after_kill, after_stop }
+    write_all(node.http(), Ids::Short, 0..data.likes, move |number| data.like(number));
+    node.wait_until_idle();
+    let bytes = (node.memory_bytes() - empty) / f64::from(data.likes);
+    node.stop();
+    ("bytes of memory a like".to_owned(), format!("{bytes:.1}"))
 }
 
-fn median(mut runs: Vec<Throughput>) -> Throughput {
-    runs.sort_by(|a, b| a.per_second.total_cmp(&b.per_second));
-    runs[runs.len() / 2]
+/// Times the starts of a stopped node, and leaves it running.
+fn restarts(node: &mut Node, data: Data, cores: &Cores) -> [Figure; 2] {
+    let restart = |node: &mut Node| {
+        node.child.kill();
+        let started = Instant::now();
+        cores.start_server(|| node.child.restart());
+        node.child.wait_until_ready();
+        started.elapsed()
+    };
+    // Nothing is written between these starts, so each finds the folder as the stop left it.
+    let after_stop = median((0..STARTS).map(|_| restart(node)).collect());
+    // A fixed number of likes after the snapshot, so that all binaries repeat the same journal.
+    let more = data.likes / 100;
+    write_all(node.http(), Ids::Short, 0..more, move |number| data.random_like(!u64::from(number)));
+    let after_kill = restart(node);
+    node.wait_until_idle();
+    let seconds = |time: Duration| format!("{:.2} s", time.as_secs_f64());
+    [
+        ("start after a stop".to_owned(), seconds(after_stop)),
+        (format!("start after {} more likes and `kill -9`", grouped(more)), seconds(after_kill)),
+    ]
+}
+
+/// The latency for one client. The first request may have to build an index.
+fn latency(node: &Node, data: Data, scale: Scale, name: &str, ask: Ask) -> Figure {
+    let mut connection = Connection::open(node.http());
+    let started = Instant::now();
+    connection.send(|to| ask(data.random_like(0), to));
+    let first = started.elapsed();
+    let run = Pool::open(node.http(), 1)
+        .measure(2 * scale.time, move |number, to| ask(data.random_like(number), to));
+    let times = [first, run.measured.quantile(0.5), run.measured.quantile(0.99)];
+    (format!("{name}: first request / p50 / p99"), times.map(milliseconds).join(" / "))
+}
+
+fn rate(node: &Node, data: Data, scale: Scale, name: &str, ask: Ask) -> Figure {
+    let runs = (1..=scale.runs as u64).map(|run| {
+        let ask = move |number, to: &mut Vec<u8>| ask(data.random_like(run << 40 | number), to);
+        Pool::open(node.http(), CONNECTIONS).measure(scale.time, ask).measured
+    });
+    let run = median_by(runs.collect(), Measured::rate);
+    let figure = format!("{} ({})", grouped(run.rate()), milliseconds(run.quantile(0.99)));
+    (format!("{name} a second (p99), {CONNECTIONS} clients"), figure)
+}
+
+fn append(to: &mut Vec<u8>, request: &Request) -> usize {
+    Protocol::Http.append(to, Ids::Short, request)
+}
+
+/// The likes of the node, which arrive during a year.
+#[derive(Clone, Copy)]
+struct Data {
+    likes: u32,
+}
+
+impl Data {
+    const fn posts(self) -> u32 {
+        self.likes / LIKES_PER_POST
+    }
+
+    const fn users(self) -> u32 {
+        self.likes / POSTS_PER_USER
+    }
+
+    fn like(self, number: u32) -> Like {
+        let at = arrival(number, self.likes);
+        if number.is_multiple_of(100) {
+            return Like { post: POPULAR_POST, user: number / 100, at };
+        }
+        let user = Random::new(number.into()).below(self.users());
+        Like { post: 1 + number / LIKES_PER_POST, user, at }
+    }
+
+    fn random_like(self, seed: u64) -> Like {
+        let mut random = Random::new(seed);
+        Like { post: random.below(self.posts()), user: random.below(self.users()), at: *END }
+    }
 }

@@ -1,60 +1,78 @@
-//! The HTTP API of Likewise.
+//! The HTTP API of Likewise: HTTP/1.1 with JSON, and one JSON object per line for bulk writes.
 
+use std::fmt::Display;
 use std::io::Write;
+use std::time::{Duration, UNIX_EPOCH};
 
+use humantime::format_rfc3339_seconds;
 use likewise_cli::load::Talk;
-use likewise_cli::load::http::{Http, request};
+use likewise_cli::load::http::{self, Http};
 
+use crate::ids::Ids;
 use crate::likes::Like;
-use crate::protocol::{Counts, Protocol};
+use crate::protocol::Request;
 
-/// HTTP/1.1 with JSON, and one JSON object per line for bulk writes.
-pub(crate) struct Api;
-
-impl Protocol for Api {
-    const BULK_LIKES: usize = 50_000;
-
-    /// A node accepts only eight bulk requests at once.
-    const ALLOWS_CONCURRENT_BULK: bool = false;
-
-    fn like(to: &mut Vec<u8>, Like { post, user }: Like) -> usize {
-        request(to, "PUT", &format!("/v1/posts/post-{post:06}/likes/user-{user:06}"), b"");
-        1
-    }
-
-    fn bulk(to: &mut Vec<u8>, likes: &[Like]) -> usize {
-        let mut body = Vec::with_capacity(likes.len() * 48);
-        for Like { post, user } in likes {
-            let line =
-                writeln!(body, "{{\"post\":\"post-{post:06}\",\"user\":\"user-{user:06}\"}}");
-            line.expect("writing to a vector can't fail");
+/// Appends a request, and returns the number of its responses, or 0 if the API has no such request.
+pub(crate) fn append(to: &mut Vec<u8>, ids: Ids, request: &Request) -> usize {
+    let post_path = |post: u32| format!("/v1/posts/{}", ids.post_in_path(post));
+    let like_path = |like: &Like| format!("{}/likes/{}", post_path(like.post), ids.user(like.user));
+    match request {
+        Request::Like(like) => call(to, "PUT", &like_path(like)),
+        Request::Bulk(likes) => {
+            let mut lines = Vec::new();
+            for like in likes {
+                line(&mut lines, ids.post(like.post), ids.user(like.user), like.at, None);
+            }
+            bulk(to, &lines)
         }
-        request(to, "POST", "/v1/likes", &body);
-        1
-    }
-
-    fn answer(received: &[u8]) -> Result<Option<usize>, String> {
-        // This instance only finds the end of a response.
-        Http::new(|_: &mut Vec<u8>| false).answer(received)
+        Request::IsLiked(like) => call(to, "GET", &like_path(like)),
+        Request::Count { post } => call(to, "GET", &post_path(*post)),
+        Request::Feed { posts, user } => {
+            let posts = Vec::from_iter(posts.iter().map(|&post| format!("\"{}\"", ids.post(post))));
+            let body = format!(r#"{{"posts":[{}],"user":"{}"}}"#, posts.join(","), ids.user(*user));
+            http::request(to, "POST", "/v1/query", body.as_bytes());
+            1
+        }
+        Request::NewestOfPost { post } => {
+            call(to, "GET", &format!("{}/likes?order=newest&limit=50", post_path(*post)))
+        }
+        Request::NewestOfUser { user } => {
+            call(to, "GET", &format!("/v1/users/{}/likes?limit=50", ids.user(*user)))
+        }
+        Request::TopOfDay => call(to, "GET", "/v1/top?since=24h&limit=10"),
+        // A node accepts only eight bulk requests at once.
+        Request::Pipeline(_) | Request::SetAdd(_) | Request::SetContains(_) => 0,
     }
 }
 
-impl Counts for Api {
-    fn is_liked(to: &mut Vec<u8>, Like { post, user }: Like) -> usize {
-        request(to, "GET", &format!("/v1/posts/post-{post:06}/likes/user-{user:06}"), b"");
-        1
-    }
+/// Appends a request without a body. It has one response.
+pub(crate) fn call(to: &mut Vec<u8>, method: &str, path: &str) -> usize {
+    http::request(to, method, path, b"");
+    1
+}
 
-    fn count(to: &mut Vec<u8>, post: u32) -> usize {
-        request(to, "GET", &format!("/v1/posts/post-{post:06}"), b"");
-        1
-    }
+/// Appends a bulk write. It has one response.
+pub(crate) fn bulk(to: &mut Vec<u8>, lines: &[u8]) -> usize {
+    http::request(to, "POST", "/v1/likes", lines);
+    1
+}
 
-    fn feed(to: &mut Vec<u8>, posts: &[u32], user: u32) -> usize {
-        let posts: Vec<String> = posts.iter().map(|post| format!("\"post-{post:06}\"")).collect();
-        let posts = posts.join(",");
-        let body = format!("{{\"posts\":[{posts}],\"user\":\"user-{user:06}\"}}");
-        request(to, "POST", "/v1/query", body.as_bytes());
-        1
-    }
+/// Appends a line of a bulk write. `at` is in seconds since 1970.
+pub(crate) fn line(
+    to: &mut Vec<u8>,
+    post: impl Display,
+    user: impl Display,
+    at: u32,
+    kind: Option<&str>,
+) {
+    let at = format_rfc3339_seconds(UNIX_EPOCH + Duration::from_secs(at.into()));
+    let kind = kind.map(|kind| format!(r#","kind":"{kind}""#)).unwrap_or_default();
+    let written = writeln!(to, r#"{{"post":"{post}","user":"{user}","at":"{at}"{kind}}}"#);
+    written.expect("writing to a vector can't fail");
+}
+
+/// The length of the first response in `received`, or `None` if it is incomplete.
+pub(crate) fn answer(received: &[u8]) -> Result<Option<usize>, String> {
+    // This instance only finds the end of a response.
+    Http::new(|_: &mut Vec<u8>| false).answer(received)
 }

@@ -1,16 +1,37 @@
-//! The test data. It is the same in each run.
+//! Likes as numbers, and the random numbers that make the data the same in each run.
 
-use std::collections::HashSet;
+use std::sync::LazyLock;
+use std::time::{SystemTime, UNIX_EPOCH};
 
-/// The numbers of a post and a user. Their ids are `post-123456` and `user-123456`.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+/// Seconds in a day.
+pub(crate) const DAY: u32 = 24 * 60 * 60;
+
+/// Seconds in a year.
+pub(crate) const YEAR: u32 = 365 * DAY;
+
+/// The time at which the data ends, in seconds since 1970.
+pub(crate) static END: LazyLock<u32> = LazyLock::new(|| {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH);
+    since.expect("the clock is past 1970").as_secs() as u32
+});
+
+/// The numbers of a post and a user, and a time in seconds since 1970.
+#[derive(Clone, Copy)]
 pub(crate) struct Like {
     pub(crate) post: u32,
     pub(crate) user: u32,
+    pub(crate) at: u32,
 }
 
-/// The number of users, in data sets where each user likes several posts.
-pub(crate) const USERS: u32 = 300_000;
+/// The time of like `number`, if `total` likes arrive evenly during the year before [`END`].
+pub(crate) fn arrival(number: u32, total: u32) -> u32 {
+    *END - YEAR + (u64::from(number) * u64::from(YEAR) / u64::from(total)) as u32
+}
+
+/// A permutation of the numbers below `bound` that separates neighbours. The factor is a prime above all bounds.
+pub(crate) fn scattered(number: u32, bound: u32) -> u32 {
+    (u64::from(number) * 2_654_435_761 % u64::from(bound)) as u32
+}
 
 /// The generator splitmix64: G. L. Steele, D. Lea and C. H. Flood, "Fast splittable pseudorandom number generators",
 /// OOPSLA 2014.
@@ -32,64 +53,9 @@ impl Random {
         (self.next() % u64::from(bound)) as u32
     }
 
-    /// A number from 0 to below 1.
-    fn fraction(&mut self) -> f64 {
-        (self.next() >> 11) as f64 / (1u64 << 53) as f64
+    /// A rank from 1 to below `bound` by Zipf's law: rank `n` is drawn with a probability proportional to about `1/n`.
+    pub(crate) fn zipf(&mut self, bound: u32) -> u32 {
+        let fraction = (self.next() >> 11) as f64 / (1u64 << 53) as f64;
+        f64::from(bound).powf(fraction) as u32
     }
-}
-
-/// One post with `likes` likes.
-pub(crate) fn one_post(likes: u32) -> Vec<Like> {
-    shuffled((0..likes).map(|user| Like { post: 0, user }).collect())
-}
-
-/// `posts` posts with `each` likes per post, by random users.
-pub(crate) fn even(posts: u32, each: u32) -> Vec<Like> {
-    let mut random = Random::new(1);
-    let mut likes = HashSet::new();
-    for post in 0..posts {
-        let wanted = likes.len() + each as usize;
-        while likes.len() < wanted {
-            likes.insert(Like { post, user: random.below(USERS) });
-        }
-    }
-    shuffled(likes.into_iter().collect())
-}
-
-/// Draws posts by Zipf's law with exponent 1.1. Post 0 is the most frequent.
-pub(crate) struct Zipf {
-    /// The cumulative weights of the posts.
-    cumulative: Vec<f64>,
-}
-
-impl Zipf {
-    pub(crate) fn new(posts: u32) -> Self {
-        let weights = (1..=posts).map(|rank| f64::from(rank).powf(-1.1));
-        let add = |sum: &mut f64, weight| {
-            *sum += weight;
-            Some(*sum)
-        };
-        Self { cumulative: weights.scan(0.0, add).collect() }
-    }
-
-    pub(crate) fn draw(&self, random: &mut Random) -> u32 {
-        let sum = self.cumulative.last().expect("there is at least one post");
-        let at = random.fraction() * sum;
-        self.cumulative.partition_point(|&until| until <= at) as u32
-    }
-}
-
-/// The distinct likes of `draws` draws, with posts by Zipf's law and uniformly distributed users.
-pub(crate) fn zipf(draws: u32, posts: u32) -> Vec<Like> {
-    let (zipf, mut random) = (Zipf::new(posts), Random::new(2));
-    let mut like = |_| Like { post: zipf.draw(&mut random), user: random.below(USERS) };
-    let likes: HashSet<Like> = (0..draws).map(&mut like).collect();
-    shuffled(likes.into_iter().collect())
-}
-
-/// Brings the likes into a pseudorandom order that is the same in each run.
-fn shuffled(mut likes: Vec<Like>) -> Vec<Like> {
-    let key = |like: &Like| Random::new(u64::from(like.post) << 32 | u64::from(like.user)).next();
-    likes.sort_unstable_by_key(key);
-    likes
 }

@@ -1,76 +1,74 @@
-//! Likewise, over the HTTP API and over the Redis port.
+//! Likewise as a child process, with the HTTP API and the Redis port.
 
 use std::net::SocketAddr;
-use std::path::Path;
 
-use likewise_harness::node::{self, Setup};
+use likewise_harness::node::{self, ANY_PORT, Setup};
 use likewise_harness::process::Process;
+use likewise_harness::wait::wait_until;
 
-use crate::http::Api;
-use crate::resp::Resp;
+use crate::cpu::CpuClock;
+use crate::protocol::{Endpoint, Protocol};
 use crate::service::{Durability, START_TIMEOUT, Service};
 
-/// Starts a node with this data folder, and waits until it serves requests.
-fn start(data: &Path, durability: Durability, more: &[&str]) -> node::Node {
-    let mut setup = Setup::single(data).with(&["--log", "warn"]).with(more);
-    setup.start_timeout = START_TIMEOUT;
-    let setup = setup.with(match durability {
-        Durability::Always => ["--durability", "always"].as_slice(),
-        Durability::Never => &["--durability", "never"],
-        Durability::InMemory => &["--in-memory"],
-    });
-    setup.start()
+/// A node.
+pub(crate) struct Node {
+    pub(crate) child: node::Node,
+    /// The protocol of [`Service::endpoint`].
+    protocol: Protocol,
+}
+
+impl Node {
+    /// Starts a node for clients of HTTP, and waits until it serves requests.
+    pub(crate) fn start(mut setup: Setup, durability: Durability) -> Self {
+        setup.start_timeout = START_TIMEOUT;
+        let setup = setup.with(&["--log", "warn", "--redis", ANY_PORT]).with(match durability {
+            Durability::Always => ["--durability", "always"].as_slice(),
+            Durability::Never => &["--durability", "never"],
+            Durability::InMemory => &["--in-memory"],
+        });
+        Self { child: setup.start(), protocol: Protocol::Http }
+    }
+
+    /// The same node, for clients of the Redis port.
+    pub(crate) fn over_redis_port(self) -> Self {
+        Self { protocol: Protocol::RedisPort, ..self }
+    }
+
+    pub(crate) fn http(&self) -> Endpoint {
+        Endpoint { address: address(&self.child.url), protocol: Protocol::Http }
+    }
+
+    pub(crate) fn redis_port(&self) -> Endpoint {
+        let url = self.child.redis.as_ref().expect("the node has a Redis port");
+        Endpoint { address: address(url), protocol: Protocol::RedisPort }
+    }
+
+    pub(crate) fn wait_until_idle(&self) {
+        CpuClock::of(self.process()).wait_until_idle();
+    }
+
+    /// Stops the node as a supervisor does, so that it takes a snapshot.
+    pub(crate) fn stop(&mut self) {
+        self.child.terminate();
+        wait_until("the node stops", START_TIMEOUT, || {
+            self.child.process_mut().exit_status().ok_or_else(|| "it is running".to_owned())
+        });
+        assert!(self.child.wait().success(), "the node did not stop cleanly");
+    }
+}
+
+impl Service for Node {
+    fn endpoint(&self) -> Endpoint {
+        if self.protocol == Protocol::Http { self.http() } else { self.redis_port() }
+    }
+
+    fn process(&self) -> &Process {
+        self.child.process()
+    }
 }
 
 /// Parses the address in a URL.
 fn address(url: &str) -> SocketAddr {
     let address = url.split_once("://").and_then(|(_, address)| address.parse().ok());
     address.expect("a node prints its URL")
-}
-
-/// A node with clients of the HTTP API.
-pub(crate) struct Node(node::Node);
-
-impl Node {
-    /// Stops the node as a supervisor does. Otherwise it is killed.
-    pub(crate) fn stop(mut self) {
-        assert!(self.0.stop().success(), "the node did not stop cleanly");
-    }
-}
-
-impl Service for Node {
-    type Protocol = Api;
-
-    fn start(folder: &Path, durability: Durability) -> Self {
-        let node = start(&folder.join("likewise"), durability, &[]);
-        node.wait_until_ready();
-        Self(node)
-    }
-
-    fn address(&self) -> SocketAddr {
-        address(&self.0.url)
-    }
-
-    fn process(&self) -> &Process {
-        self.0.process()
-    }
-}
-
-/// A node with clients of the Redis port.
-pub(crate) struct RedisPort(node::Node);
-
-impl Service for RedisPort {
-    type Protocol = Resp;
-
-    fn start(folder: &Path, durability: Durability) -> Self {
-        Self(start(&folder.join("port"), durability, &["--redis", node::ANY_PORT]))
-    }
-
-    fn address(&self) -> SocketAddr {
-        address(self.0.redis.as_ref().expect("the node has a Redis port"))
-    }
-
-    fn process(&self) -> &Process {
-        self.0.process()
-    }
 }

@@ -1,4 +1,4 @@
-//! PostgreSQL, with one table of likes. The primary key is the post and the user.
+//! PostgreSQL as a child process.
 
 use std::fs::File;
 use std::net::SocketAddr;
@@ -12,8 +12,9 @@ use likewise_harness::process::{Process, free_address};
 use likewise_harness::wait::wait_until;
 use rustix::process::{Signal, geteuid};
 
+use crate::protocol::{Endpoint, Protocol};
 use crate::service::{Durability, START_TIMEOUT, Service};
-use crate::sql::{self, Sql};
+use crate::sql;
 
 /// Where Debian installs the programs of each version. They are not in `PATH`.
 const VERSIONS: &str = "/usr/lib/postgresql";
@@ -22,9 +23,15 @@ const VERSIONS: &str = "/usr/lib/postgresql";
 const INITDB: [&str; 7] =
     ["--auth=trust", "--username", sql::USER, "--encoding=UTF8", "--locale=C", "--no-sync", "-D"];
 
-/// Settings for speed: memory for the whole table, and no checkpoint or vacuum during a measurement.
-const SETTINGS: [&str; 6] = [
-    "shared_buffers=1GB",
+/// Settings for speed: memory for all tables, plans for data in memory that are made once, and no checkpoint or vacuum
+/// during a measurement.
+const SETTINGS: [&str; 11] = [
+    "shared_buffers=2GB",
+    "work_mem=32MB",
+    "random_page_cost=1.1",
+    "plan_cache_mode=force_generic_plan",
+    "jit=off",
+    "max_parallel_workers_per_gather=0",
     "max_wal_size=8GB",
     "checkpoint_timeout=1h",
     "autovacuum=off",
@@ -75,10 +82,9 @@ pub(crate) struct Postgres {
     address: SocketAddr,
 }
 
-impl Service for Postgres {
-    type Protocol = Sql;
-
-    fn start(folder: &Path, durability: Durability) -> Self {
+impl Postgres {
+    /// Starts the server with its data in `folder`, and creates the tables.
+    pub(crate) fn start(folder: &Path, durability: Durability) -> Self {
         let folder = folder.join("postgres");
         std::fs::create_dir_all(&folder).expect("the folder can be created");
         let account = account();
@@ -113,32 +119,36 @@ impl Service for Postgres {
         let mut stream = wait_until("PostgreSQL accepts connections", START_TIMEOUT, || {
             sql::open(address).map_err(|error| error.to_string())
         });
-        let table = "CREATE TABLE likes (post text, user_id text, PRIMARY KEY (post, user_id))";
-        sql::execute(&mut stream, table).expect("the table can be created");
+        sql::execute(&mut stream, sql::SCHEMA).expect("the tables can be created");
         Self { process, address }
     }
+}
 
-    fn address(&self) -> SocketAddr {
-        self.address
+impl Service for Postgres {
+    fn endpoint(&self) -> Endpoint {
+        Endpoint { address: self.address, protocol: Protocol::Sql }
     }
 
     fn process(&self) -> &Process {
         &self.process
     }
 
-    /// Bytes of the table and its indexes on disk. They also take as much of the cache if it holds all of them, while the
+    /// Bytes of the tables and their indexes on disk. They also take as much of the cache if it holds all of them, while the
     /// memory of the processes depends on the settings.
     fn memory_bytes(&self) -> f64 {
         let size = sql::open(self.address).and_then(|mut stream| {
-            sql::number(&mut stream, "SELECT pg_total_relation_size('likes')")
+            sql::number(
+                &mut stream,
+                "SELECT pg_total_relation_size('likes') + pg_total_relation_size('posts')",
+            )
         });
         size.expect("PostgreSQL reports the size of a table")
     }
 
-    /// Runs the vacuum that autovacuum would run soon. Afterwards counts need only the index.
+    /// Runs the vacuum that autovacuum would run soon. Afterwards a scan of an index need not read the table.
     fn maintain(&self) {
         let result = sql::open(self.address)
-            .and_then(|mut stream| sql::execute(&mut stream, "VACUUM ANALYZE likes"));
+            .and_then(|mut stream| sql::execute(&mut stream, "VACUUM ANALYZE likes, posts"));
         result.expect("the vacuum succeeds");
     }
 }

@@ -1,74 +1,91 @@
-//! The protocols of the servers, and a client for all of them.
+//! The requests that are compared, and the protocols in which the servers take them.
 
 use std::io;
-use std::marker::PhantomData;
 use std::net::{SocketAddr, TcpStream};
 
-use likewise_cli::load::Talk;
-
+use crate::ids::Ids;
 use crate::likes::Like;
+use crate::{http, resp, sql};
 
-/// Appends the next request and returns the number of its responses, or 0 to close the connection.
-pub(crate) type Ask = Box<dyn FnMut(&mut Vec<u8>) -> usize + Send>;
-
-/// A protocol. Each function that appends a request returns the number of its responses.
-pub(crate) trait Protocol: Send + 'static {
-    /// Likes per bulk request.
-    const BULK_LIKES: usize;
-
-    /// Whether any number of clients may send bulk requests at the same time.
-    const ALLOWS_CONCURRENT_BULK: bool = true;
-
-    /// Opens a connection, including any handshake.
-    fn connect(address: SocketAddr) -> io::Result<TcpStream> {
-        TcpStream::connect(address)
-    }
-
-    fn like(to: &mut Vec<u8>, like: Like) -> usize;
-    fn bulk(to: &mut Vec<u8>, likes: &[Like]) -> usize;
-
-    /// Appends the end of a pipeline, and returns the number of responses to the whole pipeline.
-    fn finish(_to: &mut Vec<u8>, answers: usize) -> usize {
-        answers
-    }
-
-    /// The length of the first response in `received`, or `None` if it is incomplete.
-    fn answer(received: &[u8]) -> Result<Option<usize>, String>;
+/// A request. Each like that a server stores has a time, and is listed with its post and with its user.
+pub(crate) enum Request {
+    Like(Like),
+    /// A few likes, of which any number of clients may send a batch at once.
+    Pipeline(Vec<Like>),
+    /// A part of the data that a server is loaded with.
+    Bulk(Vec<Like>),
+    IsLiked(Like),
+    Count {
+        post: u32,
+    },
+    /// The counts of posts, and whether the user likes each of them.
+    Feed {
+        posts: Vec<u32>,
+        user: u32,
+    },
+    /// The newest 50 likes of a post, with their times.
+    NewestOfPost {
+        post: u32,
+    },
+    /// The newest 50 likes of a user, with their times.
+    NewestOfUser {
+        user: u32,
+    },
+    /// The ten posts with the most likes of the last day.
+    TopOfDay,
+    /// A pipeline of `SADD`, for which Valkey keeps neither times nor the posts of users.
+    SetAdd(Vec<Like>),
+    /// A pipeline of `SISMEMBER`.
+    SetContains(Vec<Like>),
 }
 
-/// Counts, and reads of single likes.
-pub(crate) trait Counts: Protocol {
-    fn is_liked(to: &mut Vec<u8>, like: Like) -> usize;
-    fn count(to: &mut Vec<u8>, post: u32) -> usize;
-    fn feed(to: &mut Vec<u8>, posts: &[u32], user: u32) -> usize;
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Protocol {
+    /// The HTTP API of Likewise.
+    Http,
+    /// The Redis port of Likewise.
+    RedisPort,
+    /// The same protocol, with a sorted set for each post and one for each user.
+    Valkey,
+    Sql,
 }
 
-/// A client that waits for all responses to a request before it sends the next one.
-pub(crate) struct Client<P> {
-    ask: Ask,
-    answers: usize,
-    protocol: PhantomData<P>,
-}
-
-impl<P: Protocol> Client<P> {
-    pub(crate) fn new(ask: Ask) -> Self {
-        Self { ask, answers: 0, protocol: PhantomData }
-    }
-}
-
-impl<P: Protocol> Talk for Client<P> {
-    fn ask(&mut self, request: &mut Vec<u8>) -> bool {
-        let answers = (self.ask)(request);
-        self.answers = if answers == 0 { 0 } else { P::finish(request, answers) };
-        answers > 0
-    }
-
-    fn answer(&mut self, received: &[u8]) -> Result<Option<usize>, String> {
-        let mut bytes = 0;
-        for _ in 0..self.answers {
-            let Some(answer) = P::answer(&received[bytes..])? else { return Ok(None) };
-            bytes += answer;
+impl Protocol {
+    /// Appends a request, and returns the number of its responses, or 0 if the server has no such request.
+    pub(crate) fn append(self, to: &mut Vec<u8>, ids: Ids, request: &Request) -> usize {
+        match self {
+            Self::Http => http::append(to, ids, request),
+            Self::RedisPort => resp::append(to, ids, request),
+            Self::Valkey => resp::append_with_users(to, ids, request),
+            Self::Sql => sql::append(to, ids, request),
         }
-        Ok(Some(bytes))
+    }
+
+    /// The length of the first response in `received`, or `None` if it is incomplete. A failed request is an error.
+    pub(crate) fn answer(self, received: &[u8]) -> Result<Option<usize>, String> {
+        match self {
+            Self::Http => http::answer(received),
+            Self::RedisPort | Self::Valkey => resp::answer(received),
+            Self::Sql => sql::answer(received),
+        }
+    }
+}
+
+/// Where and how clients reach a server.
+#[derive(Clone, Copy)]
+pub(crate) struct Endpoint {
+    pub(crate) address: SocketAddr,
+    pub(crate) protocol: Protocol,
+}
+
+impl Endpoint {
+    /// Opens a connection, including any handshake.
+    pub(crate) fn connect(self) -> io::Result<TcpStream> {
+        let stream = match self.protocol {
+            Protocol::Sql => sql::open_prepared(self.address)?,
+            _ => TcpStream::connect(self.address)?,
+        };
+        stream.set_nodelay(true)?;
+        Ok(stream)
     }
 }

@@ -1,34 +1,122 @@
-//! The protocol of PostgreSQL. Each connection prepares its statements once, so a request takes one round trip.
+//! The schema, the statements and the protocol of PostgreSQL: version 3, with extended queries as in most drivers.
+//!
+//! Each connection prepares its statements once, so a request takes one round trip.
 
+use std::fmt::Display;
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 
-use crate::likes::Like;
-use crate::protocol::{Counts, Protocol};
-use crate::workloads::POSTS;
-
-/// Version 3 of the protocol, with extended queries as in most drivers.
-pub(crate) struct Sql;
+use crate::ids::Ids;
+use crate::protocol::Request;
 
 /// The name of the user. The server trusts all connections on loopback.
 pub(crate) const USER: &str = "bench";
 
-/// The names and texts of the prepared statements.
-///
-/// To count the likes of a post, the server reads all of them. So the feed finds the user's own like in the same scan.
-const STATEMENTS: [(&str, &str); 5] = [
-    ("like", "INSERT INTO likes VALUES ($1, $2) ON CONFLICT DO NOTHING"),
-    ("is_liked", "SELECT EXISTS (SELECT 1 FROM likes WHERE post = $1 AND user_id = $2)"),
-    ("count", "SELECT count(*) FROM likes WHERE post = $1"),
+/// A counter for each post, and an index for each list. The free space in `posts` lets a counter change without a new
+/// index entry. The last index answers the top of a period without reading the table.
+pub(crate) const SCHEMA: &str = "
+    CREATE TABLE posts (post text PRIMARY KEY, likes bigint NOT NULL) WITH (fillfactor = 85);
+    CREATE TABLE likes (
+        post text, user_id text, created_at timestamptz NOT NULL DEFAULT now(), PRIMARY KEY (post, user_id)
+    );
+    CREATE INDEX ON likes (post, created_at);
+    CREATE INDEX ON likes (user_id, created_at);
+    CREATE INDEX ON likes (created_at) INCLUDE (post);
+";
+
+/// The names and texts of the prepared statements. `likes` locks its counters in order, which avoids deadlocks.
+const STATEMENTS: [(&str, &str); 8] = [
+    (
+        "like",
+        "WITH added AS (INSERT INTO likes VALUES ($1, $2) ON CONFLICT DO NOTHING RETURNING post)
+         INSERT INTO posts SELECT post, 1 FROM added ON CONFLICT (post) DO UPDATE SET likes = posts.likes + 1",
+    ),
+    (
+        "likes",
+        "WITH added AS (
+             INSERT INTO likes SELECT post, user_id, to_timestamp(seconds)
+             FROM unnest($1::text[], $2::text[], $3::bigint[]) AS given (post, user_id, seconds)
+             ON CONFLICT DO NOTHING RETURNING post
+         )
+         INSERT INTO posts SELECT post, count(*) FROM added GROUP BY post ORDER BY post
+         ON CONFLICT (post) DO UPDATE SET likes = posts.likes + excluded.likes",
+    ),
+    ("is_liked", "SELECT created_at FROM likes WHERE post = $1 AND user_id = $2"),
+    ("count", "SELECT likes FROM posts WHERE post = $1"),
     (
         "feed",
-        "SELECT post, count(*), bool_or(user_id = $2) FROM likes WHERE post = ANY($1::text[]) GROUP BY post",
+        "SELECT post, likes, (SELECT true FROM likes WHERE likes.post = posts.post AND user_id = $2)
+         FROM posts WHERE post = ANY($1::text[])",
     ),
+    ("of_post", "SELECT user_id, created_at FROM likes WHERE post = $1 ORDER BY created_at DESC LIMIT 50"),
+    ("of_user", "SELECT post, created_at FROM likes WHERE user_id = $1 ORDER BY created_at DESC LIMIT 50"),
     (
-        "bulk",
-        "INSERT INTO likes SELECT * FROM unnest($1::text[], $2::text[]) ON CONFLICT DO NOTHING",
+        "top",
+        "SELECT post, count(*) FROM likes WHERE created_at > now() - interval '1 day'
+         GROUP BY post ORDER BY count(*) DESC LIMIT 10",
     ),
 ];
+
+/// Appends a request, and returns the number of its responses, or 0 if there is no such statement.
+pub(crate) fn append(to: &mut Vec<u8>, ids: Ids, request: &Request) -> usize {
+    let post_id = |post: u32| ids.post(post).to_string();
+    let user_id = |user: u32| ids.user(user).to_string();
+    match request {
+        Request::Like(like) => ask(to, "like", &[post_id(like.post), user_id(like.user)]),
+        Request::Pipeline(likes) | Request::Bulk(likes) => {
+            let posts = array(likes.iter().map(|like| ids.post(like.post)));
+            let users = array(likes.iter().map(|like| ids.user(like.user)));
+            ask(to, "likes", &[posts, users, array(likes.iter().map(|like| like.at))]);
+        }
+        Request::IsLiked(like) => ask(to, "is_liked", &[post_id(like.post), user_id(like.user)]),
+        Request::Count { post } => ask(to, "count", &[post_id(*post)]),
+        Request::Feed { posts, user } => {
+            ask(to, "feed", &[array(posts.iter().map(|&post| ids.post(post))), user_id(*user)]);
+        }
+        Request::NewestOfPost { post } => ask(to, "of_post", &[post_id(*post)]),
+        Request::NewestOfUser { user } => ask(to, "of_user", &[user_id(*user)]),
+        Request::TopOfDay => ask(to, "top", &[]),
+        Request::SetAdd(_) | Request::SetContains(_) => return 0,
+    }
+    1
+}
+
+/// The length of the first response in `received`, or `None` if it is incomplete.
+pub(crate) fn answer(received: &[u8]) -> Result<Option<usize>, String> {
+    let mut bytes = 0;
+    while let Some(&[kind, a, b, c, d]) = received[bytes..].first_chunk() {
+        let end = bytes + 1 + u32::from_be_bytes([a, b, c, d]) as usize;
+        let Some(message) = received.get(bytes..end) else { return Ok(None) };
+        match kind {
+            b'E' => {
+                return Err(format!(
+                    "the server returned an error: {}",
+                    String::from_utf8_lossy(message)
+                ));
+            }
+            b'Z' => return Ok(Some(end)),
+            _ => bytes = end,
+        }
+    }
+    Ok(None)
+}
+
+/// Opens a connection, and prepares the statements.
+pub(crate) fn open_prepared(address: SocketAddr) -> io::Result<TcpStream> {
+    let mut stream = open(address)?;
+    let mut prepare = Vec::new();
+    for (name, text) in STATEMENTS {
+        message(&mut prepare, b'P', |to| {
+            string(to, name);
+            string(to, text);
+            // The server infers the types of the parameters.
+            to.extend(0u16.to_be_bytes());
+        });
+    }
+    sync(&mut prepare);
+    exchange(&mut stream, &prepare)?;
+    Ok(stream)
+}
 
 /// Opens a connection, and waits until the server is ready for queries.
 pub(crate) fn open(address: SocketAddr) -> io::Result<TcpStream> {
@@ -39,32 +127,6 @@ pub(crate) fn open(address: SocketAddr) -> io::Result<TcpStream> {
     startup.extend(version.to_be_bytes());
     startup.extend(parameters.as_bytes());
     exchange(&mut stream, &startup)?;
-    Ok(stream)
-}
-
-/// Opens a connection with prepared statements. `first` appends a request for each of them, or for most, and returns
-/// the number of responses. They fill the caches of the connection, as in a connection pool.
-pub(crate) fn open_prepared(
-    address: SocketAddr,
-    statements: &[(&str, &str)],
-    first: impl FnOnce(&mut Vec<u8>) -> usize,
-) -> io::Result<TcpStream> {
-    let mut stream = open(address)?;
-    let mut prepare = Vec::new();
-    for (name, text) in statements {
-        message(&mut prepare, b'P', |to| {
-            string(to, name);
-            string(to, text);
-            // The server infers the types of the parameters.
-            to.extend(0u16.to_be_bytes());
-        });
-    }
-    Sql::finish(&mut prepare, statements.len());
-    exchange(&mut stream, &prepare)?;
-    let mut requests = Vec::new();
-    let answers = first(&mut requests);
-    Sql::finish(&mut requests, answers);
-    exchange(&mut stream, &requests)?;
     Ok(stream)
 }
 
@@ -95,7 +157,7 @@ pub(crate) fn number(stream: &mut TcpStream, text: &str) -> io::Result<f64> {
 fn exchange(stream: &mut TcpStream, request: &[u8]) -> io::Result<Vec<u8>> {
     stream.write_all(request)?;
     let (mut received, mut part) = (Vec::new(), [0; 4096]);
-    while Sql::answer(&received).map_err(io::Error::other)?.is_none() {
+    while answer(&received).map_err(io::Error::other)?.is_none() {
         let bytes = stream.read(&mut part)?;
         if bytes == 0 {
             return Err(io::ErrorKind::UnexpectedEof.into());
@@ -120,8 +182,8 @@ fn string(to: &mut Vec<u8>, text: &str) {
     to.push(0);
 }
 
-/// Appends the execution of a prepared statement with these parameters.
-pub(crate) fn ask(to: &mut Vec<u8>, statement: &str, parameters: &[&str]) -> usize {
+/// Appends the execution of a prepared statement with these parameters, as one transaction.
+fn ask(to: &mut Vec<u8>, statement: &str, parameters: &[String]) {
     message(to, b'B', |to| {
         // The unnamed portal.
         string(to, "");
@@ -140,75 +202,15 @@ pub(crate) fn ask(to: &mut Vec<u8>, statement: &str, parameters: &[&str]) -> usi
         // All rows.
         to.extend(0u32.to_be_bytes());
     });
-    1
+    sync(to);
 }
 
-/// An array of ids as text. No id needs quotes.
-pub(crate) fn array(ids: impl Iterator<Item = String>) -> String {
-    format!("{{{}}}", ids.collect::<Vec<_>>().join(","))
+/// Appends the message that ends a transaction and asks for the response.
+fn sync(to: &mut Vec<u8>) {
+    message(to, b'S', |_| ());
 }
 
-impl Protocol for Sql {
-    const BULK_LIKES: usize = 1_000;
-
-    fn connect(address: SocketAddr) -> io::Result<TcpStream> {
-        let like = Like { post: 0, user: 0 };
-        open_prepared(address, &STATEMENTS, |to| {
-            Self::like(to, like)
-                + Self::is_liked(to, like)
-                + Self::count(to, POSTS)
-                + Self::feed(to, &[POSTS], 0)
-                + Self::bulk(to, &[like])
-        })
-    }
-
-    fn like(to: &mut Vec<u8>, Like { post, user }: Like) -> usize {
-        ask(to, "like", &[&format!("post-{post:06}"), &format!("user-{user:06}")])
-    }
-
-    fn bulk(to: &mut Vec<u8>, likes: &[Like]) -> usize {
-        let posts = array(likes.iter().map(|like| format!("post-{:06}", like.post)));
-        let users = array(likes.iter().map(|like| format!("user-{:06}", like.user)));
-        ask(to, "bulk", &[&posts, &users])
-    }
-
-    /// Ends the pipeline with one sync message, which makes it one transaction with one fsync.
-    fn finish(to: &mut Vec<u8>, _answers: usize) -> usize {
-        message(to, b'S', |_| ());
-        1
-    }
-
-    fn answer(received: &[u8]) -> Result<Option<usize>, String> {
-        let mut bytes = 0;
-        while let Some(&[kind, a, b, c, d]) = received[bytes..].first_chunk() {
-            let end = bytes + 1 + u32::from_be_bytes([a, b, c, d]) as usize;
-            let Some(message) = received.get(bytes..end) else { return Ok(None) };
-            match kind {
-                b'E' => {
-                    return Err(format!(
-                        "the server returned an error: {}",
-                        String::from_utf8_lossy(message)
-                    ));
-                }
-                b'Z' => return Ok(Some(end)),
-                _ => bytes = end,
-            }
-        }
-        Ok(None)
-    }
-}
-
-impl Counts for Sql {
-    fn is_liked(to: &mut Vec<u8>, Like { post, user }: Like) -> usize {
-        ask(to, "is_liked", &[&format!("post-{post:06}"), &format!("user-{user:06}")])
-    }
-
-    fn count(to: &mut Vec<u8>, post: u32) -> usize {
-        ask(to, "count", &[&format!("post-{post:06}")])
-    }
-
-    fn feed(to: &mut Vec<u8>, posts: &[u32], user: u32) -> usize {
-        let posts = array(posts.iter().map(|post| format!("post-{post:06}")));
-        ask(to, "feed", &[&posts, &format!("user-{user:06}")])
-    }
+/// An array as text. No id needs quotes.
+fn array(items: impl Iterator<Item = impl Display>) -> String {
+    format!("{{{}}}", items.map(|item| item.to_string()).collect::<Vec<_>>().join(","))
 }

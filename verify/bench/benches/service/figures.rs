@@ -1,0 +1,50 @@
+//! Summarizes and formats the figures in tables.
+
+use std::time::Duration;
+
+/// The item with the median value.
+pub(crate) fn median_by<T>(mut items: Vec<T>, value: impl Fn(&T) -> f64) -> T {
+    items.sort_by(|a, b| value(a).total_cmp(&value(b)));
+    items.swap_remove(items.len() / 2)
+}
+
+pub(crate) fn median(times: Vec<Duration>) -> Duration {
+    median_by(times, Duration::as_secs_f64)
+}
+
+/// Formats a number with commas between groups of three digits.
+pub(crate) fn grouped(number: impl Into<f64>) -> String {
+    let digits = format!("{:.0}", number.into());
+    let mut text = String::new();
+    for (at, digit) in digits.chars().enumerate() {
+        if at > 0 && (digits.len() - at).is_multiple_of(3) {
+            text.push(',');
+        }
+        text.push(digit);
+    }
+    text
+}
+
+/// Formats a time in milliseconds, with two or three significant digits.
+pub(crate) fn milliseconds(time: Duration) -> String {
+    match time.as_secs_f64() * 1e3 {
+        number @ ..0.1 => format!("{number:.3} ms"),
+        number @ ..1.0 => format!("{number:.2} ms"),
+        number @ ..10.0 => format!("{number:.1} ms"),
+        number => format!("{} ms", grouped(number)),
+    }
+}
+
+pub(crate) fn megabytes(bytes: f64) -> String {
+    format!("{} MB", grouped(bytes / 1e6))
+}
+
+/// Prints a title and the header of a table. The first column has text, and the others have figures.
+pub(crate) fn print_head(title: &str, columns: &[&str]) {
+    println!("\n### {title}\n\n| {} |", columns.join(" | "));
+    println!("|---|{}", "---:|".repeat(columns.len() - 1));
+}
+
+pub(crate) fn print_row(name: &str, cells: &[String]) {
+    println!("| {name} | {} |", cells.join(" | "));
+}

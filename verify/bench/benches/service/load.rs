@@ -1,0 +1,165 @@
+//! Puts a server under load.
+
+use std::io::{self, Read, Write};
+use std::ops::Range;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use likewise_cli::load::{self, Measured, Talk};
+use likewise_harness::process::own_cpu_seconds;
+use likewise_harness::wait::TIMEOUT;
+use tokio::net::TcpStream;
+
+use crate::ids::Ids;
+use crate::likes::Like;
+use crate::protocol::{Endpoint, Protocol, Request};
+
+/// How long a bulk load may take.
+const LOAD_TIMEOUT: Duration = Duration::from_secs(3600);
+
+/// Likes per bulk request. The buffers for larger requests would show in the memory of a server.
+const BULK_LIKES: u32 = 1_000;
+
+/// The number of connections for bulk requests. The server works while the next request is made.
+const BULK_CONNECTIONS: usize = 4;
+
+/// The CPU utilization from which the load generator counts as busy.
+const BUSY: f64 = 0.95;
+
+/// The result of a load.
+pub(crate) struct Run {
+    pub(crate) measured: Measured,
+    /// Whether the load generator was at its limit, so that the server could do more.
+    pub(crate) load_was_busy: bool,
+}
+
+/// Connections that stay open between runs, as in the pool of an application.
+pub(crate) struct Pool {
+    protocol: Protocol,
+    streams: Vec<std::net::TcpStream>,
+}
+
+impl Pool {
+    pub(crate) fn open(endpoint: Endpoint, connections: usize) -> Self {
+        let streams = (0..connections).map(|_| endpoint.connect().expect("the server listens"));
+        Self { protocol: endpoint.protocol, streams: streams.collect() }
+    }
+
+    /// Sends requests over all connections at once.
+    ///
+    /// `ask` appends the request with a given number, and returns the number of its responses, or 0 to stop.
+    pub(crate) fn measure(
+        &self,
+        time: Duration,
+        ask: impl Fn(u64, &mut Vec<u8>) -> usize + Send + Sync + 'static,
+    ) -> Run {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+        let runtime = runtime.expect("the runtime starts");
+        let ask = Arc::new(ask);
+        let asked = Arc::new(AtomicU64::new(0));
+        let client = |stream: &std::net::TcpStream| {
+            stream.set_nonblocking(true)?;
+            let client = Client {
+                protocol: self.protocol,
+                ask: ask.clone(),
+                asked: asked.clone(),
+                missing_answers: 0,
+                answered_bytes: 0,
+            };
+            Ok((TcpStream::from_std(stream.try_clone()?)?, client))
+        };
+        let run = runtime.block_on(async {
+            let clients = self.streams.iter().map(client).collect::<io::Result<_>>()?;
+            let before = own_cpu_seconds();
+            let measured = load::drive(clients, time).await?;
+            let load_was_busy = own_cpu_seconds() - before > BUSY * measured.elapsed.as_secs_f64();
+            Ok::<_, io::Error>(Run { measured, load_was_busy })
+        });
+        run.expect("all requests succeed")
+    }
+}
+
+/// Sends bulk requests for all `numbers`. `ask` appends the request for some of them.
+pub(crate) fn in_bulk(
+    endpoint: Endpoint,
+    numbers: Range<u32>,
+    ask: impl Fn(Range<u32>, &mut Vec<u8>) -> usize + Send + Sync + 'static,
+) {
+    let requests = numbers.len().div_ceil(BULK_LIKES as usize) as u64;
+    let run = Pool::open(endpoint, BULK_CONNECTIONS).measure(LOAD_TIMEOUT, move |request, to| {
+        let first = numbers.start + request as u32 * BULK_LIKES;
+        if first < numbers.end { ask(first..numbers.end.min(first + BULK_LIKES), to) } else { 0 }
+    });
+    assert_eq!(run.measured.requests, requests, "the bulk load took over {LOAD_TIMEOUT:?}");
+}
+
+/// Writes likes in bulk. `like` returns the like with a given number.
+pub(crate) fn write_all(
+    endpoint: Endpoint,
+    ids: Ids,
+    numbers: Range<u32>,
+    like: impl Fn(u32) -> Like + Send + Sync + 'static,
+) {
+    in_bulk(endpoint, numbers, move |part, to| {
+        endpoint.protocol.append(to, ids, &Request::Bulk(part.map(&like).collect()))
+    });
+}
+
+/// A blocking connection, for single requests.
+pub(crate) struct Connection {
+    protocol: Protocol,
+    stream: std::net::TcpStream,
+}
+
+impl Connection {
+    pub(crate) fn open(endpoint: Endpoint) -> Self {
+        let stream = endpoint.connect().expect("the server listens");
+        stream.set_read_timeout(Some(TIMEOUT)).expect("a socket has this option");
+        Self { protocol: endpoint.protocol, stream }
+    }
+
+    /// Sends the request that `ask` appends, which must succeed with one response. Returns the bytes of the response.
+    pub(crate) fn send(&mut self, ask: impl FnOnce(&mut Vec<u8>) -> usize) -> usize {
+        let mut request = Vec::new();
+        assert_eq!(ask(&mut request), 1, "the request has one response");
+        self.stream.write_all(&request).expect("the server accepts the request");
+        let mut received = Vec::new();
+        let mut part = [0; 16 << 10];
+        while self.protocol.answer(&received).expect("the request succeeds").is_none() {
+            let bytes = self.stream.read(&mut part).expect("the server responds");
+            assert!(bytes > 0, "the server closed the connection");
+            received.extend_from_slice(&part[..bytes]);
+        }
+        received.len()
+    }
+}
+
+/// A client that waits for all responses to a request before it sends the next one.
+struct Client<F> {
+    protocol: Protocol,
+    ask: Arc<F>,
+    /// The number of requests of all clients.
+    asked: Arc<AtomicU64>,
+    missing_answers: usize,
+    /// The length of the complete responses to the present request.
+    answered_bytes: usize,
+}
+
+impl<F: Fn(u64, &mut Vec<u8>) -> usize + Send + Sync + 'static> Talk for Client<F> {
+    fn ask(&mut self, request: &mut Vec<u8>) -> bool {
+        self.missing_answers = (self.ask)(self.asked.fetch_add(1, Ordering::Relaxed), request);
+        self.answered_bytes = 0;
+        self.missing_answers > 0
+    }
+
+    fn answer(&mut self, received: &[u8]) -> Result<Option<usize>, String> {
+        while self.missing_answers > 0 {
+            let rest = &received[self.answered_bytes..];
+            let Some(bytes) = self.protocol.answer(rest)? else { return Ok(None) };
+            self.answered_bytes += bytes;
+            self.missing_answers -= 1;
+        }
+        Ok(Some(self.answered_bytes))
+    }
+}
