@@ -47,8 +47,11 @@ pub const SNAPSHOTS_KEPT: usize = 2;
 /// The largest chunk of a snapshot in bytes: a slot with about 700 million likes of one post. A larger one is a panic.
 pub const CHUNK_BYTES_MAX: usize = u32::MAX as usize;
 
-/// The bytes of one read or write of a snapshot.
+/// The bytes of one write of a snapshot.
 pub const BLOCK_BYTES: usize = 1 << 20;
+
+/// The bytes of a snapshot that are read at once for small chunks.
+pub const READ_AHEAD_BYTES: usize = 16 << 10;
 
 /// The bytes of deltas that a thread merges at a time during recovery.
 pub const PIECE_BYTES: usize = 64 << 10;

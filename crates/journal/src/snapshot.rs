@@ -8,7 +8,7 @@
 //!
 //! The footer comes last, so a truncated file is always detected.
 //!
-//! The chunks are the parts of a [memory image](likewise_state::image). Up to version 2 they were a [stream of
+//! The chunks are the parts of an [image](likewise_state::image). Up to version 2 they were a [stream of
 //! likes](likewise_state::chunk), which takes much longer to load.
 
 use std::num::NonZeroUsize;
@@ -23,22 +23,22 @@ use likewise_state::table_key::TableKey;
 use crate::disk::{Disk, DiskFile};
 use crate::error::{Corruption, JournalError};
 use crate::header::{FileKind, HEADER_BYTES, Header, number_in, u32_at, u64_at};
-use crate::limits::{BLOCK_BYTES, CHUNK_BYTES_MAX, MERGED_BYTES};
+use crate::limits::{BLOCK_BYTES, CHUNK_BYTES_MAX, MERGED_BYTES, READ_AHEAD_BYTES};
 use crate::parallel;
 use crate::store::{self, StoreId};
 
 const SNAPSHOT: FileKind = FileKind {
     magic: *b"LIKESNAP",
-    version: 4,
+    version: 5,
     remedy: "if there is an older snapshot, move this one away: the older one and the journal have the same data; \
              else start with an empty data folder and let the peers fill it; without peers, first make a backup of \
              this folder with `likewise data salvage FOLDER FILE`, and run `likewise restore FILE` afterwards",
 };
 
-/// The first version with a memory image.
+/// The first version with an image.
 pub(crate) const IMAGE_VERSION: u32 = 3;
 
-/// The format of the lengths in an image. Version 4 added lives.
+/// The format of the lengths in an image. Version 4 added lives, and version 5 has other parts, which name themselves.
 pub(crate) const fn image_format(version: u32) -> Format {
     if version < 4 { Format::V2 } else { Format::V3 }
 }
@@ -137,7 +137,7 @@ impl<D: Disk> SnapshotJob<D> {
         };
         out.block.extend_from_slice(&header.encode(&SNAPSHOT));
         let (mut chunks, mut bytes) = (0u64, 0u64);
-        for chunk in state.image() {
+        for chunk in image::write(state) {
             if !go_on() {
                 return Err(JournalError::Interrupted { file: name.to_owned() });
             }
@@ -225,7 +225,7 @@ pub(crate) fn load<D: Disk>(
     Ok((input.snapshot, entries))
 }
 
-/// The key of the hash tables in the newest snapshot. A state with this key is loaded fastest.
+/// The table key in the newest snapshot. A state with this key is loaded fastest.
 pub fn table_key<D: Disk>(disk: &D) -> Option<TableKey> {
     image::table_key(&keys(disk)?).ok()
 }
@@ -250,23 +250,23 @@ fn load_image<F: DiskFile>(
     state: &State,
 ) -> Result<u64, JournalError> {
     let (offset, first) = input.chunk()?.unwrap_or_default();
-    let loader = ImageLoader::new(state, &first);
+    let loader = ImageLoader::new(state, &first, image_format(input.version));
     let loader = loader.map_err(|error| input.corrupt(invalid(offset, error)))?;
     let mut entries = 0;
     while !input.is_at_end {
-        let parts = input.some_chunks()?;
+        let parts = input.some_chunks(threads)?;
         let loaded = parallel::sum(threads, &parts, |(offset, part)| {
             loader.load(part).map_err(|error| invalid(*offset, error))
         });
         entries += loaded.map_err(|found| input.corrupt(found))?;
     }
-    let loaded = loader.loaded();
+    let loaded = loader.loaded().map_err(|error| input.corrupt(invalid(0, error)))?;
     let shares: Vec<usize> = (0..threads.get()).collect();
-    let checked = parallel::sum(threads, &shares, |&share| {
-        loaded.check(share, shares.len()).map(|()| 0).map_err(|error| invalid(0, error))
+    let linked = parallel::sum(threads, &shares, |&share| {
+        loaded.link(share, shares.len()).map_err(|error| invalid(0, error))
     });
-    checked.map_err(|found| input.corrupt(found))?;
-    loaded.finish(image_format(input.version));
+    entries += linked.map_err(|found| input.corrupt(found))?;
+    loaded.finish();
     Ok(entries)
 }
 
@@ -282,7 +282,7 @@ fn load_stream<F: DiskFile>(
     let mut loader = ChunkLoader::default();
     let mut entries = 0;
     while !input.is_at_end {
-        let chunks = input.some_chunks()?;
+        let chunks = input.some_chunks(threads)?;
         // Users must be added in the order of the chunks. After that, the chunks can be merged in any order.
         let resolved = chunks.iter().map(|(offset, chunk)| {
             let chunk = loader.resolve(state, chunk).map_err(|error| invalid(*offset, error))?;
@@ -299,7 +299,7 @@ fn load_stream<F: DiskFile>(
     Ok(entries)
 }
 
-/// Reads a snapshot sequentially in large blocks.
+/// Reads a snapshot sequentially.
 struct Input<F> {
     file: F,
     name: String,
@@ -355,10 +355,10 @@ impl<F: DiskFile> Input<F> {
         JournalError::corrupt(&self.name, offset, found, SNAPSHOT.remedy)
     }
 
-    /// The next chunks with their offsets.
-    fn some_chunks(&mut self) -> Result<Vec<(u64, Vec<u8>)>, JournalError> {
+    /// The next chunks with their offsets. A single thread gets one, which is then still in the cache.
+    fn some_chunks(&mut self, threads: NonZeroUsize) -> Result<Vec<(u64, Vec<u8>)>, JournalError> {
         let (mut some, mut bytes) = (Vec::new(), 0);
-        while bytes < MERGED_BYTES {
+        while bytes < MERGED_BYTES && (some.is_empty() || threads.get() > 1) {
             let Some((offset, chunk)) = self.chunk()? else { break };
             bytes += chunk.len();
             some.push((offset, chunk));
@@ -376,7 +376,7 @@ impl<F: DiskFile> Input<F> {
             return self.check_footer(sum).map(|()| None);
         }
         let (number, index) = (self.snapshot.number, self.chunks);
-        let chunk = self.take(len)?.to_vec();
+        let chunk = self.take_owned(len)?;
         if checksum(number, index, &chunk) != sum {
             return Err(self.corrupt((offset, Corruption::Checksum)));
         }
@@ -404,6 +404,22 @@ impl<F: DiskFile> Input<F> {
         Err(self.corrupt((offset, found)))
     }
 
+    /// The next `len` bytes. A large part of them is read straight into the result, without a copy.
+    fn take_owned(&mut self, len: usize) -> Result<Vec<u8>, JournalError> {
+        let buffered = self.block.len() - self.taken;
+        if len < buffered + READ_AHEAD_BYTES
+            || (len - buffered) as u64 > self.snapshot.bytes - self.read
+        {
+            return self.take(len).map(<[u8]>::to_vec);
+        }
+        let mut bytes = vec![0; len];
+        bytes[..buffered].copy_from_slice(self.take(buffered)?);
+        let read = self.file.read_at(self.read, &mut bytes[buffered..]);
+        read.map_err(|error| JournalError::failed("read", &self.name, error))?;
+        self.read += (len - buffered) as u64;
+        Ok(bytes)
+    }
+
     /// The next `len` bytes.
     fn take(&mut self, len: usize) -> Result<&[u8], JournalError> {
         if self.block.len() - self.taken < len {
@@ -414,7 +430,7 @@ impl<F: DiskFile> Input<F> {
             if missing as u64 > left {
                 return Err(self.corrupt((offset, Corruption::Length(len as u64))));
             }
-            let more = missing.max(BLOCK_BYTES.min(left as usize));
+            let more = missing.max(READ_AHEAD_BYTES.min(left as usize));
             let start = self.block.len();
             self.block.resize(start + more, 0);
             let read = self.file.read_at(self.read, &mut self.block[start..]);

@@ -344,7 +344,10 @@ fn open(
     options.erase_within = config.erase_within;
     // Recovery may use all cores, because nothing else runs yet.
     options.threads = std::thread::available_parallelism().unwrap_or(options.threads);
-    Journal::open(disk, options, state).map_err(StartError::Journal)
+    let opened = Journal::open(disk, options, state).map_err(StartError::Journal)?;
+    // Recovery has freed its buffers, and the likes that were deleted since the snapshot.
+    likewise_node::memory::release();
+    Ok(opened)
 }
 
 fn random() -> Result<[u8; 16], StartError> {

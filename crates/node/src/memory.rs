@@ -16,8 +16,10 @@ use likewise_replica::memory::Memory;
 use likewise_state::id::ID_BYTES_MAX;
 use likewise_state::state::State;
 
+pub(crate) mod release;
 mod system;
 
+pub use release::release;
 use system::Meter;
 
 /// The smallest limit that an operator can set. An empty node takes a quarter of it under load.
@@ -37,6 +39,9 @@ const RESERVE_BYTES_PER_LIKE: u64 = 160;
 
 /// The copies of its ids that come on top: one for a bulk transfer, and up to two for sorting its users.
 const ID_COPIES: u64 = 3;
+
+/// The part of the limit that the sorted lists of popular posts and busy users may take.
+const SORTED_LISTS_SHARE: u64 = 8;
 
 /// A level ends this many percent of the limit below its beginning, so that a node does not flap between two.
 const HYSTERESIS_PERCENT: u64 = 1;
@@ -94,10 +99,11 @@ impl MemoryLimit {
         }
     }
 
-    /// Adapts the reserve to the state. O(slots).
-    pub(crate) fn adapt_reserve(&self, state: &State) {
+    /// Adapts the reserve to a state with so many likes, and the state to the limit. O(slots).
+    pub(crate) fn adapt_reserve(&self, state: &State, likes: u64) {
+        state.limit_sorted_lists((self.max / SORTED_LISTS_SHARE) as usize);
         let used = self.used.load(Ordering::Relaxed);
-        let reserve = slot_reserve(state.largest_slot(), state.totals().likes, used);
+        let reserve = slot_reserve(state.largest_slot(), likes, used);
         self.slot_reserve.store(reserve, Ordering::Relaxed);
     }
 }

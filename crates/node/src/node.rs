@@ -105,7 +105,7 @@ struct Shared {
     memory: Mutex<Memory>,
     next_link: AtomicU64,
     received: Arc<Semaphore>,
-    long_reads: Arc<Semaphore>,
+    long_reads: reads::Lanes,
     streams: Streams,
     /// The shard of this node, if there are several.
     own_shard: Option<OwnShard>,
@@ -238,7 +238,7 @@ impl Node {
             memory: Mutex::default(),
             next_link: AtomicU64::new(0),
             received: Arc::new(Semaphore::new(RECEIVED_MAX)),
-            long_reads: Arc::new(Semaphore::new(reads::LONG_READS_MAX)),
+            long_reads: reads::Lanes::default(),
             streams: Streams::new(own_shard.as_ref()),
             own_shard,
             runtime: Handle::try_current().ok(),

@@ -70,6 +70,7 @@ pub mod quorum;
 pub mod forwarding;
 mod write_pause;
 mod recent;
+mod sweeping;
 pub mod membership;
 mod update;
 pub mod backoff;

@@ -168,6 +168,9 @@ pub const PENDING_REPAIR_ROUNDS: u32 = 3;
 /// peers would send the same slots.
 pub const TRANSFER_IDLE_TIME: Duration = Duration::from_millis(500);
 
+/// A bulk transfer is over when no chunk has come for this long. A later one closes the link, and repair begins anew.
+pub const TRANSFER_OVER_AFTER: Duration = Duration::from_secs(30);
+
 /// How long a node collects changes for a peer without a link. Then it drops that backlog, and repair finds the changes.
 pub const BACKLOG_TIME: Duration = Duration::from_secs(10 * 60);
 
@@ -231,6 +234,12 @@ pub const RECENT_CHANGES_MAX: usize = 16_384;
 /// The longest time that the id of a user who was erased here goes to other nodes along with the floor, so that they find
 /// the user at once. A node that hears of it later compares the floor with all users.
 pub const ERASED_ID_TIME: Duration = Duration::from_secs(5);
+
+/// Entries that one step goes through of those that a deletion or an erasure has left. It takes about a millisecond.
+pub const SWEEP_STEP: usize = 1_024;
+
+/// A deleted post keeps the names of its kinds for one to two times this long, so that event streams can report their counts.
+pub const EMPTY_KINDS_TIME: Duration = Duration::from_secs(5);
 
 /// How long all members must be in sync before a node repeats the deletions of an older release, and how long it waits
 /// after the last such deletion before it starts to count.

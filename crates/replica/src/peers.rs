@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_state::chunk::ChunkLoader;
 use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
@@ -35,10 +34,12 @@ mod progress;
 mod readiness;
 mod resuming;
 mod status;
+mod transfer;
 
 use progress::Progress;
 use scope::{Scope, View};
 pub use status::{PeerStatus, RepairMetrics};
+use transfer::Transfer;
 
 /// Why a link is closed if the peer would misread the floors of this node, and bring deleted likes back.
 pub const OUTDATED: &str =
@@ -130,7 +131,7 @@ pub(crate) struct Link {
     pub(crate) direction: Direction,
     /// What is sent and compared on it.
     pub(crate) view: View,
-    chunks: ChunkLoader,
+    chunks: Option<Transfer>,
     /// Trace contexts of frames that have not been acknowledged.
     traced: VecDeque<TracedFrame>,
     /// Frames that have come in and have not been acknowledged.
@@ -227,16 +228,6 @@ impl Peers {
         self.now.saturating_sub(self.last_change)
     }
 
-    /// A part of a bulk transfer has come in on a link. Returns the loader of that transfer.
-    pub(crate) fn chunk_received(&mut self, link: LinkId, first: bool) -> Option<&mut ChunkLoader> {
-        self.transfer_from(self.links.get(&link)?.peer.node);
-        let loader = &mut self.links.get_mut(&link)?.chunks;
-        if first {
-            *loader = ChunkLoader::default();
-        }
-        Some(loader)
-    }
-
     pub(crate) fn opened(
         &mut self,
         link: LinkId,
@@ -262,7 +253,7 @@ impl Peers {
             self.awaited.take_if(|awaited| awaited.from == peer.node);
         }
         self.first_link.get_or_insert(self.now);
-        let (node, chunks, traced) = (peer.node, ChunkLoader::default(), VecDeque::new());
+        let (node, chunks, traced) = (peer.node, None, VecDeque::new());
         let opened = Link { peer, direction, view, chunks, traced, frames: 0, root: None };
         self.links.insert(link, opened);
         self.end_backlog(node);

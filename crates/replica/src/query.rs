@@ -40,6 +40,15 @@ macro_rules! table {
         pub const TABLE: &[(u8, &str, fn(&[u8]) -> bool)] =
             &[$(($tag, stringify!($query), |bytes| decode_answer::<$query>(bytes).is_ok())),+];
 
+        /// The [work](Query::work) of an encoded query, or 0 if it is invalid.
+        #[must_use]
+        pub fn work(query: &[u8], state: &State) -> u64 {
+            match query.first() {
+                $(Some($tag) => decode::<$query>(query).map_or(0, |query| query.work(state)),)+
+                _ => 0,
+            }
+        }
+
         /// Answers an encoded query, unless it is invalid. `None` if that takes long, and `may_take_long` is false.
         #[deny(unreachable_patterns, reason = "two queries have the same tag")]
         pub fn answer(query: &[u8], state: &State, may_take_long: bool) -> Answered {
@@ -120,7 +129,7 @@ pub fn decode<'a, Q: Deserialize<'a>>(bytes: &'a [u8]) -> Result<Q, QueryError> 
 }
 
 fn answer_decoded(query: &impl Query, state: &State, may_take_long: bool) -> Answered {
-    if !may_take_long && query.is_long(state) {
+    if !may_take_long && query.work(state) > SHORT_WORK_MAX {
         return Ok(None);
     }
     Ok(Some(postcard::to_allocvec(&query.answer(state))?))

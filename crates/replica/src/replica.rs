@@ -112,6 +112,7 @@ impl Replica {
     /// `None`. Events that are handled before the first such call share a batch.
     pub fn handle(&mut self, input: Input, now: Duration) {
         self.replication.peers.begin_turn(now);
+        self.replication.sweeping.begin_turn();
         self.replication.forget_ids();
         self.resume_writes();
         if let Some(forwarding) = &mut self.forwarding {
@@ -156,6 +157,7 @@ impl Replica {
 
     /// The next thing to do, if there is any.
     pub fn poll_output(&mut self) -> Option<Output> {
+        self.replication.sweep();
         if let Some(answer) = self.next_answer() {
             return Some(answer);
         }

@@ -15,9 +15,9 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_state::codec::DecodeError;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
+use likewise_state::floor::Floor;
 use likewise_state::id::Like;
 use likewise_state::mistake;
 use likewise_state::state::State;
@@ -26,7 +26,9 @@ use likewise_state::value::Value;
 
 use crate::error::RequestError;
 use crate::group_commit::{GroupCommit, Journal, Waiter};
-use crate::limits::{BATCH_BYTES_WHEN_FULL, Bounds, ERASED_ID_TIME, WRITE_PAUSE, WRITES_MAX};
+use crate::limits::{
+    BATCH_BYTES_WHEN_FULL, Bounds, ERASED_ID_TIME, SWEEP_STEP, WRITE_PAUSE, WRITES_MAX,
+};
 use crate::member::{LinkId, NodeId};
 use crate::memory::Memory;
 use crate::output::{Answer, BatchId, Output};
@@ -35,9 +37,10 @@ use crate::quorum::request::PostKey;
 use crate::recent::RecentChanges;
 use crate::repair::Repair;
 use crate::shared_batch::SharedBatch;
+use crate::sweeping::Sweeping;
 use crate::trace::TraceContext;
 use crate::update::{Understood, Update};
-use crate::write::{Merged, Refusal, RequestId, Writes};
+use crate::write::{Merged, Refusal, RequestId, Write, Writes};
 use crate::write_pause::{Paused, WritePauses};
 
 /// The state of a node, and how it spreads. Others write to the state only through [`SharedBatch`].
@@ -53,6 +56,7 @@ pub(crate) struct Replication {
     pub(crate) recent: Option<RecentChanges>,
     pub(crate) answers: VecDeque<(RequestId, Answer)>,
     pub(crate) update: Update,
+    pub(crate) sweeping: Sweeping,
     /// When the ids of users who were erased here are forgotten.
     forget_ids_at: Option<Duration>,
 }
@@ -83,6 +87,7 @@ impl Replication {
             recent: None,
             answers: VecDeque::new(),
             update: Update::default(),
+            sweeping: Sweeping::default(),
             forget_ids_at: None,
         }
     }
@@ -116,7 +121,7 @@ impl Replication {
         for (entry, value) in entries.entries() {
             state.merge_entry(entry, value, |entry, value, at| self.changed(entry, value, at));
         }
-        state.settle();
+        state.begin_search(SWEEP_STEP);
     }
 
     /// Writes what a client wants, once no write pause covers any of its posts.
@@ -146,7 +151,7 @@ impl Replication {
         }
         let bounds = self.bounds();
         let is_full = self.commit.bytes() + writes.bytes() > bounds.batch_bytes;
-        if is_full || self.commit.waiting() >= bounds.batch_requests {
+        if is_full || self.commit.waiting() + self.sweeping.waiting() >= bounds.batch_requests {
             return self.answer(request, Answer::Write(Err(RequestError::Overloaded)));
         }
         let state = self.state.clone();
@@ -155,12 +160,26 @@ impl Replication {
         } else {
             Understood::default()
         };
-        let memory = self.peers.memory;
-        let (outcomes, trace) = writes
-            .merge(&state, understood, memory, |entry, value, at| self.changed(entry, value, at));
-        state.settle();
-        let batch = self.commit.next();
-        self.wait_for_disk(request, Merged { outcomes, trace, batch, division: None });
+        let (memory, mut last) = (self.peers.memory, None);
+        let (outcomes, trace) = writes.merge(&state, understood, memory, |entry, value, at| {
+            last = Some(at);
+            self.changed(entry, value, at);
+        });
+        state.begin_search(SWEEP_STEP);
+        let merged = Merged { outcomes, trace, batch: self.commit.next(), division: None };
+        let is_erasing = |write| matches!(write, Write::Floor(Floor::User(user), ..) if state.is_erasing_user(user));
+        if state.is_erasing() && writes.iter().last().is_some_and(is_erasing) {
+            return self.sweeping.wait(request, merged, last);
+        }
+        self.wait_for_disk(request, merged);
+    }
+
+    /// Does a step of the work that deletions have left.
+    #[inline]
+    pub(crate) fn sweep(&mut self) {
+        for (request, merged) in self.sweeping.advance(&self.state, self.peers.now) {
+            self.merged(request, merged);
+        }
     }
 
     /// A client has merged its writes on its own thread.
@@ -232,7 +251,7 @@ impl Replication {
                 self.peers.note_change();
             });
         }
-        state.settle();
+        state.begin_search(SWEEP_STEP);
     }
 
     fn commit_entry(&mut self, entry: Entry<'_>, value: Value, at: EntryRef) {
@@ -317,9 +336,9 @@ impl Replication {
         }
     }
 
-    fn merge_chunk(&mut self, link: LinkId, first: bool, chunk: &[u8]) -> Result<(), DecodeError> {
+    fn merge_chunk(&mut self, link: LinkId, first: bool, chunk: &[u8]) -> Result<(), String> {
         let batch = self.commit.next();
-        let Some(loader) = self.peers.chunk_received(link, first) else { return Ok(()) };
+        let loader = self.peers.chunk_received(link, first).ok_or("their transfer is over")?;
         let on_change = |entry: Entry<'_>, value| {
             self.commit.push(entry, value);
             if let Some(recent) = &mut self.recent {
@@ -327,7 +346,9 @@ impl Replication {
             }
         };
         mistake!("chunks are not merged" => return Ok(()));
-        loader.load_with(&self.state, chunk, on_change).map(drop)
+        let loaded = loader.load_with(&self.state, chunk, on_change);
+        self.state.begin_search(SWEEP_STEP);
+        loaded.map(drop).map_err(|error| error.to_string())
     }
 
     /// Whether entries of other nodes can be merged: memory and disk take them, and not too many wait for the disk.
@@ -385,7 +406,8 @@ impl Replication {
         });
         let pause = self.pauses.next_deadline();
         let repair = self.repair.next_deadline(&self.peers);
-        let timers = [repair, pause, frame, self.forget_ids_at, self.update.next_deadline()]
+        let sweep = self.sweeping.next_deadline(&self.state);
+        let timers = [repair, pause, frame, sweep, self.forget_ids_at, self.update.next_deadline()]
             .into_iter()
             .flatten();
         self.peers.next_deadline().into_iter().chain(timers).min()

@@ -7,11 +7,11 @@
 use std::hint::black_box;
 use std::time::Instant;
 
+use likewise_state::by_time::TimedUser;
 use likewise_state::chunk::ChunkLoader;
 use likewise_state::delta::Delta;
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
-use likewise_state::newest::TimedUser;
 use likewise_state::state::{Keys, State};
 use likewise_state::value::{Time, Value};
 
@@ -131,7 +131,7 @@ fn lists_among_ten_million() {
     let began = Instant::now();
     black_box(state.top(
         Kind::LIKE,
-        Some(Time::new(YEAR_END - 86_400)..=Time::new(YEAR_END)),
+        Time::new(YEAR_END - 86_400).zip(Time::new(YEAR_END)).map(|(since, until)| since..=until),
         "",
         10,
     ));

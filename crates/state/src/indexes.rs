@@ -1,13 +1,19 @@
-//! Other ways to the likes in the [storage](crate::storage). All are derived from it, and none is sent to other nodes.
+//! Other ways to the likes in the [storage](crate::storage). All are derived from it, and none is sent or saved.
 //!
-//! | modules | subject |
-//! |---|---|
-//! | `user_posts` | the posts that each user ever liked |
-//! | `sorted_users`, `timed_lists` | the users of popular posts, by id and by time |
-//! | `recent_lists`, `newest_times` | which of these lists are kept, and the selection of the newest likes |
+//! | modules | subject | made |
+//! |---|---|---|
+//! | `totals` | what the posts of a slot add up to | with each change |
+//! | `bounds` | where a slot has posts with many or recent likes | with each change |
+//! | `scopes` | the folders within a folder | with each change |
+//! | `orders`, `sorted`, `ranked_list` | the likes of a popular post or of a busy user, in order | at the first read |
+//! | `leaders` | the posts with the most likes | at the first read |
+//!
+//! Only [`store::writer`](crate::store::writer) tells them of changes.
 
-pub(crate) mod user_posts;
-pub(crate) mod sorted_users;
-pub(crate) mod timed_lists;
-mod recent_lists;
-pub(crate) mod newest_times;
+pub(crate) mod totals;
+pub(crate) mod bounds;
+pub(crate) mod scopes;
+mod ranked_list;
+pub(crate) mod sorted;
+pub(crate) mod orders;
+pub(crate) mod leaders;

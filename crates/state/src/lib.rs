@@ -28,12 +28,13 @@
 //! | `algebra` | likes and deletions, and how they merge |
 //! | `encoding` | entries as bytes and as digests |
 //! | `storage` | how ids and sets of users are packed in memory |
-//! | `indexes` | what is derived from the storage: the posts of users, and sorted lists |
-//! | [`state`] | all likes of a node, and every change of them |
+//! | `indexes` | what is derived from the storage: totals, sorted lists, and ways to the top posts |
+//! | `store` | storage and indexes together, and the one writer that changes both |
+//! | [`state`] | all likes of a node, and the rules by which they change |
 //! | `reads` | lists and counts |
 //! | [`query`] | what clients ask, also of other nodes |
 //! | `reconciliation` | what replicas exchange to become equal |
-//! | [`image`] | the state as it is in memory, for a fast restart |
+//! | [`image`] | the state in a snapshot, for a fast restart |
 //!
 //! `mistake` has the points where the simulator plants a mistake; readers can skip them.
 
@@ -41,6 +42,7 @@ mod algebra;
 mod encoding;
 mod storage;
 mod indexes;
+mod store;
 pub mod state;
 mod reads;
 pub mod query;
@@ -53,6 +55,6 @@ pub use algebra::{entry, floor, id, lattice, length, life, value};
 pub use encoding::{codec, delta, digest, packed};
 #[cfg(mistakes)]
 pub use likewise_mistakes::mistake;
-pub use reads::{by_time, combined, friends, liked_posts, listing, newest, post_scan};
+pub use reads::{by_time, liked_posts, listing, posts};
 pub use reconciliation::{chunk, sketch, slot_reader};
 pub use storage::{short_id, slot, table_key};

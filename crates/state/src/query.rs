@@ -39,9 +39,9 @@ pub trait Query: Serialize {
     /// The answer.
     type Answer: Serialize + DeserializeOwned + Send + 'static;
 
-    /// Whether it takes so long that a thread which serves the network should not read it.
-    fn is_long(&self, _state: &State) -> bool {
-        false
+    /// About how many likes it has to read, each of which takes some 100 ns.
+    fn work(&self, _state: &State) -> u64 {
+        0
     }
 
     /// The answer of a node with this state.
@@ -60,5 +60,11 @@ pub trait GlobalQuery: Query {
     fn combine(&self, answers: Vec<Self::Answer>) -> Self::Answer;
 }
 
-/// Posts with more likes than this take long to read.
-pub const SHORT_LIST_MAX: u64 = 1_000;
+/// A query with more [work](Query::work) is *long*: a thread that serves the network should not answer it.
+pub const SHORT_WORK_MAX: u64 = 2_000;
+
+/// The work to copy or combine sets of users with so many likes, without reading their ids.
+#[must_use]
+pub const fn work_of_sets(likes: u64) -> u64 {
+    likes / 16
+}

@@ -1,18 +1,17 @@
 //! Lists and counts of likes, as methods of [`State`](crate::state::State). No read changes a like.
 //!
-//! | modules | subject |
+//! | module | subject |
 //! |---|---|
-//! | [`listing`], [`newest`], [`liked_posts`] | pages of users and posts, by id and by time |
-//! | [`by_time`], [`combined`], [`post_scan`] | a post as a sorted list, several posts as sets, and all posts |
-//! | [`friends`], `history`, `top`, `reactions` | who of some users likes a post, how many likes came when, the posts with the most, and the kinds of a post |
+//! | [`listing`] | the users of posts as sets |
+//! | [`by_time`] | the users of a post in order, by time or by id |
+//! | [`liked_posts`] | the posts of a user |
+//! | [`posts`] | the kinds of a post, and all posts page by page |
+//! | `top` | the posts with the most likes |
+//!
+//! The *work* of a read is about how many likes it goes through. It is known before, so that a node can choose a thread.
 
 pub mod listing;
-pub mod newest;
-pub mod liked_posts;
 pub mod by_time;
-pub mod combined;
-pub mod post_scan;
-pub mod friends;
-mod history;
+pub mod liked_posts;
+pub mod posts;
 mod top;
-mod reactions;

@@ -1,56 +1,46 @@
-//! All likes that a node knows: 1,024 slots of posts, and one table of users.
+//! All likes that a node knows, and the rules by which they change.
 //!
-//! The value of a like changes in four functions: [`State::raise`] raises one like, `State::merge_post` the likes of a
-//! post from a chunk, and `State::raise_post_floor` and `State::drop_likes` drop those under a floor. All must do the following
-//! under one lock of the slot: read the current value, decide, raise the value, and apply the difference to the slot's
-//! digests and count.
-//!
-//! Threads can share the state. Readers take the read lock of a slot, and writers its write lock. To avoid deadlocks,
-//! the lock of a user shard, or of the floors of users, may be taken while a slot is locked, but never the reverse.
-//! [`State::keep_user_floors`] comes before all of them.
+//! Threads can share the state. The lock of the floors of users may be taken while a slot is locked, but never the
+//! reverse. [`State::keep_user_floors`] comes before all locks.
 //!
 //! | modules | subject |
 //! |---|---|
-//! | `deletion`, [`erasure`], `erased_ids` | posts and users that are cleared or deleted |
-//! | `merge_post`, `prefetch` | many likes at once |
+//! | `merging` | raising likes, one by one or those of a post at once |
+//! | `deletion`, [`erasure`] | posts and users that are cleared or deleted |
+//! | [`sweep`] | the work that they leave, in steps |
 //! | [`entries`], [`entry_ref`] | reading entries, and references to them |
 //! | `older` | the deletions of earlier releases |
 
 use std::ops::ControlFlow;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use parking_lot::RwLock;
 use serde::{Deserialize, Serialize};
 
 use crate::algebra::entry::Entry;
-use crate::algebra::floor::{Deleted, Floors, Target};
-use crate::algebra::id::{Kind, Like, PostId, UserId};
+use crate::algebra::floor::{Deleted, Floor, Floors};
+use crate::algebra::id::{Kind, Like, PostId};
 use crate::algebra::lattice::{Changed, Lattice};
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
 use crate::encoding::codec::Format;
-use crate::encoding::delta::Delta;
-use crate::encoding::digest::{Digest, DigestKey, Digests, PostHasher};
-use crate::indexes::sorted_users::SortedUsers;
-use crate::indexes::timed_lists::TimedLists;
-use crate::indexes::user_posts::{PostRef, UserPosts};
+use crate::encoding::digest::{Digest, DigestKey};
 use crate::mistake;
 use crate::state::entry_ref::EntryRef;
 use crate::state::erasure::USER_FLOORS_SLOT;
 use crate::state::older::SeenFloors;
-use crate::storage::id_codec::IdCodec;
-use crate::storage::interner::{UserIndex, UserKey, Users};
+use crate::state::sweep::Chores;
 use crate::storage::likers::Likers;
-use crate::storage::slot::{PostKey, SLOTS, Slot};
+use crate::storage::posts::Found;
+use crate::storage::slot::SLOTS;
 use crate::storage::table_key::TableKey;
 use crate::storage::user_floors::UserFloors;
+use crate::store::Store;
 
+mod merging;
 mod deletion;
 pub mod erasure;
-mod erased_ids;
-mod merge_post;
-mod prefetch;
+pub mod sweep;
 pub mod entries;
 pub mod entry_ref;
 mod older;
@@ -77,12 +67,8 @@ impl Keys {
 /// All likes that a node knows.
 pub struct State {
     pub(crate) keys: Keys,
-    pub(crate) codec: Arc<IdCodec>,
-    pub(crate) slots: Box<[RwLock<Slot>]>,
-    pub(crate) users: Users,
-    pub(crate) user_posts: UserPosts,
-    pub(crate) sorted_users: SortedUsers,
-    pub(crate) timed_lists: TimedLists,
+    pub(crate) store: Store,
+    pub(crate) chores: Chores,
     pub(crate) user_floors: RwLock<UserFloors>,
     pub(crate) seen_floors: SeenFloors,
     pub(crate) has_user_floors: AtomicBool,
@@ -99,7 +85,7 @@ pub struct Raised {
     pub before: Value,
     /// The value after.
     pub after: Value,
-    /// How many users like the post now. For the floor of a user, how many likes it has removed.
+    /// How many users like the post now. For the floor of a user, how many likes it has removed so far.
     pub likes: u64,
     /// The entry, if its value has changed.
     pub entry: Option<EntryRef>,
@@ -139,11 +125,11 @@ pub struct PostSummary {
 /// The size of a state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Totals {
-    /// Posts that ever had a like. A post with two kinds of reactions counts twice.
+    /// Posts that have likes or unlikes. A post with two kinds of reactions counts twice.
     pub posts: u64,
     /// Likes, without those that were removed.
     pub likes: u64,
-    /// Users who ever liked a post.
+    /// Users who have likes or unlikes.
     pub users: u64,
 }
 
@@ -151,208 +137,92 @@ impl State {
     /// A state without likes.
     #[must_use]
     pub fn new(keys: Keys) -> Self {
-        let slots = (0..SLOTS).map(|_| RwLock::default()).collect();
-        let codec = Arc::new(IdCodec::new(keys.table));
         Self {
             keys,
-            slots,
-            users: Users::new(codec.clone()),
-            user_posts: UserPosts::default(),
-            sorted_users: SortedUsers::default(),
-            timed_lists: TimedLists::default(),
+            store: Store::new(keys.digest, keys.table),
+            chores: Chores::default(),
             user_floors: RwLock::default(),
             seen_floors: SeenFloors::default(),
             has_user_floors: AtomicBool::new(false),
             user_floors_change: RwLock::default(),
             snapshot: AtomicU64::new(0),
-            codec,
         }
     }
 
-    /// Raises a like to `target(current value)`. If that is `None` or not greater, nothing changes. O(1), except for a
-    /// post with up to 256 likes: O(likes), at a nanosecond each.
-    pub fn raise<T: Into<Value>>(
+    /// Limits the memory of sorted lists. Beyond it, those that were not read for the longest are dropped.
+    pub fn limit_sorted_lists(&self, bytes: usize) {
+        self.store.likers.set_bytes_max(bytes / 2);
+        self.store.histories.set_bytes_max(bytes / 2);
+    }
+
+    /// Yields the same likes or entries in the same order, and prefetches what the state holds of them.
+    pub fn prefetch<'a, E: Copy + Into<Entry<'a>>, T>(
         &self,
-        like: Like<'_>,
-        target: impl FnOnce(Value) -> Option<T>,
-    ) -> Raised {
-        self.raise_like(like, false, target, |_, _, _| {})
-    }
-
-    /// Merges an entry of another node or of a backup. A floor takes O(likes that it covers). Call [`Self::settle`] after
-    /// the last entry.
-    pub fn merge_entry(
-        &self,
-        entry: Entry<'_>,
-        value: Value,
-        mut on_change: impl OnChange,
-    ) -> Raised {
-        if value.length().needs_lives() && !mistake!("an entry does not prove its lives") {
-            self.begin_lives(entry, value.length(), &mut on_change);
-        }
-        self.raise_entry(entry, value, on_change)
-    }
-
-    fn raise_entry(&self, entry: Entry<'_>, value: Value, on_change: impl OnChange) -> Raised {
-        match entry {
-            Entry::Like(like) => self.raise_like(like, false, |_| Some(value), on_change),
-            Entry::Floor(floor) => {
-                self.raise_floor(floor, Target::Length(value.length()), on_change)
-            }
-        }
-    }
-
-    /// Raises a like for a client, unless the post or the user is deleted.
-    pub fn write<T: Into<Value>>(
-        &self,
-        like: Like<'_>,
-        target: impl FnOnce(Value) -> Option<T>,
-    ) -> Raised {
-        self.write_with(like, target, |_, _, _| {})
-    }
-
-    /// Like [`Self::write`], and reports the change.
-    pub fn write_with<T: Into<Value>>(
-        &self,
-        like: Like<'_>,
-        target: impl FnOnce(Value) -> Option<T>,
-        on_change: impl OnChange,
-    ) -> Raised {
-        self.raise_like(like, true, target, on_change)
-    }
-
-    fn raise_like<T: Into<Value>>(
-        &self,
-        like: Like<'_>,
-        is_write: bool,
-        target: impl FnOnce(Value) -> Option<T>,
-        mut on_change: impl OnChange,
-    ) -> Raised {
-        let user_floor = self.user_floor(like.user);
-        mistake!("an entry under the floor of a user is merged" => let user_floor = CausalLength::UNTOUCHED);
-        let (key, number) = self.key_to_insert(like.post, like.kind);
-        let user = self.users.key_to_insert(like.user.as_str());
-        let known = self.users.find(&user);
-        let mut slot = self.slots[number].write();
-        // While this thread waited for the lock, another one may have added the user, and even this like.
-        let known = known.or_else(|| self.users.find(&user));
-        let post = slot.find(&key, &self.codec);
-        let likers = post.map(|post| slot.posts.likers.of(post));
-        let entry = likers.zip(known).and_then(|(likers, user)| likers.entry(user));
-        let floors = Floors { user: user_floor, ..slot.floors(&key, &self.codec) };
-        let deleted = if is_write { floors.deleted() } else { None };
-        mistake!("an entry under a floor is merged" => let floors = Floors::default());
-        let before = entry.unwrap_or_else(|| floors.length().into());
-        let after = if deleted.is_some() { None } else { target(before) };
-        let is_new = |&it: &Value| it > before || mistake!("the later write wins") && it != before;
-        let Some(after) =
-            after.map(Into::into).filter(|it| is_new(it) && floors.counts(it.length()))
-        else {
-            let likes = likers.map_or(0, Likers::count);
-            return Raised { deleted, ..Raised::unchanged(before, likes) };
-        };
-        let user = known.unwrap_or_else(|| self.add_user(&user, user_floor));
-        let hasher = PostHasher::new(&self.keys.digest, like.post, like.kind);
-        let name = like.user.as_str().as_bytes();
-        let digests = entry.map(|entry| hasher.digests(name, entry)).unwrap_or_default();
-        let change = hasher.digests(name, after) - digests;
-        let post = post.unwrap_or_else(|| slot.insert(&key, &self.codec));
-        if entry.is_none() {
-            self.user_posts.push(user, PostRef::new(number, post, like.kind.is_like()));
-        }
-        let hash = |user, value| self.entry_digests(&hasher, user, value).lengths;
-        let likes = slot.change(post, |likers| {
-            likers.raise(post, user, (before, after), change.lengths, hash);
-            likers.of(post).count()
-        });
-        slot.digests += change;
-        let entry = EntryRef::new(number, post, user);
-        on_change(like.into(), after, entry);
-        Raised { before, after, likes, entry: Some(entry), deleted }
-    }
-
-    /// Merges a delta and returns how many entries have changed.
-    pub fn merge_delta(&self, delta: &Delta) -> usize {
-        let mut new = 0;
-        for (entry, value) in self.prefetch(delta.entries()) {
-            self.merge_entry(entry, value, |_, _, _| new += 1);
-        }
-        self.settle();
-        new
-    }
-
-    /// Merges deltas of this node's own files, which also have the floors that their entries imply.
-    /// Several threads can do this at once. Call [`Self::settle`] after the last one.
-    pub fn merge_deltas(&self, deltas: &[Delta]) -> usize {
-        let entries = self.prefetch(deltas.iter().flat_map(Delta::entries));
-        let raised = entries.map(|(entry, value)| self.raise_entry(entry, value, |_, _, _| {}));
-        raised.filter(|raised| raised.changed()).count()
+        likes: impl Iterator<Item = (E, T)>,
+    ) -> impl Iterator<Item = (E, T)> {
+        self.store.prefetch(likes)
     }
 
     /// The causal length of a like. O(1).
     #[must_use]
     pub fn length(&self, like: Like<'_>) -> CausalLength {
-        self.read_like(like, |likers, user| likers.length(user), |_| ()).0
+        self.length_and_count(like).0
     }
 
     /// The causal length of a like and how many users like its post, by one lookup. O(1).
     #[must_use]
     pub fn length_and_count(&self, like: Like<'_>) -> (CausalLength, u64) {
-        self.read_like(like, |likers, user| likers.length(user), |likers| likers.count())
+        self.read_like(like, |likers, user| likers.length(user))
     }
 
     /// The value of a like. O(1).
     #[must_use]
     pub fn value(&self, like: Like<'_>) -> Value {
-        self.read_like(like, |likers, user| likers.value(user), |_| ()).0
+        self.read_like(like, |likers, user| likers.get(user)).0
     }
 
-    /// Reads the length or the value of a like, which is at least that of its floors, and something of its post.
-    fn read_like<V: Ord + Default + From<CausalLength>, T: Default>(
+    /// Reads the length or the value of a like, which is at least that of its floors, and the count of its post.
+    #[inline]
+    fn read_like<V: Ord + Default + From<CausalLength>>(
         &self,
         like: Like<'_>,
-        of_user: impl FnOnce(Likers<'_>, UserIndex) -> V,
-        of_post: impl FnOnce(Likers<'_>) -> T,
-    ) -> (V, T) {
-        let known = self.users.find(&self.users.key(like.user.as_str()));
-        let (key, number) = self.key(like.post, like.kind);
-        let slot = self.slots[number].read();
-        let likers = slot.likers(&key, &self.codec);
-        let own = likers.zip(known).map(|(likers, user)| of_user(likers, user)).unwrap_or_default();
-        let post = likers.map_or_else(|| slot.floors(&key, &self.codec).length(), Likers::base);
-        let floors = Floors { post, user: self.user_floor(like.user), ..Floors::default() };
-        (own.max(floors.length().into()), likers.map(of_post).unwrap_or_default())
+        read: impl FnOnce(Likers<'_>, u32) -> Option<V>,
+    ) -> (V, u64) {
+        self.store.read(like.post, like.kind, |Found { likers, floors, .. }, _| {
+            let user = (likers.entries_len() > 0).then(|| self.store.ids.find_user(like.user));
+            let own = user.flatten().and_then(|user| read(likers, user.number)).unwrap_or_default();
+            let floors = Floors { user: self.user_floor(like.user), ..floors };
+            (own.max(floors.length().into()), likers.count())
+        })
     }
 
     /// How many users like a post. O(1).
     #[must_use]
     pub fn count(&self, post: PostId<'_>, kind: Kind<'_>) -> u64 {
-        let (key, number) = self.key(post, kind);
-        self.slots[number].read().likers(&key, &self.codec).map_or(0, Likers::count)
+        self.store.read(post, kind, |found, _| found.likers.count())
     }
 
     /// The count and the digest of a post. O(1).
     #[must_use]
     pub fn post(&self, post: PostId<'_>, kind: Kind<'_>) -> PostSummary {
-        let (key, number) = self.key(post, kind);
-        let slot = self.slots[number].read();
-        let floors = self.digest_of_floors(&slot, &key, post);
-        mistake!("voters compare a post without its floors" => let floors = Digest::default());
-        slot.likers(&key, &self.codec).map_or(PostSummary { likes: 0, digest: floors }, |likers| {
-            PostSummary {
-                likes: likers.count(),
-                digest: self.digest_of(likers, post, kind) + floors,
-            }
+        self.erase_ahead(post, kind);
+        self.store.read(post, kind, |found, _| PostSummary {
+            likes: found.likers.count(),
+            digest: self.digest_of(post, kind, found),
         })
     }
 
-    pub(crate) fn digest_of(&self, likers: Likers<'_>, post: PostId<'_>, kind: Kind<'_>) -> Digest {
-        likers.digest().unwrap_or_else(|| {
-            let hasher = PostHasher::new(&self.keys.digest, post, kind);
-            let entries = likers.entries();
-            let digest = |&(user, value): &_| self.entry_digests(&hasher, user, value).lengths;
-            entries.iter().map(digest).sum()
-        })
+    /// The digest of the entries of a post, of the floors that cover them, and of those of all users. So voters that agree on a
+    /// post agree on these too.
+    pub(crate) fn digest_of(&self, post: PostId<'_>, kind: Kind<'_>, found: Found<'_>) -> Digest {
+        let store = &self.store;
+        let mut digests = store.digests(&store.hasher(post, kind), found.likers);
+        if self.has_floors() && !mistake!("voters compare a post without its floors") {
+            digests += store.floor_digests(Floor::Post(post), found.floors.post);
+            digests += store.floor_digests(Floor::Kind(post, kind), found.floors.kind);
+            digests += self.user_floors.read().digests;
+        }
+        digests.lengths
     }
 
     /// The entity tag that clients see instead of a digest: equal for equal digests, and reveals nothing else.
@@ -364,12 +234,37 @@ impl State {
     /// The numbers of posts, likes and users. O(slots).
     #[must_use]
     pub fn totals(&self) -> Totals {
-        let mut totals = Totals { users: self.users.len(), ..Totals::default() };
-        for slot in self.slots.iter().map(RwLock::read) {
-            totals.posts += slot.posts_total();
-            totals.likes += slot.totals().likes;
+        let mut totals = Totals { users: self.store.ids.users.len(), ..Totals::default() };
+        for slot in self.store.slots.iter().map(RwLock::read) {
+            totals.posts += slot.totals.posts;
+            totals.likes += slot.totals.likes;
         }
         totals
+    }
+
+    /// How many posts have likes of the default kind. O(slots).
+    #[must_use]
+    pub fn liked_posts_total(&self) -> u64 {
+        self.store.slots.iter().map(|slot| slot.read().totals.liked_posts).sum()
+    }
+
+    /// The likes in the slot that has the most. O(slots).
+    #[must_use]
+    pub fn largest_slot(&self) -> u64 {
+        self.store.slots.iter().map(|slot| slot.read().totals.likes).max().unwrap_or(0)
+    }
+
+    /// The number of entries of a slot, including removed likes and floors. O(1).
+    #[must_use]
+    pub fn entries_in(&self, slot: usize) -> usize {
+        let totals = self.store.slots[slot].read().totals;
+        (totals.entries + totals.floors) as usize + self.user_floors_in(slot)
+    }
+
+    /// A number that differs from process to process.
+    #[must_use]
+    pub const fn instance_id(&self) -> u64 {
+        self.keys.instance
     }
 
     /// The slot whose digest an entry is part of.
@@ -381,7 +276,7 @@ impl State {
     /// The slot of a post, which is the same on all nodes of a cluster.
     #[must_use]
     pub fn slot(&self, post: PostId<'_>) -> usize {
-        self.keys.digest.slot(post.as_str().as_bytes()) as usize % SLOTS
+        self.store.slot_of(post)
     }
 
     /// The digest of a slot. O(1).
@@ -400,7 +295,7 @@ impl State {
     #[must_use]
     #[inline]
     pub fn slot_digest_in(&self, format: Format, slot: usize) -> Digest {
-        let digest = self.slots[slot].read().digests.of(format);
+        let digest = self.store.slots[slot].read().digests.of(format);
         if slot == USER_FLOORS_SLOT { digest + self.user_floors_digest(format) } else { digest }
     }
 
@@ -408,55 +303,6 @@ impl State {
     #[must_use]
     pub fn root_digest_in(&self, format: Format) -> Digest {
         (0..SLOTS).map(|slot| self.slot_digest_in(format, slot)).sum()
-    }
-
-    #[inline]
-    pub(crate) fn entry_digests(
-        &self,
-        hasher: &PostHasher,
-        user: UserIndex,
-        value: Value,
-    ) -> Digests {
-        if value == Value::default() {
-            return Digests::default();
-        }
-        self.users.with_bytes(user, |name| hasher.digests(name, value))
-    }
-
-    /// The number of a user, who gets one if there is none. O(1) amortised.
-    pub(crate) fn user_to_insert(&self, user: UserId<'_>) -> UserIndex {
-        let key = self.users.key_to_insert(user.as_str());
-        self.users.find(&key).unwrap_or_else(|| self.add_user(&key, self.user_floor(user)))
-    }
-
-    /// The number of a user that [`Users::find`] has not found.
-    fn add_user(&self, user: &UserKey<'_>, floor: CausalLength) -> UserIndex {
-        let index = self.users.add(user);
-        if floor != CausalLength::UNTOUCHED {
-            // During a recovery, another thread may be adding a like of this user that is under the floor. Without the
-            // number here, `settle` looks for it.
-            let mut floors = self.user_floors.write();
-            if floors.unsettled.is_empty() {
-                floors.set_index(index, floor);
-            }
-        }
-        index
-    }
-
-    /// The key to look up a post, and its slot.
-    pub(crate) fn key<'a>(&self, post: PostId<'a>, kind: Kind<'a>) -> (PostKey<'a>, usize) {
-        let id = self.codec.prefixes.encode(post.as_str());
-        (PostKey::new(&self.codec, id, kind), self.slot(post))
-    }
-
-    /// The key to look up a post and to add it if it is new, and its slot.
-    pub(crate) fn key_to_insert<'a>(
-        &self,
-        post: PostId<'a>,
-        kind: Kind<'a>,
-    ) -> (PostKey<'a>, usize) {
-        let id = self.codec.prefixes.encode_to_insert(post.as_str());
-        (PostKey::new(&self.codec, id, kind), self.slot(post))
     }
 }
 

@@ -1,24 +1,32 @@
-//! How one node packs ids and likes into its memory. Only its own snapshots contain any of this.
+//! How one node packs ids and likes into its memory. Posts and users have numbers here, which are never used twice.
 //!
 //! | modules | subject |
 //! |---|---|
-//! | [`short_id`], [`table_key`], `id_codec`, `id_arena`, `index`, `interner` | ids: encoded, stored once, found by hash |
-//! | `gaps`, `time_column`, `user_set`, `likers` | the users who like a post and since when, as a sorted list or a bitmap of numbers |
-//! | [`slot`] | a 1,024th of the posts |
+//! | `records`, `index`, `table`, [`table_key`] | records of bytes, found by number or by name |
+//! | [`short_id`], `ids` | ids as names of records |
+//! | `names`, `bag` | users and folders, each with the posts that use it |
+//! | [`slot`], `posts` | the posts of a 1,024th of the state, each with its kinds |
+//! | `likers`, `gaps`, `large`, `time_column` | the entries of a post: packed into its record, or apart if they are many |
+//! | `holds`, `listed` | ids that have to stay because they are being read |
 //! | `user_floors`, `clean_snapshots` | users who were cleared or erased |
 //! | `prefetch` | overlapping cache misses |
 
-pub mod short_id;
+pub(crate) mod records;
+mod index;
+pub(crate) mod table;
 pub mod table_key;
-pub(crate) mod id_codec;
-pub(crate) mod id_arena;
-pub(crate) mod index;
-pub(crate) mod interner;
-mod gaps;
-mod time_column;
-mod user_set;
-pub(crate) mod likers;
+pub mod short_id;
+pub(crate) mod ids;
+pub(crate) mod names;
+mod bag;
 pub mod slot;
+pub(crate) mod posts;
+pub(crate) mod likers;
+pub(crate) mod gaps;
+mod large;
+mod time_column;
+pub(crate) mod holds;
+pub(crate) mod listed;
 pub(crate) mod user_floors;
 pub(crate) mod clean_snapshots;
 pub(crate) mod prefetch;

@@ -285,7 +285,7 @@ fn sealed_seeds() -> Vec<Vec<u8>> {
     let mut newest = vec![1, 9, 1, 1];
     state.chunks().for_each(|chunk| put_piece(&mut newest, &chunk));
     let mut image = vec![1, 9, 1, 1];
-    state.image().for_each(|part| put_piece(&mut image, &part));
+    likewise_state::image::write(&state).for_each(|part| put_piece(&mut image, &part));
     let far = [&[0x81, 9, 0xff][..], &end, &[0xff], &end, &newest[4..]].concat();
     let incarnations = [&[2][..], &17u64.to_le_bytes(), &[0xff], &16u64.to_le_bytes()].concat();
     let last_incarnation = [&[2][..], &end, &[3]].concat();

@@ -7,7 +7,7 @@ use likewise_state::codec::{Reader, put_varint};
 use likewise_state::delta::Delta;
 use likewise_state::id::{ID_BYTES_MAX, Like};
 use likewise_state::length::CausalLength;
-use likewise_state::short_id::{Prefixes, TextBuffer, encoded_len};
+use likewise_state::short_id::{Prefixes, TextBuffer};
 use likewise_state::sketch::{Encoder, decode, element};
 use likewise_state::state::{Keys, State};
 
@@ -213,17 +213,13 @@ pub fn short_id(data: &[u8]) {
     let ids: BTreeSet<&str> = lines.filter(|id| (1..=ID_BYTES_MAX).contains(&id.len())).collect();
     let mut all = BTreeSet::new();
     for id in &ids {
-        let short = prefixes.encode_to_insert(id);
-        let mut encoded = Vec::new();
-        short.write("", &mut encoded);
-        assert!(encoded.len() == short.encoded_len("") && encoded.len() == encoded_len(&encoded));
-        assert_eq!(prefixes.text(&encoded, &mut TextBuffer::default()), *id);
-        assert!(prefixes.encode(id).matches("", &encoded) && !short.matches("like", &encoded));
+        let encoded = prefixes.encode_to_insert(id).parts().concat();
+        assert_eq!(prefixes.decode(&encoded, &mut TextBuffer::default()), Some(id.as_bytes()));
+        assert!(prefixes.encode(id).matches(&encoded));
         assert!(all.insert(encoded), "{id:?} has the encoding of another id");
     }
     for id in &ids {
-        let mut encoded = Vec::new();
-        prefixes.encode_to_insert(id).write("", &mut encoded);
+        let encoded = prefixes.encode_to_insert(id).parts().concat();
         assert!(all.contains(&encoded), "the encoding of {id:?} has changed");
     }
 }

@@ -52,7 +52,7 @@ pub const MISTAKES: &[Mistake] = &[
     Mistake { name: "only roots are compared", seed: 2, found_by: &["all nodes converge"] },
     Mistake {
         name: "suspicion is not refuted",
-        seed: 8,
+        seed: 3,
         found_by: &["a live suspect", "all nodes converge"],
     },
     Mistake {
@@ -118,10 +118,10 @@ pub const MISTAKES: &[Mistake] = &[
     // Deletions of posts and users. The first mistake is the rule of release 0.2.0.
     Mistake {
         name: "a deletion is a floor at the clock",
-        seed: 89,
+        seed: 119,
         found_by: &[DELETED, ERASED, STAYS, REMOVED],
     },
-    Mistake { name: "an entry does not prove its lives", seed: 89, found_by: &[DELETED, ERASED] },
+    Mistake { name: "an entry does not prove its lives", seed: 39, found_by: &[DELETED, ERASED] },
     Mistake {
         name: "the floor of a like is the highest floor",
         seed: 29,
@@ -166,12 +166,12 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a chunk brings an erased user back",
-        seed: 2724,
+        seed: 159,
         found_by: &[DELETED, ERASED, AGREE, REMOVED],
     },
     Mistake {
         name: "voters compare a post without its floors",
-        seed: 9,
+        seed: 388,
         found_by: &["a post is linearizable", "voters answer in the recovery phase"],
     },
     // Voters and coordinators.
@@ -180,12 +180,12 @@ pub const MISTAKES: &[Mistake] = &[
     Mistake { name: "a majority of reachable voters is enough", seed: 4, found_by: &[POST, LIKE] },
     Mistake {
         name: "a wiped voter is active at once",
-        seed: 23,
+        seed: 4,
         // The first node of a voter has no data to lose, so this affects only replacements.
         found_by: &[POST, LIKE],
     },
     Mistake { name: "voters reply before the sync", seed: 230, found_by: &[POST, LIKE] },
-    Mistake { name: "replies of replaced voters count", seed: 259, found_by: &[POST, LIKE] },
+    Mistake { name: "replies of replaced voters count", seed: 321, found_by: &[POST, LIKE] },
     Mistake { name: "readers join a round that has started", seed: 37, found_by: &[POST] },
     Mistake {
         name: "a write without a target starts with a guess",
@@ -193,7 +193,7 @@ pub const MISTAKES: &[Mistake] = &[
         found_by: &[POST, LIKE],
     },
     Mistake { name: "a list is not the agreed one", seed: 18, found_by: &[POST] },
-    Mistake { name: "the length of a like is not written back", seed: 78, found_by: &[LIKE] },
+    Mistake { name: "the length of a like is not written back", seed: 86, found_by: &[LIKE] },
     // Shards.
     Mistake {
         name: "a write without a version is sent again",

@@ -55,7 +55,7 @@ pub(super) fn merge<D: Disk>(
         None => chunks.iter().any(|chunk| !may_be_of_stream(chunk)),
     };
     if is_image {
-        state.salvage_image(&chunks, version.map(snapshot::image_format).unwrap_or_default());
+        image::salvage(state, &chunks, version.map(snapshot::image_format).unwrap_or_default());
     } else {
         state.salvage_chunks(&chunks);
     }

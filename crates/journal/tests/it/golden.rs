@@ -39,7 +39,7 @@ fn written() -> MemoryDisk {
 }
 
 #[test]
-fn segments_of_version_3_and_snapshots_of_version_4_are_written_unchanged() {
+fn segments_of_version_3_and_snapshots_of_version_5_are_written_unchanged() {
     let disk = written();
     let segment = disk.bytes("journal-0000000001.log").unwrap();
     let snapshot = disk.bytes("snapshot-0000000001.snap").unwrap();
@@ -47,7 +47,7 @@ fn segments_of_version_3_and_snapshots_of_version_4_are_written_unchanged() {
     assert_eq!(segment.len(), 4096);
     let used = segment.iter().rposition(|&byte| byte != 0).unwrap() + 1;
     assert_eq!(segment[..used], golden("segment-3.bin", &segment[..used]));
-    assert_eq!(snapshot, golden("snapshot-4.bin", &snapshot));
+    assert_eq!(snapshot, golden("snapshot-5.bin", &snapshot));
     assert_eq!(store, golden("store-2.txt", &store));
 }
 
@@ -76,7 +76,7 @@ fn every_version_can_be_read() {
 
 #[test]
 fn every_version_of_a_snapshot_can_be_read() {
-    for snapshot in ["snapshot-2.bin", "snapshot-3.bin", "snapshot-4.bin"] {
+    for snapshot in ["snapshot-2.bin", "snapshot-3.bin", "snapshot-4.bin", "snapshot-5.bin"] {
         let disk = written();
         disk.put("snapshot-0000000001.snap", &golden(snapshot, &[]));
         let (_, state, recovery) = open(&disk).unwrap();

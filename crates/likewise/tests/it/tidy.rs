@@ -190,12 +190,13 @@ fn only_the_http_server_uses_its_modules() {
 
 #[test]
 fn the_folders_of_the_state_import_in_one_direction() {
-    const FOLDERS: [&str; 10] = [
+    const FOLDERS: [&str; 11] = [
         "mistake",
         "algebra",
         "encoding",
         "storage",
         "indexes",
+        "store",
         "state",
         "reads",
         "query",
@@ -218,6 +219,15 @@ fn the_folders_of_the_state_import_in_one_direction() {
         }
     }
     assert_none("name the folder, and import only from those above it in lib.rs", &offenders);
+}
+
+#[test]
+fn only_two_files_may_be_unsafe() {
+    let has_exception = |text: &str| text.contains(concat!("unsafe", "_code"));
+    let files = files(".rs").into_iter().filter(|(_, text)| has_exception(text));
+    let mut names: Vec<String> = files.map(|(name, _)| name).collect();
+    names.sort();
+    assert_eq!(names, ["crates/node/src/memory/release.rs", "lab/src/lib.rs"]);
 }
 
 /// The locks of `verify/schedules` work only under its scheduler.

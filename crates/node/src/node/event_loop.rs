@@ -26,6 +26,7 @@ use likewise_journal::error::JournalError;
 use likewise_journal::writer::{self, Writer};
 use likewise_replica::input::Input;
 use likewise_replica::member::LinkId;
+use likewise_replica::memory::Memory;
 use likewise_replica::output::{Answer, BatchId, Durable, Output};
 use likewise_replica::peers::RepairMetrics;
 use likewise_replica::quorum::request::Agreed;
@@ -33,12 +34,15 @@ use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::replica::Replica;
 use likewise_replica::write::RequestId;
 use likewise_state::delta::Delta;
+use likewise_state::state::Totals;
+use likewise_state::state::sweep::Due;
 use tokio::sync::{mpsc, oneshot};
 
 use super::requests::Reply;
 use super::turns::{Loop, Next};
 use super::{ClusterView, Event, Node, OpenedLink, RequestError};
 use crate::memory;
+use crate::memory::release::{Look, Releases};
 
 /// Time between two updates of the [`ClusterView`].
 const VIEW_INTERVAL: Duration = Duration::from_millis(250);
@@ -75,6 +79,7 @@ pub(super) struct EventLoop {
     next_view: Duration,
     next_measurement: Duration,
     next_reserve: Duration,
+    releases: Releases,
     /// The counters of repair that were published last.
     repair: RepairMetrics,
     /// The voter status that was published last.
@@ -127,6 +132,7 @@ impl EventLoop {
             next_view: Duration::ZERO,
             next_measurement: Duration::ZERO,
             next_reserve: Duration::ZERO,
+            releases: Releases::default(),
             repair: RepairMetrics::default(),
             stopping: false,
         }
@@ -158,12 +164,16 @@ impl EventLoop {
     fn measure_memory(&mut self, now: Duration) {
         let Some(limit) = self.node.0.memory_limit.get() else { return };
         self.next_measurement = now + MEMORY_INTERVAL;
+        let before = *self.node.0.memory.lock();
         if now >= self.next_reserve {
             self.next_reserve = now + RESERVE_INTERVAL;
-            limit.adapt_reserve(self.node.state());
+            let state = self.node.state();
+            let Totals { posts, likes, users } = state.totals();
+            limit.adapt_reserve(state, likes);
+            let (is_sweeping, is_full) = (state.sweep_due() == Due::Now, before >= Memory::Full);
+            self.releases.look(Look { size: posts + likes + users, is_sweeping, is_full }, now);
         }
         let usage = limit.measure();
-        let before = *self.node.0.memory.lock();
         let level = usage.level(before);
         if level == before {
             return;

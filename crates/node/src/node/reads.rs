@@ -1,18 +1,32 @@
 //! Reads: handlers ask the node, which answers from its own state or asks the shard that holds the posts.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use likewise_replica::query::feed::{AMONG_POSTS_MAX, Feed, FeedItem};
-use likewise_replica::query::{self, GlobalQuery, PostQuery, Tagged};
+use likewise_replica::query::{self, GlobalQuery, PostQuery, SHORT_WORK_MAX, Tagged};
 use likewise_replica::shards::Shard;
 use likewise_state::id::PostId;
 use likewise_state::state::State;
+use tokio::sync::Semaphore;
 
 use super::shards::Asked;
 use super::{Node, RequestError};
 
-/// Long reads at the same time. Any more wait.
-pub(super) const LONG_READS_MAX: usize = 4;
+/// The most [work](query::Query::work) of the reads in each lane: about 3 ms, 50 ms, and any. A read waits only for those in its lane.
+const LANES: [u64; 3] = [30_000, 500_000, u64::MAX];
+
+/// Long reads in one lane at the same time. Any more wait.
+const LANE_READS_MAX: usize = 4;
+
+/// The permits of long reads.
+pub(super) struct Lanes([Arc<Semaphore>; LANES.len()]);
+
+impl Default for Lanes {
+    fn default() -> Self {
+        Self(LANES.map(|_| Arc::new(Semaphore::new(LANE_READS_MAX))))
+    }
+}
 
 /// The answer to a short query about one post.
 pub enum ShortAnswer<A> {
@@ -36,7 +50,7 @@ impl<A> ShortAnswer<A> {
 }
 
 impl Node {
-    /// Answers a query that is never [long](query::Query::is_long). If another shard holds the post, the caller can ask more
+    /// Answers a query that is never [long](SHORT_WORK_MAX). If another shard holds the post, the caller can ask more
     /// before it waits for the answer.
     pub fn read_short<Q: PostQuery + Tagged>(&self, query: &Q) -> ShortAnswer<Q::Answer> {
         let shard = self.shard_of(query.post());
@@ -133,19 +147,25 @@ impl Node {
     /// Reads the answer from the state of this node. Queries are short or long: a long one is answered on a blocking
     /// thread, which gets the query as bytes.
     async fn read_here<Q: Tagged>(&self, query: &Q) -> Q::Answer {
-        if !query.is_long(self.state()) {
+        let work = query.work(self.state());
+        if work <= SHORT_WORK_MAX {
             return query.answer(self.state());
         }
         let bytes = query::encode(query);
-        self.scan(move |state| Q::answer_encoded(&bytes, state)).await
+        self.scan(work, move |state| Q::answer_encoded(&bytes, state)).await
     }
 
-    /// Runs a long read of this node's state on a blocking thread. At most [`LONG_READS_MAX`] run at once; the others wait.
+    /// Runs a read of this node's state with so much work: at once if it is short, and else on a blocking thread.
     pub async fn scan<T: Send + 'static>(
         &self,
+        work: u64,
         scan: impl FnOnce(&State) -> T + Send + 'static,
     ) -> T {
-        let permit = self.0.long_reads.clone().acquire_owned().await.expect("it is never closed");
+        if work <= SHORT_WORK_MAX {
+            return scan(self.state());
+        }
+        let lane = &self.0.long_reads.0[LANES.partition_point(|&work_max| work_max < work)];
+        let permit = lane.clone().acquire_owned().await.expect("it is never closed");
         let state = self.state().clone();
         let scanned = tokio::task::spawn_blocking(move || {
             // The read goes on when the client disconnects, so it must keep the permit.

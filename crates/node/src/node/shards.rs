@@ -70,7 +70,8 @@ impl Node {
             let answer = if NextRound::is(&query) {
                 NextRound::encode_answer(&node.write_round(query).await)
             } else {
-                let answer = node.scan(move |state| query::answer(&query, state, true)).await;
+                let work = query::work(&query, node.state());
+                let answer = node.scan(work, move |state| query::answer(&query, state, true)).await;
                 answer.ok().flatten().expect("the replica has read the query before")
             };
             node.0.turns.events.send(Event::Input(Input::Read { request, answer }));

@@ -1,11 +1,11 @@
 //! Nodes of different releases ask each other, so the bytes between shards never change. `payloads.txt` has a line for
 //! each payload; lines are only added. Release 0.2.0 wrote those above the empty line.
 
-use likewise_state::combined::Combination;
 use likewise_state::digest::Digest;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::listing::Combination;
 use likewise_state::state::Totals;
 use likewise_state::value::{Time, Value};
 

@@ -143,6 +143,7 @@ impl Peers {
         self.next_status = self.now + STATUS_INTERVAL;
         self.last_unfit = unfit;
         self.note_progress();
+        self.end_transfers();
         let state = self.state.clone();
         let mut root = root_digests(&state);
         let told = self.receivers.iter().filter(|&(&node, _)| !self.withholds_status(node));

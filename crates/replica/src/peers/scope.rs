@@ -65,8 +65,8 @@ impl View {
     /// A reader of these entries.
     pub(crate) fn reader(self, state: &State, slot: usize) -> SlotReader {
         match self.scope {
-            Scope::Everything => state.reader(self.format, slot),
-            Scope::UserFloors => state.user_floors_reader(self.format, slot),
+            Scope::Everything => SlotReader::new(state, self.format, slot),
+            Scope::UserFloors => SlotReader::of_user_floors(state, self.format, slot),
         }
     }
 }

@@ -52,8 +52,8 @@ pub struct EntriesPage {
 impl Query for Entries {
     type Answer = EntriesPage;
 
-    fn is_long(&self, _: &State) -> bool {
-        true
+    fn work(&self, _: &State) -> u64 {
+        u64::MAX
     }
 
     /// A position of another process means nothing here, so the slot begins again. To merge entries twice does no harm.

@@ -83,8 +83,8 @@ impl NextRound<'_> {
 impl Query for NextRound<'_> {
     type Answer = Option<Round>;
 
-    fn is_long(&self, _: &State) -> bool {
-        true
+    fn work(&self, _: &State) -> u64 {
+        u64::MAX
     }
 
     /// A state alone has no events.

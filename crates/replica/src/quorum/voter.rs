@@ -48,6 +48,7 @@ impl Quorum {
                     replication.pause_writes(&post);
                 }
                 let state = &replication.state;
+                state.search_ahead(post.id(), post.kind());
                 let summary = state.post(post.id(), post.kind());
                 let lengths = users.iter().map(|user| state.length(post.like(user))).collect();
                 let mut entries = Delta::default();
@@ -104,6 +105,7 @@ impl Quorum {
         if let Some((like, _)) =
             likes.find(|(like, it)| !state.floors_of(*like).counts(it.length()))
         {
+            state.search_ahead(like.post, like.kind);
             let PostSummary { likes, digest } = state.post(like.post, like.kind);
             let entries = state.floor_entries(like);
             let reply =

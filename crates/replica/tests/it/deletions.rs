@@ -228,3 +228,21 @@ fn a_floor_without_a_time_gets_that_of_its_request() {
     assert_eq!(clear(Writes::NOW).made_at_micros(7_000_123), clear(7_000_123).made_at(second));
     assert_eq!(clear(5).made_at_micros(7_000_123), clear(5).made_at(second));
 }
+
+#[test]
+fn other_likes_are_answered_during_a_large_erasure_and_the_erasure_when_it_is_done() {
+    let mut cluster = Cluster::new(2);
+    (0..2).for_each(|node| (0..20_000).for_each(|post| cluster.recover(node, post, 0)));
+    cluster.connect(0, 1);
+    cluster.run_until_equal();
+    let erasure =
+        cluster.write_all(0, change(Floor::User(like("user-0").user), FloorChange::Close));
+    let other = cluster.write(0, like("bob"), Like);
+    let node = &cluster.nodes[0];
+    assert!(node.answers.contains_key(&other) && !node.answers.contains_key(&erasure));
+    assert!(node.state.totals().likes > 1_000);
+    let Answer::Write(Ok(erased)) = cluster.answer(0, erasure) else { panic!("it has failed") };
+    assert_eq!(erased.outcomes[0].map(|written| written.likes), Ok(20_000));
+    assert_eq!(cluster.nodes[0].state.totals().likes, 1);
+    cluster.run_until_equal();
+}

@@ -46,7 +46,7 @@ fn a_full_node_refuses_only_what_needs_memory() {
                 "{memory:?}: {writes:?}"
             );
         }
-        assert_eq!(cluster.nodes[0].state.totals().users, 1);
+        assert_eq!(cluster.nodes[0].state.totals().users, u64::from(removal.is_err()));
     }
 }
 

@@ -6,11 +6,11 @@ use likewise_replica::query::by_time::{CountBetween, LikersByTime, Page, RankOf,
 use likewise_replica::query::scans::{LikedPostsTotal, ScanLikers, ScanPosts};
 use likewise_replica::query::users::{AreLiked, RandomLikers, ValuesOfUsers};
 use likewise_replica::query::{GlobalQuery, Query};
+use likewise_state::by_time::TimedUser;
 use likewise_state::by_time::Times;
-use likewise_state::combined::Combination;
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::Action;
-use likewise_state::newest::TimedUser;
+use likewise_state::listing::Combination;
 use likewise_state::state::{Keys, State};
 use likewise_state::value::{Time, Value};
 use proptest::prelude::*;

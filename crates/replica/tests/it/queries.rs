@@ -40,7 +40,10 @@ pub(crate) fn check<Q: Tagged<Answer: PartialEq + std::fmt::Debug>>(state: &Stat
     let answered = answer(&bytes, state, true).unwrap().unwrap();
     let here = query.answer(state);
     assert_eq!(decode_answer::<Q>(&answered).unwrap(), here);
-    assert_eq!(answer(&bytes, state, false).unwrap().is_none(), query.is_long(state));
+    assert_eq!(
+        answer(&bytes, state, false).unwrap().is_none(),
+        query.work(state) > likewise_replica::query::SHORT_WORK_MAX
+    );
     // No prefix of a query is another valid one, and a node survives any of them.
     for end in 1..bytes.len() {
         assert!(answer(&bytes[..end], state, true).is_err(), "{end} of {} bytes", bytes.len());

@@ -65,7 +65,7 @@ pub(crate) const COMBINED_POSTS_MAX: usize = 1_000;
 /// of the 4 that a message between nodes can have.
 pub(crate) const ASKED_MAX: usize = 4_096;
 
-/// Short reads of a pipeline that wait for other shards together. The next one waits for these. A page with 50 posts has
+/// Short reads of a pipeline that are answered together. The next one waits for these. A page with 50 posts has
 /// 100: the count of each post, and whether the user likes it.
 pub(crate) const PENDING_READS_MAX: usize = 256;
 

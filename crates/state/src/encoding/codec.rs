@@ -83,27 +83,40 @@ pub enum DecodeCause {
     /// An entry refers to a user number that the stream has not defined.
     #[error("user number {0} is not defined")]
     UnknownUser(u64),
-    /// A part of a [memory image](crate::image) contradicts itself or another part.
+    /// A part of an [image](crate::image) contradicts itself or another part.
     #[error("the {0} is invalid")]
     Image(&'static str),
 }
 
 /// Appends `n` as LEB128: seven bits in each byte, the lowest first.
 #[inline]
-pub fn put_varint(bytes: &mut Vec<u8>, mut n: u64) {
-    while n >= 0x80 {
-        bytes.push((n as u8) | 0x80);
-        n >>= 7;
-    }
-    bytes.push(n as u8);
+pub fn put_varint(bytes: &mut Vec<u8>, n: u64) {
+    for_varint(n, |byte| bytes.push(byte));
 }
 
-/// Appends numbers of four bytes each.
-pub(crate) fn put_u32s(bytes: &mut Vec<u8>, numbers: &[u32]) {
-    let start = bytes.len();
-    bytes.resize(start + 4 * numbers.len(), 0);
-    let (to, _) = bytes[start..].as_chunks_mut();
-    to.iter_mut().zip(numbers).for_each(|(to, number)| *to = number.to_le_bytes());
+/// Calls `put` with each byte that [`put_varint`] appends.
+#[inline]
+pub(crate) fn for_varint(mut n: u64, mut put: impl FnMut(u8)) {
+    while n >= 0x80 {
+        put((n as u8) | 0x80);
+        n >>= 7;
+    }
+    put(n as u8);
+}
+
+/// Takes a varint from the start of bytes that this process has written or checked.
+#[inline]
+pub(crate) fn take_varint(bytes: &mut &[u8]) -> u64 {
+    let (mut n, mut shift) = (0, 0);
+    while let [byte, ref rest @ ..] = **bytes {
+        *bytes = rest;
+        n |= u64::from(byte & 0x7f).wrapping_shl(shift);
+        if byte < 0x80 {
+            break;
+        }
+        shift += 7;
+    }
+    n
 }
 
 /// Appends a kind after its length. The default kind is the length 0.
@@ -204,15 +217,6 @@ impl<'a> Reader<'a> {
         let bytes = &rest[..len.ok_or_else(|| self.error(DecodeCause::Truncated))?];
         self.offset += bytes.len();
         Ok(bytes)
-    }
-
-    /// The next `len` numbers, as [`put_u32s`] writes them.
-    ///
-    /// # Errors
-    /// If there are fewer.
-    pub(crate) fn u32s(&mut self, len: u64) -> Result<Box<[u32]>, DecodeError> {
-        let (numbers, _) = self.bytes(len.saturating_mul(4))?.as_chunks();
-        Ok(numbers.iter().map(|&number| u32::from_le_bytes(number)).collect())
     }
 
     /// The next varint, which must be less than `end`.

@@ -9,7 +9,7 @@
 //! integrity checking", ASIACRYPT 2003; J.-P. Aumasson and D. Bernstein, "SipHash", INDOCRYPT 2012.
 
 use std::hash::Hasher;
-use std::ops::{Add, AddAssign, Sub};
+use std::ops::{Add, AddAssign, Sub, SubAssign};
 
 use siphasher::sip::SipHasher13;
 use siphasher::sip128::{Hasher128, SipHasher24};
@@ -73,6 +73,22 @@ pub(crate) struct Digests {
 }
 
 impl Digests {
+    pub(crate) const BYTES: usize = 32;
+
+    #[inline]
+    pub(crate) fn to_bytes(self) -> [u8; Self::BYTES] {
+        let mut bytes = [0; _];
+        bytes[..16].copy_from_slice(&self.lengths.to_bytes());
+        bytes[16..].copy_from_slice(&self.values.to_bytes());
+        bytes
+    }
+
+    #[inline]
+    pub(crate) fn from_bytes(bytes: &[u8; Self::BYTES]) -> Self {
+        let (halves, _) = bytes.as_chunks();
+        Self { lengths: Digest::from_bytes(halves[0]), values: Digest::from_bytes(halves[1]) }
+    }
+
     /// The digest that nodes with this format compare.
     pub(crate) const fn of(self, format: Format) -> Digest {
         match format {
@@ -86,6 +102,12 @@ impl AddAssign for Digests {
     fn add_assign(&mut self, other: Self) {
         self.lengths += other.lengths;
         self.values += other.values;
+    }
+}
+
+impl SubAssign for Digests {
+    fn sub_assign(&mut self, other: Self) {
+        *self = *self - other;
     }
 }
 

@@ -26,8 +26,8 @@ pub struct LikesOfUser<'a> {
 impl Query for LikesOfUser<'_> {
     type Answer = (u64, bool);
 
-    fn is_long(&self, state: &State) -> bool {
-        state.has_long_history(self.user)
+    fn work(&self, state: &State) -> u64 {
+        state.work_of_user(self.user, self.kind)
     }
 
     fn answer(&self, state: &State) -> (u64, bool) {
@@ -60,8 +60,8 @@ pub struct LikedPosts<'a> {
 impl Query for LikedPosts<'_> {
     type Answer = Vec<TimedPost>;
 
-    fn is_long(&self, state: &State) -> bool {
-        state.has_long_history(self.user)
+    fn work(&self, state: &State) -> u64 {
+        state.work_of_user(self.user, self.kind).saturating_add(self.limit as u64 / 2)
     }
 
     fn answer(&self, state: &State) -> Vec<TimedPost> {
@@ -95,8 +95,8 @@ pub struct Top<'a> {
 impl Query for Top<'_> {
     type Answer = Vec<(String, u64)>;
 
-    fn is_long(&self, _: &State) -> bool {
-        true
+    fn work(&self, state: &State) -> u64 {
+        Until { query: *self, now: u32::MAX }.work(state)
     }
 
     fn answer(&self, state: &State) -> Vec<(String, u64)> {

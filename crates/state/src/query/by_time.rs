@@ -4,14 +4,13 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Query, SHORT_LIST_MAX};
+use super::Query;
 use crate::algebra::id::{Kind, Like, PostId};
 use crate::algebra::value::Time;
-use crate::reads::by_time::{Times, UsersByTime};
-use crate::reads::newest::TimedUser;
+use crate::reads::by_time::{TimedUser, Times, UsersByTime};
 use crate::state::State;
 
-/// Bytes of one page. Each takes O(likes), so it is larger than that of a [scan](super::scans).
+/// Bytes of one page.
 const PAGE_BYTES_MAX: usize = 1 << 20;
 
 /// Bytes of a time in a page, and of the length of an id.
@@ -36,8 +35,8 @@ pub struct CountBetween<'a> {
 impl Query for CountBetween<'_> {
     type Answer = u64;
 
-    fn is_long(&self, state: &State) -> bool {
-        state.count(self.post, self.kind) > SHORT_LIST_MAX
+    fn work(&self, state: &State) -> u64 {
+        state.work_by_time(self.post, self.kind)
     }
 
     fn answer(&self, state: &State) -> u64 {
@@ -54,8 +53,8 @@ pub struct RankOf<'a>(#[serde(borrow)] pub Like<'a>);
 impl Query for RankOf<'_> {
     type Answer = Option<([u64; 2], Option<Time>)>;
 
-    fn is_long(&self, state: &State) -> bool {
-        state.count(self.0.post, self.0.kind) > SHORT_LIST_MAX
+    fn work(&self, state: &State) -> u64 {
+        state.work_by_time(self.0.post, self.0.kind)
     }
 
     fn answer(&self, state: &State) -> Self::Answer {
@@ -80,6 +79,16 @@ pub enum Ranks {
 }
 
 impl Ranks {
+    /// The most members that are read from a part of a list with `len` members.
+    #[must_use]
+    pub fn len_max(self, len: u64) -> u64 {
+        match self {
+            // Ranks from both ends can have more between them in a shorter list.
+            Self::Between(first, last) if first < 0 && last >= 0 => first.unsigned_abs().min(len),
+            _ => self.within(len as usize).len() as u64,
+        }
+    }
+
     /// The ranks among `len` members.
     #[must_use]
     pub fn within(self, len: usize) -> Range<usize> {
@@ -137,8 +146,13 @@ impl Query for LikersByTime<'_> {
     /// The users of the page, and the last one of the list if there are more pages.
     type Answer = (Vec<TimedUser>, Option<TimedUser>);
 
-    fn is_long(&self, state: &State) -> bool {
-        state.count(self.post, self.kind) > SHORT_LIST_MAX
+    fn work(&self, state: &State) -> u64 {
+        let likes = state.count(self.post, self.kind);
+        let read = match self.page {
+            Page::First(_, ranks) => ranks.len_max(likes),
+            Page::After { .. } => likes,
+        };
+        state.work_by_time(self.post, self.kind) + read
     }
 
     fn answer(&self, state: &State) -> Self::Answer {

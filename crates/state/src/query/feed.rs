@@ -7,11 +7,11 @@ use serde::{Deserialize, Serialize};
 use super::Query;
 use crate::algebra::id::{Kind, Like, PostId, UserId};
 use crate::algebra::length::CausalLength;
-use crate::reads::friends::LikedBy;
+use crate::reads::listing::LikedBy;
 use crate::state::State;
 
-/// Looking up whether more users like the posts takes long: some milliseconds.
-const LOOKUPS_MAX: usize = 30_000;
+/// Looking up so many users in a post is the work of reading one like.
+const LOOKUPS: u64 = 30;
 
 /// Posts in a query with `among`. Those of one shard are divided at it, so that the answer fits a frame.
 pub const AMONG_POSTS_MAX: usize = 500;
@@ -49,8 +49,8 @@ pub struct FeedItem {
 impl Query for Feed<'_> {
     type Answer = Vec<FeedItem>;
 
-    fn is_long(&self, _: &State) -> bool {
-        self.among.as_ref().is_some_and(|among| among.len() * self.posts.len() > LOOKUPS_MAX)
+    fn work(&self, _: &State) -> u64 {
+        self.among.as_ref().map_or(0, |among| (among.len() * self.posts.len()) as u64 / LOOKUPS)
     }
 
     fn answer(&self, state: &State) -> Vec<FeedItem> {

@@ -2,13 +2,16 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::Query;
 use super::until::Until;
-use super::{Query, SHORT_LIST_MAX};
 use crate::algebra::id::{Kind, Like, PostId};
 use crate::algebra::value::{Time, Value};
 use crate::encoding::digest::Digest;
-use crate::reads::newest::TimedUser;
+use crate::reads::by_time::TimedUser;
 use crate::state::{PostSummary, State};
+
+/// Reading so many times is the work of reading one like.
+const TIMES: u64 = 16;
 
 /// How many users like a post.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -127,8 +130,8 @@ pub struct Likers<'a> {
 impl Query for Likers<'_> {
     type Answer = Vec<String>;
 
-    fn is_long(&self, state: &State) -> bool {
-        state.count(self.post, self.kind) > SHORT_LIST_MAX
+    fn work(&self, state: &State) -> u64 {
+        state.work_by_id(self.post, self.kind).saturating_add(self.limit as u64 / 2)
     }
 
     fn answer(&self, state: &State) -> Vec<String> {
@@ -156,9 +159,8 @@ pub struct NewestLikers<'a> {
 impl Query for NewestLikers<'_> {
     type Answer = Vec<TimedUser>;
 
-    fn is_long(&self, state: &State) -> bool {
-        let is_known = self.after.is_none() && state.knows_newest(self.post, self.kind);
-        !is_known && state.count(self.post, self.kind) > SHORT_LIST_MAX
+    fn work(&self, state: &State) -> u64 {
+        state.work_by_time(self.post, self.kind).saturating_add(self.limit as u64 / 2)
     }
 
     fn answer(&self, state: &State) -> Vec<TimedUser> {
@@ -188,8 +190,8 @@ pub struct History<'a> {
 impl Query for History<'_> {
     type Answer = Vec<u64>;
 
-    fn is_long(&self, state: &State) -> bool {
-        state.count(self.post, self.kind) > SHORT_LIST_MAX
+    fn work(&self, state: &State) -> u64 {
+        state.count(self.post, self.kind) / TIMES
     }
 
     fn answer(&self, state: &State) -> Vec<u64> {

@@ -4,11 +4,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{GlobalQuery, Query, SHORT_LIST_MAX};
+use super::{GlobalQuery, Query, work_of_sets};
 use crate::algebra::id::{Kind, PostId};
-use crate::reads::combined::Combination;
-use crate::reads::post_scan::CURSOR_BITS;
+use crate::reads::listing::Combination;
+use crate::reads::posts::CURSOR_BITS;
 use crate::state::State;
+use crate::storage::slot::SLOTS;
 
 /// A page of ids, and the cursor of the next one, which is 0 at the end. `None` if another process has issued the cursor.
 pub type ScannedPage = Option<(Vec<String>, u64)>;
@@ -55,8 +56,9 @@ enum EncodedCombination {
 impl Query for ScanLikers<'_> {
     type Answer = ScannedPage;
 
-    fn is_long(&self, state: &State) -> bool {
-        self.posts.iter().map(|&post| state.count(post, self.kind)).sum::<u64>() > SHORT_LIST_MAX
+    fn work(&self, state: &State) -> u64 {
+        let likes = self.posts.iter().map(|&post| state.count(post, self.kind)).sum();
+        work_of_sets(likes) + likes.min(self.limit as u64)
     }
 
     fn answer(&self, state: &State) -> ScannedPage {
@@ -85,8 +87,8 @@ pub struct ScanPosts {
 impl Query for ScanPosts {
     type Answer = ScannedPage;
 
-    fn is_long(&self, _: &State) -> bool {
-        true
+    fn work(&self, _: &State) -> u64 {
+        (self.limit as u64).saturating_add(SLOTS as u64)
     }
 
     fn answer(&self, state: &State) -> ScannedPage {

@@ -2,6 +2,8 @@
 //!
 //! Nodes of older releases know only the plain queries, so these have tags of their own.
 
+use std::ops::RangeInclusive;
+
 use serde::{Deserialize, Serialize};
 
 use super::all::Top;
@@ -19,16 +21,23 @@ pub struct Until<Q> {
     pub now: u32,
 }
 
+impl<Q> Until<Q> {
+    fn window(&self, since: Time) -> RangeInclusive<Time> {
+        since..=Time::new(self.now.max(1)).expect("it is not 0")
+    }
+}
+
 impl Query for Until<Top<'_>> {
     type Answer = Vec<(String, u64)>;
 
-    fn is_long(&self, state: &State) -> bool {
-        self.query.is_long(state)
+    fn work(&self, state: &State) -> u64 {
+        let Top { kind, prefix, limit, .. } = self.query;
+        state.work_of_top(kind, self.query.since.map(|it| self.window(it)), prefix, limit)
     }
 
     fn answer(&self, state: &State) -> Vec<(String, u64)> {
         let Top { kind, since, prefix, limit } = self.query;
-        state.top(kind, since.map(|since| Some(since)..=Time::new(self.now)), prefix, limit)
+        state.top(kind, since.map(|it| self.window(it)), prefix, limit)
     }
 }
 
@@ -44,13 +53,13 @@ const HISTORY_STEPS_MAX: usize = 10_000;
 impl Query for Until<History<'_>> {
     type Answer = Vec<u64>;
 
-    fn is_long(&self, state: &State) -> bool {
-        self.query.is_long(state)
+    fn work(&self, state: &State) -> u64 {
+        self.query.work(state)
     }
 
     fn answer(&self, state: &State) -> Vec<u64> {
         let History { post, kind, since, step, steps } = self.query;
-        state.history(post, kind, since.seconds()..=self.now, step, steps.min(HISTORY_STEPS_MAX))
+        state.history(post, kind, self.window(since), step, steps.min(HISTORY_STEPS_MAX))
     }
 }
 

@@ -4,13 +4,13 @@ use rand::rngs::SmallRng;
 use rand::{Rng, RngExt, SeedableRng};
 use serde::{Deserialize, Serialize};
 
-use super::{Query, SHORT_LIST_MAX};
+use super::{Query, work_of_sets};
 use crate::algebra::id::{Kind, Like, PostId, UserId};
 use crate::algebra::value::Value;
 use crate::state::State;
 
-/// Reading more likes takes long: more than a millisecond if they are not in the cache.
-const LIKES_MAX: usize = 4_096;
+/// So many prefetched lookups are the work of reading one like.
+const LOOKUPS: u64 = 4;
 
 /// Which of several users like some posts, all of which are in one shard.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -32,8 +32,8 @@ impl Query for AreLiked<'_> {
     /// An answer for each user.
     type Answer = Vec<bool>;
 
-    fn is_long(&self, _: &State) -> bool {
-        self.posts.len() * self.users.len() > LIKES_MAX
+    fn work(&self, _: &State) -> u64 {
+        (self.posts.len() * self.users.len()) as u64 / LOOKUPS
     }
 
     fn answer(&self, state: &State) -> Vec<bool> {
@@ -105,8 +105,8 @@ pub struct RandomLikers<'a> {
 impl Query for RandomLikers<'_> {
     type Answer = Vec<String>;
 
-    fn is_long(&self, state: &State) -> bool {
-        state.count(self.post, self.kind) > SHORT_LIST_MAX
+    fn work(&self, state: &State) -> u64 {
+        work_of_sets(state.count(self.post, self.kind)) + self.many.min(RANDOM_LIKERS_MAX) as u64
     }
 
     fn answer(&self, state: &State) -> Vec<String> {

@@ -1,22 +1,25 @@
 //! The users who like a post as a sorted list: by the times of their likes, then by the bytes of their ids.
 //!
-//! An unknown time is the earliest. To read a part of a long list, its first and its last time are selected, which
-//! takes O(likes) without sorting all of them. Only the users between these times are read and sorted.
+//! An unknown time is the earliest. A post with many likes keeps its [order](crate::indexes::orders) once it was read, so
+//! each read here takes O(log likes), plus what it returns.
 
 use std::ops::{Range, RangeInclusive};
 
-use roaring::RoaringBitmap;
-
 use crate::algebra::id::{Kind, PostId, UserId};
 use crate::algebra::value::Time;
+use crate::indexes::sorted::{List, Sorted};
+use crate::reads::listing::Listing;
 use crate::state::State;
-use crate::storage::interner::UserIndex;
-use crate::storage::interner::listed::OpenList;
-use crate::storage::likers::Liker;
+use crate::storage::likers::{Liker, Likers};
+use crate::storage::listed::OpenList;
+use crate::storage::slot::PostRef;
+use crate::store::By;
 
-/// Up to this many users with the same time are sorted for each read, which takes a few milliseconds. The order of more
-/// is kept for the next read.
-const SORTED_EACH_TIME_MAX: usize = 10_000;
+/// How often the page of a listing tries to read the order of its post while no like comes in.
+const TRIES_MAX: usize = 8;
+
+/// A user who likes a post, and since when, if that is known.
+pub type TimedUser = (String, Option<Time>);
 
 /// Times from the first to the last one. `None` is an unknown time.
 pub type Times = RangeInclusive<Option<Time>>;
@@ -39,19 +42,41 @@ impl UsersByTime {
     }
 }
 
+fn likes_by(likers: Likers<'_>, by: By) -> Vec<Liker> {
+    let mut likes = likers.timed();
+    likes.iter_mut().filter(|_| by == By::Id).for_each(|(at, _)| *at = None);
+    likes
+}
+
 impl State {
-    /// How many likes of a post were given at these times. O(likes of the post), at about a nanosecond each.
+    /// The work before the likes of a post can be read by time. O(1).
+    #[must_use]
+    pub fn work_by_time(&self, post: PostId<'_>, kind: Kind<'_>) -> u64 {
+        self.work_to_sort(post, kind, By::Time)
+    }
+
+    /// The work before they can be read by id. O(1).
+    #[must_use]
+    pub fn work_by_id(&self, post: PostId<'_>, kind: Kind<'_>) -> u64 {
+        self.work_to_sort(post, kind, By::Id)
+    }
+
+    /// The work before a [page](Self::page) of a listing can be read. O(1).
+    #[must_use]
+    pub fn work_of_page(&self, listing: &Listing) -> u64 {
+        let len = listing.len() as u64;
+        listing.post.map_or(len, |post| self.store.likers.work(By::Id.key(post), len))
+    }
+
+    /// How many likes of a post were given at these times.
     #[must_use]
     pub fn count_between(&self, post: PostId<'_>, kind: Kind<'_>, times: &Times) -> u64 {
-        let (key, slot) = self.key(post, kind);
-        let slot = self.slots[slot].read();
-        let likers = slot.likers(&key, &self.codec);
-        likers.map_or(0, |likers| likers.count_at(|time| times.contains(&time)))
+        let count = |sorted: &Sorted<'_, u32>| sorted.between(*times.start(), *times.end()).len();
+        self.sorted(post, kind, By::Time, count).0 as u64
     }
 
     /// How many users come before and after this one in the list of those who like a post, and the time of the like.
-    /// `None` if the user doesn't like it. O(likes of the post), at about a nanosecond each, and a hundred for those
-    /// with the same time.
+    /// `None` if the user doesn't like it.
     #[must_use]
     pub fn rank(
         &self,
@@ -59,31 +84,20 @@ impl State {
         kind: Kind<'_>,
         user: UserId<'_>,
     ) -> Option<([u64; 2], Option<Time>)> {
-        let _open = self.users.open_list();
-        let known = self.users.find(&self.users.key(user.as_str()))?;
-        let (key, slot) = self.key(post, kind);
-        let (at, count, mut before, same_time) = {
-            let slot = self.slots[slot].read();
-            let likers = slot.likers(&key, &self.codec)?;
-            let value = likers.value(known);
-            if !value.liked() {
-                return None;
-            }
-            let at = value.at();
-            let earlier = likers.count_at(|time| time < at);
-            (at, likers.count(), earlier, likers.likers_at(|time| time == at))
-        };
-        let is_before = |name: &str| name < user.as_str();
-        for (other, _) in same_time {
-            let is_before = self.users.with_listed(UserIndex(other), is_before);
-            before += u64::from(is_before == Some(true));
-        }
-        Some(([before, count - 1 - before], at))
+        let user = self.store.ids.find_user(user)?.number;
+        let value = self.store.read(post, kind, |found, _| found.likers.get(user));
+        let at = value.filter(|value| value.liked())?.at();
+        let (ranks, _) = self.sorted(post, kind, By::Time, |sorted| {
+            // The like may have changed since its time was read.
+            let ranks =
+                sorted.find((at, user)).map_or_else(|rank| rank..rank, |rank| rank..rank + 1);
+            [ranks.start as u64, (sorted.len() - ranks.end) as u64]
+        });
+        Some((ranks, at))
     }
 
     /// The users who like a post since one of these times, in order, or in reverse order. `ranks` gets their number,
-    /// and returns which of them to read. O(likes of the post), at a few nanoseconds each, plus the time to sort those
-    /// that are read, and those with the same time as the first and the last of them.
+    /// and returns which of them to read.
     #[must_use]
     pub fn by_time(
         &self,
@@ -93,68 +107,23 @@ impl State {
         is_reversed: bool,
         ranks: impl FnOnce(usize) -> Range<usize>,
     ) -> UsersByTime {
-        let open = self.users.open_list();
-        let (key, slot) = self.key(post, kind);
-        let (number, likers, ranks) = {
-            let posts = self.slots[slot].read();
-            let Some(number) = posts.find(&key, &self.codec) else { return UsersByTime::default() };
-            let likers = posts.posts.likers.of(number);
-            let mut wanted = Vec::new();
-            likers.for_each_time(|time| {
-                if times.contains(&time) {
-                    wanted.push(time);
-                }
-            });
-            let mut ranks = ranks(wanted.len());
-            ranks.end = ranks.end.min(wanted.len());
-            if ranks.is_empty() {
-                return UsersByTime::default();
-            }
-            if is_reversed {
-                ranks = wanted.len() - ranks.end..wanted.len() - ranks.start;
-            }
-            let [first, last] = select(&mut wanted, &ranks);
-            let earlier = wanted.iter().filter(|&&time| time < first).count();
-            let read = likers.likers_at(|time| first <= time && time <= last);
-            (number, read, ranks.start - earlier..ranks.end - earlier)
-        };
-        let mut users = self.sort_by_time((slot, number), likers, &ranks);
+        let (mut users, open) = self.sorted(post, kind, By::Time, |sorted| {
+            let all = sorted.between(*times.start(), *times.end());
+            let ranks = ranks(all.len());
+            let [start, end] = [ranks.start, ranks.end].map(|rank| rank.min(all.len()));
+            let ranks = if is_reversed {
+                all.end - end..all.end - start
+            } else {
+                all.start + start..all.start + end
+            };
+            let mut users = Vec::with_capacity(ranks.len());
+            users.extend(sorted.range(ranks));
+            users
+        });
         if is_reversed {
             users.reverse();
         }
         UsersByTime(users, open)
-    }
-
-    /// Sorts the users of a post and returns those at these ranks.
-    fn sort_by_time(
-        &self,
-        post: (usize, u32),
-        mut likers: Vec<Liker>,
-        ranks: &Range<usize>,
-    ) -> Vec<Liker> {
-        likers.sort_by_key(|&(_, time)| time);
-        // To read the kept order takes O(likes), so at most 16 groups of users do it.
-        let sorted_each_time_max = SORTED_EACH_TIME_MAX.max(likers.len() / 16);
-        let mut sorted = Vec::with_capacity(ranks.len());
-        let mut before = 0;
-        for same_time in likers.chunk_by(|(_, one), (_, other)| one == other) {
-            let (len, time) = (same_time.len(), same_time[0].1);
-            let ranks = ranks.start.saturating_sub(before)..len.min(ranks.end - before);
-            before += len;
-            if len == 1 {
-                sorted.push(same_time[0]);
-                continue;
-            }
-            let users = same_time.iter().map(|&(user, _)| user);
-            let users = if len <= sorted_each_time_max {
-                self.users.sort(users)[ranks].to_vec()
-            } else {
-                let users = RoaringBitmap::from_sorted_iter(users).expect("the sort is stable");
-                self.sorted_users.at_ranks(&self.users, post, &users, ranks)
-            };
-            sorted.extend(users.into_iter().map(|user| (user, time)));
-        }
-        sorted
     }
 
     /// Calls `visit` for the users in a range of a list, in its order.
@@ -164,18 +133,141 @@ impl State {
         range: Range<usize>,
         mut visit: impl FnMut(&str, Option<Time>),
     ) {
-        for &(user, time) in &list.0[range] {
-            let _ = self.users.with_listed(UserIndex(user), |name| visit(name, time));
+        for &(at, user) in &list.0[range] {
+            self.store.ids.with_text(user, |id| visit(id, at));
         }
+    }
+
+    /// The first `limit` users after `after` who like a post now, the newest like first, and those last whose time is
+    /// unknown. Users with the same time are sorted by the bytes of their ids.
+    #[must_use]
+    pub fn newest(
+        &self,
+        post: PostId<'_>,
+        kind: Kind<'_>,
+        after: Option<(Option<Time>, &str)>,
+        limit: usize,
+    ) -> Vec<TimedUser> {
+        let (page, _open) = self.sorted(post, kind, By::Time, |sorted| sorted.newest(after, limit));
+        let mut users = Vec::with_capacity(page.len());
+        for (at, user) in page {
+            self.store.ids.with_text(user, |id| users.push((id.to_owned(), at)));
+        }
+        users
+    }
+
+    /// The first `limit` users after `after` who like a post now, sorted by the bytes of their ids. All nodes have this order,
+    /// and later likes don't change it. So a client can read each page at another node.
+    #[must_use]
+    pub fn likers(
+        &self,
+        post: PostId<'_>,
+        kind: Kind<'_>,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Vec<String> {
+        let page =
+            |sorted: &Sorted<'_, u32>| Vec::from_iter(users_after(sorted, after).take(limit));
+        let (page, _open) = self.sorted(post, kind, By::Id, page);
+        page.into_iter().filter_map(|user| self.store.ids.with_text(user, str::to_owned)).collect()
+    }
+
+    /// The same for the users of a listing, whatever has changed since.
+    #[must_use]
+    pub fn page(&self, listing: &Listing, after: Option<&str>, limit: usize) -> Vec<String> {
+        let candidates = |_| self.candidates(listing, after, limit);
+        let users = (0..TRIES_MAX).find_map(candidates);
+        let users = users.unwrap_or_else(|| listing.users.iter().collect());
+        let id_of = &|user, id: &mut Vec<u8>| self.append_user(user, id);
+        let mut list = List::new(users.into_iter().map(|user| (None, user)).collect(), id_of);
+        let id = |user| self.store.ids.with_text(user, str::to_owned);
+        users_after(&list.with_ids(id_of), after).take(limit).filter_map(id).collect()
+    }
+
+    /// The likes of a post by when they were given: one count for each `step` seconds of the `window`. Likes that were
+    /// removed don't count, and neither do those whose time is unknown. O(likes since the window began).
+    #[must_use]
+    pub fn history(
+        &self,
+        post: PostId<'_>,
+        kind: Kind<'_>,
+        window: RangeInclusive<Time>,
+        step: u32,
+        steps: usize,
+    ) -> Vec<u64> {
+        let mut counts = vec![0; steps];
+        let count = |time: Time| {
+            let at = (time.seconds() - window.start().seconds()) / step.max(1);
+            counts.get_mut(at as usize).into_iter().for_each(|count| *count += 1);
+        };
+        self.store.read(post, kind, |found, _| found.likers.for_each_time(&window, count));
+        counts
+    }
+
+    /// Some users of a listing, among whom are those of a page: the next ones in the order of its post, and all who have left
+    /// that. `None` if the post has no order, or if it has changed while it was read.
+    fn candidates(&self, listing: &Listing, after: Option<&str>, limit: usize) -> Option<Vec<u32>> {
+        let (post, orders) = (listing.post?, &self.store.likers);
+        let (key, lock) = (By::Id.key(post), &self.store.slots[post.slot()]);
+        let order = {
+            let likers = &lock.read().posts;
+            likers.likers(post.number).are_many().then(|| orders.get(key, listing.len()))?
+        };
+        let load = || likes_by(lock.read().posts.likers(post.number), By::Id);
+        orders.read((key, &order), load, &|user, id| self.append_user(user, id), |sorted| {
+            let current = {
+                let slot = lock.read();
+                orders.is_current(key, &order).then(|| slot.posts.likers(post.number).users())?
+            };
+            let next = users_after(sorted, after).filter(|&user| listing.users.contains(user));
+            Some(next.take(limit).chain(&listing.users - current).collect())
+        })
+    }
+
+    fn work_to_sort(&self, post: PostId<'_>, kind: Kind<'_>, by: By) -> u64 {
+        let slot = self.slot(post);
+        self.store.read(post, kind, |found, _| {
+            match found.number.filter(|_| found.likers.are_many()) {
+                Some(number) => {
+                    self.store.likers.work(by.key(PostRef::new(slot, number)), found.likers.count())
+                }
+                None => found.likers.count(),
+            }
+        })
+    }
+
+    /// Calls `read` with the sorted likes of a post. The ids of their users can be read as long as the second result exists.
+    fn sorted<T>(
+        &self,
+        post: PostId<'_>,
+        kind: Kind<'_>,
+        by: By,
+        read: impl FnOnce(&Sorted<'_, u32>) -> T,
+    ) -> (T, OpenList) {
+        let (store, slot) = (&self.store, self.slot(post));
+        let (open, id_of) =
+            (store.ids.lists.open(), &|user, id: &mut Vec<u8>| self.append_user(user, id));
+        let locked = store.slots[slot].read();
+        let found = locked.posts.find(&store.ids, post, kind);
+        let Some(number) = found.number.filter(|_| found.likers.are_many()) else {
+            let likes = likes_by(found.likers, by);
+            drop(locked);
+            return (read(&List::new(likes, id_of).with_ids(id_of)), open);
+        };
+        let key = by.key(PostRef::new(slot, number));
+        let order = store.likers.get(key, found.likers.count() as usize);
+        drop(locked);
+        let load = || likes_by(store.slots[slot].read().posts.likers(number), by);
+        (store.likers.read((key, &order), load, id_of, read), open)
+    }
+
+    fn append_user(&self, user: u32, id: &mut Vec<u8>) -> Option<()> {
+        self.store.ids.with_listed(user, |bytes| id.extend_from_slice(bytes))
     }
 }
 
-/// The times at the first and the last of these ranks, which must not be empty. O(times).
-fn select(times: &mut [Option<Time>], ranks: &Range<usize>) -> [Option<Time>; 2] {
-    let (before, &mut last, _) = times.select_nth_unstable(ranks.end - 1);
-    if ranks.len() == 1 {
-        return [last; 2];
-    }
-    let (_, &mut first, _) = before.select_nth_unstable(ranks.start);
-    [first, last]
+/// The users after one in a list that is sorted by id.
+fn users_after(sorted: &Sorted<'_, u32>, after: Option<&str>) -> impl Iterator<Item = u32> {
+    let start = after.map_or(0, |after| sorted.after(None, after.as_bytes()));
+    sorted.range(start..sorted.len()).map(|(_, user)| user)
 }

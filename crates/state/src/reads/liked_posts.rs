@@ -1,38 +1,38 @@
 //! The posts that a user likes, page by page, the newest like first.
-
-use std::cmp::Reverse;
+//!
+//! A user with many likes keeps their [order](crate::indexes::orders) once it was read, so each read here takes
+//! O(log likes), plus what it returns.
 
 use crate::algebra::id::{Kind, UserId};
-use crate::algebra::value::{Time, Value};
-use crate::indexes::newest_times::Newest;
-use crate::indexes::user_posts::PostRef;
+use crate::algebra::value::Time;
+use crate::indexes::sorted::{List, Sorted, Timed};
 use crate::state::State;
-use crate::storage::interner::UserIndex;
 use crate::storage::prefetch::GROUP_LEN;
-use crate::storage::short_id::TextBuffer;
+use crate::storage::slot::PostRef;
 
 /// A post that a user likes, and since when, if that is known.
 pub type TimedPost = (String, Option<Time>);
 
-/// The list of posts that a user ever liked has three or four bytes for each.
-const LONG_HISTORY_BYTES: usize = 16 << 10;
-
 impl State {
-    /// Whether it takes long to read what a user likes: more than some thousand posts. O(1).
+    /// The work before the likes of a user can be read. O(1).
     #[must_use]
-    pub fn has_long_history(&self, user: UserId<'_>) -> bool {
-        let user = self.users.find(&self.users.key(user.as_str()));
-        user.is_some_and(|user| self.user_posts.bytes_of(user) > LONG_HISTORY_BYTES)
+    pub fn work_of_user(&self, user: UserId<'_>, kind: Kind<'_>) -> u64 {
+        let Some(user) = self.store.ids.find_user(user).filter(|user| user.has_many) else {
+            return 0;
+        };
+        let links = self.store.ids.users.links_len(user.number);
+        self.store.histories.work(self.store.history_key(user.number, kind), links as u64)
+            + self.chores.cuts_len()
     }
 
-    /// How many posts a user likes. O(posts that the user ever liked).
+    /// How many posts a user likes.
     #[must_use]
     pub fn liked_posts_count(&self, user: UserId<'_>, kind: Kind<'_>) -> u64 {
-        self.likes_of(user, kind).len() as u64
+        self.sorted_posts(user, kind, |sorted| sorted.len() as u64)
     }
 
     /// The first `limit` posts after `after` that a user likes, the newest like first, and those last whose time is
-    /// unknown. Posts with the same time are sorted by the bytes of their ids. O(posts that the user ever liked).
+    /// unknown. Posts with the same time are sorted by the bytes of their ids.
     #[must_use]
     pub fn liked_posts(
         &self,
@@ -41,57 +41,59 @@ impl State {
         after: Option<(Option<Time>, &str)>,
         limit: usize,
     ) -> Vec<TimedPost> {
-        let mut likes = self.likes_of(user, kind);
-        likes.retain(|&(_, at)| after.is_none_or(|(time, _)| at <= time));
-        let is_between =
-            |&&(_, at): &&(PostRef, Option<Time>)| after.is_none_or(|(time, _)| at < time);
-        let mut newest = Newest::new(limit);
-        likes.iter().filter(is_between).for_each(|&(_, at)| newest.push(at));
-        let oldest = newest.oldest();
-        likes.retain(|&(_, at)| at >= oldest);
-        let mut buffer = TextBuffer::default();
-        let mut posts: Vec<TimedPost> = Vec::with_capacity(likes.len());
-        for (post, at) in likes {
-            let slot = &self.slots[post.slot()].read().posts;
-            let (id, _) = slot.ids(post.number(), &self.codec, &mut buffer);
-            posts.push((id.as_str().to_owned(), at));
-        }
-        posts
-            .sort_unstable_by(|(one, at), (other, then)| then.cmp(at).then_with(|| one.cmp(other)));
-        let is_after = |(post, at): &TimedPost| {
-            after.is_none_or(|(time, last)| (Reverse(*at), post.as_str()) > (Reverse(time), last))
-        };
-        posts.retain(is_after);
-        posts.truncate(limit);
-        posts
+        self.sorted_posts(user, kind, |sorted| {
+            let page = sorted.newest(after, limit);
+            let (mut posts, mut id) = (Vec::with_capacity(page.len()), Vec::new());
+            for group in page.chunks(GROUP_LEN) {
+                self.store.prefetch_posts(group.iter().map(|&(_, post)| post));
+                posts.extend(group.iter().filter_map(|&(at, post)| {
+                    id.clear();
+                    self.append_post(post, &mut id)?;
+                    Some((std::str::from_utf8(&id).ok()?.to_owned(), at))
+                }));
+            }
+            posts
+        })
     }
 
-    /// The posts that a user likes now.
-    fn likes_of(&self, user: UserId<'_>, kind: Kind<'_>) -> Vec<(PostRef, Option<Time>)> {
-        let Some(user) = self.users.find(&self.users.key(user.as_str())) else { return Vec::new() };
-        let mut posts = self.user_posts.of(user);
-        posts.retain(|post| post.is_default_kind() == kind.is_like());
-        let mut likes = Vec::with_capacity(posts.len());
-        for group in posts.chunks(GROUP_LEN) {
-            group.iter().for_each(|post| {
-                self.slots[post.slot()].read().posts.likers.prefetch_set(post.number());
-            });
-            group.iter().for_each(|post| {
-                self.slots[post.slot()].read().posts.likers.prefetch_list(post.number());
-            });
-            for &post in group {
-                let value = self.value_of(user, post, kind);
-                likes.extend(value.filter(|value| value.liked()).map(|value| (post, value.at())));
-            }
+    /// Calls `read` with the sorted likes of a user.
+    fn sorted_posts<T: Default>(
+        &self,
+        user: UserId<'_>,
+        kind: Kind<'_>,
+        read: impl FnOnce(&Sorted<'_, PostRef>) -> T,
+    ) -> T {
+        let store = &self.store;
+        let Some(user) = store.ids.find_user(user) else { return T::default() };
+        let _posts = store.ids.idle_posts.hold();
+        let load = || self.likes_of(user.number, kind);
+        let id_of = &|post, id: &mut Vec<u8>| self.append_post(post, id);
+        if !user.has_many {
+            return read(&List::new(load(), id_of).with_ids(id_of));
+        }
+        let key = store.history_key(user.number, kind);
+        let order = store.histories.get(key, store.ids.users.links_len(user.number));
+        self.unlink_ahead(user.number);
+        store.histories.read((key, &order), load, id_of, read)
+    }
+
+    /// The posts that a user likes now, in no order. One that was cleared and liked again can occur twice.
+    fn likes_of(&self, user: u32, kind: Kind<'_>) -> Vec<Timed<PostRef>> {
+        let links = self.store.ids.users.links(user);
+        let mut likes = Vec::with_capacity(links.len());
+        for group in links.chunks(GROUP_LEN) {
+            let group = group.iter().map(|&link| PostRef::from_link(link));
+            self.store.prefetch_posts(group.clone());
+            likes.extend(group.filter_map(|post| {
+                let posts = &self.store.slots[post.slot()].read().posts;
+                let (_, likers) = posts.get(post.number).filter(|(name, _)| name.is_of(kind))?;
+                Some((likers.get(user).filter(|value| value.liked())?.at(), post))
+            }));
         }
         likes
     }
 
-    /// The value of a like, if it is of this kind.
-    fn value_of(&self, user: UserIndex, post: PostRef, kind: Kind<'_>) -> Option<Value> {
-        let posts = &self.slots[post.slot()].read().posts;
-        let is_kind =
-            || posts.ids(post.number(), &self.codec, &mut TextBuffer::default()).1 == kind;
-        (kind.is_like() || is_kind()).then(|| posts.likers.of(post.number()).value(user))
+    fn append_post(&self, post: PostRef, id: &mut Vec<u8>) -> Option<()> {
+        self.store.slots[post.slot()].read().posts.append_id(&self.store.ids, post.number, id)
     }
 }

@@ -1,18 +1,15 @@
-//! The users who like a post, page by page, sorted by the bytes of their ids.
-//!
-//! All nodes have this order, and later likes don't change it. So a client can read each page at another node.
+//! The users who like a post as a set: all of them, those of several posts, or those among some friends.
 
-use std::collections::BinaryHeap;
+use std::cmp::Reverse;
 use std::ops::Range;
 
 use roaring::RoaringBitmap;
 
-use crate::algebra::id::{Kind, PostId};
+use crate::algebra::id::{Kind, PostId, UserId};
 use crate::encoding::digest::Digest;
-use crate::indexes::sorted_users::LONG_LIST_MIN;
 use crate::state::State;
-use crate::storage::interner::UserIndex;
-use crate::storage::interner::listed::OpenList;
+use crate::storage::listed::OpenList;
+use crate::storage::slot::PostRef;
 
 /// The users who liked a post at one moment. It takes up to four bytes per user, and a bit if they have numbers in a
 /// row.
@@ -20,10 +17,33 @@ use crate::storage::interner::listed::OpenList;
 pub struct Listing {
     /// The digest of all entries of the post at that moment.
     pub digest: Digest,
-    /// The slot and the number of the post. `None` if it never had a like.
-    pub(crate) post: Option<(usize, u32)>,
+    /// The post, if the users are those of one.
+    pub(crate) post: Option<PostRef>,
     pub(crate) users: RoaringBitmap,
     pub(crate) open: OpenList,
+}
+
+/// How to combine the users who like some posts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Combination {
+    /// Those who like all posts.
+    Intersection,
+    /// Those who like any post.
+    Union,
+    /// Those who like the first post, and none of the others.
+    Difference,
+}
+
+/// Some users, looked up once for many posts.
+pub struct Friends(RoaringBitmap);
+
+/// Who of some users likes a post.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct LikedBy {
+    /// How many of them.
+    pub likes: u64,
+    /// Those of them whose likes are the newest, in the order of [`State::newest`].
+    pub users: Vec<String>,
 }
 
 impl Listing {
@@ -44,41 +64,40 @@ impl State {
     /// The users who like a post now. O(likes of the post), at less than a nanosecond each.
     #[must_use]
     pub fn listing(&self, post: PostId<'_>, kind: Kind<'_>) -> Listing {
-        let open = self.users.open_list();
-        let (key, slot) = self.key(post, kind);
-        let posts = self.slots[slot].read();
-        let floors = self.digest_of_floors(&posts, &key, post);
-        let Some(number) = posts.find(&key, &self.codec) else {
-            return Listing { digest: floors, ..Listing::default() };
-        };
-        let likers = posts.posts.likers.of(number);
-        let digest = self.digest_of(likers, post, kind) + floors;
-        Listing { digest, post: Some((slot, number)), users: likers.users(), open }
+        self.erase_ahead(post, kind);
+        let open = self.store.ids.lists.open();
+        self.store.read(post, kind, |found, _| Listing {
+            digest: self.digest_of(post, kind, found),
+            post: found.number.map(|number| PostRef::new(self.slot(post), number)),
+            users: found.likers.users(),
+            open,
+        })
     }
 
-    /// The first `limit` users of a listing after `after`, sorted by the bytes of their ids. O(users) for up to 1,000
-    /// of them. The first page of a longer listing sorts it, which takes a second for a million users, and the other
-    /// pages take O(`limit`).
+    /// Combines the users who like some posts. The posts are read one after the other, so likes that are written
+    /// meanwhile may be missing. O(likes of the posts), at less than a nanosecond each.
     #[must_use]
-    pub fn page(&self, listing: &Listing, after: Option<&str>, limit: usize) -> Vec<String> {
-        match listing.post {
-            Some(post) if listing.len() >= LONG_LIST_MIN => {
-                self.sorted_users.page(&self.users, post, &listing.users, after, limit)
-            }
-            _ => self.first_users(&listing.users, after, limit),
-        }
-    }
-
-    /// The first `limit` users after `after` who like a post now, sorted by the bytes of their ids.
-    #[must_use]
-    pub fn likers(
+    pub fn combined<'a>(
         &self,
-        post: PostId<'_>,
+        mut posts: impl Iterator<Item = PostId<'a>>,
         kind: Kind<'_>,
-        after: Option<&str>,
-        limit: usize,
-    ) -> Vec<String> {
-        self.page(&self.listing(post, kind), after, limit)
+        combination: Combination,
+    ) -> Listing {
+        let open = self.store.ids.lists.open();
+        let users_of = |post| self.store.read(post, kind, |found, _| found.likers.users());
+        let mut users = posts.next().map_or_else(RoaringBitmap::new, users_of);
+        for post in posts {
+            if users.is_empty() && combination != Combination::Union {
+                break;
+            }
+            let others = users_of(post);
+            match combination {
+                Combination::Intersection => users &= others,
+                Combination::Union => users |= others,
+                Combination::Difference => users -= others,
+            }
+        }
+        Listing { digest: Digest::default(), post: None, users, open }
     }
 
     /// Calls `visit` for the users in a range of a listing, in unspecified order.
@@ -90,7 +109,7 @@ impl State {
     ) {
         let Some(first) = listing.users.select(range.start as u32) else { return };
         for user in listing.users.range(first..).take(range.len()) {
-            let _ = self.users.with_listed(UserIndex(user), &mut visit);
+            self.store.ids.with_text(user, &mut visit);
         }
     }
 
@@ -100,32 +119,44 @@ impl State {
     #[must_use]
     pub fn scan(&self, listing: &Listing, cursor: u32, limit: usize) -> (Vec<String>, Option<u32>) {
         let mut rest = listing.users.range(cursor..);
-        let mut users: Vec<UserIndex> = rest.by_ref().take(limit).map(UserIndex).collect();
-        let mut ids = Vec::with_capacity(users.len());
-        self.users.with_texts(&mut users, |id| ids.push(id.to_owned()));
-        (ids, rest.next())
+        let id = |user| self.store.ids.with_text(user, str::to_owned);
+        (rest.by_ref().take(limit).filter_map(id).collect(), rest.next())
     }
 
-    /// A number that differs from process to process.
+    /// Looks up some users. O(users).
     #[must_use]
-    pub const fn instance_id(&self) -> u64 {
-        self.keys.instance
+    pub fn friends<'a>(&self, users: impl Iterator<Item = UserId<'a>>) -> Friends {
+        Friends(users.filter_map(|user| Some(self.store.ids.find_user(user)?.number)).collect())
     }
 
-    fn first_users(&self, users: &RoaringBitmap, after: Option<&str>, limit: usize) -> Vec<String> {
-        let mut users: Vec<UserIndex> = users.iter().map(UserIndex).collect();
-        let mut first: BinaryHeap<String> = BinaryHeap::new();
-        self.users.with_texts(&mut users, |user| {
-            let is_full = first.len() == limit;
-            let is_beyond = is_full && first.peek().is_none_or(|last| user >= last.as_str());
-            if after.is_some_and(|after| user <= after) || is_beyond {
-                return;
-            }
-            if is_full {
-                first.pop();
-            }
-            first.push(user.to_owned());
-        });
-        first.into_sorted_vec()
+    /// Which of these users like a post, and the names of up to `names_max` of them. O(friends), or O(likes of the
+    /// post) if it has fewer.
+    #[must_use]
+    pub fn liked_by(
+        &self,
+        post: PostId<'_>,
+        kind: Kind<'_>,
+        friends: &Friends,
+        names_max: usize,
+    ) -> LikedBy {
+        let mut likers = self.store.read(post, kind, |found, _| found.likers.among(&friends.0));
+        let likes = likers.len() as u64;
+        likers.sort_by_key(|&(at, _)| Reverse(at));
+        // Which of the users with the last time are named depends on their ids.
+        let last = likers.get(names_max.saturating_sub(1)).map(|&(at, _)| at);
+        likers.retain(|&(at, _)| Some(at) >= last);
+        // Thousands can have the same time, so only the ids that are among the first so far are copied.
+        let mut users: Vec<(_, String)> = Vec::new();
+        for (at, user) in likers {
+            self.store.ids.with_text(user, |name| {
+                let is_before =
+                    |(time, other): &(_, String)| (*time, other.as_str()) < (Reverse(at), name);
+                if users.len() < names_max || !users.last().is_none_or(is_before) {
+                    users.insert(users.partition_point(is_before), (Reverse(at), name.to_owned()));
+                    users.truncate(names_max);
+                }
+            });
+        }
+        LikedBy { likes, users: users.into_iter().map(|(_, user)| user).collect() }
     }
 }

@@ -19,15 +19,17 @@
 use std::collections::BTreeMap;
 
 use crate::algebra::entry::Entry;
+use crate::algebra::floor::Floor;
 use crate::algebra::id::{ID_BYTES_MAX, Kind, PostId, UserId};
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::{Time, Value};
 use crate::encoding::codec::{DecodeCause, DecodeError, Format, Reader, put_kind, put_varint};
 use crate::mistake;
 use crate::state::State;
-use crate::storage::interner::UserIndex;
-use crate::storage::short_id::TextBuffer;
+use crate::storage::gaps::UserEntry;
+use crate::storage::holds::Hold;
 use crate::storage::slot::SLOTS;
+use crate::store::{POST_FLOOR, floor_entries, floor_of};
 
 mod salvage;
 
@@ -67,7 +69,7 @@ impl State {
 #[derive(Default)]
 pub struct ChunkWriter {
     format: Format,
-    /// The number in this stream of each user, by user index, and that of the user of floors.
+    /// The number in this stream of each user, by the user's number on this node, and that of the user of floors.
     numbers: Vec<u32>,
     floor_number: Option<u32>,
     users: u32,
@@ -108,17 +110,20 @@ impl ChunkWriter {
         let mut full = Vec::new();
         // Floors first, because they cover likes in all slots.
         for (pseudonym, floor) in state.copy_user_floors(slot) {
-            pseudonym.with_entry(None, |entry| {
-                let (post, kind, _) = entry.encode();
-                self.group(state, post, kind, &[(UserIndex::FLOOR, floor.into())]);
-            });
+            pseudonym.with_floor(None, |it| self.floor(state, it, floor));
             full.extend(self.take_if_full());
         }
-        let posts = state.copy_slot(slot);
-        let mut buffer = TextBuffer::default();
-        for number in posts.numbers() {
-            let (post, kind) = posts.ids(number, &state.codec, &mut buffer);
-            for entries in posts.likers.of(number).entries().chunks(GROUP_ENTRIES_MAX) {
+        let (posts, mut buffer) = (state.store.copy(slot), Vec::new());
+        for number in 0..posts.end() {
+            let Some((post, kind)) = posts.ids(&state.store.ids, number, &mut buffer) else {
+                continue;
+            };
+            let likers = posts.likers(number);
+            for (floor, length) in floor_entries(likers.floors(), kind) {
+                self.floor(state, floor_of(post, kind, floor), length);
+                full.extend(self.take_if_full());
+            }
+            for entries in likers.entries().chunks(GROUP_ENTRIES_MAX) {
                 self.group(state, post, kind, entries);
                 full.extend(self.take_if_full());
             }
@@ -136,13 +141,12 @@ impl ChunkWriter {
         self.chunk.take(self.format)
     }
 
-    fn group(
-        &mut self,
-        state: &State,
-        post: PostId<'_>,
-        kind: Kind<'_>,
-        entries: &[(UserIndex, Value)],
-    ) {
+    fn floor(&mut self, state: &State, floor: Floor<'_>, length: CausalLength) {
+        let (post, kind, _) = Entry::from(floor).encode();
+        self.group(state, post, kind, &[(POST_FLOOR, length.into())]);
+    }
+
+    fn group(&mut self, state: &State, post: PostId<'_>, kind: Kind<'_>, entries: &[UserEntry]) {
         let mut numbered: Vec<(u32, Value)> = Vec::with_capacity(entries.len());
         for &(user, value) in entries {
             numbered.extend(self.number(state, user).map(|number| (number, value)));
@@ -173,39 +177,41 @@ impl ChunkWriter {
         }
     }
 
-    /// The number of a user in this stream, unless the user has been erased since the slot was copied.
-    fn number(&mut self, state: &State, user: UserIndex) -> Option<u32> {
-        if user == UserIndex::FLOOR {
+    /// The number of a user in this stream, unless the user was removed since the slot was copied.
+    fn number(&mut self, state: &State, user: u32) -> Option<u32> {
+        if user == POST_FLOOR {
             let known = self.floor_number;
-            let number = known.unwrap_or_else(|| self.add_user(""));
+            let number = known.unwrap_or_else(|| self.add_user(b""));
             return Some(*self.floor_number.insert(number));
         }
-        let at = user.0 as usize;
+        let at = user as usize;
         if self.numbers.len() <= at {
             self.numbers.resize(at + 1, NO_NUMBER);
         }
         if self.numbers[at] == NO_NUMBER {
-            self.numbers[at] = state.users.with_text(user, |text| self.add_user(text))?;
+            self.numbers[at] = state.store.ids.with_user(user, |id| self.add_user(id))?;
         }
         Some(self.numbers[at])
     }
 
     /// The number of a user who is new in this stream.
-    fn add_user(&mut self, id: &str) -> u32 {
+    fn add_user(&mut self, id: &[u8]) -> u32 {
         put_varint(&mut self.chunk.new_user_bytes, id.len() as u64);
-        self.chunk.new_user_bytes.extend_from_slice(id.as_bytes());
+        self.chunk.new_user_bytes.extend_from_slice(id);
         self.chunk.new_users += 1;
         self.users += 1;
         self.users - 1
     }
 }
 
-/// Merges the chunks of one stream into a state.
+/// Merges the chunks of one stream into a state. As long as it exists, users without entries stay in memory.
 #[derive(Default)]
 pub struct ChunkLoader {
-    users: Vec<UserIndex>,
-    /// The ids that are [`UserIndex::UNNUMBERED`], by number in the stream: erased users, and the empty id of floors.
+    /// The number on this node of each user in the stream, or [`NO_NUMBER`].
+    users: Vec<u32>,
+    /// The ids without one, by number in the stream: erased users, and the empty id of floors.
     unnumbered: BTreeMap<usize, Box<str>>,
+    hold: Option<Hold>,
 }
 
 /// A chunk whose new users have been added to the state.
@@ -223,7 +229,8 @@ impl ChunkLoader {
         merged
     }
 
-    /// Like [`Self::load`], and calls `on_new` for each entry that has changed the state.
+    /// Like [`Self::load`], and calls `on_new` for each entry that has changed the state. It may leave work for
+    /// [`State::sweep`].
     ///
     /// # Errors
     /// Those of [`Self::load`].
@@ -234,9 +241,7 @@ impl ChunkLoader {
         mut on_new: impl FnMut(Entry<'_>, Value),
     ) -> Result<usize, DecodeError> {
         let chunk = self.resolve(state, chunk)?;
-        let merged = self.merge_with(state, &chunk, Some(&mut on_new));
-        state.settle();
-        merged
+        self.merge_with(state, &chunk, &mut on_new)
     }
 
     /// The first half of [`Self::load`]: adds the new users of the next chunk. This must be done in order.
@@ -250,15 +255,21 @@ impl ChunkLoader {
     ) -> Result<ResolvedChunk<'a>, DecodeError> {
         let (format, mut reader) = Format::read(chunk)?;
         mistake!("each chunk starts with an empty user table" => self.users.clear());
-        for _ in 0..reader.varint()? {
+        let (ids, first) = (&state.store.ids, self.users.len());
+        self.hold.get_or_insert_with(|| ids.idle_users.hold());
+        let read = (0..reader.varint()?).try_for_each(|_| {
             let id = reader.user()?;
             if id == UserId::FLOOR || state.is_erased(id) {
                 self.unnumbered.insert(self.users.len(), id.as_str().into());
-                self.users.push(UserIndex::UNNUMBERED);
+                self.users.push(NO_NUMBER);
             } else {
-                self.users.push(state.user_to_insert(id));
+                self.users.push(ids.users.add(&ids.new_user_key(id)));
             }
-        }
+            Ok(())
+        });
+        // All likes of a user may turn out to be void.
+        state.chores.check_users(self.users[first..].iter().copied().filter(|&it| it != NO_NUMBER));
+        read?;
         Ok(ResolvedChunk(format, reader))
     }
 
@@ -268,14 +279,14 @@ impl ChunkLoader {
     /// # Errors
     /// Those of [`Self::load`].
     pub fn merge(&self, state: &State, chunk: &ResolvedChunk<'_>) -> Result<usize, DecodeError> {
-        self.merge_with(state, chunk, None)
+        self.merge_with(state, chunk, &mut |_, _| {})
     }
 
     fn merge_with(
         &self,
         state: &State,
         ResolvedChunk(format, reader): &ResolvedChunk<'_>,
-        mut on_new: Option<OnNew<'_>>,
+        on_new: &mut dyn FnMut(Entry<'_>, Value),
     ) -> Result<usize, DecodeError> {
         let mut reader = reader.clone();
         let mut entries = 0;
@@ -287,35 +298,20 @@ impl ChunkLoader {
             entries += read_group(*format, &mut reader, |number, value| {
                 let known = usize::try_from(number).ok().and_then(|at| self.users.get(at));
                 let user = *known.ok_or(DecodeCause::UnknownUser(number))?;
-                if user != UserIndex::UNNUMBERED && !value.length().needs_lives() {
-                    likes.push((user, value));
-                } else if let Some(id) = self.id(state, number as usize) {
-                    state.merge_entry(Entry::stored(post, kind, &id), value, |entry, value, _| {
-                        if let Some(on_new) = &mut on_new {
-                            on_new(entry, value);
-                        }
-                    });
+                match self.unnumbered.get(&(number as usize)).filter(|_| user == NO_NUMBER) {
+                    Some(id) => {
+                        let entry = Entry::stored(post, kind, id);
+                        state.merge_entry(entry, value, |entry, value, _| on_new(entry, value));
+                    }
+                    None => likes.push((user, value)),
                 }
                 Ok(())
             })?;
-            state.merge_post(post, kind, &mut likes, |user, value| {
-                if let Some(on_new) = &mut on_new {
-                    state.users.with_text(user, |id| on_new(Entry::stored(post, kind, id), value));
-                }
-            });
+            state.merge_post(post, kind, &mut likes, &mut *on_new);
         }
         Ok(entries)
     }
-
-    /// The id with this number in the stream, unless the user was erased since.
-    fn id(&self, state: &State, number: usize) -> Option<Box<str>> {
-        let unnumbered = self.unnumbered.get(&number).cloned();
-        unnumbered.or_else(|| state.users.with_text(self.users[number], |id| id.into()))
-    }
 }
-
-/// Is told of the entries that have changed the state. It is optional because looking up their ids takes time.
-type OnNew<'a> = &'a mut dyn FnMut(Entry<'_>, Value);
 
 /// Reads the entries of a group, each as the number of its user and its value. Returns how many there are.
 fn read_group(

@@ -2,71 +2,87 @@
 
 use std::ops::Range;
 
-use crate::algebra::value::Value;
 use crate::encoding::codec::Format;
-use crate::encoding::digest::PostHasher;
+use crate::encoding::digest::{Digests, PostHasher};
 use crate::state::State;
 use crate::state::entry_ref::EntryRef;
-use crate::storage::interner::UserIndex;
-use crate::storage::short_id::TextBuffer;
+use crate::storage::gaps::UserEntry;
+use crate::storage::posts::Posts;
+use crate::storage::slot::PostRef;
+use crate::store::{floor_entries, floor_of};
 
 /// Hashes the entries of a slot one by one, as they were when it was created. So a large slot can be processed in
 /// steps.
 pub struct SlotReader {
     slot: usize,
     format: Format,
-    /// The posts with entries that have not been hashed.
-    posts: Vec<ReadPost>,
-    /// The floors of users that have not been hashed, by number.
+    posts: Posts,
+    /// The numbers of the posts, and of the floors of users, that have not been hashed.
+    numbers: Range<u32>,
     user_floors: Range<u32>,
+    post: Option<ReadPost>,
+    buffer: Vec<u8>,
 }
 
+/// What is left of one post.
 struct ReadPost {
-    number: u32,
+    at: PostRef,
     hasher: PostHasher,
-    entries: std::vec::IntoIter<(UserIndex, Value)>,
+    entries: Vec<UserEntry>,
+    floors: Vec<(u32, Digests)>,
 }
 
 impl SlotReader {
+    /// A reader of a slot for nodes with this format. It copies the slot.
+    #[must_use]
+    pub fn new(state: &State, format: Format, slot: usize) -> Self {
+        let posts = state.store.copy(slot);
+        Self { numbers: 0..posts.end(), posts, ..Self::of_user_floors(state, format, slot) }
+    }
+
+    /// The same for the floors of users alone.
+    #[must_use]
+    pub fn of_user_floors(state: &State, format: Format, slot: usize) -> Self {
+        let (posts, user_floors) = (Posts::default(), 0..state.user_floors_in(slot) as u32);
+        Self { slot, format, posts, numbers: 0..0, user_floors, post: None, buffer: Vec::new() }
+    }
+
     /// The next entry with 64 bits of its digest, which nodes compare to find differences. It takes about 150 ns.
     /// `state` must be the one that created the reader.
     pub fn next(&mut self, state: &State) -> Option<(u64, EntryRef)> {
+        let format = self.format;
+        let hashed = |digests: Digests, entry| Some((digests.of(format).low(), entry));
         if let Some(number) = self.user_floors.next() {
             let digests = state.user_floors.read().digests_of(number, &state.keys.digest);
-            return Some((digests.of(self.format).low(), EntryRef::of_user_floor(number)));
+            return hashed(digests, EntryRef::of_user_floor(number));
         }
         loop {
-            let post = self.posts.last_mut()?;
-            if let Some((user, value)) = post.entries.next() {
-                let hash = state.entry_digests(&post.hasher, user, value).of(self.format).low();
-                return Some((hash, EntryRef::new(self.slot, post.number, user)));
+            if let Some(post) = &mut self.post {
+                // A user who was removed since has no entry any more.
+                while let Some((user, value)) = post.entries.pop() {
+                    if let Some(digests) = state.store.entry_digests(&post.hasher, user, value) {
+                        return hashed(digests, EntryRef::new(post.at, user));
+                    }
+                }
+                if let Some((floor, digests)) = post.floors.pop() {
+                    return hashed(digests, EntryRef::new(post.at, floor));
+                }
             }
-            self.posts.pop();
+            let number = self.numbers.next()?;
+            self.post = self.read_post(state, number);
         }
     }
-}
 
-impl State {
-    /// A reader of all current entries of a slot, which hashes them for nodes with this format. It copies them.
-    /// O(entries), at about 10 ns each.
-    #[must_use]
-    pub fn reader(&self, format: Format, slot: usize) -> SlotReader {
-        let posts = &self.slots[slot].read().posts;
-        let mut buffer = TextBuffer::default();
-        let read = posts.numbers().map(|number| {
-            let (post, kind) = posts.ids(number, &self.codec, &mut buffer);
-            let hasher = PostHasher::new(&self.keys.digest, post, kind);
-            let entries = posts.likers.of(number).entries().into_iter();
-            ReadPost { number, hasher, entries }
-        });
-        let user_floors = 0..self.user_floors_in(slot) as u32;
-        SlotReader { slot, format, posts: read.collect(), user_floors }
-    }
-
-    /// Like [`Self::reader`], for the floors of users alone.
-    #[must_use]
-    pub fn user_floors_reader(&self, format: Format, slot: usize) -> SlotReader {
-        let user_floors = 0..self.user_floors_in(slot) as u32;
-        SlotReader { slot, format, posts: Vec::new(), user_floors }
+    fn read_post(&mut self, State { store, .. }: &State, number: u32) -> Option<ReadPost> {
+        let (post, kind) = self.posts.ids(&store.ids, number, &mut self.buffer)?;
+        let likers = self.posts.likers(number);
+        let hash =
+            |(floor, length)| (floor, store.floor_digests(floor_of(post, kind, floor), length));
+        Some(ReadPost {
+            at: PostRef::new(self.slot, number),
+            hasher: store.hasher(post, kind),
+            entries: likers.entries(),
+            floors: floor_entries(likers.floors(), kind).map(hash).collect(),
+        })
     }
 }

@@ -1,15 +1,19 @@
-//! Reading all entries of a slot, or those of all slots page by page.
+//! Reading entries: all of a slot, those of all slots page by page, or some by [reference](super::entry_ref).
 
 use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
 
 use crate::algebra::entry::Entry;
+use crate::algebra::floor::Floor;
+use crate::algebra::id::{Kind, Like, PostId, UserId};
 use crate::algebra::value::Value;
+use crate::encoding::delta::Delta;
 use crate::state::State;
-use crate::storage::interner::UserIndex;
-use crate::storage::short_id::TextBuffer;
-use crate::storage::slot::{Posts, SLOTS};
+use crate::state::entry_ref::EntryRef;
+use crate::storage::posts::Found;
+use crate::storage::slot::{PostRef, SLOTS};
+use crate::store::{KIND_FLOOR, POST_FLOOR, floor_entries, floor_of};
 
 /// Where a page of entries begins. It is only valid in the process that returned it: see [`State::instance_id`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -52,21 +56,8 @@ impl State {
         for (pseudonym, floor) in self.copy_user_floors(slot) {
             pseudonym.with_entry(None, |entry| visit(entry, floor.into()))?;
         }
-        let posts = self.copy_slot(slot);
-        let (mut text, mut buffer) = (String::new(), TextBuffer::default());
-        for number in posts.numbers() {
-            let (post, kind) = posts.ids(number, &self.codec, &mut buffer);
-            for (user, value) in posts.likers.of(number).entries() {
-                // Copied, because `with_text` holds the lock of the user shard.
-                text.clear();
-                if self.users.with_text(user, |name| text.push_str(name)).is_none() {
-                    // Erased since the copy.
-                    continue;
-                }
-                visit(Entry::stored(post, kind, &text), value)?;
-            }
-        }
-        ControlFlow::Continue(())
+        let first = Position { slot: slot as u16, ..Position::default() };
+        self.visit_slot(first, false, visit).map_break(|(_, stop)| stop)
     }
 
     /// Calls `visit` for each entry from a position on, until it breaks. Returns the position after the last one, or `None`
@@ -78,41 +69,175 @@ impl State {
         only_floors: bool,
         mut visit: impl FnMut(Entry<'_>, Value) -> ControlFlow<()>,
     ) -> Option<Position> {
-        let (mut text, mut buffer) = (String::new(), TextBuffer::default());
-        let mut first = from;
-        for slot in from.slot..SLOTS as u16 {
-            let posts = self.copy_slot(usize::from(slot));
-            for number in first.post..posts.numbers().end {
-                let after = first.after.take().map(UserIndex);
-                let likers = posts.likers.of(number);
-                let mut entries = match only_floors {
-                    true => likers
-                        .entry(UserIndex::FLOOR)
-                        .map(|it| (UserIndex::FLOOR, it))
-                        .into_iter()
-                        .collect(),
-                    false => likers.entries(),
-                };
-                entries.sort_unstable_by_key(|&(user, _)| user);
-                let (post, kind) = posts.ids(number, &self.codec, &mut buffer);
-                for (user, value) in entries.into_iter().filter(|(user, _)| Some(*user) > after) {
-                    text.clear();
-                    if self.users.with_text(user, |name| text.push_str(name)).is_none() {
-                        // Erased since the copy.
-                        continue;
-                    }
-                    if visit(Entry::stored(post, kind, &text), value).is_break() {
-                        return Some(Position { slot, post: number, after: Some(user.0) });
-                    }
-                }
-            }
-            first = Position::default();
-        }
-        None
+        let later =
+            (from.slot + 1..SLOTS as u16).map(|slot| Position { slot, ..Position::default() });
+        let mut slots =
+            std::iter::once(from).chain(later).filter(|it| usize::from(it.slot) < SLOTS);
+        let visited = slots.try_for_each(|first| self.visit_slot(first, only_floors, &mut visit));
+        visited.break_value().map(|(position, ())| position)
     }
 
-    /// A copy to read without holding the lock. It takes about 10 us for ten thousand likes.
-    pub(crate) fn copy_slot(&self, slot: usize) -> Posts {
-        self.slots[slot].read().posts.clone()
+    /// Visits a copy of a slot from a position on. If `visit` breaks, it also returns the position after that entry.
+    fn visit_slot<B>(
+        &self,
+        from: Position,
+        only_floors: bool,
+        mut visit: impl FnMut(Entry<'_>, Value) -> ControlFlow<B>,
+    ) -> ControlFlow<(Position, B)> {
+        let (ids, slot) = (&self.store.ids, usize::from(from.slot));
+        if only_floors && self.store.slots[slot].read().totals.floors == 0 {
+            return ControlFlow::Continue(());
+        }
+        let (posts, mut post_id, mut user_id) = (self.store.copy(slot), Vec::new(), Vec::new());
+        for number in from.post..posts.end() {
+            let (likers, after) =
+                (posts.likers(number), from.after.filter(|_| number == from.post));
+            if only_floors && likers.base().value() == 0 {
+                continue;
+            }
+            // What was removed since the copy has no id any more.
+            let Some((post, kind)) = posts.ids(ids, number, &mut post_id) else { continue };
+            let mut visit = |user, entry: Entry<'_>, value| {
+                let next = Position { post: number, after: Some(user), ..from };
+                visit(entry, value).map_break(|stop| (next, stop))
+            };
+            if !only_floors {
+                likers.try_for_each(
+                    after.map_or(0, |it| it.saturating_add(1)),
+                    |user, value| {
+                        let like =
+                            ids.user(user, &mut user_id).map(|user| Like { post, kind, user });
+                        like.map_or(ControlFlow::Continue(()), |like| {
+                            visit(user, like.into(), value)
+                        })
+                    },
+                )?;
+            }
+            for (floor, length) in
+                floor_entries(likers.floors(), kind).filter(|it| Some(it.0) > after)
+            {
+                visit(floor, floor_of(post, kind, floor).into(), length.into())?;
+            }
+        }
+        ControlFlow::Continue(())
     }
+
+    /// The floors of a slot. O(posts of the slot), or O(1) if it has none.
+    #[must_use]
+    pub fn floors(&self, slot: usize) -> Delta {
+        let mut floors = Delta::default();
+        for (pseudonym, length) in self.copy_user_floors(slot) {
+            pseudonym.with_entry(None, |entry| floors.push(entry, length));
+        }
+        let first = Position { slot: slot as u16, ..Position::default() };
+        let _: ControlFlow<(_, ())> = self.visit_slot(first, true, |entry, value| {
+            floors.push(entry, value);
+            ControlFlow::Continue(())
+        });
+        floors
+    }
+
+    /// The entries of the floors that cover an entry, itself included, for nodes that have not heard of them.
+    #[must_use]
+    pub fn floor_entries<'a>(&self, entry: impl Into<Entry<'a>>) -> Delta {
+        if !self.has_floors() {
+            return Delta::default();
+        }
+        let (post, user) = match entry.into() {
+            Entry::Like(Like { post, kind, user }) => (Some((post, kind)), Some(user)),
+            Entry::Floor(Floor::Post(post)) => (Some((post, Kind::LIKE)), None),
+            Entry::Floor(Floor::Kind(post, kind)) => (Some((post, kind)), None),
+            Entry::Floor(Floor::User(user)) => (None, Some(user)),
+            Entry::Floor(Floor::Pseudonym(_, user)) => (None, user),
+        };
+        let of_post =
+            |(post, kind)| self.store.read(post, kind, |it, _| floor_refs(self.slot(post), it));
+        let mut floors = post.map(of_post).unwrap_or_default();
+        if let Some(user) = user {
+            let of_users = self.user_floors.read();
+            floors
+                .extend(of_users.numbers_of(user.as_str().as_bytes()).map(EntryRef::of_user_floor));
+        }
+        self.delta_of(&floors)
+    }
+
+    /// A delta of these entries with their current values. It is smallest if the references are sorted. O(entries).
+    #[must_use]
+    pub fn delta_of(&self, entries: &[EntryRef]) -> Delta {
+        let (mut delta, mut post_id, mut user_id) = (Delta::default(), Vec::new(), Vec::new());
+        for group in entries.chunk_by(|one, other| one.post == other.post) {
+            if group[0].is_of_user_floor() {
+                group.iter().for_each(|entry| self.push_user_floor(entry.user, &mut delta));
+                continue;
+            }
+            let (ids, at) = (&self.store.ids, group[0].post);
+            let posts = &self.store.slots[at.slot()].read().posts;
+            let Some((post, kind)) = posts.ids(ids, at.number, &mut post_id) else { continue };
+            let likers = posts.likers(at.number);
+            for &EntryRef { user, .. } in group {
+                if let Some((floor, length)) =
+                    floor_entries(likers.floors(), kind).find(|it| it.0 == user)
+                {
+                    delta.push(floor_of(post, kind, floor), length);
+                } else if let Some((value, user)) =
+                    likers.get(user).zip(ids.user(user, &mut user_id))
+                {
+                    delta.push(Like { post, kind, user }, value);
+                }
+            }
+        }
+        delta
+    }
+
+    fn push_user_floor(&self, number: u32, delta: &mut Delta) {
+        let floors = self.user_floors.read();
+        let (pseudonym, floor) = floors.get(number);
+        // With the id, other nodes find the user without comparing all of them.
+        let user = floors.ids.get(&number).and_then(|id| UserId::new(id).ok());
+        pseudonym.with_entry(user, |entry| delta.push(entry, floor));
+    }
+
+    /// References to the floors of all users.
+    #[must_use]
+    pub fn user_floor_refs(&self) -> Vec<EntryRef> {
+        (0..self.user_floors.read().len() as u32).map(EntryRef::of_user_floor).collect()
+    }
+
+    /// References to all entries of a post if there are at most `entries_max`, else to the newest ones of the post in
+    /// `recent`, which has the newest last. O(entries of the post), else O(`recent`).
+    #[must_use]
+    pub fn entry_refs(
+        &self,
+        post: PostId<'_>,
+        kind: Kind<'_>,
+        entries_max: usize,
+        recent: impl DoubleEndedIterator<Item = EntryRef>,
+    ) -> Vec<EntryRef> {
+        let slot = self.slot(post);
+        let mut entries = self.store.read(post, kind, |found, _| {
+            let mut entries = floor_refs(slot, found);
+            let Some(at) = found.number.map(|number| PostRef::new(slot, number)) else {
+                return entries;
+            };
+            if found.likers.entries_len() <= entries_max as u64 {
+                found.likers.for_each(|user, _| entries.push(EntryRef::new(at, user)));
+            } else {
+                entries.extend(recent.rev().filter(|entry| entry.post == at).take(entries_max));
+            }
+            entries
+        });
+        entries.extend(self.user_floors.read().recent().map(EntryRef::of_user_floor));
+        entries.sort_unstable();
+        entries.dedup();
+        entries
+    }
+}
+
+/// References to the floors of a post and of one of its kinds, if it has them.
+fn floor_refs(slot: usize, Found { post, number, floors, .. }: Found<'_>) -> Vec<EntryRef> {
+    let all = [(post, POST_FLOOR, floors.post), (number, KIND_FLOOR, floors.kind)].into_iter();
+    let raised = all.filter(|&(_, _, length)| length.value() > 0);
+    raised
+        .filter_map(|(at, floor, _)| Some(EntryRef::new(PostRef::new(slot, at?), floor)))
+        .collect()
 }

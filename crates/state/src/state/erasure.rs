@@ -1,26 +1,28 @@
 //! Clearing and erasing users: see [`crate::algebra::floor`] and `storage::user_floors`.
 //!
-//! To raise a user's floor, a thread finds the likes under it and drops them one by one. A like that another thread adds
-//! meanwhile would be overlooked. So a thread that writes at the same time as the one that raises floors must first call
-//! [`State::keep_user_floors`]. A recovery doesn't: it merges on all threads, and calls [`State::settle`] afterwards.
+//! To raise a user's floor, a thread lists the user's posts, and then drops the likes in them one by one. A like that another
+//! thread adds at that moment would be overlooked. So a thread that writes at the same time as the one that raises floors must
+//! first call [`State::keep_user_floors`]. A recovery doesn't: it merges on all threads, and calls [`State::settle`] afterwards.
+//!
+//! Each floor of a user has a *clean snapshot*: the first snapshot that has nothing from under the floor, nor has the
+//! journal since that snapshot began. The id is off the disk once no older file is left. An [image](crate::image) stores
+//! these numbers, so a restart neither repeats nor forgets the work.
 
 use std::sync::atomic::Ordering;
 
 use parking_lot::RwLockReadGuard;
 
-use crate::algebra::floor::{Floor, Floors, Known, Target, is_closed};
+use crate::algebra::floor::{Floor, Known, Target, is_closed};
 use crate::algebra::id::UserId;
 use crate::algebra::length::CausalLength;
+use crate::algebra::life::CLOCK_MAX;
 use crate::algebra::value::Value;
 use crate::encoding::codec::Format;
-use crate::encoding::digest::{Digest, Digests, PostHasher};
-use crate::indexes::user_posts::PostRef;
-use crate::mistake;
+use crate::encoding::digest::Digest;
 use crate::state::entry_ref::EntryRef;
 use crate::state::{OnChange, Raised, State};
-use crate::storage::interner::UserIndex;
-use crate::storage::short_id::TextBuffer;
-use crate::storage::slot::Slot;
+use crate::storage::clean_snapshots::UNKNOWN;
+use crate::storage::slot::PostRef;
 use crate::storage::user_floors::{Pseudonym, PseudonymKey};
 
 /// The slot whose digest and entries include the floors of users.
@@ -34,16 +36,14 @@ pub struct KeptUserFloors<'a> {
 
 impl State {
     /// Keeps the floors of users as they are, so that this thread can write likes. It must not raise a floor meanwhile.
-    /// Several threads can do this at once. `None` if a floor is being raised, or if likes may be left under one. Never
-    /// waits.
+    /// Several threads can do this at once. `None` if a floor is being raised. Never waits.
     pub fn keep_user_floors(&self) -> Option<KeptUserFloors<'_>> {
-        let kept = KeptUserFloors { _guard: self.user_floors_change.try_read()? };
-        let is_settled = !self.has_user_floors() || self.user_floors.read().unsettled.is_empty();
-        is_settled.then_some(kept)
+        Some(KeptUserFloors { _guard: self.user_floors_change.try_read()? })
     }
 
     /// The length under which all likes of a user are void. O(1).
     #[must_use]
+    #[inline]
     pub fn user_floor(&self, user: UserId<'_>) -> CausalLength {
         if !self.has_user_floors() {
             return CausalLength::UNTOUCHED;
@@ -62,7 +62,7 @@ impl State {
         self.has_user_floors.load(Ordering::Relaxed)
     }
 
-    /// Raises the floor of a user. Without an id, [`Self::settle`] removes the likes under it. O(likes of the user).
+    /// Raises the floor of a user. [`Self::sweep`] drops the likes under it if they are many, or if the id is unknown.
     pub(crate) fn raise_user_floor(
         &self,
         floor: Floor<'_>,
@@ -73,29 +73,36 @@ impl State {
         let Some((pseudonym, user)) = self.pseudonym(floor) else {
             return Raised::unchanged(Value::default(), 0);
         };
-        let index = user.and_then(|user| self.users.find(&self.users.key(user.as_str())));
+        let index = user.and_then(|user| self.store.ids.find_user(user)).map(|it| it.number);
         // A request is about all floors of the user. The entry of a pseudonym is merged even if another one is higher.
         let before = match floor {
             Floor::User(user) => self.user_floor(user),
             _ => CausalLength::UNTOUCHED,
         };
         let mut raised = Raised::unchanged(before.into(), 0);
-        let known =
-            || Known { owner: before, position: index.map_or(0, |it| self.highest_position(it)) };
+        // A clear goes above the clock anyway, so only higher positions matter.
+        let least = match target {
+            Target::Change(_, now, _) if !is_closed(before) => now.min(CLOCK_MAX),
+            _ => 0,
+        };
+        let known = || Known {
+            owner: before,
+            position: index.map_or(0, |it| self.highest_position(it, least)),
+        };
         let Some(to) = target.length(floor, known).filter(|&to| to > before) else {
             return raised;
         };
         let Some(number) = self.raise_pseudonym(pseudonym, to, user.is_some()) else {
             return raised;
         };
+        let entry = EntryRef::of_user_floor(number);
         if let Some(user) = user {
-            raised.likes = index.map_or(0, |index| self.drop_likes(index, self.user_floor(user)));
             self.settled(&[number]);
+            raised.likes = index.map_or(0, |index| self.erase(index, self.user_floor(user), entry));
         }
         if let Floor::User(user) = floor {
             self.user_floors.write().ids.insert(number, user.as_str().to_owned());
         }
-        let entry = EntryRef::of_user_floor(number);
         pseudonym.with_entry(None, |stored| on_change(stored, to.into(), entry));
         Raised { entry: Some(entry), after: to.into(), ..raised }
     }
@@ -120,7 +127,7 @@ impl State {
         self.user_floors.write().ids.clear();
     }
 
-    /// Raises a floor. If it `is_settled`, the caller removes the likes under it, else [`Self::settle`] does.
+    /// Raises a floor. If it `is_settled`, the caller removes the likes under it, else [`Self::sweep`] looks for its user.
     fn raise_pseudonym(
         &self,
         pseudonym: Pseudonym,
@@ -134,36 +141,11 @@ impl State {
             self.seen_floors.see_old_deletions_again();
         }
         if !is_settled {
-            floors.unsettled.push(number);
+            self.chores.search_for(number);
         }
         self.seen_floors.add(to);
         self.has_user_floors.store(true, Ordering::Relaxed);
         Some(number)
-    }
-
-    /// Removes the likes under the floors that were merged without an id since the last call, which compares them with all
-    /// users. O(users), at about 100 ns each, or O(1) if there was no such floor.
-    pub fn settle(&self) {
-        if !self.has_user_floors() || self.user_floors.read().unsettled.is_empty() {
-            return;
-        }
-        let _alone = self.user_floors_change.write();
-        let merged = std::mem::take(&mut self.user_floors.write().unsettled);
-        let mut covered = Vec::new();
-        {
-            let floors = self.user_floors.read();
-            self.users.for_each(|user, id| {
-                let floor = floors.of(id);
-                if floor > floors.of_index(user) {
-                    covered.push((user, floor));
-                }
-            });
-        }
-        mistake!("the floor of a user leaves earlier likes" => covered.clear());
-        for (user, floor) in covered {
-            self.drop_likes(user, floor);
-        }
-        self.settled(&merged);
     }
 
     /// The digest of the floors of all users, as nodes with this format compute it.
@@ -184,68 +166,82 @@ impl State {
         if slot == USER_FLOORS_SLOT { self.user_floors.read().iter().collect() } else { Vec::new() }
     }
 
-    fn highest_position(&self, user: UserIndex) -> u64 {
-        let lengths =
-            self.user_posts.of(user).into_iter().map(|post| {
-                self.slots[post.slot()].read().posts.likers.of(post.number()).length(user)
-            });
+    /// The highest position of a user's entries, if that is at least `least`. It skips the slots that have no such entry.
+    fn highest_position(&self, user: u32, least: u64) -> u64 {
+        let posts = self.store.ids.users.links(user).into_iter().map(PostRef::from_link);
+        let lengths = posts.filter_map(|post| {
+            let slot = self.store.slots[post.slot()].read();
+            (slot.position_max >= least).then(|| slot.posts.likers(post.number).length(user))?
+        });
         lengths.map(|length| length.parts().position).max().unwrap_or_default()
     }
 
-    /// Removes the likes of a user under this floor, and the id of an erased one. Returns how many likes that were.
-    fn drop_likes(&self, user: UserIndex, floor: CausalLength) -> u64 {
-        let (mut likes, mut left) = (0, Vec::new());
-        let id = self.users.with_bytes(user, <[u8]>::to_vec);
-        let floors = Floors { user: floor, ..Floors::default() };
-        for post in self.user_posts.of(user) {
-            let mut slot = self.slots[post.slot()].write();
-            match slot.posts.likers.of(post.number()).entry(user) {
-                Some(value) if floors.counts(value.length()) => left.push(post),
-                Some(value) => {
-                    self.drop_like(&mut slot, post, (user, &id), value);
-                    likes += u64::from(value.liked());
-                }
-                None => {}
-            }
+    /// A user with this floor has got an entry.
+    #[inline]
+    pub(crate) fn note_closed(&self, user: u32, floor: CausalLength) {
+        if is_closed(floor) {
+            self.user_floors.write().note(user, Some(floor));
         }
-        let is_forgotten = is_closed(floor) && left.is_empty();
-        self.user_posts.replace(user, left.into_iter());
-        // Entries that still come in for this number are void.
-        let floor = if is_forgotten { CausalLength::MAX } else { floor };
-        self.user_floors.write().set_index(user, floor);
-        if is_forgotten {
-            self.sorted_users.remove(user);
-            self.timed_lists.remove(user);
-            self.users.forget(user);
-            self.forgot(&id);
-        }
-        likes
     }
 
-    /// Removes all likes of a user whose id is already gone from the table.
-    pub(crate) fn drop_likes_of_erased(&self, user: UserIndex, id: &[u8]) {
-        for post in self.user_posts.of(user) {
-            let mut slot = self.slots[post.slot()].write();
-            if let Some(value) = slot.posts.likers.of(post.number()).entry(user) {
-                self.drop_like(&mut slot, post, (user, id), value);
-            }
-        }
-        self.user_posts.replace(user, std::iter::empty());
+    /// A snapshot with this number begins.
+    pub fn begin_snapshot(&self, number: u64) {
+        self.snapshot.store(number, Ordering::SeqCst);
     }
 
-    fn drop_like(
-        &self,
-        slot: &mut Slot,
-        post: PostRef,
-        (user, name): (UserIndex, &[u8]),
-        value: Value,
-    ) {
-        let mut buffer = TextBuffer::default();
-        let (id, kind) = slot.posts.ids(post.number(), &self.codec, &mut buffer);
-        let hasher = PostHasher::new(&self.keys.digest, id, kind);
-        let digests = hasher.digests(name, value);
-        let post = post.number();
-        slot.change(post, |likers| likers.drop_entry(post, user, value, digests.lengths));
-        slot.digests += Digests::default() - digests;
+    /// Ends a recovery from the snapshot with this number, or 0, and from the journal since.
+    pub fn end_recovery(&self, snapshot: u64) {
+        self.begin_snapshot(snapshot);
+        self.settle();
+        let clean = &mut self.user_floors.write().clean;
+        // No like waits for the journal, so the next snapshot is clean.
+        for number in &mut clean.of_floors {
+            *number = (*number).min(snapshot + 1);
+        }
+        clean.last = clean.of_floors.iter().copied().max().unwrap_or(0);
+        clean.is_recovered = true;
+    }
+
+    /// The first snapshot without the id of any user who is erased by now, or 0 if there is no such user.
+    #[must_use]
+    pub fn clean_snapshot(&self) -> u64 {
+        if self.has_user_floors() { self.user_floors.read().clean.last } else { 0 }
+    }
+
+    /// The first snapshot without the id of this erased user.
+    #[must_use]
+    pub fn clean_snapshot_of(&self, user: UserId<'_>) -> u64 {
+        if self.store.ids.find_user(user).is_some() {
+            return UNKNOWN;
+        }
+        let id = user.as_str().as_bytes();
+        let floors = self.user_floors.read();
+        let highest = floors.of(id);
+        // Several nodes can make the same erasure under different pseudonyms. The first to arrive has removed the id.
+        let erasures = floors.numbers_of(id).filter(|&number| floors.get(number).1 == highest);
+        erasures.map(|number| floors.clean.of_floors[number as usize]).min().unwrap_or(UNKNOWN)
+    }
+
+    /// The users of these floors were looked for. If one was found, [`Self::forgot`] follows.
+    pub(crate) fn settled(&self, floors: &[u32]) {
+        let clean = &mut self.user_floors.write().clean;
+        for &floor in floors {
+            if clean.of_floors[floor as usize] == UNKNOWN {
+                clean.set(floor, self.next_clean_snapshot());
+            }
+        }
+    }
+
+    /// The id of an erased user has just left the memory.
+    pub(crate) fn forgot(&self, id: &[u8]) {
+        let mut floors = self.user_floors.write();
+        for floor in floors.numbers_of(id).collect::<Vec<_>>() {
+            floors.clean.set(floor, self.next_clean_snapshot());
+        }
+    }
+
+    /// Likes from before may still wait for the journal, and get behind the beginning of the next snapshot.
+    fn next_clean_snapshot(&self) -> u64 {
+        self.snapshot.load(Ordering::SeqCst) + 2
     }
 }

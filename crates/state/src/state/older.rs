@@ -3,20 +3,15 @@
 //! Their deletions follow [`Rule::Clock`](crate::algebra::floor::Rule::Clock). Merging leaves such an *old deletion* as it is,
 //! because its reopening may still be on the way. The replica repeats it when all members are updated and in sync.
 
-use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use crate::algebra::floor::{Floor, is_closed};
-use crate::algebra::id::UserId;
 use crate::algebra::length::CausalLength;
 use crate::algebra::life::{CLOCK_MAX, END, Parts};
 use crate::encoding::codec::Format;
 use crate::encoding::delta::Delta;
-use crate::indexes::user_posts::PostRef;
 use crate::state::State;
 use crate::state::erasure::USER_FLOORS_SLOT;
-use crate::storage::interner::UserIndex;
-use crate::storage::slot::{SLOTS, Slot};
 
 /// The sorts of floors that a state has had.
 #[derive(Default)]
@@ -81,7 +76,7 @@ impl State {
         self.seen_floors.old_deletions.load(Ordering::Relaxed)
     }
 
-    /// Adds the entries that repeat the old deletions of a slot, until `entries` has `max`. O(floors of the slot).
+    /// Adds the entries that repeat the old deletions of a slot, until `entries` has `max`. O(posts of the slot).
     pub fn repeat_old_deletions(&self, slot: usize, entries: &mut Delta, max: usize) {
         let end = Parts { position: END, ..Parts::default() }.floor();
         let mut add = |floor: Floor<'_>| {
@@ -105,27 +100,12 @@ impl State {
             pseudonym.with_floor(None, &mut add);
         }
         // A user who has likes left is known by id, whatever the pseudonyms say.
-        for (user, _) in floors.of_users().filter(|&(_, it)| is_old_deletion(it)) {
-            self.users.with_text(user, |id| UserId::new(id).map(|id| add(Floor::User(id))));
-        }
-    }
-
-    /// Rebuilds the slots of an older image that have lengths to be [renumbered](CausalLength::renumbered).
-    pub(crate) fn renumber(&self) {
-        for slot in (0..SLOTS).filter(|&slot| self.slots[slot].read().posts.likers.needs_lives()) {
-            let mut entries = Delta::default();
-            let _: ControlFlow<()> = self.try_for_each_entry(slot, |entry, value| {
-                entries.push(entry, Format::V2.read_value(value));
-                ControlFlow::Continue(())
-            });
-            let Slot { posts, .. } = std::mem::take(&mut *self.slots[slot].write());
-            for post in posts.numbers() {
-                let post_ref = PostRef::new(slot, post, posts.is_default_kind(post));
-                let users = posts.likers.of(post).entries().into_iter().map(|(user, _)| user);
-                let users = users.filter(|&user| user != UserIndex::FLOOR);
-                self.user_posts.remove(users.map(|user| (user, post_ref)).collect());
-            }
-            self.merge_deltas(&[entries]);
+        for (user, _) in floors.closed().filter(|&(_, it)| is_old_deletion(it)) {
+            self.store
+                .ids
+                .user(user, &mut Vec::new())
+                .into_iter()
+                .for_each(|id| add(Floor::User(id)));
         }
     }
 }

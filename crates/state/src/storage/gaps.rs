@@ -1,221 +1,232 @@
-//! A sorted list of users, each with the time of the like, delta-encoded: each user is stored as the gap to the one
-//! before.
+//! A list of entries, sorted by user and delta-encoded: each user is stored as the gap to the one before.
 //!
 //! ```text
-//! user*:  varint (gap to the number before << 1 | has a time), then 4 bytes of time if it has one
+//! entry    varint   gap to the user before << 1 | is plain, which means length 1 and a time
+//!          varint   length << 1 | has a time, unless it is plain
+//!          4 bytes  of time, if it has one
 //! ```
 //!
-//! If 100 of 300,000 users like a post, each number takes two bytes instead of four. To find a user, all gaps before it
-//! must be read, at about a nanosecond each. So lists are kept short.
+//! Lengths are counted from the floor of the post, so nearly all entries are plain. If 100 of 300,000 users like a post,
+//! each takes six bytes. To find a user, all gaps before it must be read. So lists are kept short.
 
-use crate::algebra::value::Time;
-use crate::storage::user_set::NO_USER;
+use std::ops::Range;
 
-/// The most bytes that a user takes.
-pub(crate) const USER_BYTES_MAX: usize = HEAD_BYTES_MAX + TIME_BYTES;
+use crate::algebra::length::CausalLength;
+use crate::algebra::value::{Time, Value};
+use crate::encoding::codec::{DecodeCause, DecodeError, Reader, for_varint, take_varint};
+use crate::storage::names::NAMES_END;
 
-const HEAD_BYTES_MAX: usize = 5;
-const TIME_BYTES: usize = 4;
+/// A user's number, and the value of the user's entry.
+pub(crate) type UserEntry = (u32, Value);
 
-/// A change of a list that inserts or removes one user.
-pub(crate) struct Edit {
-    /// The offset of the bytes to replace, and their length.
-    at: usize,
-    old_len: usize,
-    /// The new bytes: at most a user and the head of the next one.
-    new: [u8; USER_BYTES_MAX + HEAD_BYTES_MAX],
-    new_len: usize,
-}
-
-/// The first bytes of a user.
-#[derive(Clone, Copy)]
-struct Head {
-    gap: u32,
-    has_time: bool,
-    /// Their length.
+/// A change of a list: a range of its bytes, and what replaces them.
+pub(super) struct Edit {
+    pub(super) range: Range<usize>,
+    /// The entry that was there.
+    pub(super) before: Option<Value>,
+    /// At most an entry and the gap of the next one.
+    new: [u8; 24],
     len: usize,
 }
 
-/// Where a user is in a list, or would be inserted.
-struct Found {
-    at: usize,
-    /// The number before it, or 0.
-    before: u32,
-    /// The head at this offset, which belongs to the wanted user or to the next one.
-    here: Option<Head>,
-}
-
-impl Head {
-    /// The length of the whole user.
-    const fn user_len(self) -> usize {
-        self.len + if self.has_time { TIME_BYTES } else { 0 }
-    }
-
-    /// The time of the user whose head is at the start of `bytes`.
-    fn time(self, bytes: &[u8]) -> Option<Time> {
-        let time = bytes[self.len..].first_chunk().filter(|_| self.has_time)?;
-        Time::new(u32::from_le_bytes(*time))
-    }
-}
-
-/// The users of a list with their times.
-pub(crate) fn users(bytes: &[u8]) -> impl Iterator<Item = (u32, Option<Time>)> {
-    let (mut at, mut last) = (0, 0);
+/// The entries of a list.
+#[inline]
+pub(crate) fn entries(mut list: &[u8]) -> impl Iterator<Item = UserEntry> + Clone {
+    let mut user = 0;
     std::iter::from_fn(move || {
-        let rest = bytes.get(at..)?;
-        let head = read(rest)?;
-        at += head.user_len();
-        last += head.gap;
-        Some((last, head.time(rest)))
+        let head = (!list.is_empty()).then(|| take_head(&mut list))?;
+        user += (head >> 1) as u32;
+        Some((user, take_value(head, &mut list)))
     })
 }
 
-/// The times of the users in a list, which are faster to read alone.
-pub(crate) fn times(mut bytes: &[u8]) -> impl Iterator<Item = Option<Time>> {
-    std::iter::from_fn(move || {
-        let head = match bytes.first_chunk() {
-            // The first byte without its highest bit ends the head. A branch for each length would be mispredicted in
-            // lists whose heads take two or three bytes.
-            Some(word) => {
-                let word = u64::from_le_bytes(*word);
-                let end = (!word & 0x80_8080_8080).trailing_zeros() + 1;
-                Head { gap: 0, has_time: word & 1 == 1, len: end as usize / 8 }
-            }
-            None => read(bytes)?,
-        };
-        let time = head.time(bytes);
-        bytes = &bytes[head.user_len()..];
-        Some(time)
-    })
+/// The value of a user. O(users before it), at a nanosecond or two each.
+#[inline]
+pub(super) fn get(list: &[u8], user: u32) -> Option<Value> {
+    let (mut rest, before) = seek(list, user);
+    let head = (!rest.is_empty()).then(|| take_head(&mut rest))?;
+    (before + (head >> 1) as u32 == user).then(|| take_value(head, &mut rest))
 }
 
-/// The length of the list of `count` users at the start of `bytes`. `None` if it is invalid. Calls `visit` for each user.
-pub(crate) fn checked_len(bytes: &[u8], count: usize, mut visit: impl FnMut(u32)) -> Option<usize> {
-    let (mut at, mut user) = (0, 0u32);
-    for _ in 0..count {
-        let rest = bytes.get(at..)?;
-        let head = read(rest)?;
-        if head.user_len() > rest.len() || (head.gap == 0 && at > 0) {
-            return None;
-        }
-        user = user.checked_add(head.gap).filter(|&user| user < NO_USER)?;
-        visit(user);
-        at += head.user_len();
-    }
-    Some(at)
-}
-
-/// Appends the list of some users, who must be sorted, to `bytes`.
-pub(crate) fn write(users: impl Iterator<Item = (u32, Option<Time>)>, bytes: &mut Vec<u8>) {
+/// Appends the list of some entries, which must be sorted, to `bytes`.
+pub(crate) fn write(entries: impl Iterator<Item = UserEntry>, bytes: &mut Vec<u8>) {
     let mut last = 0;
-    for (user, time) in users {
-        put_user(user - last, time, |byte| bytes.push(byte));
+    for (user, value) in entries {
+        put_entry(user - last, value, |byte| bytes.push(byte));
         last = user;
     }
 }
 
-/// The time of a user, or `None` if the user is not in the list. O(users before it).
-pub(crate) fn get(bytes: &[u8], user: u32) -> Option<Option<Time>> {
-    let Found { at, before, here } = find(bytes, user);
-    let head = here.filter(|here| before + here.gap == user)?;
-    Some(head.time(&bytes[at..]))
-}
-
-/// The edit that inserts a user, or `None` if the list already contains it.
-pub(crate) fn insertion(bytes: &[u8], user: u32, time: Option<Time>) -> Option<Edit> {
-    let Found { at, before, here } = find(bytes, user);
-    let mut edit = Edit { at, old_len: 0, new: [0; _], new_len: 0 };
-    put_user(user - before, time, |byte| edit.put(byte));
-    if let Some(next) = here {
-        let number = before + next.gap;
-        if number == user {
-            return None;
+/// The edit that adds, replaces or removes the entry of a user.
+#[inline]
+pub(super) fn edit(list: &[u8], user: u32, value: Option<Value>) -> Edit {
+    let (mut rest, mut last) = seek(list, user);
+    let start = list.len() - rest.len();
+    let mut edit = Edit { range: start..start, before: None, new: [0; _], len: 0 };
+    let mut read = last;
+    if let Some(value) = value {
+        put_entry(user - last, value, |byte| edit.put(byte));
+        last = user;
+    }
+    while !rest.is_empty() {
+        let head = take_head(&mut rest);
+        read += (head >> 1) as u32;
+        if read > user {
+            for_varint(u64::from(read - last) << 1 | head & 1, |byte| edit.put(byte));
+            break;
         }
-        put_head(number - user, next.has_time, |byte| edit.put(byte));
-        edit.old_len = next.len;
+        edit.before = Some(take_value(head, &mut rest));
     }
-    Some(edit)
-}
-
-/// The edit that removes a user, or `None` if the list doesn't contain it.
-pub(crate) fn removal(bytes: &[u8], user: u32) -> Option<Edit> {
-    let Found { at, before, here } = find(bytes, user);
-    let head = here.filter(|here| before + here.gap == user)?;
-    let mut edit = Edit { at, old_len: head.user_len(), new: [0; _], new_len: 0 };
-    if let Some(next) = read(&bytes[at + head.user_len()..]) {
-        put_head(head.gap + next.gap, next.has_time, |byte| edit.put(byte));
-        edit.old_len += next.len;
-    }
-    Some(edit)
+    edit.range.end = list.len() - rest.len();
+    edit
 }
 
 impl Edit {
     const fn put(&mut self, byte: u8) {
-        self.new[self.new_len] = byte;
-        self.new_len += 1;
+        self.new[self.len] = byte;
+        self.len += 1;
     }
 
-    /// The length of a list of `len` bytes after the edit.
-    pub(crate) const fn len_after(&self, len: usize) -> usize {
-        len - self.old_len + self.new_len
-    }
-
-    /// Edits the list in the first `len` bytes of `bytes`, which must have space for the longer list.
-    pub(crate) fn apply(&self, bytes: &mut [u8], len: usize) {
-        bytes.copy_within(self.at + self.old_len..len, self.at + self.new_len);
-        bytes[self.at..self.at + self.new_len].copy_from_slice(&self.new[..self.new_len]);
+    pub(super) fn new_bytes(&self) -> &[u8] {
+        &self.new[..self.len]
     }
 }
 
-fn find(bytes: &[u8], user: u32) -> Found {
-    let (mut at, mut before) = (0, 0);
-    while let Some(head) = read(&bytes[at..]) {
-        if before + head.gap >= user {
-            return Found { at, before, here: Some(head) };
+/// What a list has in all.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Summary {
+    pub(crate) likes: u64,
+    pub(crate) newest: Option<Time>,
+    pub(crate) position_max: u64,
+}
+
+/// Reads and checks a list of `len` entries above `base` from a file.
+#[inline]
+pub(crate) fn read<'a>(
+    reader: &mut Reader<'a>,
+    len: u64,
+    base: CausalLength,
+) -> Result<(&'a [u8], Summary), DecodeError> {
+    let invalid = || reader.error(DecodeCause::Image("list of likes"));
+    let position = |length: CausalLength| {
+        let above = CausalLength::new(base.value() + length.value()).filter(|&it| it > base);
+        above.map(|length| length.parts().position).ok_or_else(invalid)
+    };
+    let position_max = if len > 0 { position(CausalLength::LIKED_ONCE)? } else { 0 };
+    let (all, mut summary) =
+        (reader.clone().rest(), Summary { likes: len, newest: None, position_max });
+    let (mut rest, mut user, mut gap_min) = (all, 0, 0);
+    for _ in 0..len {
+        let (gap, at, bytes) = match read_plain(rest) {
+            Some(plain) => plain,
+            None => {
+                let (gap, value, bytes) = read_any(rest).ok_or_else(invalid)?;
+                summary.likes -= u64::from(!value.liked());
+                summary.position_max = position(value.length())?.max(summary.position_max);
+                (gap, value.at(), bytes)
+            }
+        };
+        user += gap;
+        if gap < gap_min || user >= u64::from(NAMES_END) {
+            return Err(invalid());
         }
-        before += head.gap;
-        at += head.user_len();
+        (rest, gap_min, summary.newest) = (&rest[bytes..], 1, summary.newest.max(at));
     }
-    Found { at, before, here: None }
+    Ok((reader.bytes((all.len() - rest.len()) as u64)?, summary))
 }
 
-fn put_user(gap: u32, time: Option<Time>, mut put: impl FnMut(u8)) {
-    put_head(gap, time.is_some(), &mut put);
-    if let Some(time) = time {
+/// The gap, the time and the bytes of a plain entry whose gap takes up to four bytes. It has no branch for each length, which
+/// would often be mispredicted.
+#[inline]
+fn read_plain(list: &[u8]) -> Option<(u64, Option<Time>, usize)> {
+    let word = u64::from_le_bytes(*list.first_chunk()?);
+    // The first byte without its highest bit ends a varint.
+    let bits = (!word & 0x8080_8080).trailing_zeros() + 1;
+    if bits > 32 || word & 1 == 0 {
+        return None;
+    }
+    let head = word & ((1 << bits) - 1);
+    let head =
+        head & 0x7f | head >> 1 & 0x7f << 7 | head >> 2 & 0x7f << 14 | head >> 3 & 0x7f << 21;
+    Some((head >> 1, Time::new((word >> bits) as u32), bits as usize / 8 + 4))
+}
+
+/// The same with the value, for any entry that is valid.
+fn read_any(list: &[u8]) -> Option<(u64, Value, usize)> {
+    let mut reader = Reader::new(list);
+    let head = reader.varint().ok()?;
+    let more = if head & 1 == 1 { 3 } else { reader.varint().ok()? };
+    let at = if more & 1 == 1 { reader.time().ok()? } else { None };
+    Some((
+        head >> 1,
+        Value::new(CausalLength::new(more >> 1)?, at),
+        list.len() - reader.rest().len(),
+    ))
+}
+
+/// The list from the first user on who is not before this one, and the user before that or 0.
+#[inline]
+fn seek(mut list: &[u8], user: u32) -> (&[u8], u32) {
+    // Both are doubled, like the gaps in their bytes.
+    let (mut before, wanted) = (0, u64::from(user) << 1);
+    loop {
+        // Nearly all entries of a long list are plain, and their gaps take up to two bytes.
+        let (head, rest) = match *list {
+            [a @ ..0x80, _, _, _, _, ref rest @ ..] if a & 1 == 1 => (u64::from(a), rest),
+            [a, b @ ..0x80, _, _, _, _, ref rest @ ..] if a & 0x81 == 0x81 => {
+                (u64::from(a & 0x7f) | u64::from(b) << 7, rest)
+            }
+            [] => break,
+            _ => {
+                let mut rest = list;
+                let head = take_head(&mut rest);
+                let has_time = head & 1 == 1 || take_varint(&mut rest) & 1 == 1;
+                (head | 1, &rest[if has_time { 4 } else { 0 }..])
+            }
+        };
+        if before + head > wanted {
+            break;
+        }
+        (list, before) = (rest, before + head - 1);
+    }
+    (list, (before >> 1) as u32)
+}
+
+#[inline]
+fn take_head(list: &mut &[u8]) -> u64 {
+    // Nearly all take up to three bytes.
+    let (head, rest) = match **list {
+        [a @ ..0x80, ref rest @ ..] => (u64::from(a), rest),
+        [a, b @ ..0x80, ref rest @ ..] => (u64::from(a & 0x7f) | u64::from(b) << 7, rest),
+        [a, b, c @ ..0x80, ref rest @ ..] => {
+            (u64::from(a & 0x7f) | u64::from(b & 0x7f) << 7 | u64::from(c) << 14, rest)
+        }
+        _ => return take_varint(list),
+    };
+    *list = rest;
+    head
+}
+
+#[inline]
+fn take_value(head: u64, list: &mut &[u8]) -> Value {
+    let more = if head & 1 == 1 { 3 } else { take_varint(list) };
+    let mut at = None;
+    if let Some((time, rest)) = list.split_first_chunk().filter(|_| more & 1 == 1) {
+        (at, *list) = (Time::new(u32::from_le_bytes(*time)), rest);
+    }
+    Value::new(CausalLength::new(more >> 1).unwrap_or(CausalLength::MAX), at)
+}
+
+#[inline]
+fn put_entry(gap: u32, value: Value, mut put: impl FnMut(u8)) {
+    let more = value.length().value() << 1 | u64::from(value.at().is_some());
+    for_varint(u64::from(gap) << 1 | u64::from(more == 3), &mut put);
+    if more != 3 {
+        for_varint(more, &mut put);
+    }
+    if let Some(time) = value.at() {
         time.seconds().to_le_bytes().into_iter().for_each(put);
     }
-}
-
-fn put_head(gap: u32, has_time: bool, mut put: impl FnMut(u8)) {
-    let mut head = u64::from(gap) << 1 | u64::from(has_time);
-    while head >= 0x80 {
-        put(head as u8 | 0x80);
-        head >>= 7;
-    }
-    put(head as u8);
-}
-
-/// The head at the start of `bytes`. `None` at the end, or if it is invalid.
-#[inline]
-fn read(bytes: &[u8]) -> Option<Head> {
-    let head = |head: u32, len| Head { gap: head >> 1, has_time: head & 1 == 1, len };
-    // Nearly all heads take one or two bytes.
-    match *bytes {
-        [] => return None,
-        [only, ..] if only < 0x80 => return Some(head(u32::from(only), 1)),
-        [low, high, ..] if high < 0x80 => {
-            return Some(head(u32::from(low & 0x7f) | u32::from(high) << 7, 2));
-        }
-        _ => {}
-    }
-    let mut whole = 0u64;
-    for (n, &byte) in bytes.iter().take(HEAD_BYTES_MAX).enumerate() {
-        whole |= u64::from(byte & 0x7f) << (7 * n);
-        if byte < 0x80 {
-            return Some(Head { gap: (whole >> 1) as u32, has_time: whole & 1 == 1, len: n + 1 });
-        }
-    }
-    None
 }
 
 #[cfg(test)]
@@ -227,38 +238,38 @@ mod tests {
     use super::*;
 
     fn any_user() -> impl Strategy<Value = u32> {
-        prop_oneof![0..20u32, 0..40_000u32, 0..u32::MAX, (u32::MAX - 3)..u32::MAX]
+        prop_oneof![0..20u32, 0..40_000u32, 0..NAMES_END, NAMES_END - 3..NAMES_END]
+    }
+
+    fn any_value() -> impl Strategy<Value = Value> {
+        let length = prop_oneof![1..4u64, 1..=CausalLength::MAX.value()];
+        (length, 0..3u32).prop_map(|(length, time)| {
+            Value::new(CausalLength::new(length).unwrap(), Time::new(time * 1_000_000_000))
+        })
     }
 
     proptest! {
         #[test]
         fn a_list_is_a_sorted_map(
-            steps in prop::collection::vec((any_user(), 0..3u32, any::<bool>()), 0..80)
+            steps in prop::collection::vec((any_user(), prop::option::of(any_value())), 0..80)
         ) {
-            let (mut model, mut bytes, mut len) = (BTreeMap::new(), vec![0; 1_500], 0);
-            for (user, time, is_insertion) in steps {
-                let time = Time::new(time * 1_000_000_000);
-                prop_assert_eq!(get(&bytes[..len], user), model.get(&user).copied());
-                let edit = if is_insertion {
-                    insertion(&bytes[..len], user, time)
-                } else {
-                    removal(&bytes[..len], user)
+            let (mut model, mut list) = (BTreeMap::new(), Vec::new());
+            for (user, value) in steps {
+                prop_assert_eq!(get(&list, user), model.get(&user).copied());
+                let edit = edit(&list, user, value);
+                let before = match value {
+                    Some(value) => model.insert(user, value),
+                    None => model.remove(&user),
                 };
-                prop_assert_eq!(edit.is_some(), is_insertion != model.contains_key(&user));
-                if let Some(edit) = edit {
-                    edit.apply(&mut bytes, len);
-                    len = edit.len_after(len);
-                    if is_insertion {
-                        model.insert(user, time);
-                    } else {
-                        model.remove(&user);
-                    }
-                }
+                prop_assert_eq!(edit.before, before);
+                list.splice(edit.range.clone(), edit.new_bytes().iter().copied());
                 let mut written = Vec::new();
-                write(model.iter().map(|(&user, &time)| (user, time)), &mut written);
-                prop_assert_eq!(&written, &bytes[..len], "equal lists have equal bytes");
-                prop_assert!(users(&written).eq(model.iter().map(|(&user, &time)| (user, time))));
-                prop_assert!(times(&written).eq(model.values().copied()));
+                write(model.clone().into_iter(), &mut written);
+                prop_assert_eq!(&written, &list, "equal lists have equal bytes");
+                prop_assert!(entries(&list).eq(model.clone()));
+                let checked = read(&mut Reader::new(&list), model.len() as u64, CausalLength::UNTOUCHED);
+                let likes = model.values().filter(|value| value.liked()).count() as u64;
+                prop_assert_eq!(checked.map(|(list, it)| (list, it.likes)), Ok((&list[..], likes)));
             }
         }
     }

@@ -9,7 +9,6 @@
 //!
 //! Source: W. Litwin, "Linear hashing: a new tool for file and table addressing", VLDB 1980.
 
-use crate::encoding::codec::{DecodeCause, DecodeError, Reader, put_u32s, put_varint};
 use crate::storage::prefetch::prefetch;
 
 /// Numbers in each page, on average. Pages that were not split recently have up to twice as many.
@@ -23,7 +22,10 @@ pub(crate) const NUMBERS_MAX: u32 = (1 << NUMBER_BITS) - 1;
 /// An empty cell. No number is so large.
 const EMPTY: u32 = u32::MAX;
 
-/// The numbers by hash. They are never removed.
+/// The cell of a removed number. Lookups go on behind it.
+const REMOVED: u32 = NUMBERS_MAX;
+
+/// The numbers by hash.
 #[derive(Clone, Default)]
 pub(crate) struct Index {
     pages: Vec<Page>,
@@ -33,13 +35,33 @@ pub(crate) struct Index {
 #[derive(Clone, Default)]
 struct Page {
     cells: Box<[u32]>,
-    len: u32,
+    /// The cells that are not empty, and those of them that are [`REMOVED`].
+    taken: u32,
+    removed: u32,
 }
 
 impl Index {
-    /// The number with this hash for which `matches` is true. O(1).
-    pub(crate) fn find(&self, hash: u64, matches: impl FnMut(u32) -> bool) -> Option<u32> {
-        self.pages.get(page_of(hash, self.pages.len()))?.find(hash, matches)
+    /// An index of these numbers, each with its hash. O(numbers).
+    pub(crate) fn of(hashed: &[(u64, u32)]) -> Self {
+        let mut lens = vec![0; hashed.len().div_ceil(PAGE_NUMBERS)];
+        let pages = lens.len();
+        hashed.iter().for_each(|&(hash, _)| lens[page_of(hash, pages)] += 1);
+        let mut index =
+            Self { pages: lens.into_iter().map(Page::new).collect(), len: hashed.len() };
+        for &(hash, number) in hashed {
+            index.pages[page_of(hash, pages)].put(hash, number);
+        }
+        index
+    }
+
+    pub(crate) const fn len(&self) -> usize {
+        self.len
+    }
+
+    /// The first result of `check` for the numbers that may have this hash. O(1).
+    #[inline]
+    pub(crate) fn find<T>(&self, hash: u64, mut check: impl FnMut(u32) -> Option<T>) -> Option<T> {
+        self.pages.get(page_of(hash, self.pages.len()))?.find(hash, |_, number| check(number))
     }
 
     /// Prefetches the first cell that [`Self::find`] reads.
@@ -51,7 +73,7 @@ impl Index {
 
     /// Inserts a new number. `hash_of` returns the hash of an existing one. O(1) amortised.
     pub(crate) fn insert(&mut self, hash: u64, number: u32, hash_of: impl Fn(u32) -> u64) {
-        assert!(number < NUMBERS_MAX, "a slot or a shard of users can have 67 million ids");
+        assert!(number < NUMBERS_MAX, "a slot or a group of users can take 67 million ids");
         if self.len >= self.pages.len() * PAGE_NUMBERS {
             self.add_page(&hash_of);
         }
@@ -60,34 +82,11 @@ impl Index {
         self.len += 1;
     }
 
-    /// Appends the table to `bytes`. It is valid as long as the hashes are the same.
-    pub(crate) fn write(&self, bytes: &mut Vec<u8>) {
-        put_varint(bytes, self.pages.len() as u64);
-        for page in &self.pages {
-            put_varint(bytes, page.cells.len() as u64);
-            put_u32s(bytes, &page.cells);
-        }
-    }
-
-    /// Reads the table of the numbers below `len`.
-    pub(crate) fn read(reader: &mut Reader<'_>, len: u32) -> Result<Self, DecodeError> {
-        let mut index = Self::default();
-        for _ in 0..reader.varint()? {
-            let cells = reader.varint()?;
-            let cells = reader.u32s(cells)?;
-            let taken = cells.iter().filter(|&&cell| cell != EMPTY);
-            let page_len = taken.clone().count();
-            // Lookups end at an empty cell.
-            let is_valid =
-                page_len < cells.len() && taken.clone().all(|cell| cell & NUMBERS_MAX < len);
-            if !is_valid {
-                return Err(reader.error(DecodeCause::Image("hash table")));
-            }
-            index.len += page_len;
-            index.pages.push(Page { cells, len: page_len as u32 });
-        }
-        let is_whole = index.len == len as usize;
-        if is_whole { Ok(index) } else { Err(reader.error(DecodeCause::Image("hash table"))) }
+    /// Removes a number that was inserted with this hash. O(1) amortised.
+    pub(crate) fn remove(&mut self, hash: u64, number: u32, hash_of: impl Fn(u32) -> u64) {
+        let page = page_of(hash, self.pages.len());
+        self.pages[page].remove(hash, number, hash_of);
+        self.len -= 1;
     }
 
     fn add_page(&mut self, hash_of: &impl Fn(u32) -> u64) {
@@ -107,20 +106,25 @@ impl Index {
 }
 
 /// The page of a hash: its lowest bits, or one bit less if that page doesn't exist yet.
-fn page_of(hash: u64, pages: usize) -> usize {
+pub(super) fn page_of(hash: u64, pages: usize) -> usize {
     let mask = pages.next_power_of_two().wrapping_sub(1);
     let page = hash as usize & mask;
     if page < pages { page } else { page & mask >> 1 }
 }
 
-/// Six bits of the hash that choose neither the page, the position in it, nor the shard.
+/// Six bits of the hash that choose neither the page, the position in it, nor the group.
 fn tag_of(hash: u64) -> u32 {
     ((hash >> 20) as u32) << NUMBER_BITS
 }
 
 impl Page {
+    /// An empty page for so many numbers.
+    fn new(numbers: usize) -> Self {
+        Self { cells: vec![EMPTY; cells_for(numbers)].into(), taken: 0, removed: 0 }
+    }
+
     fn of(hashed: &[(u64, u32)]) -> Self {
-        let mut page = Self { cells: vec![EMPTY; cells_for(hashed.len())].into(), len: 0 };
+        let mut page = Self::new(hashed.len());
         for &(hash, number) in hashed {
             page.put(hash, number);
         }
@@ -129,8 +133,8 @@ impl Page {
 
     /// All numbers with their hashes. They are sorted, so that `hash_of` reads the ids sequentially.
     fn hashed(&self, hash_of: impl Fn(u32) -> u64) -> Vec<(u64, u32)> {
-        let taken = self.cells.iter().filter(|&&cell| cell != EMPTY);
-        let mut numbers: Vec<u32> = taken.map(|cell| cell & NUMBERS_MAX).collect();
+        let numbers = self.cells.iter().map(|cell| cell & NUMBERS_MAX);
+        let mut numbers: Vec<u32> = numbers.filter(|&number| number < NUMBERS_MAX).collect();
         numbers.sort_unstable();
         numbers.into_iter().map(|number| (hash_of(number), number)).collect()
     }
@@ -140,14 +144,18 @@ impl Page {
         ((u64::from((hash >> 26) as u32) * self.cells.len() as u64) >> 32) as usize
     }
 
-    fn find(&self, hash: u64, mut matches: impl FnMut(u32) -> bool) -> Option<u32> {
+    /// The first result of `check`, which gets the position of a cell and its number.
+    #[inline]
+    fn find<T>(&self, hash: u64, mut check: impl FnMut(usize, u32) -> Option<T>) -> Option<T> {
         let tag = tag_of(hash);
         let mut at = self.position(hash);
         // There is always an empty cell.
         while self.cells[at] != EMPTY {
-            let cell = self.cells[at];
-            if (cell ^ tag) <= NUMBERS_MAX && matches(cell & NUMBERS_MAX) {
-                return Some(cell & NUMBERS_MAX);
+            let number = self.cells[at] ^ tag;
+            if number < NUMBERS_MAX
+                && let Some(found) = check(at, number)
+            {
+                return Some(found);
             }
             at = self.next(at);
         }
@@ -159,10 +167,19 @@ impl Page {
     }
 
     fn insert(&mut self, hash: u64, number: u32, hash_of: impl Fn(u32) -> u64) {
-        if (self.len as usize + 1) * 8 > self.cells.len() * 7 {
+        if (self.taken as usize + 1) * 8 > self.cells.len() * 7 {
             *self = Self::of(&self.hashed(hash_of));
         }
         self.put(hash, number);
+    }
+
+    fn remove(&mut self, hash: u64, number: u32, hash_of: impl Fn(u32) -> u64) {
+        let at = self.find(hash, |at, found| (found == number).then_some(at));
+        self.cells[at.expect("the number was inserted")] = REMOVED;
+        self.removed += 1;
+        if self.removed * 2 > self.taken {
+            *self = Self::of(&self.hashed(hash_of));
+        }
     }
 
     fn put(&mut self, hash: u64, number: u32) {
@@ -171,7 +188,7 @@ impl Page {
             at = self.next(at);
         }
         self.cells[at] = tag_of(hash) | number;
-        self.len += 1;
+        self.taken += 1;
     }
 }
 
@@ -190,20 +207,30 @@ mod tests {
         let key = TableKey::new([3; 16]);
         let hash_of = |number: u32| key.hash(&number.to_le_bytes());
         let mut index = Index::default();
-        assert_eq!(index.find(hash_of(0), |_| true), None);
+        assert_eq!(index.find(hash_of(0), Some), None);
         for number in 0..20_000 {
             index.insert(hash_of(number), number, hash_of);
             if number.is_power_of_two() || number % 4_999 == 0 {
                 for wanted in 0..number + 50 {
-                    let found = index.find(hash_of(wanted), |found| found == wanted);
+                    let found = index.find(hash_of(wanted), |it| (it == wanted).then_some(it));
                     assert_eq!(found, (wanted <= number).then_some(wanted), "of {number}");
                 }
             }
         }
         let cells: usize = index.pages.iter().map(|page| page.cells.len()).sum();
         assert!(cells < 20_000 * 10 / 7 + 100, "{cells} cells");
-        let most = index.pages.iter().map(|page| page.len as usize).max().unwrap_or(0);
+        let most = index.pages.iter().map(|page| page.taken as usize).max().unwrap_or(0);
         assert!(most < 3 * PAGE_NUMBERS, "a page of {most} numbers");
+
+        let is_kept = |number: u32| number.is_multiple_of(10);
+        (0..20_000)
+            .filter(|&it| !is_kept(it))
+            .for_each(|it| index.remove(hash_of(it), it, hash_of));
+        for wanted in 0..20_000 {
+            let found = index.find(hash_of(wanted), |it| (it == wanted).then_some(()));
+            assert_eq!(found.is_some(), is_kept(wanted));
+        }
+        assert!(index.pages.iter().map(|page| page.cells.len()).sum::<usize>() < cells / 4);
     }
 
     #[test]
@@ -213,8 +240,8 @@ mod tests {
             index.insert(7, number, |_| 7);
         }
         for number in 0..100 {
-            assert_eq!(index.find(7, |found| found == number), Some(number));
+            assert_eq!(index.find(7, |it| (it == number).then_some(it)), Some(number));
         }
-        assert_eq!(index.find(7, |_| false), None);
+        assert_eq!(index.find(7, |_| None::<u32>), None);
     }
 }

@@ -1,476 +1,238 @@
-//! The users who like the posts of one slot, with the times of their likes and the causal lengths.
+//! Reads the entries of one kind of one post. Only this module and [`posts`](super::posts) know their two forms.
 //!
-//! Posts and users are numbers here. The users who like a post are stored as one of three forms of a set, depending on
-//! how many there are:
-//!
-//! | users     | form                                                              | bytes per user, with its time |
-//! |-----------|-------------------------------------------------------------------|-------------------------------|
-//! | up to 3   | sorted numbers, inline in the 24 bytes that each post has         | 8 to 24                       |
-//! | up to 256 | a sorted, delta-encoded list ([`crate::storage::gaps`]) in the slot's heap | 6 to 8, plus 24 per post      |
-//! | more      | a roaring bitmap, and a [`TimeColumn`]                            | 4.1 to 8                      |
-//!
-//! Nearly all likes have a causal length of 1, so a set only says who likes the post, and since when. Lengths of 2 and
-//! more are in a separate map, including those of users who have removed their like.
-//!
-//! The heap is one buffer for all lists of the slot, so a post needs no allocation of its own. A list that outgrows its
-//! space moves to the end of the heap, and leaves a hole. When the buffer is full, all lists are copied into a new one
-//! without holes, an eighth larger than needed. This bounds the wasted memory.
-//!
-//! Only this module and [`crate::storage::user_set`] know these forms. They don't know the ids of posts and users.
+//! ```text
+//! body of a record   flags, number of likes, number of entries: a byte each
+//!                    floor of the post, floor of the kind: 8 bytes each, if they are not 0
+//!                    32 bytes of digests, if they are stored
+//!                    the entries as in `gaps.rs`, unless they are apart in a `Large`
+//! ```
 
-use std::collections::BTreeMap;
+use std::ops::{ControlFlow, RangeInclusive};
 
 use roaring::RoaringBitmap;
 
 use crate::algebra::floor::Floors;
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::{Time, Value};
-use crate::encoding::digest::Digest;
-use crate::storage::gaps;
-use crate::storage::id_arena::reserve_one;
-use crate::storage::interner::UserIndex;
-use crate::storage::prefetch::prefetch;
-use crate::storage::time_column::TimeColumn;
-use crate::storage::user_set::{DIGEST_BYTES, INLINE_MAX, List, PackedUserSet, UserSet};
+use crate::encoding::digest::Digests;
+use crate::storage::gaps::{self, UserEntry};
+use crate::storage::large::Large;
 
-use recent::RecentLikes;
+pub(super) const HAS_POST_FLOOR: u8 = 1;
+pub(super) const HAS_KIND_FLOOR: u8 = 2;
+pub(super) const HAS_DIGESTS: u8 = 4;
+pub(super) const IS_LARGE: u8 = 8;
 
-mod image;
-mod reads;
-pub(crate) mod recent;
+/// The body of a post without anything.
+pub(super) const EMPTY: &[u8; 3] = &[0; 3];
 
-pub(crate) use reads::Likers;
+/// A user who likes a post, after the time of the like.
+pub(crate) type Liker = (Option<Time>, u32);
 
-/// The most users in a list. A longer one would take too long to read.
-const LIST_USERS_MAX: usize = 256;
-
-/// From this many entries on, the digest of a post is stored. For fewer, it is faster to compute it again.
-const DIGEST_ENTRIES_MIN: usize = 8;
-
-/// The users of all posts of a slot. Posts are numbered from 0.
-#[derive(Clone, Default)]
-pub(crate) struct SlotLikers {
-    sets: Vec<PackedUserSet>,
-    heap: Vec<u8>,
-    /// The bytes of the heap that belong to lists; the others are holes.
-    heap_used: usize,
-    bitmaps: Vec<Bitmap>,
-    /// The causal lengths of 2 and more, by post and user.
-    longer: BTreeMap<(u32, UserIndex), CausalLength>,
-    /// A bit for each post that has an entry in `longer`, to skip the map for all others.
-    has_longer: Vec<u64>,
-    floors: BTreeMap<u32, HeldFloors>,
-    /// Bitmaps that no post uses any more.
-    free_bitmaps: Vec<usize>,
-    /// The recent likes of posts that clients read by time.
-    recent: BTreeMap<u32, RecentLikes>,
-    lists_made: u32,
+/// The entries and floors of one kind of one post.
+#[derive(Clone, Copy)]
+pub(crate) struct Likers<'a> {
+    body: &'a [u8],
+    large: Option<&'a Large>,
 }
 
-/// The floors of a post. Most posts have none.
-#[derive(Clone, Copy, Default)]
-struct HeldFloors {
-    /// Its own one, which is the entry of [`UserIndex::FLOOR`].
-    own: CausalLength,
-    /// The highest one that covers its likes. Their lengths are stored relative to it, or each like of a post that was
-    /// cleared would be in `longer`.
-    base: CausalLength,
+/// Entries that were taken out of a post, with the floors that it had.
+pub(crate) struct Taken {
+    pub(super) body: Box<[u8]>,
+    pub(super) large: Option<Large>,
 }
 
-#[derive(Clone)]
-struct Bitmap {
-    digest: Digest,
-    users: RoaringBitmap,
-    times: TimeColumn,
+impl Taken {
+    pub(crate) fn likers(&self) -> Likers<'_> {
+        Likers::new(&self.body, self.large.as_ref())
+    }
 }
 
-/// A user who likes a post, and since when.
-pub(crate) type Liker = (u32, Option<Time>);
+/// The offset of the digests in a body with these flags.
+pub(super) const fn digests_at(flags: u8) -> usize {
+    EMPTY.len() + 8 * (flags & (HAS_POST_FLOOR | HAS_KIND_FLOOR)).count_ones() as usize
+}
 
-impl SlotLikers {
-    /// Adds a post without users. It gets the next number.
-    pub(crate) fn push(&mut self) {
-        reserve_one(&mut self.sets);
-        self.sets.push(PackedUserSet::default());
+/// The offset of the entries.
+pub(super) const fn entries_at(flags: u8) -> usize {
+    digests_at(flags) + if flags & HAS_DIGESTS == 0 { 0 } else { Digests::BYTES }
+}
+
+impl Default for Likers<'_> {
+    fn default() -> Self {
+        Self::new(EMPTY, None)
+    }
+}
+
+impl<'a> Likers<'a> {
+    pub(super) const fn new(body: &'a [u8], large: Option<&'a Large>) -> Self {
+        Self { body, large }
     }
 
-    /// Prefetches the 24 bytes of a post.
-    pub(crate) fn prefetch_set(&self, post: u32) {
-        prefetch(&self.sets[post as usize]);
+    pub(super) const fn flags(self) -> u8 {
+        self.body[0]
     }
 
-    /// Prefetches the list of a post, if it has one.
-    pub(crate) fn prefetch_list(&self, post: u32) {
-        if let UserSet::List(list) = self.sets[post as usize].unpack() {
-            prefetch(&self.heap[list.at]);
-        }
+    #[inline]
+    pub(super) fn list(self) -> &'a [u8] {
+        &self.body[entries_at(self.flags())..]
     }
 
-    pub(crate) const fn of(&self, post: u32) -> Likers<'_> {
-        Likers::new(self, post)
+    /// Whether there are so many entries that a request should not read all of them.
+    pub(crate) const fn are_many(self) -> bool {
+        self.large.is_some()
     }
 
-    /// Raises the value of a user from `before`, which must be the current one or a floor, to `to`, which must be greater.
-    /// `change` is the resulting change of the post's digest, and `hash` returns the digest of an entry.
-    pub(crate) fn raise(
-        &mut self,
-        post: u32,
-        user: UserIndex,
-        (before, to): (Value, Value),
-        change: Digest,
-        hash: impl Fn(UserIndex, Value) -> Digest,
-    ) {
-        debug_assert!(before < to && before >= self.of(post).value(user));
-        if before.liked() {
-            self.remove(post, user.0);
-        }
-        if to.liked() {
-            self.insert(post, (user.0, to.at()));
-        }
-        self.set_longer(post, user, to.length());
-        self.change_digest(post, change, hash);
+    /// How many users like the post. O(1).
+    #[inline]
+    pub(crate) fn count(self) -> u64 {
+        self.large.map_or_else(|| self.body[1].into(), |large| large.likes)
     }
 
-    fn change_digest(
-        &mut self,
-        post: u32,
-        change: Digest,
-        hash: impl Fn(UserIndex, Value) -> Digest,
-    ) {
-        if let Some(digest) = self.of(post).digest() {
-            self.set_digest(post, digest + change);
-        } else if self.of(post).entries_len() >= DIGEST_ENTRIES_MIN {
-            let entries = self.of(post).entries();
-            let digest = entries.iter().map(|&(user, value)| hash(user, value)).sum();
-            self.add_digest(post, digest);
-        }
+    /// How many users have an entry. O(1).
+    #[inline]
+    pub(crate) fn entries_len(self) -> u64 {
+        self.large.map_or_else(|| self.body[2].into(), |large| large.entries)
     }
 
-    fn insert(&mut self, post: u32, liker: Liker) {
-        let (user, time) = liker;
-        if !self.recent.is_empty() {
-            self.inserted(post, liker);
-        }
-        match self.sets[post as usize].unpack() {
-            UserSet::Inline(inline, times) => {
-                let mut users = [liker; INLINE_MAX + 1];
-                users
-                    .iter_mut()
-                    .zip(inline.iter().copied().zip(times.iter().copied()))
-                    .for_each(|(to, it)| *to = it);
-                let users = &mut users[..=inline.len()];
-                users.sort_unstable_by_key(|&(user, _)| user);
-                if users.len() > INLINE_MAX {
-                    self.make_list(post, users, None);
-                } else {
-                    self.sets[post as usize] = PackedUserSet::inline(users.iter().copied());
-                }
-            }
-            UserSet::List(list) if list.users < LIST_USERS_MAX => {
-                if let Some(edit) =
-                    gaps::insertion(&self.heap[list.start()..list.end()], user, time)
-                {
-                    self.edit(post, &edit, list.users + 1);
-                }
-            }
-            UserSet::List(list) => {
-                let mut users: Vec<Liker> =
-                    gaps::users(&self.heap[list.start()..list.end()]).collect();
-                users.insert(users.partition_point(|&(other, _)| other < user), liker);
-                let digest = self.of(post).digest().expect("a post with so many users has one");
-                self.heap_used -= list.bytes();
-                self.make_bitmap(post, &users, digest);
-            }
-            UserSet::Bitmap(number) => {
-                let Bitmap { users, times, .. } = &mut self.bitmaps[number];
-                users.insert(user);
-                times.insert(users, user, time);
-            }
-        }
-    }
-
-    fn remove(&mut self, post: u32, user: u32) {
-        if !self.recent.is_empty() {
-            self.removed(post, user);
-        }
-        match self.sets[post as usize].unpack() {
-            UserSet::Inline(users, times) => {
-                let likers = users.iter().copied().zip(times.iter().copied());
-                let others = likers.filter(|&(other, _)| other != user);
-                self.sets[post as usize] = PackedUserSet::inline(others);
-            }
-            UserSet::List(list) => {
-                if let Some(edit) = gaps::removal(&self.heap[list.start()..list.end()], user) {
-                    self.edit(post, &edit, list.users - 1);
-                }
-            }
-            // A bitmap never becomes a list again: a post that was popular is likely to get more likes.
-            UserSet::Bitmap(number) => {
-                let Bitmap { users, times, .. } = &mut self.bitmaps[number];
-                times.remove(users, user);
-                users.remove(user);
-            }
-        }
-    }
-
-    /// Drops an entry with this value and this digest.
-    pub(crate) fn drop_entry(&mut self, post: u32, user: UserIndex, value: Value, digest: Digest) {
-        if value.liked() {
-            self.remove(post, user.0);
-        }
-        self.longer.remove(&(post, user));
-        if let Some(all) = self.of(post).digest() {
-            self.set_digest(post, all - digest);
-        }
-    }
-
-    /// The floor of a post, which is the entry of [`UserIndex::FLOOR`].
-    pub(crate) fn floor(&self, post: u32) -> CausalLength {
-        self.floors.get(&post).map_or(CausalLength::UNTOUCHED, |floors| floors.own)
-    }
-
-    /// Sets the floor of a post. What it covers is up to the caller: see [`Self::raise_base`]. `change` and `hash` are
-    /// as for [`Self::raise`].
-    pub(crate) fn set_floor(
-        &mut self,
-        post: u32,
-        floor: CausalLength,
-        change: Digest,
-        hash: impl Fn(UserIndex, Value) -> Digest,
-    ) {
-        self.floors.entry(post).or_default().own = floor;
-        self.change_digest(post, change, hash);
-    }
-
-    /// A floor covers the likes of a post. Drops the entries under it, and returns them.
-    pub(crate) fn raise_base(
-        &mut self,
-        post: u32,
-        base: CausalLength,
-        hash: impl Fn(UserIndex, Value) -> Digest,
-    ) -> Vec<(UserIndex, Value)> {
-        if base <= self.base(post) {
-            return Vec::new();
-        }
-        let mut entries = self.of(post).entries();
-        let digest_of_floor = match entries.pop_if(|&mut (user, _)| user == UserIndex::FLOOR) {
-            Some((user, floor)) => hash(user, floor),
-            None => Digest::default(),
+    /// The floors of the post and of the kind.
+    #[inline]
+    pub(crate) fn floors(self) -> Floors {
+        let floor = |flag: u8, at: usize| {
+            let bytes = (self.flags() & flag != 0).then(|| self.body[at..].first_chunk()).flatten();
+            bytes.and_then(|&it| CausalLength::new(u64::from_le_bytes(it))).unwrap_or_default()
         };
-        let floors = Floors { post: base, ..Floors::default() };
-        let (mut kept, void): (Vec<_>, Vec<_>) =
-            entries.into_iter().partition(|(_, value)| floors.counts(value.length()));
-        self.drop_users(post);
-        self.floors.entry(post).or_default().base = base;
-        kept.sort_unstable();
-        let digest = kept.iter().map(|&(user, value)| hash(user, value)).sum::<Digest>();
-        self.fill(post, &kept, digest + digest_of_floor);
-        void
+        let kind = floor(HAS_KIND_FLOOR, digests_at(self.flags() & HAS_POST_FLOOR));
+        Floors { post: floor(HAS_POST_FLOOR, EMPTY.len()), kind, ..Floors::default() }
     }
 
-    /// The length under which all likes of a post are void.
-    pub(crate) fn base(&self, post: u32) -> CausalLength {
-        if self.floors.is_empty() {
-            return CausalLength::UNTOUCHED;
+    /// The higher of these floors. Lengths are stored from it on, so the likes of a cleared post are as small as others.
+    #[inline]
+    pub(crate) fn base(self) -> CausalLength {
+        let Floors { post, kind, .. } = self.floors();
+        post.max(kind)
+    }
+
+    /// The digests of the entries without the floors, if they are stored.
+    #[inline]
+    pub(crate) fn digests(self) -> Option<Digests> {
+        let bytes =
+            (self.flags() & HAS_DIGESTS != 0).then(|| &self.body[digests_at(self.flags())..]);
+        Some(Digests::from_bytes(bytes?.first_chunk()?))
+    }
+
+    /// The value of a user's entry. O(1), at most a few hundred nanoseconds.
+    #[inline]
+    pub(crate) fn get(self, user: u32) -> Option<Value> {
+        let stored = self.large.map_or_else(|| gaps::get(self.list(), user), |it| it.get(user));
+        stored.map(|value| above(value, self.base()))
+    }
+
+    /// Its length, which takes less reading.
+    #[inline]
+    pub(crate) fn length(self, user: u32) -> Option<CausalLength> {
+        match self.large {
+            Some(large) => large.length(user).map(|length| length.above(self.base())),
+            None => self.get(user).map(Value::length),
         }
-        self.floors.get(&post).map_or(CausalLength::UNTOUCHED, |floors| floors.base)
     }
 
-    /// Whether any post has a floor.
-    pub(crate) fn has_floors(&self) -> bool {
-        !self.floors.is_empty()
-    }
-
-    /// Whether any length [needs lives](CausalLength::needs_lives). O(floors, and lengths of 2 and more).
-    pub(crate) fn needs_lives(&self) -> bool {
-        let longer = self.longer.iter().map(|(&(post, _), length)| length.above(self.base(post)));
-        self.floors().map(|(_, floor)| floor).chain(longer).any(CausalLength::needs_lives)
-    }
-
-    /// The posts that hold a floor.
-    pub(crate) fn floors(&self) -> impl Iterator<Item = (u32, CausalLength)> {
-        let held = self.floors.iter().map(|(&post, floors)| (post, floors.own));
-        held.filter(|&(_, floor)| floor != CausalLength::UNTOUCHED)
-    }
-
-    /// Whether a post without likes has a floor, and no unlikes either.
-    pub(crate) fn is_emptied(&self, post: u32) -> bool {
-        self.floors.contains_key(&post) && self.of(post).longer().next().is_none()
-    }
-
-    /// Frees what the users of a post take.
-    fn drop_users(&mut self, post: u32) {
-        self.forget_recent(post);
-        match self.sets[post as usize].unpack() {
-            UserSet::Inline(..) => {}
-            UserSet::List(list) => self.heap_used -= list.bytes(),
-            UserSet::Bitmap(number) => {
-                let (users, times) = (RoaringBitmap::default(), TimeColumn::default());
-                self.bitmaps[number] = Bitmap { digest: Digest::default(), users, times };
-                self.free_bitmaps.push(number);
+    /// Calls `visit` for the entries from the user `first` on, in order, until it breaks.
+    #[inline]
+    pub(crate) fn try_for_each<B>(
+        self,
+        first: u32,
+        mut visit: impl FnMut(u32, Value) -> ControlFlow<B>,
+    ) -> ControlFlow<B> {
+        let base = self.base();
+        let visit = |(user, value)| visit(user, above(value, base));
+        match self.large {
+            Some(large) => large.entries_from(first).try_for_each(visit),
+            None => {
+                gaps::entries(self.list()).filter(|&(user, _)| user >= first).try_for_each(visit)
             }
         }
-        self.sets[post as usize] = PackedUserSet::default();
-        let users = (post, UserIndex(0))..=(post, UserIndex(u32::MAX));
-        self.longer.extract_if(users, |_, _| true).for_each(drop);
     }
 
-    /// Sets all users of a post that has none yet. `entries` must be sorted, and `digest` is the digest of all of them.
-    pub(crate) fn fill(&mut self, post: u32, entries: &[(UserIndex, Value)], digest: Digest) {
-        debug_assert!(self.of(post).count() == 0 && entries.is_sorted());
-        let mut users = Vec::with_capacity(entries.len());
-        let liked = entries.iter().filter(|(_, value)| value.liked());
-        users.extend(liked.map(|(user, value)| (user.0, value.at())));
-        if users.len() > LIST_USERS_MAX {
-            self.make_bitmap(post, &users, digest);
-        } else if entries.len() >= DIGEST_ENTRIES_MIN {
-            self.make_list(post, &users, Some(digest));
-        } else if users.len() > INLINE_MAX {
-            self.make_list(post, &users, None);
-        } else {
-            self.sets[post as usize] = PackedUserSet::inline(users.into_iter());
-        }
-        for &(user, value) in entries {
-            self.set_longer(post, user, value.length());
-        }
+    /// Calls `visit` for all entries, in order.
+    #[inline]
+    pub(crate) fn for_each(self, mut visit: impl FnMut(u32, Value)) {
+        let _: ControlFlow<()> = self.try_for_each(0, |user, value| {
+            visit(user, value);
+            ControlFlow::Continue(())
+        });
     }
 
-    fn make_bitmap(&mut self, post: u32, likers: &[Liker], digest: Digest) {
-        let users = likers.iter().map(|&(user, _)| user);
-        let users = RoaringBitmap::from_sorted_iter(users).expect("users are sorted");
-        let times = TimeColumn::new(&users, likers.iter().map(|&(_, time)| time));
-        let bitmap = Bitmap { digest, users, times };
-        let number = self.free_bitmaps.pop().unwrap_or(self.bitmaps.len());
-        if number == self.bitmaps.len() {
-            reserve_one(&mut self.bitmaps);
-            self.bitmaps.push(bitmap);
-        } else {
-            self.bitmaps[number] = bitmap;
-        }
-        self.sets[post as usize] = PackedUserSet::bitmap(number);
+    /// All entries, in order.
+    pub(crate) fn entries(self) -> Vec<UserEntry> {
+        let mut entries = Vec::with_capacity(self.entries_len() as usize);
+        self.for_each(|user, value| entries.push((user, value)));
+        entries
     }
 
-    fn make_list(&mut self, post: u32, users: &[Liker], digest: Option<Digest>) {
-        let mut bytes = Vec::with_capacity(users.len() * gaps::USER_BYTES_MAX);
-        gaps::write(users.iter().copied(), &mut bytes);
-        self.add_list(post, users.len(), &bytes, digest);
-    }
-
-    fn add_list(&mut self, post: u32, users: usize, bytes: &[u8], digest: Option<Digest>) {
-        let (len, spare, has_digest) = (bytes.len(), spare_for(bytes.len()), digest.is_some());
-        let at = self.allocate(if has_digest { DIGEST_BYTES } else { 0 } + len + spare);
-        let list = List { at, has_digest, users, len, spare };
-        self.heap[list.start()..list.end()].copy_from_slice(bytes);
-        self.sets[post as usize] = list.into();
-        digest.iter().for_each(|&digest| self.set_digest(post, digest));
-    }
-
-    fn edit(&mut self, post: u32, edit: &gaps::Edit, users: usize) {
-        let list = self.list(post);
-        let len = edit.len_after(list.len);
-        let list = if len > list.len + list.spare { self.move_list(post, len) } else { list };
-        edit.apply(&mut self.heap[list.start()..], list.len);
-        let free = list.len + list.spare - len;
-        let spare = free.min(List::SPARE_MAX);
-        // The rest becomes a hole.
-        self.heap_used -= free - spare;
-        self.sets[post as usize] = List { users, len, spare, ..list }.into();
-    }
-
-    fn list(&self, post: u32) -> List {
-        let UserSet::List(list) = self.sets[post as usize].unpack() else {
-            unreachable!("only lists are edited")
+    /// The entries that have changed more than once since the floors and whose length `is_wanted`. O(those that have).
+    pub(crate) fn changed(self, mut is_wanted: impl FnMut(CausalLength) -> bool) -> Vec<UserEntry> {
+        let base = self.base();
+        let Some(large) = self.large else {
+            let first = CausalLength::LIKED_ONCE.above(base);
+            let mut entries = self.entries();
+            entries.retain(|(_, value)| value.length() > first && is_wanted(value.length()));
+            return entries;
         };
-        list
+        let wanted = large.longer.iter().filter(|(_, length)| is_wanted(length.above(base)));
+        wanted.filter_map(|(&user, _)| Some((user, self.get(user)?))).collect()
     }
 
-    /// Moves a list to the end of the heap, with space to grow to `len` bytes and a few more.
-    fn move_list(&mut self, post: u32, len: usize) -> List {
-        let more = len - self.list(post).len;
-        let spare = more + spare_for(len);
-        let bytes = self.list(post).bytes() - self.list(post).spare + spare;
-        let at = self.allocate(bytes);
-        // Read the list again: the allocation may have moved it.
-        let list = self.list(post);
-        self.heap_used -= list.bytes();
-        self.heap.copy_within(list.at..list.end(), at);
-        let list = List { at, spare, ..list };
-        self.sets[post as usize] = list.into();
-        list
-    }
-
-    /// Allocates bytes at the end of the heap. If it is full, all lists move.
-    fn allocate(&mut self, bytes: usize) -> usize {
-        if self.heap.capacity() - self.heap.len() < bytes {
-            self.compact(bytes);
+    /// Appends the list of all entries to `bytes`, with lengths from the base on.
+    pub(crate) fn write(self, bytes: &mut Vec<u8>) {
+        match self.large {
+            Some(large) => gaps::write(large.entries_from(0), bytes),
+            None => bytes.extend_from_slice(self.list()),
         }
-        let at = self.heap.len();
-        self.heap.resize(at + bytes, 0);
-        self.heap_used += bytes;
-        at
     }
 
-    /// Copies all lists into a new heap without holes. It has space for `more` bytes, and an eighth of the used bytes.
-    /// This has to be used up before the next compaction, which keeps the amortised cost constant. The space also grows
-    /// with the number of posts, because a compaction reads the sets of all of them.
-    fn compact(&mut self, more: usize) {
-        let room = (self.heap_used / 8).max(self.sets.len() / 2);
-        let mut heap = Vec::with_capacity(self.heap_used + more + room);
-        for set in &mut self.sets {
-            if let UserSet::List(list) = set.unpack() {
-                let at = heap.len();
-                heap.extend_from_slice(&self.heap[list.at..list.at + list.bytes()]);
-                *set = List { at, ..list }.into();
+    /// The users who like the post with their times, by user. O(entries).
+    pub(crate) fn timed(self) -> Vec<Liker> {
+        let mut likers = Vec::with_capacity(self.count() as usize);
+        self.for_each(|user, value| likers.extend(value.liked().then(|| (value.at(), user))));
+        likers
+    }
+
+    /// The users who like the post. O(likes), at less than a nanosecond each if they are many.
+    pub(crate) fn users(self) -> RoaringBitmap {
+        match self.large {
+            Some(large) => large.users.clone(),
+            None => self.timed().into_iter().map(|(_, user)| user).collect(),
+        }
+    }
+
+    /// Those of some users who like the post.
+    pub(crate) fn among(self, some: &RoaringBitmap) -> Vec<Liker> {
+        match self.large {
+            Some(Large { users, times, .. }) => {
+                (users & some).into_iter().map(|user| (times.get(users, user), user)).collect()
             }
-        }
-        debug_assert_eq!(heap.len(), self.heap_used);
-        self.heap = heap;
-    }
-
-    /// Starts to store the digest of a post. Inline users become a list for it: a post can have few users and many
-    /// entries, if most users have removed their like.
-    fn add_digest(&mut self, post: u32, digest: Digest) {
-        let users = self.of(post).likers();
-        if let UserSet::List(list) = self.sets[post as usize].unpack() {
-            self.heap_used -= list.bytes();
-            self.sets[post as usize] = PackedUserSet::default();
-        }
-        self.make_list(post, &users, Some(digest));
-    }
-
-    fn set_digest(&mut self, post: u32, digest: Digest) {
-        match self.sets[post as usize].unpack() {
-            UserSet::Inline(..) => {}
-            UserSet::List(list) => {
-                self.heap[list.at..list.start()].copy_from_slice(&digest.to_bytes());
-            }
-            UserSet::Bitmap(number) => self.bitmaps[number].digest = digest,
+            None => self.timed().into_iter().filter(|&(_, user)| some.contains(user)).collect(),
         }
     }
 
-    /// Stores the length of a like, unless it follows from who likes the post.
-    fn set_longer(&mut self, post: u32, user: UserIndex, length: CausalLength) {
-        let length = length.without(self.base(post));
-        if length > CausalLength::LIKED_ONCE {
-            self.add_longer(post, user, length);
+    /// Calls `visit` with the time of each like within these times. It reads little more than the likes since the first.
+    #[inline]
+    pub(crate) fn for_each_time(self, times: &RangeInclusive<Time>, mut visit: impl FnMut(Time)) {
+        let mut visit = |time: Option<Time>| time.filter(|it| times.contains(it)).map(&mut visit);
+        match self.large {
+            Some(large) => large.times.visit_since(*times.start(), |block| {
+                // The first test takes few instructions for many times.
+                let is_recent = |any, time: &Option<Time>| any | (*time >= Some(*times.start()));
+                let recent = block.chunks(16).filter(|some| some.iter().fold(false, is_recent));
+                recent.flatten().for_each(|&time| _ = visit(time));
+            }),
+            None => gaps::entries(self.list()).for_each(|(_, value)| _ = visit(value.at())),
         }
-    }
-
-    /// Stores a length of 2 or more above the floor.
-    fn add_longer(&mut self, post: u32, user: UserIndex, length: CausalLength) {
-        let word = (post / u64::BITS) as usize;
-        if word >= self.has_longer.len() {
-            self.has_longer.resize(word + 1, 0);
-        }
-        self.has_longer[word] |= 1 << (post % u64::BITS);
-        self.longer.insert((post, user), length);
     }
 }
 
-/// The free bytes that a list of `len` bytes gets to grow. With those of one user more, a list can have as many.
-fn spare_for(len: usize) -> usize {
-    (len / 8).clamp(2, List::SPARE_MAX - 2 * gaps::USER_BYTES_MAX)
+#[inline]
+fn above(value: Value, base: CausalLength) -> Value {
+    Value::new(value.length().above(base), value.at())
 }
-
-#[cfg(test)]
-mod tests;

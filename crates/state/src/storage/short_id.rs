@@ -1,10 +1,10 @@
 //! A compact encoding of ids in memory. Most services name users and posts by a prefix and a number, or by UUID.
 //!
-//! | id                                 | encoded as                                      | bytes                     |
-//! |------------------------------------|-------------------------------------------------|---------------------------|
-//! | `user-123456`, `42`, `post:0007`   | number of the prefix, then the number as varint | 2 to 11                   |
-//! | a UUID in lower case, with hyphens | its value                                       | 17                        |
-//! | anything else                      | its length, then its text                       | 1 or 2 more than the text |
+//! | id | encoded as | bytes |
+//! |---|---|---|
+//! | `user-123456`, `42`, `post:0007` | 128 plus the number of the prefix, then the number, the lowest byte first | 1 to 9 |
+//! | a UUID in lower case, with hyphens | 1, then its value, the highest byte first | 17 |
+//! | anything else | 0, then its text | 1 more than the text |
 //!
 //! The encoding is lossless. An id that could not be restored exactly, such as one with a number of more than 64 bits
 //! or a UUID in upper case, is kept as text. Zeros before a number belong to the prefix.
@@ -15,7 +15,8 @@
 
 use std::sync::OnceLock;
 
-pub(crate) mod image;
+use crate::algebra::id::PostId;
+use crate::encoding::codec::{DecodeCause, DecodeError, Reader, for_varint, put_varint};
 
 /// The most prefixes with a number, which has seven bits. Ids with further prefixes are kept as text.
 const PREFIXES_MAX: usize = 128;
@@ -33,33 +34,30 @@ const UUID_BYTES: usize = 36;
 const HYPHENS: [usize; 4] = [8, 13, 18, 23];
 
 // The first byte of an encoded id tells its form.
-
-/// Up to this value, the first byte is the length of a text.
-const TEXT_MAX: u8 = 0x5f;
-/// From this value on, it holds the upper bits of the length of a longer text. The lower bits follow in a byte.
-const LONG_TEXT: u8 = 0x60;
-const UUID: u8 = 0x78;
-/// A label comes before the id: its length in a byte, then its text.
-const LABEL: u8 = 0x79;
+const TEXT: u8 = 0;
+const UUID: u8 = 1;
 /// From this value on, it holds the number of a prefix.
 const PREFIX: u8 = 0x80;
 
-/// The bytes of an erased id. They are in no UTF-8.
-const ERASED: u8 = 0xff;
+/// The longest encoding without its text is that of a UUID, with six bytes [before](ShortId::after) it.
+const HEAD_BYTES_MAX: usize = 23;
 
-/// The longest encoding that is not a text is that of a UUID.
-const SHORT_BYTES_MAX: usize = 17;
+/// Replaces a prefix that no id has any more, because it can be most of the id of an erased user. It takes the same
+/// position in the table, and no id has it: prefixes end before the first digit that is not 0.
+const UNUSED: &str = "1";
+
+/// The prefixes that some ids have, a bit for each.
+pub(crate) type PrefixSet = u128;
 
 /// The prefixes that have a number. Prefixes are never removed, and reading takes no lock.
 pub struct Prefixes(Box<[OnceLock<Box<str>>; PREFIXES_MAX]>);
 
-/// An id with its encoding.
+/// An encoded id: a few bytes, and the text if it is kept as that.
 #[derive(Clone, Copy)]
 pub struct ShortId<'a> {
-    text: &'a str,
-    bytes: [u8; SHORT_BYTES_MAX],
-    /// The length of the encoding in `bytes`, or 0 if the id is kept as text.
+    head: [u8; HEAD_BYTES_MAX],
     len: u8,
+    text: &'a [u8],
 }
 
 /// Space for the text of a decoded id.
@@ -90,50 +88,68 @@ impl Prefixes {
         Self::encode_with(id, |prefix| self.find_or_add(prefix))
     }
 
+    #[inline]
     fn encode_with<'a>(text: &'a str, number_of: impl FnOnce(&str) -> Option<u8>) -> ShortId<'a> {
-        let mut bytes = [0; SHORT_BYTES_MAX];
-        let mut len = 0;
+        let mut head = [0; HEAD_BYTES_MAX];
         if let Some(uuid) = uuid_of(text) {
-            bytes[0] = UUID;
-            bytes[1..].copy_from_slice(&uuid.to_be_bytes());
-            len = SHORT_BYTES_MAX;
-        } else if let Some((prefix, mut number)) = split(text)
+            head[0] = UUID;
+            head[1..17].copy_from_slice(&uuid.to_be_bytes());
+            return ShortId { head, len: 17, text: &[] };
+        }
+        if let Some((prefix, number)) = split(text)
             && let Some(position) = number_of(prefix)
         {
-            bytes[0] = PREFIX | position;
-            len = 1;
-            while number >= 0x80 {
-                bytes[len] = number as u8 | 0x80;
-                number >>= 7;
-                len += 1;
-            }
-            bytes[len] = number as u8;
-            len += 1;
+            head[0] = PREFIX | position;
+            head[1..9].copy_from_slice(&number.to_le_bytes());
+            return ShortId { head, len: 9 - (number.leading_zeros() / 8) as u8, text: &[] };
         }
-        ShortId { text, bytes, len: len as u8 }
+        ShortId::of_text(text)
     }
 
-    /// The text of an id that [`ShortId::write`] wrote. O(bytes of the text).
+    /// The bytes of the text of an encoded id. `None` if it is invalid, or if its prefix is unknown.
     #[must_use]
-    pub fn text<'a>(&self, encoded: &'a [u8], buffer: &'a mut TextBuffer) -> &'a str {
-        std::str::from_utf8(self.bytes(encoded, buffer)).expect("only texts are encoded")
-    }
-
-    /// The bytes of that text, without the cost of a check for UTF-8.
-    pub(crate) fn bytes<'a>(&self, encoded: &'a [u8], buffer: &'a mut TextBuffer) -> &'a [u8] {
-        let (_, id) = label_and_id(encoded);
-        match id[0] {
-            head if head >= PREFIX => self.prefix_and_number(head, &id[1..], &mut buffer.0),
-            UUID => uuid_text(&id[1..], &mut buffer.0),
-            _ => &id[text_head_len(id[0])..],
+    #[inline]
+    pub fn decode<'a>(&self, encoded: &'a [u8], buffer: &'a mut TextBuffer) -> Option<&'a [u8]> {
+        match *encoded {
+            [TEXT, ref text @ ..] => Some(text),
+            [UUID, ref value @ ..] if value.len() == 16 => Some(uuid_text(value, &mut buffer.0)),
+            [head @ PREFIX..=u8::MAX, ref number @ ..] if number.len() <= 8 => {
+                let prefix = self.0[usize::from(head - PREFIX)].get()?;
+                Some(Self::prefix_and_number(prefix, number, &mut buffer.0))
+            }
+            _ => None,
         }
     }
 
-    fn prefix_and_number<'a>(&self, head: u8, varint: &[u8], buffer: &'a mut [u8]) -> &'a [u8] {
-        let mut number = 0u64;
-        for &byte in varint.iter().rev() {
-            number = number << 7 | u64::from(byte & 0x7f);
+    /// Appends the table to `bytes`, with only those prefixes that are `used`.
+    pub(crate) fn write(&self, used: PrefixSet, bytes: &mut Vec<u8>) {
+        for (number, prefix) in self.0.iter().enumerate() {
+            let is_used = used >> number & 1 == 1;
+            let prefix = prefix.get().map(|prefix| if is_used { &**prefix } else { UNUSED });
+            put_varint(bytes, prefix.map_or(0, |prefix| prefix.len() as u64 + 1));
+            prefix.iter().for_each(|prefix| bytes.extend_from_slice(prefix.as_bytes()));
         }
+    }
+
+    /// Reads all prefixes into a table without any, and returns which exist.
+    pub(crate) fn read(&self, reader: &mut Reader<'_>) -> Result<PrefixSet, DecodeError> {
+        let mut found = 0;
+        for number in 0..PREFIXES_MAX {
+            let len = reader.below(PREFIX_BYTES_MAX + 2, "length of a prefix")?;
+            if let Some(len) = len.checked_sub(1) {
+                let prefix = std::str::from_utf8(reader.bytes(len as u64)?);
+                let is_new = prefix.is_ok_and(|prefix| self.0[number].set(prefix.into()).is_ok());
+                if !is_new {
+                    return Err(reader.error(DecodeCause::Image("table of prefixes")));
+                }
+                found |= 1 << number;
+            }
+        }
+        Ok(found)
+    }
+
+    fn prefix_and_number<'a>(prefix: &str, number: &[u8], buffer: &'a mut [u8]) -> &'a [u8] {
+        let mut number = number.iter().rev().fold(0, |number, &byte| number << 8 | u64::from(byte));
         let mut at = buffer.len();
         while number >= 100 {
             at -= 2;
@@ -143,7 +159,6 @@ impl Prefixes {
         at -= 2;
         buffer[at..at + 2].copy_from_slice(&digits(number as u8));
         at += usize::from(number < 10);
-        let prefix = self.0[usize::from(head - PREFIX)].get().expect("its number was given to it");
         let start = at - prefix.len();
         buffer[start..at].copy_from_slice(prefix.as_bytes());
         &buffer[start..]
@@ -176,16 +191,21 @@ fn positions(prefix: &str) -> impl Iterator<Item = usize> {
 
 /// Splits a text into a prefix and a number. A prefix has no digits except zeros at its end, which rules out most
 /// random ids: each of them would use up a number.
+#[inline]
 fn split(text: &str) -> Option<(&str, u64)> {
     let bytes = text.as_bytes();
-    let digits = bytes.iter().rev().take_while(|byte| byte.is_ascii_digit()).count();
-    let zeros = bytes[bytes.len() - digits..].iter().take_while(|&&byte| byte == b'0').count();
+    let first = bytes.iter().take(PREFIX_BYTES_MAX + 1).position(u8::is_ascii_digit)?;
     // If all digits are zeros, the last one is the number.
-    let digits = if zeros == digits { digits.min(1) } else { digits - zeros };
-    let (prefix, number) = text.split_at(bytes.len() - digits);
-    let is_prefix = prefix.len() <= PREFIX_BYTES_MAX
-        && !prefix.trim_end_matches('0').bytes().any(|byte| byte.is_ascii_digit());
-    if is_prefix { number.parse().ok().map(|number| (prefix, number)) } else { None }
+    let zeros = bytes[first..bytes.len() - 1].iter().take_while(|&&byte| byte == b'0').count();
+    let (prefix, digits) =
+        text.split_at_checked(first + zeros).filter(|_| first + zeros <= PREFIX_BYTES_MAX)?;
+    let append = |number: u64, digit: u8| {
+        number
+            .checked_mul(10)
+            .filter(|_| digit.is_ascii_digit())?
+            .checked_add(u64::from(digit - b'0'))
+    };
+    Some((prefix, digits.bytes().try_fold(0, append)?))
 }
 
 fn uuid_of(text: &str) -> Option<u128> {
@@ -225,108 +245,60 @@ const fn digits(number: u8) -> [u8; 2] {
     [b'0' + number / 10, b'0' + number % 10]
 }
 
-/// The bytes before the text of an id that is kept as text.
-const fn text_head_len(head: u8) -> usize {
-    if head <= TEXT_MAX { 1 } else { 2 }
+/// The prefix that an encoded id needs, if any.
+pub(crate) fn prefix_of(encoded: &[u8]) -> PrefixSet {
+    encoded.first().and_then(|head| head.checked_sub(PREFIX)).map_or(0, |number| 1 << number)
 }
 
-/// The label, or nothing, and the encoding without it.
-fn label_and_id(encoded: &[u8]) -> (&[u8], &[u8]) {
-    if encoded[0] == LABEL {
-        encoded[2..].split_at(usize::from(encoded[1]))
-    } else {
-        (&[], encoded)
+/// The same, or `None` if the id is invalid.
+pub(crate) fn check(encoded: &[u8]) -> Option<PrefixSet> {
+    match *encoded {
+        [TEXT, ref text @ ..] => PostId::new(std::str::from_utf8(text).ok()?).ok().map(|_| 0),
+        [UUID, ..] => (encoded.len() == 17).then_some(0),
+        [PREFIX..=u8::MAX, ..] => (encoded.len() <= 9).then(|| prefix_of(encoded)),
+        _ => None,
     }
-}
-
-/// The label of an id that [`ShortId::write`] wrote, or an empty text.
-#[must_use]
-pub fn label(encoded: &[u8]) -> &str {
-    std::str::from_utf8(label_and_id(encoded).0).expect("labels are texts")
-}
-
-/// The length of the encoded id at the beginning of `bytes`. O(1).
-#[must_use]
-pub fn encoded_len(bytes: &[u8]) -> usize {
-    match bytes[0] {
-        head if head >= PREFIX => {
-            let more = bytes[1..].iter().take_while(|&&byte| byte >= 0x80).count();
-            more + 2
-        }
-        head if head <= TEXT_MAX => 1 + usize::from(head),
-        UUID => SHORT_BYTES_MAX,
-        LABEL => {
-            let id_at = 2 + usize::from(bytes[1]);
-            id_at + encoded_len(&bytes[id_at..])
-        }
-        head => {
-            let over = usize::from(head - LONG_TEXT) << 8 | usize::from(bytes[1]);
-            2 + usize::from(TEXT_MAX) + 1 + over
-        }
-    }
-}
-
-/// Overwrites an encoded id, whose length stays the same. No id matches it then.
-pub(crate) fn erase(encoded: &mut [u8]) {
-    if !(LONG_TEXT..UUID).contains(&encoded[0]) {
-        encoded[0] = encoded.len() as u8 - 1;
-    }
-    let head_len = text_head_len(encoded[0]);
-    encoded[head_len..].fill(ERASED);
-}
-
-/// Whether [`erase`] has overwritten this id.
-pub(crate) fn is_erased(encoded: &[u8]) -> bool {
-    encoded[0] < UUID && encoded[text_head_len(encoded[0])] == ERASED
 }
 
 impl<'a> ShortId<'a> {
-    /// The id as text.
-    #[must_use]
-    pub const fn text(&self) -> &'a str {
-        self.text
+    /// An id that is kept as text, whatever it is.
+    pub(crate) const fn of_text(text: &'a str) -> Self {
+        Self { head: [TEXT; _], len: 1, text: text.as_bytes() }
     }
 
-    /// How many bytes [`Self::write`] appends.
-    #[must_use]
-    pub const fn encoded_len(&self, label: &str) -> usize {
-        let label_len = if label.is_empty() { 0 } else { 2 + label.len() };
-        let id_len = match self.len {
-            0 if self.text.len() <= TEXT_MAX as usize => 1 + self.text.len(),
-            0 => 2 + self.text.len(),
-            len => len as usize,
-        };
-        label_len + id_len
+    /// An id that is encoded already.
+    pub(crate) const fn of_encoded(encoded: &'a [u8]) -> Self {
+        Self { head: [0; _], len: 0, text: encoded }
     }
 
-    /// Appends the encoded id after a label of up to 255 bytes. An empty label takes no space.
-    pub fn write(&self, label: &str, bytes: &mut Vec<u8>) {
-        if !label.is_empty() {
-            bytes.extend_from_slice(&[LABEL, label.len() as u8]);
-            bytes.extend_from_slice(label.as_bytes());
-        }
-        if self.len > 0 {
-            bytes.extend_from_slice(&self.bytes[..usize::from(self.len)]);
-            return;
-        }
-        match self.text.len().checked_sub(usize::from(TEXT_MAX) + 1) {
-            None => bytes.push(self.text.len() as u8),
-            Some(over) => bytes.extend_from_slice(&[LONG_TEXT | (over >> 8) as u8, over as u8]),
-        }
-        bytes.extend_from_slice(self.text.as_bytes());
+    /// The same after a byte and a varint.
+    pub(crate) fn after(self, tag: u8, number: u32) -> Self {
+        let (mut head, mut len) = ([tag; HEAD_BYTES_MAX], 1);
+        for_varint(number.into(), |byte| {
+            head[len] = byte;
+            len += 1;
+        });
+        let [own, _] = self.parts();
+        head[len..len + own.len()].copy_from_slice(own);
+        Self { head, len: (len + own.len()) as u8, text: self.text }
     }
 
-    /// Whether `encoded` is this id with this label.
+    /// The encoding, in two parts.
     #[must_use]
-    pub fn matches(&self, label: &str, encoded: &[u8]) -> bool {
-        let (other_label, id) = label_and_id(encoded);
-        if other_label != label.as_bytes() {
-            return false;
-        }
-        match self.len {
-            0 => id[0] < UUID && id[text_head_len(id[0])..] == *self.text.as_bytes(),
-            len => id == &self.bytes[..usize::from(len)],
-        }
+    #[inline]
+    pub fn parts(&self) -> [&[u8]; 2] {
+        [&self.head[..usize::from(self.len)], self.text]
+    }
+
+    /// Whether `encoded` is this id.
+    #[must_use]
+    #[inline]
+    pub fn matches(&self, encoded: &[u8]) -> bool {
+        let [head, text] = self.parts();
+        // Comparing a few bytes one by one is faster than a call of `memcmp`.
+        encoded.len() == head.len() + text.len()
+            && head.iter().zip(encoded).all(|(own, other)| own == other)
+            && (text.is_empty() || encoded[head.len()..] == *text)
     }
 }
 
@@ -338,23 +310,9 @@ mod tests {
 
     /// Encodes a text and checks that everything about its encoding is consistent.
     fn checked(prefixes: &Prefixes, text: &str) -> Vec<u8> {
-        let id = prefixes.encode_to_insert(text);
-        let mut encoded = Vec::new();
-        id.write("", &mut encoded);
-        assert_eq!(id.encoded_len(""), encoded.len(), "{text:?}");
-        assert_eq!(encoded_len(&[&encoded[..], &[0xff; 3]].concat()), encoded.len(), "{text:?}");
-        assert_eq!(prefixes.text(&encoded, &mut TextBuffer::default()), text);
-        assert!(
-            id.matches("", &encoded) && prefixes.encode(text).matches("", &encoded),
-            "{text:?}"
-        );
-        assert!(!id.matches("heart", &encoded) && label(&encoded).is_empty(), "{text:?}");
-        let mut labelled = Vec::new();
-        id.write("heart", &mut labelled);
-        assert_eq!(encoded_len(&labelled), id.encoded_len("heart"), "{text:?}");
-        assert_eq!(prefixes.text(&labelled, &mut TextBuffer::default()), text);
-        assert!(id.matches("heart", &labelled) && !id.matches("", &labelled), "{text:?}");
-        assert_eq!(label(&labelled), "heart");
+        let encoded = prefixes.encode_to_insert(text).parts().concat();
+        assert_eq!(prefixes.decode(&encoded, &mut TextBuffer::default()), Some(text.as_bytes()));
+        assert!(prefixes.encode(text).matches(&encoded) && check(&encoded).is_some(), "{text:?}");
         encoded
     }
 
@@ -364,12 +322,12 @@ mod tests {
         let longest_prefix = "w".repeat(PREFIX_BYTES_MAX);
         for (text, bytes) in [
             ("user-123456", 4),
-            ("user-0", 2),
-            ("0", 2),
-            ("00", 2),
-            ("user-00", 2),
+            ("user-0", 1),
+            ("0", 1),
+            ("00", 1),
+            ("user-00", 1),
             ("user-007", 2),
-            ("18446744073709551615", 11),
+            ("18446744073709551615", 9),
             ("18446744073709551616", 21),
             ("user-99999999999999999999999", 29),
             ("\u{e4}\u{1f600}17", 2),
@@ -385,8 +343,8 @@ mod tests {
             (&format!("{longest_prefix}5"), 2),
             (&format!("{longest_prefix}x5"), 35),
             (&"x".repeat(95), 96),
-            (&"x".repeat(96), 98),
-            (&"x".repeat(512), 514),
+            (&"x".repeat(96), 97),
+            (&"x".repeat(512), 513),
         ] {
             assert_eq!(checked(&prefixes, text).len(), bytes, "{text:?}");
         }
@@ -415,9 +373,7 @@ mod tests {
     #[test]
     fn a_lookup_gives_a_prefix_no_number() {
         let prefixes = Prefixes::default();
-        let mut encoded = Vec::new();
-        prefixes.encode("user-1").write("", &mut encoded);
-        assert_eq!(encoded.len(), 7);
+        assert_eq!(prefixes.encode("user-1").parts().concat().len(), 7);
         assert_eq!(checked(&prefixes, "user-1").len(), 2);
     }
 
@@ -443,7 +399,7 @@ mod tests {
             for (id, encoded) in ids.iter().zip(&all_encoded) {
                 for (other, other_encoded) in ids.iter().zip(&all_encoded) {
                     prop_assert_eq!(id == other, encoded == other_encoded);
-                    prop_assert_eq!(prefixes.encode(id).matches("", other_encoded), id == other);
+                    prop_assert_eq!(prefixes.encode(id).matches(other_encoded), id == other);
                 }
             }
         }

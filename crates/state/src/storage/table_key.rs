@@ -23,9 +23,20 @@ impl TableKey {
         hasher.finish128().as_u128()
     }
 
+    #[inline]
     pub(crate) fn hash(&self, bytes: &[u8]) -> u64 {
+        SipHasher13::new_with_key(&self.0).hash(bytes)
+    }
+
+    /// The hash of the bytes of both parts.
+    #[inline]
+    pub(crate) fn hash_parts(&self, [first, second]: [&[u8]; 2]) -> u64 {
+        if second.is_empty() {
+            return self.hash(first);
+        }
         let mut hasher = SipHasher13::new_with_key(&self.0);
-        hasher.write(bytes);
+        hasher.write(first);
+        hasher.write(second);
         hasher.finish()
     }
 }

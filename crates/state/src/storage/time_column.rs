@@ -8,10 +8,7 @@ use roaring::RoaringBitmap;
 use crate::algebra::value::Time;
 
 /// The most times in a block.
-const BLOCK_LEN_MAX: usize = 1_024;
-
-/// Fewer users of a block than this are found one by one.
-const FEW: usize = 16;
+const BLOCK_LEN_MAX: usize = 512;
 
 /// The times of all users of a bitmap. It is empty until one of them is known.
 #[derive(Clone, Debug, Default)]
@@ -21,6 +18,8 @@ pub(crate) struct TimeColumn(Vec<Block>);
 struct Block {
     /// The block has the times of the users from this number up to the next block. It is 0 for the first one.
     first: u32,
+    /// No time in the block is later.
+    newest: Option<Time>,
     times: Vec<Option<Time>>,
 }
 
@@ -34,7 +33,7 @@ impl TimeColumn {
                 Some(last) => last.insert(last.times.len(), time),
                 None => {
                     let first = if blocks.is_empty() { 0 } else { user };
-                    blocks.push(Block { first, times: vec![time] });
+                    blocks.push(Block::new(first, vec![time]));
                 }
             }
         }
@@ -73,49 +72,22 @@ impl TimeColumn {
         }
     }
 
-    /// The users whose time `is_wanted`.
-    pub(crate) fn users_at(
+    /// Calls `visit` with times that include all from `since` on. It skips the blocks that have only earlier ones.
+    pub(crate) fn visit_since(&self, since: Time, mut visit: impl FnMut(&[Option<Time>])) {
+        let blocks = self.0.iter().filter(|block| block.newest >= Some(since));
+        blocks.for_each(|block| visit(&block.times));
+    }
+
+    /// The times of the users from `first` on. It never ends.
+    pub(crate) fn iter_from(
         &self,
         users: &RoaringBitmap,
-        is_wanted: impl Fn(Option<Time>) -> bool,
-    ) -> Vec<(u32, Option<Time>)> {
-        if self.0.is_empty() {
-            let all = users.iter().map(|user| (user, None));
-            return all.filter(|&(_, time)| is_wanted(time)).collect();
-        }
-        let (mut wanted, mut before) = (Vec::new(), 0);
-        for block in &self.0 {
-            let times = &block.times;
-            match times.iter().filter(|&&time| is_wanted(time)).count() {
-                0 => {}
-                // To find a few users by their ranks is faster than to read all of the block.
-                count if count < FEW => {
-                    let ranked = (before..).zip(times).filter(|&(_, &time)| is_wanted(time));
-                    let user = |rank| users.select(rank).expect("each time has a user");
-                    wanted.extend(ranked.map(|(rank, &time)| (user(rank), time)));
-                }
-                _ => {
-                    let timed = users.range(block.first..).zip(times);
-                    let timed = timed.filter(|&(_, &time)| is_wanted(time));
-                    wanted.extend(timed.map(|(user, &time)| (user, time)));
-                }
-            }
-            before += times.len() as u32;
-        }
-        wanted
-    }
-
-    /// Calls `visit` with the time of each of these users, who are those of the column.
-    pub(crate) fn for_each(&self, users: &RoaringBitmap, mut visit: impl FnMut(Option<Time>)) {
-        if self.0.is_empty() {
-            (0..users.len()).for_each(|_| visit(None));
-        }
-        self.0.iter().flat_map(|block| &block.times).for_each(|&time| visit(time));
-    }
-
-    /// All times. It ends early if none is known.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = Option<Time>> {
-        self.0.iter().flat_map(|block| block.times.iter().copied())
+        first: u32,
+    ) -> impl Iterator<Item = Option<Time>> {
+        let at = self.block_of(first).unwrap_or(0);
+        let skipped = self.0.get(at).map_or(0, |block| rank(users, block, first));
+        let times = self.0[at..].iter().flat_map(|block| block.times.iter().copied());
+        times.skip(skipped).chain(std::iter::repeat(None))
     }
 
     /// The block of a user. `None` if there are no blocks.
@@ -130,17 +102,23 @@ impl TimeColumn {
         let first = users.range(self.0[at].first..).nth(keep).expect("a block has as many users");
         let times = self.0[at].times.split_off(keep);
         self.0[at].times.shrink_to_fit();
-        self.0.insert(at + 1, Block { first, times });
+        self.0[at].newest = self.0[at].times.iter().copied().max().flatten();
+        self.0.insert(at + 1, Block::new(first, times));
     }
 }
 
 impl Block {
+    fn new(first: u32, times: Vec<Option<Time>>) -> Self {
+        Self { first, newest: times.iter().copied().max().flatten(), times }
+    }
+
     /// Grows by an eighth: a vector that doubles would waste a third of the memory.
     fn insert(&mut self, rank: usize, time: Option<Time>) {
         if self.times.len() == self.times.capacity() {
             self.times.reserve_exact(4.max(self.times.len() / 8));
         }
         self.times.insert(rank, time);
+        self.newest = self.newest.max(time);
     }
 }
 
@@ -177,11 +155,18 @@ mod tests {
             }
             assert!(step >= 2_000 || times.0.is_empty(), "unknown times take no memory");
         }
-        assert!(times.iter().eq(model.values().copied()));
+        let all = |times: &TimeColumn| Vec::from_iter(times.iter_from(&users, 0).take(model.len()));
+        assert!(all(&times).iter().eq(model.values()));
+        let later = model.range(50_000..).map(|(_, &time)| time);
+        assert!(later.zip(times.iter_from(&users, 50_000)).all(|(one, other)| one == other));
+        let (since, mut recent) = (Time::new(4_090), 0);
+        let count = |block: &[_]| recent += block.iter().filter(|&&time| time >= since).count();
+        times.visit_since(since.unwrap(), count);
+        assert_eq!(recent, model.values().filter(|&&time| time >= since).count());
         assert!(times.0.iter().all(|block| block.times.len() <= BLOCK_LEN_MAX));
         assert!(times.0.len() > 10, "{} blocks", times.0.len());
-        let rebuilt = TimeColumn::new(&users, times.iter());
-        assert!(rebuilt.iter().eq(times.iter()));
+        let rebuilt = TimeColumn::new(&users, times.iter_from(&users, 0));
+        assert_eq!(all(&rebuilt), all(&times));
         assert!(model.iter().all(|(&user, &time)| rebuilt.get(&users, user) == time));
     }
 }

@@ -16,7 +16,6 @@ use crate::algebra::length::CausalLength;
 use crate::encoding::digest::{DigestKey, Digests, PostHasher};
 use crate::storage::clean_snapshots::CleanSnapshots;
 use crate::storage::index::Index;
-use crate::storage::interner::UserIndex;
 
 /// How many of the latest floors voters exchange when their states differ. Repair finds older ones.
 const RECENT_MAX: usize = 64;
@@ -38,14 +37,12 @@ pub(crate) struct UserFloors {
     keys: Vec<PseudonymKey>,
     floors: Vec<UserFloor>,
     index: Index,
-    /// The floors of the users who have a number on this node.
-    of_users: BTreeMap<UserIndex, CausalLength>,
+    /// The closed floors of users who still have a number on this node, by that number.
+    closed: BTreeMap<u32, CausalLength>,
     /// The numbers of the latest ones.
     recent: VecDeque<u32>,
     /// The digests of all floors.
     pub(crate) digests: Digests,
-    /// The numbers of those under which likes may be left.
-    pub(crate) unsettled: Vec<u32>,
     /// The ids of users whose floors were just raised here, by number of the floor: see `State::forget_ids`.
     pub(crate) ids: BTreeMap<u32, String>,
     pub(crate) clean: CleanSnapshots,
@@ -134,14 +131,12 @@ impl UserFloors {
         pseudonyms.filter_map(|pseudonym| self.find(pseudonym))
     }
 
-    /// The floor of a user with this number. O(1).
-    pub(crate) fn of_index(&self, user: UserIndex) -> CausalLength {
-        self.of_users.get(&user).copied().unwrap_or_default()
-    }
-
-    /// Remembers the floor of a user with this number.
-    pub(crate) fn set_index(&mut self, user: UserIndex, floor: CausalLength) {
-        self.of_users.insert(user, floor);
+    /// Notes the floor of a user with this number, or that the user is gone.
+    pub(crate) fn note(&mut self, user: u32, floor: Option<CausalLength>) {
+        match floor.filter(|&floor| is_closed(floor)) {
+            Some(floor) => self.closed.insert(user, floor),
+            None => self.closed.remove(&user),
+        };
     }
 
     /// Raises a floor. Returns its number if it has changed.
@@ -171,7 +166,8 @@ impl UserFloors {
     }
 
     pub(crate) fn find(&self, pseudonym: Pseudonym) -> Option<u32> {
-        self.index.find(pseudonym.hash as u64, |number| self.pseudonym_of(number) == pseudonym)
+        let check = |number| (self.pseudonym_of(number) == pseudonym).then_some(number);
+        self.index.find(pseudonym.hash as u64, check)
     }
 
     fn insert(&mut self, pseudonym: Pseudonym) -> u32 {
@@ -228,9 +224,9 @@ impl UserFloors {
             && self.find(pseudonym).is_some_and(|number| is_open_in_first_life(self.get(number).1))
     }
 
-    /// The floors of the users who have a number on this node.
-    pub(crate) fn of_users(&self) -> impl Iterator<Item = (UserIndex, CausalLength)> {
-        self.of_users.iter().map(|(&user, &floor)| (user, floor))
+    /// The closed floors of users who still have a number on this node.
+    pub(crate) fn closed(&self) -> impl Iterator<Item = (u32, CausalLength)> {
+        self.closed.iter().map(|(&user, &floor)| (user, floor))
     }
 
     /// The numbers of the latest floors.

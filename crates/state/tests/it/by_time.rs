@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use likewise_state::by_time::{Times, UsersByTime};
-use likewise_state::combined::Combination;
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
+use likewise_state::listing::Combination;
 use likewise_state::state::{Keys, State};
 use likewise_state::value::{Time, Value};
 

@@ -65,10 +65,13 @@ fn chunks() {
         assert!((0..SLOTS).all(|slot| writer.slot(&state, slot).is_empty()));
         let chunk = writer.finish().unwrap();
         let expected = golden(name, &chunk);
-        assert_eq!(chunk, expected, "{name}");
-        let read = State::new(Keys::for_tests());
-        assert_eq!(ChunkLoader::default().load(&read, &expected), Ok(ENTRIES.len()), "{name}");
-        assert_eq!(read.root_digest(), state.root_digest(), "{name}");
+        // The order of the users depends on the numbers that the node has given them.
+        assert_eq!(chunk.len(), expected.len(), "{name}");
+        for chunk in [chunk, expected] {
+            let read = State::new(Keys::for_tests());
+            assert_eq!(ChunkLoader::default().load(&read, &chunk), Ok(ENTRIES.len()), "{name}");
+            assert_eq!(read.root_digest(), state.root_digest(), "{name}");
+        }
     }
 }
 

@@ -14,20 +14,20 @@ use proptest::prelude::*;
 use crate::erasure::{self, Model, POSTS, USERS, any_step};
 
 pub(crate) fn write(state: &State) -> Vec<Vec<u8>> {
-    state.image().collect()
+    likewise_state::image::write(state).collect()
 }
 
 pub(crate) fn load(parts: &[Vec<u8>], keys: Keys) -> Result<State, DecodeError> {
     let state = State::new(keys);
-    let loader = ImageLoader::new(&state, &parts[0])?;
+    let loader = ImageLoader::new(&state, &parts[0], Format::default())?;
     for part in &parts[1..] {
         loader.load(part)?;
     }
-    let loaded = loader.loaded();
+    let loaded = loader.loaded()?;
     for share in 0..3 {
-        loaded.check(share, 3)?;
+        loaded.link(share, 3)?;
     }
-    loaded.finish(Format::default());
+    loaded.finish();
     state.settle();
     Ok(state)
 }
@@ -67,7 +67,7 @@ proptest! {
         }
         let (mut image, mut journal) = (Vec::new(), Vec::new());
         // Empty parts are left out, so steps come between parts that have something.
-        for part in state.image() {
+        for part in likewise_state::image::write(&state) {
             image.push(part);
             for (_, step) in during.iter().filter(|(at, _)| *at == image.len()) {
                 let entry = erasure::change(step, &state, &mut model);
@@ -106,7 +106,9 @@ fn a_node_whose_secret_has_changed_reads_its_image() {
         loader.load(&copy, &chunk).unwrap();
     }
     assert_eq!(loaded.root_digest(), copy.root_digest());
-    assert!(table_key(&image[1]).is_err() && ImageLoader::new(&copy, &image[1]).is_err());
+    assert!(
+        table_key(&image[1]).is_err() && ImageLoader::new(&copy, &image[1], Format::V3).is_err()
+    );
 }
 
 #[test]

@@ -3,9 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use likewise_state::by_time::TimedUser;
 use likewise_state::id::{Kind, PostId, UserId};
 use likewise_state::liked_posts::TimedPost;
-use likewise_state::newest::TimedUser;
 use likewise_state::state::State;
 use likewise_state::value::{Time, Value};
 

@@ -9,6 +9,8 @@ mod older;
 mod floors;
 mod golden;
 mod image;
+mod indexes;
+mod sweep;
 mod laws;
 mod lists;
 mod reference;

@@ -233,7 +233,7 @@ fn run(mut state: State, reference: &mut Reference, step: &Step) -> State {
 
 fn entry_refs(state: &State, slot: usize) -> Vec<EntryRef> {
     let [in_v1, in_v2] = [Format::V1, Format::V2].map(|format| {
-        let mut reader = state.reader(format, slot);
+        let mut reader = likewise_state::slot_reader::SlotReader::new(state, format, slot);
         let mut entries: Vec<EntryRef> = Vec::new();
         let mut sum = 0u64;
         while let Some((hash, entry)) = reader.next(state) {
@@ -291,7 +291,7 @@ pub(crate) fn check(state: &State, reference: &Reference) {
         for limit in [0, 1, 4, 1_000] {
             for since in [None, Time::new(1), Time::new(3), Time::new(800_000_000)] {
                 for prefix in ["", "p", "post-1", "\u{e9}"] {
-                    let times = since.map(|since| Some(since)..=Time::new(u32::MAX));
+                    let times = since.map(|since| since..=Time::new(u32::MAX).unwrap());
                     let top = state.top(Kind::new(kind).unwrap(), times, prefix, limit);
                     assert_eq!(top, reference.top(kind, since, prefix, limit));
                 }

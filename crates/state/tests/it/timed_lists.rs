@@ -3,9 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use likewise_state::by_time::TimedUser;
 use likewise_state::id::{Kind, Like, PostId};
 use likewise_state::length::Action;
-use likewise_state::newest::TimedUser;
 use likewise_state::state::{Keys, State};
 use likewise_state::value::{Time, Value};
 
@@ -99,7 +99,7 @@ fn pages_are_whole_if_thousands_of_likes_have_the_same_time() {
             let after = last.as_ref().map(|(user, at)| (*at, user.as_str()));
             let page = hot.state.newest(PostId::new("hot").unwrap(), Kind::LIKE, after, PAGE);
             assert_eq!(page, hot.page(after), "after {read} users");
-            assert!(hot.state.knows_newest(PostId::new("hot").unwrap(), Kind::LIKE));
+            assert_eq!(hot.state.work_by_time(PostId::new("hot").unwrap(), Kind::LIKE), 0);
             read += page.len();
             last = page.last().cloned();
         }

@@ -7,6 +7,7 @@ use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::sketch::{Encoder, decode, element};
+use likewise_state::slot_reader::SlotReader;
 use likewise_state::state::{Keys, State};
 
 use crate::callgrind::counted;
@@ -21,8 +22,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     Scenario { name: "state: 100 counts", run: count },
     Scenario { name: "state: 100 lookups, a post with 100", run: || length(Shape::LIST) },
     Scenario { name: "state: 100 lookups, a post with 5,000", run: || length(Shape::HOT) },
-    Scenario { name: "state: a page of 100 users, a post with 5,000", run: page },
-    Scenario { name: "state: the top 10 of 1,000 posts", run: top },
+    Scenario { name: "state: the first page of 100 users, a post with 5,000", run: page },
+    Scenario { name: "state: the first top 10 of 1,000 posts", run: top },
     Scenario { name: "state: the totals of 10,000 posts, half deleted", run: totals },
     Scenario { name: "state: a post with 1,000 kinds, deleted", run: delete_kinds },
     Scenario { name: "state: the digests of all slots", run: digests },
@@ -45,7 +46,7 @@ struct Shape {
 }
 
 impl Shape {
-    /// The users of each post are stored inline.
+    /// The users of each post are a short list.
     const SMALL: Self = Self { posts: TIMES, likes: 1 };
     /// The users are a list, which can still take [`TIMES`] more.
     const LIST: Self = Self { posts: 1, likes: 100 };
@@ -177,7 +178,7 @@ fn hash() {
     let names = Shape::LIST.more(0);
     let slot = state.slot(likes(&names)[0].post);
     let read = counted(|| {
-        let mut reader = state.reader(Format::V2, slot);
+        let mut reader = SlotReader::new(&state, Format::V2, slot);
         std::iter::from_fn(|| reader.next(&state)).count()
     });
     assert_eq!(read, 1_000);

@@ -116,3 +116,20 @@ fn a_node_smaller_than_its_peer_says_that_it_is_behind() {
     small.restart();
     wait_until("it has all likes", TIMEOUT, || check(likes(&small) >= acknowledged, String::new));
 }
+
+#[test]
+fn a_full_node_takes_likes_again_after_a_deletion() {
+    let folder = tempfile::tempdir().unwrap();
+    let settings = ["--redis", ANY_PORT, "--memory-max", "192MiB"];
+    let node = Setup::single(folder.path()).with(&settings).start();
+    let used = || metric(&node.url, "likewise_memory_used_bytes").unwrap();
+    fill(&node, Some("popular"));
+    let full = used();
+    assert_eq!(redis(&node, "DEL popular"), ":1");
+    wait_until("the memory is back", TIMEOUT, || {
+        check(used() < full / 2.0, || format!("{} of {full} bytes are used", used()))
+    });
+    wait_until("likes resume", TIMEOUT, || {
+        check(redis(&node, "SADD first ann") == ":1", String::new)
+    });
+}

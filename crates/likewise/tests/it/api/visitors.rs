@@ -151,7 +151,7 @@ fn the_redis_port_has_the_same_budget_of_changes_and_no_future() {
 }
 
 #[test]
-fn neither_races_unlikes_clearing_nor_restarts_give_more_kinds() {
+fn neither_races_unlikes_nor_restarts_give_more_kinds() {
     let (mut node, _folder) = start(&["--visitor-kinds-max=3", "--voters=tested", ANY_WORK]);
     std::thread::scope(|scope| {
         for prefix in 0..8 {
@@ -175,11 +175,13 @@ fn neither_races_unlikes_clearing_nor_restarts_give_more_kinds() {
     node.stop();
     node.restart();
     assert_full(&node);
-    connect(&node, "ann").send("DELETE /v1/users/ann/likes", "").json();
-    assert_full(&node);
     for (user, kind) in [("ann", "like"), ("bob", "new"), ("ann", "new")] {
         connect(&node, user).send(&format!("PUT /v1/posts/p/likes/{user}?kind={kind}"), "").json();
     }
+    // Clearing frees the kinds that nobody else uses, and only those.
+    connect(&node, "ann").send("DELETE /v1/users/ann/likes", "").json();
+    assert_eq!(connect(&node, "ann").bulk(new_kinds("p", 9)).json()["accepted"], 3);
+    assert_eq!(connect(&node, "bob").kinds("p"), 4);
 }
 
 #[test]

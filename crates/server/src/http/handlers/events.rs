@@ -242,7 +242,9 @@ pub(crate) async fn purge_log(api: &Api) {
         sleep(PURGE_INTERVAL).await;
         if api.node.changes().is_recording() {
             let node = api.node.clone();
-            api.node.scan(move |state| node.changes().purge(state, Instant::now().into())).await;
+            api.node
+                .scan(u64::MAX, move |state| node.changes().purge(state, Instant::now().into()))
+                .await;
         }
     }
 }

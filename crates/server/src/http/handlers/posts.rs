@@ -7,10 +7,10 @@ use axum::http::header::CACHE_CONTROL;
 use axum::http::{HeaderMap, HeaderValue, Uri};
 use axum::response::Response;
 use likewise_node::node::RequestError;
-use likewise_replica::query::SHORT_LIST_MAX;
 use likewise_replica::query::all::Top;
 use likewise_replica::query::posts::{Likers, NewestLikers, Reactions, Summary};
 use likewise_replica::query::until::Until;
+use likewise_replica::query::work_of_sets;
 use likewise_replica::quorum::request::Operation;
 use likewise_state::id::{Kind, PostId};
 use likewise_state::listing::Listing;
@@ -175,10 +175,8 @@ async fn newest(
 
 /// Returns the first `limit` users after `after` from a list that the voters agreed on.
 async fn page(api: &Api, listing: Listing, after: Option<String>, limit: usize) -> Vec<String> {
-    if listing.len() as u64 <= SHORT_LIST_MAX {
-        return api.node.state().page(&listing, after.as_deref(), limit);
-    }
-    api.node.scan(move |state| state.page(&listing, after.as_deref(), limit)).await
+    let work = api.node.state().work_of_page(&listing) + work_of_sets(listing.len() as u64);
+    api.node.scan(work, move |state| state.page(&listing, after.as_deref(), limit)).await
 }
 
 /// Lists the most liked posts, as known to this node.

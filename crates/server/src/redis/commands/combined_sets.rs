@@ -1,7 +1,7 @@
 //! `SMEMBERS`, `SINTER`, `SINTERCARD`, `SUNION` and `SDIFF`: the users who like one or several posts.
 
-use likewise_state::combined::Combination;
 use likewise_state::id::PostId;
+use likewise_state::listing::Combination;
 
 use crate::redis::arguments::{SYNTAX_ERROR, post};
 use crate::redis::commands::Run;

@@ -8,9 +8,9 @@ use std::collections::BTreeSet;
 
 use likewise_replica::query::scans::{LikedPostsTotal, ScanLikers, ScanPosts, ScannedPage};
 use likewise_replica::shards::{Shard, Shards};
-use likewise_state::combined::Combination;
 use likewise_state::id::{Kind, UserId};
-use likewise_state::post_scan::{CURSOR_BITS, SLOT_POSTS_MAX};
+use likewise_state::listing::Combination;
+use likewise_state::posts::{CURSOR_BITS, SLOT_POSTS_MAX};
 use likewise_state::slot::SLOTS;
 
 use crate::redis::arguments::pattern::matches;

@@ -4,8 +4,8 @@
 use std::collections::VecDeque;
 
 use likewise_replica::query::scans::ScanLikers;
-use likewise_state::combined::Combination;
 use likewise_state::id::{Kind, PostId};
+use likewise_state::listing::Combination;
 
 use crate::redis::limits::{FETCHED_BYTES_MAX, LIST_PIECE};
 use crate::redis::lists::memory::ListMemory;

@@ -4,13 +4,13 @@
 
 use std::collections::HashSet;
 
-use likewise_replica::query::SHORT_LIST_MAX;
 use likewise_replica::query::by_time::{LikersByTime, Page};
 use likewise_replica::query::users::{RandomLikers, pick};
+use likewise_replica::query::{SHORT_WORK_MAX, work_of_sets};
 use likewise_replica::shards::Shard;
-use likewise_state::combined::Combination;
+use likewise_state::by_time::TimedUser;
 use likewise_state::id::{Kind, PostId, UserId};
-use likewise_state::newest::TimedUser;
+use likewise_state::listing::Combination;
 use likewise_state::state::State;
 use rand::RngExt;
 
@@ -35,7 +35,7 @@ impl Session {
             let read = move |state: &State, posts: &[PostId<'_>]| {
                 state.combined(posts.iter().copied(), Kind::LIKE, combination)
             };
-            return Ok(Members::All(self.snapshot(posts, read).await));
+            return Ok(Members::All(self.snapshot(posts, self.work_of_sets(posts), read).await));
         }
         let mut by_shard: Vec<(Shard, Vec<PostId<'_>>)> = Vec::new();
         for &post in posts {
@@ -63,10 +63,13 @@ impl Session {
             return self.fetch_range(post, range).await.map(Members::Fetched);
         }
         let MemberRange { times, ranks, is_reversed, with_scores } = range;
+        let state = self.api.node.state();
+        let copied = ranks.len_max(state.count(post, Kind::LIKE));
+        let work = state.work_by_time(post, Kind::LIKE) + work_of_sets(copied);
         let read = move |state: &State, posts: &[PostId<'_>]| {
             state.by_time(posts[0], Kind::LIKE, &times, is_reversed, |len| ranks.within(len))
         };
-        Ok(Members::ByTime { users: self.snapshot(&[post], read).await, with_scores })
+        Ok(Members::ByTime { users: self.snapshot(&[post], work, read).await, with_scores })
     }
 
     /// Random users who like a post.
@@ -86,8 +89,11 @@ impl Session {
             return Err(too_many(many));
         }
         if self.holds(post) {
-            let listing =
-                self.snapshot(&[post], |state, posts| state.listing(posts[0], Kind::LIKE)).await;
+            let listing = self
+                .snapshot(&[post], self.work_of_sets(&[post]), |state, posts| {
+                    state.listing(posts[0], Kind::LIKE)
+                })
+                .await;
             let len = listing.len();
             if len == 0 || is_distinct && many >= len as u64 {
                 return Ok(Members::All(listing));
@@ -134,19 +140,22 @@ impl Session {
         node.own_shard().is_none_or(|own| own.shard == node.shard_of(post))
     }
 
-    /// Reads posts that this node holds, on a blocking thread if the posts have many likes.
+    fn work_of_sets(&self, posts: &[PostId<'_>]) -> u64 {
+        work_of_sets(posts.iter().map(|&post| self.api.node.state().count(post, Kind::LIKE)).sum())
+    }
+
+    /// Reads posts that this node holds, on a blocking thread if that is much work.
     async fn snapshot<T: Send + 'static>(
         &self,
         posts: &[PostId<'_>],
+        work: u64,
         read: impl FnOnce(&State, &[PostId<'_>]) -> T + Send + 'static,
     ) -> T {
-        let state = self.api.node.state();
-        let likes: u64 = posts.iter().map(|&post| state.count(post, Kind::LIKE)).sum();
-        if likes <= SHORT_LIST_MAX {
-            return read(state, posts);
+        if work <= SHORT_WORK_MAX {
+            return read(self.api.node.state(), posts);
         }
         let posts: Vec<String> = posts.iter().map(|post| post.as_str().to_owned()).collect();
-        let snapshot = self.api.node.scan(move |state| {
+        let snapshot = self.api.node.scan(work, move |state| {
             let posts = posts.iter().map(|post| PostId::new(post).expect("the id was valid"));
             read(state, &Vec::from_iter(posts))
         });

@@ -1,7 +1,5 @@
 //! Encodes replies in RESP2 or RESP3.
 
-use std::io::Write;
-
 /// The protocol version. RESP2 has no maps and sets, and encodes them as flat arrays.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Protocol {
@@ -93,7 +91,7 @@ impl Replies {
     /// A score. It is a double in RESP3, and a bulk string in RESP2, which has no doubles.
     pub(crate) fn score(&mut self, score: u32) {
         match self.protocol {
-            Protocol::Two => self.text(score.to_string()),
+            Protocol::Two => self.text(itoa::Buffer::new().format(score)),
             Protocol::Three => self.head(b',', score.into()),
         }
     }
@@ -162,7 +160,8 @@ impl Replies {
     fn head(&mut self, sign: u8, number: i64) {
         if self.is_wanted() {
             self.bytes.push(sign);
-            write!(self.bytes, "{number}\r\n").expect("writing to a vector can't fail");
+            self.bytes.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
+            self.bytes.extend_from_slice(b"\r\n");
         }
     }
 

@@ -1,0 +1,120 @@
+//! Returns freed memory to the system. The allocator of glibc keeps it until it is asked, so a node would stay full after
+//! deletions.
+//!
+//! Threads that allocate may have to wait meanwhile. So it is asked only when the state has changed much, or the memory is full.
+
+use std::thread::JoinHandle;
+use std::time::Duration;
+
+/// The shortest time between two releases. While a large deletion is going on, each has little to do.
+const INTERVAL: Duration = Duration::from_millis(100);
+
+/// A release is due when the state has changed by one in so many, and by at least [`CHANGE_MIN`] likes, posts and users.
+const CHANGE_SHARE: u64 = 64;
+const CHANGE_MIN: u64 = 1_000;
+
+/// A full node releases its memory so often even if nothing has changed, because buffers are freed too.
+const INTERVAL_WHEN_FULL: Duration = Duration::from_secs(2);
+
+/// Decides when to release memory.
+#[derive(Default)]
+pub(crate) struct Releases {
+    /// The size of the state at the last look, and after the last release.
+    size: u64,
+    released_size: u64,
+    /// Whether it has changed much since.
+    has_changed: bool,
+    released_at: Duration,
+    thread: Option<JoinHandle<()>>,
+}
+
+/// What a node knows of its state.
+#[derive(Clone, Copy)]
+pub(crate) struct Look {
+    /// Likes, posts and users together.
+    pub(crate) size: u64,
+    /// Whether a deletion is still freeing memory.
+    pub(crate) is_sweeping: bool,
+    pub(crate) is_full: bool,
+}
+
+impl Releases {
+    /// Releases memory on another thread if it is time to.
+    pub(crate) fn look(&mut self, look: Look, now: Duration) {
+        if self.thread.as_ref().is_none_or(JoinHandle::is_finished) && self.take_due(look, now) {
+            // Without a thread, the memory stays with the allocator until the next time.
+            self.thread = std::thread::Builder::new().name("release".into()).spawn(release).ok();
+        }
+    }
+
+    fn take_due(&mut self, look: Look, now: Duration) -> bool {
+        // A state that grows would need the memory again at once.
+        let is_growing = look.size > std::mem::replace(&mut self.size, look.size);
+        self.has_changed |=
+            look.size.abs_diff(self.released_size) > CHANGE_MIN.max(look.size / CHANGE_SHARE);
+        let since = now.saturating_sub(self.released_at);
+        let is_due = self.has_changed && !is_growing && since >= INTERVAL
+            || look.is_full && since >= INTERVAL_WHEN_FULL;
+        if is_due {
+            self.released_at = now;
+            (self.released_size, self.has_changed) = (look.size, look.is_sweeping);
+        }
+        is_due
+    }
+}
+
+/// Returns freed memory now. Allocators other than that of glibc do so by themselves.
+pub fn release() {
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    glibc::release();
+}
+
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[expect(unsafe_code, reason = "no library of Rust has these functions of glibc")]
+mod glibc {
+    use std::ffi::c_int;
+
+    const M_TRIM_THRESHOLD: c_int = -1;
+    const M_MMAP_THRESHOLD: c_int = -3;
+
+    // SAFETY: these are the signatures in malloc.h. Any thread can call them at any time, with any numbers.
+    unsafe extern "C" {
+        safe fn malloc_trim(bytes_to_keep: usize) -> c_int;
+        safe fn mallopt(parameter: c_int, value: c_int) -> c_int;
+    }
+
+    pub(super) fn release() {
+        // `malloc_trim` leaves the free end of each thread's heap, which can otherwise grow to 64 MiB. Setting one threshold
+        // stops both from adapting.
+        mallopt(M_TRIM_THRESHOLD, 2 << 20);
+        mallopt(M_MMAP_THRESHOLD, 4 << 20);
+        malloc_trim(0);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn memory_is_released_after_large_changes_and_when_it_is_full() {
+        let mut releases = Releases::default();
+        for (second, (size, is_sweeping, is_full, is_due)) in (1..).zip([
+            (1_000_000, false, false, false),
+            (1_000_000, false, false, true),
+            (1_000_000, false, false, false),
+            (999_000, false, false, false),
+            (500_000, true, false, true),
+            (500_000, false, false, true),
+            (500_000, false, true, false),
+            (500_000, false, true, true),
+        ]) {
+            let look = Look { size, is_sweeping, is_full };
+            assert_eq!(
+                releases.take_due(look, Duration::from_secs(second)),
+                is_due,
+                "at {second} s"
+            );
+        }
+    }
+}

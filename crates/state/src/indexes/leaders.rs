@@ -1,0 +1,107 @@
+//! The posts with the most likes, kept from one query to the next.
+//!
+//! A *board* has all posts of a kind and a prefix that are better than its *cut*. Writers don't know of boards. The next query
+//! reads the posts on the board again, and those that have changed since, which the [bounds](super::bounds) lead to.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BinaryHeap};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use parking_lot::Mutex;
+
+use crate::storage::slot::PostRef;
+
+/// The boards that are kept: those that were read last. One takes 8 bytes for each post.
+const BOARDS_MAX: usize = 1_024;
+
+/// The place of a post in a ranking: more likes come first, then lower ids.
+type Place = (Reverse<u64>, String);
+
+/// A kind, a prefix, and the size of the board.
+pub(crate) type BoardKey = (String, String, usize);
+
+/// The boards.
+#[derive(Default)]
+pub(crate) struct Leaders {
+    epoch: AtomicU64,
+    boards: Mutex<BTreeMap<BoardKey, Arc<Board>>>,
+}
+
+/// The leaders as they were at the start of an epoch, or later.
+#[derive(Default)]
+pub(crate) struct Board {
+    pub(crate) epoch: u64,
+    /// Sorted.
+    pub(crate) posts: Vec<PostRef>,
+    cut: Option<Place>,
+}
+
+/// Selects the best of the posts that it is offered.
+pub(crate) struct Best {
+    len_max: usize,
+    posts: BinaryHeap<(Place, PostRef)>,
+    /// The best place that was left out.
+    cut: Option<Place>,
+}
+
+impl Leaders {
+    /// A number that each query raises. A writer reads it while the slot is locked.
+    #[inline]
+    pub(crate) fn epoch(&self) -> u64 {
+        self.epoch.load(Ordering::Relaxed)
+    }
+
+    /// Begins the next epoch. A change that is missing in a slot when it is read after this belongs to it, or to a later one.
+    pub(crate) fn begin_epoch(&self) -> u64 {
+        self.epoch.fetch_add(1, Ordering::Relaxed) + 1
+    }
+
+    pub(crate) fn get(&self, key: &BoardKey) -> Option<Arc<Board>> {
+        self.boards.lock().get(key).cloned()
+    }
+
+    pub(crate) fn put(&self, key: BoardKey, board: Board) {
+        let mut boards = self.boards.lock();
+        boards.insert(key, Arc::new(board));
+        if boards.len() > BOARDS_MAX {
+            let oldest = boards.values().map(|board| board.epoch).min();
+            boards.retain(|_, board| Some(board.epoch) > oldest);
+        }
+    }
+}
+
+impl Best {
+    /// Selects up to `len_max` posts that are better than the cut of a board.
+    pub(crate) fn new(len_max: usize, board: &Board) -> Self {
+        Self { len_max, posts: BinaryHeap::new(), cut: board.cut.clone() }
+    }
+
+    /// Posts with fewer likes are not selected.
+    pub(crate) fn likes_min(&self) -> u64 {
+        self.cut.as_ref().map_or(1, |&(Reverse(likes), _)| likes)
+    }
+
+    pub(crate) fn offer(&mut self, likes: u64, id: &str, post: PostRef) {
+        if self.cut.as_ref().is_none_or(|(least, last)| (Reverse(likes), id) < (*least, last)) {
+            self.posts.push(((Reverse(likes), id.to_owned()), post));
+            if self.posts.len() > self.len_max {
+                self.cut = self.posts.pop().map(|(place, _)| place);
+            }
+        }
+    }
+
+    /// Whether the first `limit` posts are known. A board can lose posts to unlikes and deletions.
+    pub(crate) fn has(&self, limit: usize) -> bool {
+        self.posts.len() >= limit || self.cut.is_none()
+    }
+
+    /// The first `limit` posts with their likes, and the board of all that were selected.
+    pub(crate) fn finish(self, limit: usize, epoch: u64) -> (Vec<(String, u64)>, Board) {
+        let mut posts: Vec<PostRef> = self.posts.iter().map(|&(_, post)| post).collect();
+        posts.sort_unstable();
+        let first = self.posts.into_sorted_vec().into_iter().take(limit);
+        let first = first.map(|((Reverse(likes), id), _)| (id, likes));
+        (first.collect(), Board { epoch, posts, cut: self.cut })
+    }
+}

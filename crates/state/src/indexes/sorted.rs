@@ -1,0 +1,141 @@
+//! Likes sorted by time, and then by the bytes of an id. An unknown time is the earliest.
+//!
+//! The likes of a post are sorted by the ids of their users, and those of a user by the ids of their posts. The list has only
+//! numbers, and looks up an id when two times are equal.
+
+use std::cell::{Cell, RefCell};
+use std::cmp::{Ordering, Reverse};
+use std::ops::Range;
+
+use crate::algebra::value::Time;
+use crate::indexes::ranked_list::RankedList;
+
+/// The time of a like, and the number of its user or its post.
+pub(crate) type Timed<N> = (Option<Time>, N);
+
+/// Appends the id with a number to a buffer, unless it was removed.
+pub(crate) type IdOf<'a, N> = &'a dyn Fn(N, &mut Vec<u8>) -> Option<()>;
+
+/// The likes of a [`Sorted`] while nobody reads them.
+pub(crate) struct List<N>(RankedList<Timed<N>>);
+
+/// A sorted list with the ids that it needs.
+pub(crate) struct Sorted<'a, N> {
+    list: &'a mut RankedList<Timed<N>>,
+    id_of: IdOf<'a, N>,
+    buffer: RefCell<Vec<u8>>,
+    /// Whether a comparison has met an id that was removed.
+    is_lost: Cell<bool>,
+}
+
+impl<N: Copy + Ord> List<N> {
+    /// Sorts likes. O(n log n).
+    pub(crate) fn new(mut likes: Vec<Timed<N>>, id_of: IdOf<'_, N>) -> Self {
+        likes.sort_unstable();
+        likes.dedup();
+        let (mut ids, mut ranges) = (Vec::new(), Vec::new());
+        for tied in likes.chunk_by_mut(|one, other| one.0 == other.0).filter(|it| it.len() > 1) {
+            ids.clear();
+            ranges.extend(tied.iter().map(|&(_, number)| {
+                let start = ids.len();
+                id_of(number, &mut ids);
+                (start, (ids.len() - start) as u32, number)
+            }));
+            ranges.sort_unstable_by_key(|&(start, len, _)| &ids[start..start + len as usize]);
+            tied.iter_mut()
+                .zip(ranges.drain(..))
+                .for_each(|(like, (_, _, number))| like.1 = number);
+        }
+        Self(RankedList::new(&likes))
+    }
+
+    pub(crate) fn with_ids<'a>(&'a mut self, id_of: IdOf<'a, N>) -> Sorted<'a, N> {
+        Sorted { list: &mut self.0, id_of, buffer: RefCell::default(), is_lost: Cell::new(false) }
+    }
+}
+
+impl<N: Copy + Ord> Sorted<'_, N> {
+    pub(crate) fn len(&self) -> usize {
+        self.list.len()
+    }
+
+    pub(crate) fn range(&self, ranks: Range<usize>) -> impl Iterator<Item = Timed<N>> {
+        self.list.range(ranks)
+    }
+
+    /// The ranks of the likes from one time to another. O(log n).
+    pub(crate) fn between(&self, first: Option<Time>, last: Option<Time>) -> Range<usize> {
+        let start = self.list.partition_point(|(time, _)| time < first);
+        start..self.list.partition_point(|(time, _)| time <= last).max(start)
+    }
+
+    /// The rank of the first like after this time and id. O(log n).
+    pub(crate) fn after(&self, time: Option<Time>, id: &[u8]) -> usize {
+        let buffer = &mut *self.buffer.borrow_mut();
+        self.list.partition_point(|(other_time, other)| {
+            let by_id = || {
+                buffer.clear();
+                self.is_lost.set(self.is_lost.get() | (self.id_of)(other, buffer).is_none());
+                (**buffer).cmp(id)
+            };
+            other_time.cmp(&time).then_with(by_id) != Ordering::Greater
+        })
+    }
+
+    /// The rank of a like, or else the one that it would have. O(log n).
+    pub(crate) fn find(&self, like: Timed<N>) -> Result<usize, usize> {
+        let mut id = Vec::new();
+        self.is_lost.set(self.is_lost.get() | (self.id_of)(like.1, &mut id).is_none());
+        let after = self.after(like.0, &id);
+        after.checked_sub(1).filter(|&rank| self.list.get(rank) == Some(like)).ok_or(after)
+    }
+
+    /// The first `limit` likes after `after`, the newest first. Those with the same time stay in the order of their ids.
+    pub(crate) fn newest(
+        &self,
+        after: Option<(Option<Time>, &str)>,
+        limit: usize,
+    ) -> Vec<Timed<N>> {
+        let (mut page, mut end) = (Vec::with_capacity(limit.min(self.len())), self.len());
+        if let Some((time, id)) = after {
+            let tied = self.between(time, time);
+            page.extend(self.range(self.after(time, id.as_bytes())..tied.end).take(limit));
+            end = tied.start;
+        }
+        let start = end.saturating_sub(limit - page.len());
+        if let Some((oldest, _)) = self.list.get(start).filter(|_| start < end) {
+            // Of those with the oldest time on the page, it has the first ones.
+            let tied = self.between(oldest, oldest);
+            page.extend(self.range(tied.clone()).take(tied.end - start));
+            page.extend(self.range(tied.end..end));
+        }
+        page.sort_by_key(|&(time, _)| Reverse(time));
+        page
+    }
+
+    /// Adds and removes likes. The last change of each counts.
+    pub(crate) fn apply(&mut self, mut changes: Vec<(Timed<N>, bool)>) {
+        changes.reverse();
+        changes.sort_by_key(|&(like, _)| like);
+        changes.dedup_by_key(|&mut (like, _)| like);
+        let likes =
+            |are_present| changes.iter().filter(move |it| it.1 == are_present).map(|it| it.0);
+        for like in likes(false) {
+            self.find(like).into_iter().for_each(|rank| self.list.remove(rank));
+        }
+        // Only removed likes can have lost their ids, and they are found by number too.
+        if self.is_lost.take() {
+            let removed: Vec<_> = likes(false).collect();
+            let [first, last] =
+                [removed.first(), removed.last()].map(|it| it.and_then(|&(time, _)| time));
+            let ranks = self.between(first, last);
+            let ranked = ranks.clone().zip(self.range(ranks));
+            let ranks =
+                Vec::from_iter(ranked.filter(|(_, like)| removed.binary_search(like).is_ok()));
+            ranks.into_iter().rev().for_each(|(rank, _)| self.list.remove(rank));
+        }
+        for like in likes(true) {
+            self.find(like).err().into_iter().for_each(|rank| self.list.insert(rank, like));
+        }
+    }
+}

@@ -1,0 +1,186 @@
+//! Raising likes. Under one lock of the slot, each function reads the current value, decides, and writes the new one.
+
+use crate::algebra::entry::Entry;
+use crate::algebra::floor::{Floors, Target};
+use crate::algebra::id::{Kind, Like, PostId};
+use crate::algebra::value::Value;
+use crate::encoding::delta::Delta;
+use crate::encoding::digest::Digests;
+use crate::mistake;
+use crate::state::entry_ref::EntryRef;
+use crate::state::{OnChange, Raised, State};
+use crate::storage::gaps::UserEntry;
+use crate::storage::names::Named;
+use crate::storage::posts::Found;
+use crate::storage::prefetch::GROUP_LEN;
+use crate::store::writer::Change;
+
+impl State {
+    /// Raises a like to `target(current value)`. If that is `None` or not greater, nothing changes. O(1).
+    pub fn raise<T: Into<Value>>(
+        &self,
+        like: Like<'_>,
+        target: impl FnOnce(Value) -> Option<T>,
+    ) -> Raised {
+        self.raise_like(like, false, target, |_, _, _| {})
+    }
+
+    /// Merges an entry of another node or of a backup. A floor may leave work for [`Self::sweep`] or [`Self::settle`].
+    pub fn merge_entry(
+        &self,
+        entry: Entry<'_>,
+        value: Value,
+        mut on_change: impl OnChange,
+    ) -> Raised {
+        if value.length().needs_lives() && !mistake!("an entry does not prove its lives") {
+            self.begin_lives(entry, value.length(), &mut on_change);
+        }
+        self.raise_entry(entry, value, on_change)
+    }
+
+    fn raise_entry(&self, entry: Entry<'_>, value: Value, on_change: impl OnChange) -> Raised {
+        match entry {
+            Entry::Like(like) => self.raise_like(like, false, |_| Some(value), on_change),
+            Entry::Floor(floor) => {
+                self.raise_floor(floor, Target::Length(value.length()), on_change)
+            }
+        }
+    }
+
+    /// Raises a like for a client, unless the post or the user is deleted.
+    pub fn write<T: Into<Value>>(
+        &self,
+        like: Like<'_>,
+        target: impl FnOnce(Value) -> Option<T>,
+    ) -> Raised {
+        self.write_with(like, target, |_, _, _| {})
+    }
+
+    /// Like [`Self::write`], and reports the change.
+    pub fn write_with<T: Into<Value>>(
+        &self,
+        like: Like<'_>,
+        target: impl FnOnce(Value) -> Option<T>,
+        on_change: impl OnChange,
+    ) -> Raised {
+        self.raise_like(like, true, target, on_change)
+    }
+
+    /// Merges a delta and returns how many entries have changed.
+    pub fn merge_delta(&self, delta: &Delta) -> usize {
+        let mut new = 0;
+        for (entry, value) in self.prefetch(delta.entries()) {
+            self.merge_entry(entry, value, |_, _, _| new += 1);
+        }
+        self.settle();
+        new
+    }
+
+    /// Merges deltas of this node's own files, which also have the floors that their entries imply.
+    /// Several threads can do this at once. Call [`Self::settle`] after the last one.
+    pub fn merge_deltas(&self, deltas: &[Delta]) -> usize {
+        let entries = self.prefetch(deltas.iter().flat_map(Delta::entries));
+        let raised = entries.map(|(entry, value)| self.raise_entry(entry, value, |_, _, _| {}));
+        raised.filter(|raised| raised.changed()).count()
+    }
+
+    fn raise_like<T: Into<Value>>(
+        &self,
+        like: Like<'_>,
+        is_write: bool,
+        target: impl FnOnce(Value) -> Option<T>,
+        mut on_change: impl OnChange,
+    ) -> Raised {
+        let user_floor = self.user_floor(like.user);
+        mistake!("an entry under the floor of a user is merged" => let user_floor = Default::default());
+        let key = self.store.ids.new_user_key(like.user);
+        let mut writer = self.store.write(self.slot(like.post));
+        // Under the lock, because until then another thread may add the user, and even this like.
+        let known = self.store.ids.users.find(&key);
+        let Found { post, number, likers, floors } = writer.find(like.post, like.kind);
+        let entry = known.and_then(|user| likers.get(user.number));
+        let floors = Floors { user: user_floor, ..floors };
+        let deleted = if is_write { floors.deleted() } else { None };
+        mistake!("an entry under a floor is merged" => let floors = Floors::default());
+        // An entry is under its floors until an erasure has reached it.
+        let before = entry.unwrap_or_default().max(floors.length().into());
+        let after = if deleted.is_some() { None } else { target(before) };
+        let is_new = |&it: &Value| it > before || mistake!("the later write wins") && it != before;
+        let Some(after) =
+            after.map(Into::into).filter(|it| is_new(it) && floors.counts(it.length()))
+        else {
+            return Raised { deleted, ..Raised::unchanged(before, likers.count()) };
+        };
+        let target = writer.target(like.post, like.kind, [post, number]);
+        let user =
+            known.filter(|_| entry.is_some()).unwrap_or_else(|| writer.link(&target, &key, known));
+        let id = like.user.as_str().as_bytes();
+        let likes = writer.set(&target, Change { user, id, before: entry, after: Some(after) });
+        self.note_closed(user.number, user_floor);
+        let entry = EntryRef::new(target.at, user.number);
+        on_change(like.into(), after, entry);
+        Raised { before, after, likes, entry: Some(entry), deleted }
+    }
+
+    /// Merges entries of one post whose users have numbers, and calls `on_new` for each that has changed the state. Those of
+    /// users who were erased since they got them are left out: if such a user is reopened, repair brings the new likes.
+    pub(crate) fn merge_post(
+        &self,
+        post: PostId<'_>,
+        kind: Kind<'_>,
+        entries: &mut Vec<UserEntry>,
+        mut on_new: impl FnMut(Entry<'_>, Value),
+    ) {
+        let (ids, mut buffer) = (&self.store.ids, Vec::new());
+        let is_floor = kind == Kind::USER_FLOOR || kind == Kind::LIKE_FLOOR;
+        for (user, value) in entries.extract_if(.., |(_, it)| is_floor || it.length().needs_lives())
+        {
+            if let Some(user) = ids.user(user, &mut buffer).filter(|_| !is_floor) {
+                self.merge_entry(Like { post, kind, user }.into(), value, |it, at, _| {
+                    on_new(it, at)
+                });
+            }
+        }
+        let mut writer = self.store.write(self.slot(post));
+        let Found { post: default, number, likers, floors } = writer.find(post, kind);
+        // When a node joins, nearly all posts are new, and get all their entries at once.
+        let mut first = (likers.entries_len() == 0 && are_distinct(entries))
+            .then(|| (Vec::new(), Digests::default()));
+        let mut target = None;
+        let groups =
+            entries.chunks(GROUP_LEN).inspect(|it| ids.prefetch_users(it.iter().map(|it| it.0)));
+        for &(user, after) in groups.flatten() {
+            let Some(id) = ids.user(user, &mut buffer) else { continue };
+            let user_floor = self.user_floor(id);
+            mistake!("a chunk brings an erased user back" => let user_floor = floors.user);
+            let held = number.filter(|_| first.is_none());
+            let before = held.and_then(|number| writer.posts().likers(number).get(user));
+            if Some(after) <= before
+                || !(Floors { user: user_floor, ..floors }).counts(after.length())
+            {
+                continue;
+            }
+            let target = target.get_or_insert_with(|| writer.target(post, kind, [default, number]));
+            let linked = before.map(|_| Named { number: user, has_many: true });
+            let Some(user) = linked.or_else(|| writer.link_number(target, user)) else { continue };
+            let (like, id) = (Like { post, kind, user: id }, id.as_str().as_bytes());
+            if let Some((entries, digests)) = &mut first {
+                entries.push((user, after));
+                *digests += target.hasher.digests(id, after);
+            } else {
+                writer.set(target, Change { user, id, before, after: Some(after) });
+            }
+            self.note_closed(user.number, user_floor);
+            on_new(like.into(), after);
+        }
+        if let Some((target, (entries, digests))) = target.zip(first) {
+            writer.fill(&target, &entries, digests);
+        }
+    }
+}
+
+fn are_distinct(entries: &[UserEntry]) -> bool {
+    let mut users: Vec<u32> = entries.iter().map(|&(user, _)| user).collect();
+    users.sort_unstable();
+    users.is_sorted_by(|one, next| one < next)
+}

@@ -1,0 +1,103 @@
+//! The entries of a post that has too many for a [list](super::gaps).
+//!
+//! Nearly all have a length of 1 above the floor. So a bitmap says who likes the post, a column since when, and only
+//! other lengths are in a map.
+
+use std::collections::BTreeMap;
+
+use roaring::RoaringBitmap;
+
+use crate::algebra::length::CausalLength;
+use crate::algebra::value::{Time, Value};
+use crate::storage::gaps::UserEntry;
+use crate::storage::time_column::TimeColumn;
+
+/// Entries by user.
+#[derive(Clone, Default)]
+pub(crate) struct Large {
+    pub(super) users: RoaringBitmap,
+    pub(super) times: TimeColumn,
+    /// The lengths of 2 and more, including those of users who have removed their like.
+    pub(super) longer: BTreeMap<u32, CausalLength>,
+    pub(super) likes: u64,
+    pub(super) entries: u64,
+}
+
+impl Large {
+    /// The entries must be sorted. O(entries).
+    pub(super) fn of(entries: impl Iterator<Item = UserEntry>) -> Self {
+        let (mut users, mut times, mut longer) =
+            (Vec::new(), Vec::<Option<Time>>::new(), Vec::new());
+        let mut len = 0;
+        for (user, value) in entries {
+            if value.liked() {
+                users.push(user);
+                times.push(value.at());
+            }
+            if value.length() > CausalLength::LIKED_ONCE {
+                longer.push((user, value.length()));
+            }
+            len += 1;
+        }
+        let users = RoaringBitmap::from_sorted_iter(users).expect("the entries are sorted");
+        let (likes, times) = (users.len(), TimeColumn::new(&users, times.into_iter()));
+        let mut large = Self { users, times, likes, entries: len, ..Self::default() };
+        large.longer.extend(longer);
+        large
+    }
+
+    /// The length of a user's entry. It reads less than [`Self::get`]. O(log n).
+    pub(super) fn length(&self, user: u32) -> Option<CausalLength> {
+        let once = || self.users.contains(user).then_some(CausalLength::LIKED_ONCE);
+        self.longer.get(&user).copied().or_else(once)
+    }
+
+    /// O(log n).
+    pub(super) fn get(&self, user: u32) -> Option<Value> {
+        let length = self.length(user)?;
+        Some(Value::new(
+            length,
+            length.liked().then(|| self.times.get(&self.users, user)).flatten(),
+        ))
+    }
+
+    /// Adds, replaces or removes the entry of a user. O(log n).
+    pub(super) fn set(&mut self, user: u32, value: Option<Value>) {
+        if let Some(before) = self.length(user) {
+            if before.liked() {
+                self.times.remove(&self.users, user);
+                self.users.remove(user);
+                self.likes -= 1;
+            }
+            self.longer.remove(&user);
+            self.entries -= 1;
+        }
+        let Some(value) = value else { return };
+        if value.liked() {
+            self.users.insert(user);
+            self.times.insert(&self.users, user, value.at());
+            self.likes += 1;
+        }
+        if value.length() > CausalLength::LIKED_ONCE {
+            self.longer.insert(user, value.length());
+        }
+        self.entries += 1;
+    }
+
+    /// The entries from the user `first` on, in order.
+    pub(super) fn entries_from(&self, first: u32) -> impl Iterator<Item = UserEntry> {
+        let times = self.times.iter_from(&self.users, first);
+        let mut likes = self.users.range(first..).zip(times).peekable();
+        let mut longer = self.longer.range(first..).peekable();
+        std::iter::from_fn(move || {
+            let next_like = likes.peek().map_or(u32::MAX, |&(user, _)| user);
+            let Some((&user, &length)) = longer.next_if(|&(&user, _)| user <= next_like) else {
+                return likes
+                    .next()
+                    .map(|(user, at)| (user, Value::new(CausalLength::LIKED_ONCE, at)));
+            };
+            let at = likes.next_if(|&(other, _)| other == user).and_then(|(_, at)| at);
+            Some((user, Value::new(length, at)))
+        })
+    }
+}

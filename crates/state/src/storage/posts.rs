@@ -1,0 +1,407 @@
+//! The posts of one slot. Each kind of a post is a record, whose body is described in [`likers`](super::likers).
+//!
+//! ```text
+//! name of the default kind   the encoded id; or 2, varint number of the folder, the encoded rest of the id
+//! name of another kind       3, varint number of the default kind's record, the kind
+//! ```
+//!
+//! So the id of a post is stored once, and the record of the default kind exists as long as any other. It holds the floor of
+//! the post, and the others have a copy.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::algebra::floor::Floors;
+use crate::algebra::id::{Kind, PostId};
+use crate::algebra::length::CausalLength;
+use crate::algebra::value::Value;
+use crate::encoding::codec::take_varint;
+use crate::encoding::digest::Digests;
+use crate::storage::gaps::{self, UserEntry};
+use crate::storage::ids::{Ids, split_folder};
+use crate::storage::large::Large;
+use crate::storage::likers::{
+    EMPTY, HAS_DIGESTS, HAS_KIND_FLOOR, HAS_POST_FLOOR, IS_LARGE, Likers, Taken, digests_at,
+    entries_at,
+};
+use crate::storage::records::{Record, Records};
+use crate::storage::short_id::{ShortId, TextBuffer};
+use crate::storage::table::{Key, Table};
+use crate::storage::table_key::TableKey;
+
+const IN_FOLDER: u8 = 2;
+const OTHER_KIND: u8 = 3;
+
+/// The most entries in a record. A longer list would take too long to read.
+const LIST_ENTRIES_MAX: u64 = 255;
+
+/// The posts of a slot, by name and by number.
+#[derive(Clone, Default)]
+pub(crate) struct Posts {
+    pub(crate) table: Table,
+    /// The number of the default kind and that of each other kind of the same post.
+    kinds: BTreeSet<(u32, u32)>,
+    large: BTreeMap<u32, Large>,
+}
+
+/// What the name of a record says.
+#[derive(Clone, Copy)]
+pub(crate) enum Name<'a> {
+    /// The default kind of a post: its folder, and the encoded rest of its id.
+    Post(Option<u32>, &'a [u8]),
+    /// Another kind of the post with this number.
+    Kind(u32, &'a [u8]),
+}
+
+/// The records of a post, as far as they exist.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Found<'a> {
+    /// The number of its default kind.
+    pub(crate) post: Option<u32>,
+    /// The number of the wanted kind.
+    pub(crate) number: Option<u32>,
+    /// The entries of that kind, or none.
+    pub(crate) likers: Likers<'a>,
+    /// The floors that cover them.
+    pub(crate) floors: Floors,
+}
+
+impl<'a> Name<'a> {
+    #[inline]
+    pub(crate) fn read(name: &'a [u8]) -> Self {
+        match *name {
+            [tag @ (IN_FOLDER | OTHER_KIND), ref rest @ ..] => {
+                let mut rest = rest;
+                let number = take_varint(&mut rest) as u32;
+                if tag == IN_FOLDER {
+                    Self::Post(Some(number), rest)
+                } else {
+                    Self::Kind(number, rest)
+                }
+            }
+            _ => Self::Post(None, name),
+        }
+    }
+
+    pub(crate) fn kind(self) -> Option<Kind<'a>> {
+        match self {
+            Self::Post(..) => Some(Kind::LIKE),
+            Self::Kind(_, kind) => Kind::new(std::str::from_utf8(kind).ok()?).ok(),
+        }
+    }
+
+    #[inline]
+    pub(crate) fn is_of(self, kind: Kind<'_>) -> bool {
+        match self {
+            Self::Post(..) => kind.is_like(),
+            Self::Kind(_, own) => own == kind.as_str().as_bytes(),
+        }
+    }
+}
+
+#[inline]
+fn in_folder(folder: Option<u32>, rest: ShortId<'_>) -> ShortId<'_> {
+    folder.map_or(rest, |folder| rest.after(IN_FOLDER, folder))
+}
+
+/// The key of the default kind of a post. `None` if no post has its folder. It is valid while the post's slot is locked.
+#[inline]
+pub(crate) fn post_key<'a>(ids: &Ids, post: PostId<'a>) -> Option<Key<'a>> {
+    let (folder, rest) = split_folder(post.as_str());
+    let folder = match folder {
+        "" => None,
+        folder => Some(ids.folders.find(&ids.folder_key(folder))?.number),
+    };
+    Some(Key::new(&ids.key, in_folder(folder, ids.prefixes.encode(rest))))
+}
+
+fn kind_key<'a>(key: &TableKey, post: u32, kind: Kind<'a>) -> Key<'a> {
+    Key::new(key, ShortId::of_encoded(kind.as_str().as_bytes()).after(OTHER_KIND, post))
+}
+
+impl Posts {
+    /// One more than the highest number.
+    pub(crate) const fn end(&self) -> u32 {
+        self.table.records.end()
+    }
+
+    /// O(1).
+    #[inline]
+    pub(crate) fn find(&self, ids: &Ids, post: PostId<'_>, kind: Kind<'_>) -> Found<'_> {
+        match post_key(ids, post).and_then(|key| self.table.find(&key)) {
+            Some((post, record)) => self.found(ids, post, self.likers_in(post, record), kind),
+            None => Found::default(),
+        }
+    }
+
+    /// The same by the number of the post's default kind.
+    pub(crate) fn find_kind(&self, ids: &Ids, post: u32, kind: Kind<'_>) -> Found<'_> {
+        self.found(ids, post, self.likers(post), kind)
+    }
+
+    #[inline]
+    fn found<'a>(&'a self, ids: &Ids, post: u32, default: Likers<'a>, kind: Kind<'_>) -> Found<'a> {
+        let found = |number, likers: Likers<'a>| Found {
+            post: Some(post),
+            number: Some(number),
+            likers,
+            floors: likers.floors(),
+        };
+        if kind.is_like() {
+            return found(post, default);
+        }
+        match self.table.find(&kind_key(&ids.key, post, kind)) {
+            Some((number, record)) => found(number, self.likers_in(number, record)),
+            None => {
+                let floors = Floors { post: default.floors().post, ..Floors::default() };
+                Found { post: Some(post), floors, ..Found::default() }
+            }
+        }
+    }
+
+    /// The entries of a record, or none if it was removed. O(1).
+    #[inline]
+    pub(crate) fn likers(&self, number: u32) -> Likers<'_> {
+        self.table.records.get(number).map_or_else(Likers::default, |it| self.likers_in(number, it))
+    }
+
+    /// The name and the entries of a record, unless it was removed. O(1).
+    #[inline]
+    pub(crate) fn get(&self, number: u32) -> Option<(Name<'_>, Likers<'_>)> {
+        let record = self.table.records.get(number)?;
+        Some((Name::read(record.name), self.likers_in(number, record)))
+    }
+
+    #[inline]
+    fn likers_in<'a>(&'a self, number: u32, record: Record<'a>) -> Likers<'a> {
+        let is_large = record.body[0] & IS_LARGE != 0;
+        Likers::new(record.body, if is_large { self.large.get(&number) } else { None })
+    }
+
+    /// Appends the id of a record's post to `text`, unless it was removed.
+    pub(crate) fn append_id(&self, ids: &Ids, number: u32, text: &mut Vec<u8>) -> Option<()> {
+        match Name::read(self.table.records.get(number)?.name) {
+            Name::Kind(post, _) => self.append_id(ids, post, text),
+            Name::Post(folder, rest) => {
+                folder.map_or(Some(()), |folder| ids.append_folder(folder, text))?;
+                text.extend_from_slice(ids.prefixes.decode(rest, &mut TextBuffer::default())?);
+                Some(())
+            }
+        }
+    }
+
+    /// The post and the kind of a record, unless it was removed.
+    pub(crate) fn ids<'a>(
+        &self,
+        ids: &Ids,
+        number: u32,
+        buffer: &'a mut Vec<u8>,
+    ) -> Option<(PostId<'a>, Kind<'a>)> {
+        buffer.clear();
+        self.append_id(ids, number, buffer)?;
+        let len = buffer.len();
+        if let Name::Kind(_, kind) = Name::read(self.table.records.get(number)?.name) {
+            buffer.extend_from_slice(kind);
+        }
+        let (post, kind) = std::str::from_utf8(buffer).ok()?.split_at_checked(len)?;
+        Some((
+            PostId::new(post).ok()?,
+            if kind.is_empty() { Kind::LIKE } else { Kind::new(kind).ok()? },
+        ))
+    }
+
+    /// The other kinds of the post whose default kind has this number.
+    pub(crate) fn other_kinds(&self, post: u32) -> impl Iterator<Item = u32> + Clone {
+        self.kinds.range((post, 0)..=(post, u32::MAX)).map(|&(_, number)| number)
+    }
+
+    /// Adds the default kind of a post that is not there.
+    pub(crate) fn insert_post(&mut self, ids: &Ids, folder: Option<u32>, rest: &str) -> u32 {
+        let key = Key::new(&ids.key, in_folder(folder, ids.prefixes.encode_to_insert(rest)));
+        self.table.insert(&ids.key, &key, EMPTY)
+    }
+
+    /// Adds another kind that is not there.
+    pub(crate) fn insert_kind(&mut self, ids: &Ids, post: u32, kind: Kind<'_>) -> u32 {
+        let floors = Floors { post: self.likers(post).floors().post, ..Floors::default() };
+        let number =
+            self.table.insert(&ids.key, &kind_key(&ids.key, post, kind), &start(floors, None));
+        self.kinds.insert((post, number));
+        number
+    }
+
+    /// Whether a record exists, and holds nothing that would be lost without it.
+    pub(crate) fn is_unused(&self, number: u32) -> bool {
+        self.get(number).is_some_and(|(name, likers)| {
+            let Floors { post, kind, .. } = likers.floors();
+            let is_needed = matches!(name, Name::Post(..))
+                && (post != CausalLength::UNTOUCHED || self.other_kinds(number).next().is_some());
+            likers.entries_len() == 0 && kind == CausalLength::UNTOUCHED && !is_needed
+        })
+    }
+
+    /// Removes an unused record.
+    pub(crate) fn remove(&mut self, ids: &Ids, number: u32) {
+        if let Some((Name::Kind(post, _), _)) = self.get(number) {
+            self.kinds.remove(&(post, number));
+        }
+        self.table.remove(&ids.key, number);
+    }
+
+    /// Adds, replaces or removes the entry of a user, which changes the stored digests by `change`.
+    #[inline]
+    pub(crate) fn set(&mut self, number: u32, user: u32, value: Option<Value>, change: Digests) {
+        let likers = self.likers(number);
+        let (flags, base, digests) = (likers.flags(), likers.base(), likers.digests());
+        let stored = value.map(|value| Value::new(value.length().without(base), value.at()));
+        if likers.are_many() || likers.entries_len() == LIST_ENTRIES_MAX {
+            let large = self.make_large(number);
+            large.set(user, stored);
+            if large.entries == 0 {
+                return drop(self.take(number, self.likers(number).floors()));
+            }
+        } else {
+            let (edit, at) = (gaps::edit(likers.list(), user, stored), entries_at(flags));
+            let records = &mut self.table.records;
+            records.splice(number, at + edit.range.start..at + edit.range.end, edit.new_bytes());
+            let counts = |it: Option<Value>| it.map_or([0, 0], |it| [u8::from(it.liked()), 1]);
+            let (body, before, after) =
+                (records.body_mut(number), counts(edit.before), counts(stored));
+            body[1] = body[1] - before[0] + after[0];
+            body[2] = body[2] - before[1] + after[1];
+        }
+        if let Some(mut digests) = digests {
+            digests += change;
+            let body = &mut self.table.records.body_mut(number)[digests_at(flags)..];
+            body[..Digests::BYTES].copy_from_slice(&digests.to_bytes());
+        }
+    }
+
+    /// Moves the entries out of a record, unless they are apart already.
+    fn make_large(&mut self, number: u32) -> &mut Large {
+        let records = &mut self.table.records;
+        self.large.entry(number).or_insert_with(|| {
+            let body = records.body_mut(number);
+            let list = entries_at(body[0])..body.len();
+            let large = Large::of(gaps::entries(&body[list.clone()]));
+            body[0] |= IS_LARGE;
+            records.splice(number, list, &[]);
+            large
+        })
+    }
+
+    /// Begins to store the digests of a record's entries.
+    pub(crate) fn add_digests(&mut self, number: u32, digests: Digests) {
+        let body = self.table.records.body_mut(number);
+        let at = digests_at(body[0]);
+        body[0] |= HAS_DIGESTS;
+        self.table.records.splice(number, at..at, &digests.to_bytes());
+    }
+
+    /// Takes all entries out of a record, and gives it other floors. O(1).
+    pub(crate) fn take(&mut self, number: u32, floors: Floors) -> Taken {
+        let body: Box<[u8]> = (*self.table.records.body_mut(number)).into();
+        self.table.records.splice(number, 0..body.len(), &start(floors, None));
+        Taken { body, large: self.large.remove(&number) }
+    }
+
+    /// Gives a record other floors, of which the higher one stays the same.
+    pub(crate) fn set_floors(&mut self, number: u32, floors: Floors) {
+        let body = self.table.records.body_mut(number);
+        let mut new = start(floors, None);
+        new[0] |= body[0] & (HAS_DIGESTS | IS_LARGE);
+        new[1..EMPTY.len()].copy_from_slice(&body[1..EMPTY.len()]);
+        let old = 0..digests_at(body[0]);
+        self.table.records.splice(number, old, &new);
+    }
+
+    /// Sets the entries of a record that has none. They must be sorted.
+    pub(crate) fn fill(&mut self, number: u32, entries: &[UserEntry], digests: Option<Digests>) {
+        let likers = self.likers(number);
+        let (base, old) = (likers.base(), 0..entries_at(likers.flags()));
+        let mut body = start(likers.floors(), digests);
+        let stored = entries
+            .iter()
+            .map(|&(user, it)| (user, Value::new(it.length().without(base), it.at())));
+        if entries.len() as u64 > LIST_ENTRIES_MAX {
+            body[0] |= IS_LARGE;
+            self.large.insert(number, Large::of(stored));
+        } else {
+            body[1] = entries.iter().filter(|(_, value)| value.liked()).count() as u8;
+            body[2] = entries.len() as u8;
+            gaps::write(stored, &mut body);
+        }
+        self.table.records.splice(number, old, &body);
+    }
+}
+
+/// The body of a record, up to its entries.
+fn start(floors: Floors, digests: Option<Digests>) -> Vec<u8> {
+    let mut body = Vec::new();
+    write_start(floors, digests, &mut body);
+    body
+}
+
+#[inline]
+fn write_start(floors: Floors, digests: Option<Digests>, body: &mut Vec<u8>) {
+    body.extend(EMPTY);
+    for (flag, floor) in [(HAS_POST_FLOOR, floors.post), (HAS_KIND_FLOOR, floors.kind)] {
+        if floor != CausalLength::UNTOUCHED {
+            body[0] |= flag;
+            body.extend(floor.value().to_le_bytes());
+        }
+    }
+    if let Some(digests) = digests {
+        body[0] |= HAS_DIGESTS;
+        body.extend(digests.to_bytes());
+    }
+}
+
+/// One kind of a post, as a file has it.
+pub(crate) struct Stored<'a> {
+    pub(crate) name: &'a [u8],
+    pub(crate) floors: Floors,
+    pub(crate) digests: Option<Digests>,
+    /// A checked [list](gaps), with so many entries.
+    pub(crate) list: &'a [u8],
+    pub(crate) entries: u64,
+}
+
+/// Makes the posts of a slot at once, which is faster than adding them one by one.
+#[derive(Default)]
+pub(crate) struct PostsBuilder {
+    pub(crate) records: Records,
+    posts: Posts,
+    body: Vec<u8>,
+}
+
+impl PostsBuilder {
+    /// Whether the default kind of a post has this number.
+    pub(crate) fn is_post(&self, number: u32) -> bool {
+        self.records
+            .get(number)
+            .is_some_and(|record| matches!(Name::read(record.name), Name::Post(..)))
+    }
+
+    /// Adds the next record, which has so many likes.
+    #[inline]
+    pub(crate) fn push(&mut self, stored: &Stored<'_>, likes: u64) {
+        let (number, mut list) = (self.records.end(), stored.list);
+        self.body.clear();
+        write_start(stored.floors, stored.digests, &mut self.body);
+        if stored.entries > LIST_ENTRIES_MAX {
+            self.body[0] |= IS_LARGE;
+            self.posts.large.insert(number, Large::of(gaps::entries(std::mem::take(&mut list))));
+        } else {
+            self.body[1..3].copy_from_slice(&[likes as u8, stored.entries as u8]);
+        }
+        if let Name::Kind(post, _) = Name::read(stored.name) {
+            self.posts.kinds.insert((post, number));
+        }
+        self.records.push([stored.name, &[]], [&self.body, list]);
+    }
+
+    pub(crate) fn finish(mut self, key: &TableKey) -> Posts {
+        self.records.expect(0, || 0);
+        Posts { table: Table::of(self.records, key), ..self.posts }
+    }
+}

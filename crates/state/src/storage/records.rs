@@ -1,0 +1,365 @@
+//! Records of bytes, found by number. Each has a name, which never changes, and a body.
+//!
+//! ```text
+//! record   length of the name, length of the body: a byte each, or two if one is long; name, body, free bytes
+//! ```
+//!
+//! Many records share a heap, so none needs an allocation of its own. A record that outgrows its space moves to the end
+//! of the heap and leaves a hole. When the holes add up, the records are copied into a new heap. That also returns the
+//! memory of removed records, except for four bytes each until their neighbors are removed too.
+
+use std::ops::Range;
+
+use crate::storage::prefetch::prefetch;
+
+/// The records that share a heap. It bounds how long copying takes.
+pub(crate) const PAGE_RECORDS: u32 = 4_096;
+
+/// The offset of a removed record.
+const REMOVED: u32 = u32::MAX;
+
+/// Records by number.
+#[derive(Clone, Default)]
+pub(crate) struct Records {
+    pages: Vec<Page>,
+    end: u32,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Record<'a> {
+    pub(crate) name: &'a [u8],
+    pub(crate) body: &'a [u8],
+}
+
+#[derive(Clone, Default)]
+struct Page {
+    offsets: Vec<u32>,
+    heap: Vec<u8>,
+    /// The bytes of the heap that are no holes.
+    used: usize,
+}
+
+/// The lengths at the start of a record.
+#[derive(Clone, Copy)]
+struct Head {
+    name: usize,
+    body: usize,
+}
+
+impl Head {
+    #[inline]
+    fn read(bytes: &[u8]) -> Self {
+        if bytes[0] < 0x80 {
+            return Self { name: bytes[0].into(), body: bytes[1].into() };
+        }
+        let number = |at: usize| usize::from(u16::from_be_bytes([bytes[at], bytes[at + 1]]));
+        Self { name: number(0) & 0x7fff, body: number(2) }
+    }
+
+    /// Its bytes, of which the first [`Self::len`] count.
+    #[inline]
+    fn to_bytes(self) -> [u8; 4] {
+        if self.len() == 2 {
+            return [self.name as u8, self.body as u8, 0, 0];
+        }
+        let body = u16::try_from(self.body).expect("a body has less than 64 KiB");
+        ((self.name as u32 | 0x8000) << 16 | u32::from(body)).to_be_bytes()
+    }
+
+    const fn len(self) -> usize {
+        if self.name < 0x80 && self.body < 0x100 { 2 } else { 4 }
+    }
+
+    /// The offset of the body in the record.
+    const fn start(self) -> usize {
+        self.len() + self.name
+    }
+
+    /// The bytes that the record takes in the heap: up to a quarter more than it needs, to grow.
+    #[inline]
+    fn space(self) -> usize {
+        let len = self.start() + self.body;
+        let step = (len.next_power_of_two() / 8).max(2);
+        (len + step - 1) & !(step - 1)
+    }
+}
+
+impl Records {
+    /// One more than the highest number.
+    pub(crate) const fn end(&self) -> u32 {
+        self.end
+    }
+
+    /// A record, unless it was removed. O(1).
+    #[inline]
+    pub(crate) fn get(&self, number: u32) -> Option<Record<'_>> {
+        let bytes = self.bytes(number)?;
+        let head = Head::read(bytes);
+        let (name, body) = bytes[head.len()..head.start() + head.body].split_at(head.name);
+        Some(Record { name, body })
+    }
+
+    /// The heap from a record on.
+    #[inline]
+    fn bytes(&self, number: u32) -> Option<&[u8]> {
+        let page = self.pages.get((number / PAGE_RECORDS) as usize)?;
+        page.heap.get(*page.offsets.get((number % PAGE_RECORDS) as usize)? as usize..)
+    }
+
+    /// Appends a record whose name and body are given in two parts each, and returns its number.
+    pub(crate) fn push(&mut self, name: [&[u8]; 2], body: [&[u8]; 2]) -> u32 {
+        let head =
+            Head { name: name[0].len() + name[1].len(), body: body[0].len() + body[1].len() };
+        let page = self.next_page();
+        let offset = page.make_room(head.space());
+        page.heap.extend(&head.to_bytes()[..head.len()]);
+        for part in [name[0], name[1], body[0], body[1]].into_iter().filter(|it| !it.is_empty()) {
+            page.heap.extend_from_slice(part);
+        }
+        page.heap.resize(offset + head.space(), 0);
+        self.push_offset(offset as u32)
+    }
+
+    /// Leaves the next number unused.
+    pub(crate) fn skip(&mut self) {
+        let number = self.push_offset(REMOVED);
+        self.page_of(number).0.drop_if_over();
+    }
+
+    fn push_offset(&mut self, offset: u32) -> u32 {
+        let offsets = &mut self.next_page().offsets;
+        reserve(offsets, 1);
+        offsets.push(offset);
+        self.end += 1;
+        self.end - 1
+    }
+
+    /// The page of the next number.
+    #[inline]
+    fn next_page(&mut self) -> &mut Page {
+        let page = (self.end / PAGE_RECORDS) as usize;
+        if page == self.pages.len() {
+            reserve(&mut self.pages, 1);
+            self.pages.push(Page::default());
+        }
+        &mut self.pages[page]
+    }
+
+    /// Prepares for so many more records with about so many bytes. Call it before each [`Self::push`] of a bulk load,
+    /// and with zeros at its end.
+    #[inline]
+    pub(crate) fn expect(&mut self, records: usize, bytes: impl FnOnce() -> usize) {
+        let is_full = self.end.is_multiple_of(PAGE_RECORDS);
+        if let Some(page) = self.pages.last_mut().filter(|_| is_full || records == 0) {
+            page.heap.shrink_to_fit();
+        }
+        if is_full && records > 0 {
+            let (page, here) = (self.next_page(), records.min(PAGE_RECORDS as usize));
+            page.offsets.reserve_exact(here);
+            page.heap.reserve_exact((bytes() / records + 8) * here * 5 / 4);
+        }
+    }
+
+    /// The body of a record that exists.
+    #[inline]
+    pub(crate) fn body_mut(&mut self, number: u32) -> &mut [u8] {
+        let (page, at) = self.page_of(number);
+        let bytes = &mut page.heap[page.offsets[at] as usize..];
+        let head = Head::read(bytes);
+        &mut bytes[head.start()..head.start() + head.body]
+    }
+
+    /// Replaces a range of the body of a record that exists. O(its bytes) amortised.
+    pub(crate) fn splice(&mut self, number: u32, range: Range<usize>, bytes: &[u8]) {
+        let (page, at) = self.page_of(number);
+        let old = Head::read(&page.heap[page.offsets[at] as usize..]);
+        let new = Head { body: old.body - range.len() + bytes.len(), ..old };
+        let (had, needs) = (old.space(), new.space());
+        let end = page.offsets[at] as usize + had;
+        let to = if old.len() == new.len() && needs <= had {
+            page.used -= had - needs;
+            end - had
+        } else if old.len() == new.len() && end == page.heap.len() && page.has_room(needs - had) {
+            page.allocate(needs - had) - had
+        } else {
+            let to = page.allocate(needs);
+            // The allocation may have moved the record.
+            let from = page.offsets[at] as usize;
+            page.heap
+                .copy_within(from + old.len()..from + old.start() + range.start, to + new.len());
+            page.heap[from + old.len()..from + old.start()].fill(0);
+            page.used -= had;
+            to
+        };
+        let from = std::mem::replace(&mut page.offsets[at], to as u32) as usize + old.start();
+        let start = to + new.start() + range.start;
+        if range.end < old.body {
+            page.heap.copy_within(from + range.end..from + old.body, start + bytes.len());
+        }
+        page.heap[start..start + bytes.len()].copy_from_slice(bytes);
+        page.heap[to..]
+            .iter_mut()
+            .zip(&new.to_bytes()[..new.len()])
+            .for_each(|(to, &byte)| *to = byte);
+        if needs < had {
+            page.shrink();
+        }
+    }
+
+    /// Removes a record that exists.
+    pub(crate) fn remove(&mut self, number: u32) {
+        let (page, at) = self.page_of(number);
+        let offset = std::mem::replace(&mut page.offsets[at], REMOVED);
+        let space = Head::read(&page.heap[offset as usize..]).space();
+        // It can be the id of an erased user.
+        page.heap[offset as usize..][..space].fill(0);
+        page.used -= space;
+        page.drop_if_over();
+        page.shrink();
+    }
+
+    fn page_of(&mut self, number: u32) -> (&mut Page, usize) {
+        (&mut self.pages[(number / PAGE_RECORDS) as usize], (number % PAGE_RECORDS) as usize)
+    }
+
+    /// Prefetches what [`Self::prefetch_record`] reads.
+    pub(crate) fn prefetch_offset(&self, number: u32) {
+        let page = self.pages.get((number / PAGE_RECORDS) as usize);
+        page.and_then(|page| page.offsets.get((number % PAGE_RECORDS) as usize)).map(prefetch);
+    }
+
+    /// Prefetches the first two cache lines of a record.
+    pub(crate) fn prefetch_record(&self, number: u32) {
+        self.bytes(number).unwrap_or_default().iter().step_by(64).take(2).for_each(prefetch);
+    }
+}
+
+impl Page {
+    const fn has_room(&self, bytes: usize) -> bool {
+        self.heap.capacity() - self.heap.len() >= bytes
+    }
+
+    /// The free bytes of a new heap. They are used up before the next copy, which keeps its amortised cost constant.
+    fn room(&self) -> usize {
+        (self.used / 8).max(self.offsets.len() / 2).max(self.used.min(64))
+    }
+
+    /// Allocates bytes at the end of the heap. All records may move.
+    #[inline]
+    fn allocate(&mut self, bytes: usize) -> usize {
+        let offset = self.make_room(bytes);
+        self.heap.resize(offset + bytes, 0);
+        offset
+    }
+
+    /// The same, but the caller appends the bytes.
+    #[inline]
+    fn make_room(&mut self, bytes: usize) -> usize {
+        if !self.has_room(bytes) {
+            if self.heap.len() == self.used {
+                self.heap.reserve_exact(bytes + self.room());
+            } else {
+                self.compact(bytes);
+            }
+        }
+        self.used += bytes;
+        self.heap.len()
+    }
+
+    /// Frees a page all of whose numbers were used and removed.
+    fn drop_if_over(&mut self) {
+        if self.used == 0 && self.offsets.len() == PAGE_RECORDS as usize {
+            *self = Self::default();
+        }
+    }
+
+    /// Returns memory if much of it is unused.
+    fn shrink(&mut self) {
+        if self.heap.capacity() > self.used + 2 * self.room() {
+            self.compact(0);
+        }
+    }
+
+    /// Copies all records into a heap without holes, with space for `more` bytes.
+    fn compact(&mut self, more: usize) {
+        let mut heap = Vec::with_capacity(self.used + more + self.room());
+        // Neighbors that have not moved since the last time are copied at once.
+        let mut run = 0..0;
+        for offset in self.offsets.iter_mut().filter(|offset| **offset != REMOVED) {
+            let from = *offset as usize;
+            if from != run.end {
+                heap.extend_from_slice(&self.heap[std::mem::replace(&mut run, from..from)]);
+            }
+            *offset = (heap.len() + run.len()) as u32;
+            run.end += Head::read(&self.heap[from..]).space();
+        }
+        heap.extend_from_slice(&self.heap[run]);
+        debug_assert_eq!(heap.len(), self.used);
+        self.heap = heap;
+    }
+}
+
+/// Makes space for more items, and grows a full vector by an eighth. One that doubles wastes a third of its memory.
+#[inline]
+pub(crate) fn reserve<T>(vec: &mut Vec<T>, more: usize) {
+    if vec.capacity() - vec.len() < more {
+        vec.reserve_exact(more.max(vec.len() / 8));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn capacity(records: &Records) -> usize {
+        records.pages.iter().map(|page| page.heap.capacity() + 4 * page.offsets.capacity()).sum()
+    }
+
+    proptest! {
+        #[test]
+        fn records_are_a_list_of_names_and_bodies(
+            steps in prop::collection::vec((0..8u8, any::<[u16; 3]>(), 0..200usize), 0..200)
+        ) {
+            let mut records = Records::default();
+            let mut model: Vec<Option<(Vec<u8>, Vec<u8>)>> = Vec::new();
+            for (what, [number, start, len], bytes) in steps {
+                let bytes: Vec<u8> = (0..bytes).map(|n| n as u8 ^ len as u8).collect();
+                let number = usize::from(number) % model.len().max(1);
+                match (what, model.get_mut(number).and_then(Option::as_mut)) {
+                    (0, Some(_)) => {
+                        records.remove(number as u32);
+                        model[number] = None;
+                    }
+                    (2.., Some((_, body))) => {
+                        let start = usize::from(start) % (body.len() + 1);
+                        let range = start..body.len().min(start + usize::from(len % 300));
+                        records.splice(number as u32, range.clone(), &bytes);
+                        body.splice(range, bytes);
+                    }
+                    _ => {
+                        prop_assert_eq!(records.push([b"n", &bytes], [b"b", b""]), model.len() as u32);
+                        model.push(Some(([b"n", &bytes[..]].concat(), b"b".to_vec())));
+                    }
+                }
+                for (number, expected) in (0..).zip(&model) {
+                    let found = records.get(number).map(|it| (it.name.to_vec(), it.body.to_vec()));
+                    prop_assert_eq!(&found, expected);
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn removed_records_return_their_memory() {
+        let (mut records, len) = (Records::default(), 3 * PAGE_RECORDS);
+        (0..len).for_each(|_| _ = records.push([&[1; 50], b""], [&[2; 50], b""]));
+        let full = capacity(&records);
+        (0..len).step_by(2).for_each(|number| records.remove(number));
+        assert!(capacity(&records) < full * 2 / 3, "{} of {full} bytes", capacity(&records));
+        (1..len).step_by(2).for_each(|number| records.remove(number));
+        assert_eq!(capacity(&records), 0);
+        assert_eq!(records.push([b"a", b""], [b"", b""]), len);
+    }
+}

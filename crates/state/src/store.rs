@@ -1,0 +1,166 @@
+//! The [storage](crate::storage) together with its [indexes](crate::indexes). It knows nothing of the rules of merging.
+//!
+//! Threads can share the store. Readers take the read lock of a slot, and a [`Writer`](writer::Writer) its write lock. The locks
+//! of users, folders and logs may be taken while a slot is locked, but never the reverse.
+
+use parking_lot::RwLock;
+
+use crate::algebra::entry::Entry;
+use crate::algebra::floor::{Floor, Floors};
+use crate::algebra::id::{Kind, PostId};
+use crate::algebra::length::CausalLength;
+use crate::algebra::value::Value;
+use crate::encoding::digest::{DigestKey, Digests, PostHasher};
+use crate::indexes::bounds::Bounds;
+use crate::indexes::leaders::Leaders;
+use crate::indexes::orders::{OrderKey, Orders};
+use crate::indexes::scopes::Scopes;
+use crate::indexes::totals::SlotTotals;
+use crate::storage::ids::Ids;
+use crate::storage::likers::Likers;
+use crate::storage::posts::{Found, Posts};
+use crate::storage::prefetch::GROUP_LEN;
+use crate::storage::slot::{PostRef, SLOTS};
+use crate::storage::table_key::TableKey;
+
+pub(crate) mod writer;
+pub(crate) mod cut;
+mod prefetch;
+
+/// Stand for the floors of a kind and of a post where entries have the numbers of their users.
+pub(crate) const KIND_FLOOR: u32 = u32::MAX - 1;
+pub(crate) const POST_FLOOR: u32 = u32::MAX;
+
+pub(crate) struct Store {
+    pub(crate) digest_key: DigestKey,
+    pub(crate) ids: Ids,
+    pub(crate) slots: Box<[RwLock<Slot>]>,
+    pub(crate) scopes: Scopes,
+    /// The users of posts with many likes, and the posts of users with many.
+    pub(crate) likers: Orders<u32>,
+    pub(crate) histories: Orders<PostRef>,
+    pub(crate) leaders: Leaders,
+}
+
+/// The posts of one slot, and what is derived from them alone.
+#[derive(Default)]
+pub(crate) struct Slot {
+    pub(crate) posts: Posts,
+    /// The digests of all entries and floors.
+    pub(crate) digests: Digests,
+    pub(crate) totals: SlotTotals,
+    pub(crate) bounds: Bounds,
+    /// No entry has a higher position.
+    pub(crate) position_max: u64,
+}
+
+/// How the likes of a post are sorted.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum By {
+    Time,
+    /// As if all times were unknown.
+    Id,
+}
+
+impl By {
+    pub(crate) const fn key(self, post: PostRef) -> OrderKey {
+        (post.to_link(), self as u64)
+    }
+}
+
+/// The floors that are entries of this kind of a post, each after the number that stands for it.
+pub(crate) fn floor_entries(
+    floors: Floors,
+    kind: Kind<'_>,
+) -> impl Iterator<Item = (u32, CausalLength)> + use<> {
+    let of_post = kind.is_like().then_some((POST_FLOOR, floors.post));
+    let all = [(KIND_FLOOR, floors.kind)].into_iter().chain(of_post);
+    all.filter(|&(_, length)| length != CausalLength::UNTOUCHED)
+}
+
+/// The floor for which a number stands.
+pub(crate) const fn floor_of<'a>(post: PostId<'a>, kind: Kind<'a>, number: u32) -> Floor<'a> {
+    if number == POST_FLOOR { Floor::Post(post) } else { Floor::Kind(post, kind) }
+}
+
+impl Store {
+    pub(crate) fn new(digest_key: DigestKey, table: TableKey) -> Self {
+        Self {
+            digest_key,
+            ids: Ids::new(table),
+            slots: (0..SLOTS).map(|_| RwLock::default()).collect(),
+            scopes: Scopes::new(table),
+            likers: Orders::default(),
+            histories: Orders::default(),
+            leaders: Leaders::default(),
+        }
+    }
+
+    #[inline]
+    pub(crate) fn slot_of(&self, post: PostId<'_>) -> usize {
+        self.digest_key.slot(post.as_str().as_bytes()) as usize % SLOTS
+    }
+
+    /// Calls `read` with one kind of a post, while its slot is locked. O(1).
+    #[inline]
+    pub(crate) fn read<T>(
+        &self,
+        post: PostId<'_>,
+        kind: Kind<'_>,
+        read: impl FnOnce(Found<'_>, &Posts) -> T,
+    ) -> T {
+        let posts = &self.slots[self.slot_of(post)].read().posts;
+        read(posts.find(&self.ids, post, kind), posts)
+    }
+
+    /// A copy to read without holding the lock. It takes about 10 us for ten thousand likes.
+    pub(crate) fn copy(&self, slot: usize) -> Posts {
+        self.slots[slot].read().posts.clone()
+    }
+
+    /// The key of the order of a user's likes of one kind.
+    #[inline]
+    pub(crate) fn history_key(&self, user: u32, kind: Kind<'_>) -> OrderKey {
+        (user.into(), if kind.is_like() { 0 } else { self.ids.key.hash(kind.as_str().as_bytes()) })
+    }
+
+    #[inline]
+    pub(crate) fn hasher(&self, post: PostId<'_>, kind: Kind<'_>) -> PostHasher {
+        PostHasher::new(&self.digest_key, post, kind)
+    }
+
+    /// The digests of a user's entry, or `None` if the user was removed.
+    #[inline]
+    pub(crate) fn entry_digests(
+        &self,
+        hasher: &PostHasher,
+        user: u32,
+        value: Value,
+    ) -> Option<Digests> {
+        self.ids.with_user(user, |id| hasher.digests(id, value))
+    }
+
+    /// The digests of the entries of a post, without its floors. O(1).
+    pub(crate) fn digests(&self, hasher: &PostHasher, likers: Likers<'_>) -> Digests {
+        likers.digests().unwrap_or_else(|| self.digests_of_all(hasher, &likers.entries()))
+    }
+
+    fn digests_of_all(&self, hasher: &PostHasher, entries: &[(u32, Value)]) -> Digests {
+        // Without it, the digest of a post with ten likes would wait for twenty cache misses in a row.
+        self.ids.prefetch_users(entries.iter().take(GROUP_LEN).map(|&(user, _)| user));
+        let mut digests = Digests::default();
+        for &(user, value) in entries {
+            digests += self.entry_digests(hasher, user, value).unwrap_or_default();
+        }
+        digests
+    }
+
+    /// The digests of the entry of a post's or a kind's floor.
+    pub(crate) fn floor_digests(&self, floor: Floor<'_>, length: CausalLength) -> Digests {
+        if length == CausalLength::UNTOUCHED {
+            return Digests::default();
+        }
+        let (post, kind, _) = Entry::from(floor).encode();
+        self.hasher(post, kind).digests(b"", length.into())
+    }
+}

@@ -1,0 +1,70 @@
+//! Entries that a floor has cut off their post. The post is done with them at once, and their users one by one.
+
+use std::ops::ControlFlow;
+
+use crate::algebra::floor::Floors;
+use crate::algebra::length::CausalLength;
+use crate::algebra::value::Value;
+use crate::storage::likers::Taken;
+use crate::storage::slot::PostRef;
+use crate::store::Store;
+
+/// The entries that one kind of a post had before a floor was raised.
+pub(crate) struct Cut {
+    pub(super) post: PostRef,
+    /// The kind, as in the [key](Store::history_key) of a user's order.
+    pub(super) kind: u64,
+    pub(super) floor: CausalLength,
+    pub(super) taken: Taken,
+}
+
+impl Cut {
+    /// Whether an entry with this length stays in its post.
+    pub(super) fn keeps(floor: CausalLength, length: CausalLength) -> bool {
+        Floors { post: floor, ..Floors::default() }.counts(length)
+    }
+
+    pub(crate) fn len(&self) -> u64 {
+        self.taken.likers().entries_len()
+    }
+
+    /// Unlinks up to `max` users from `first` on, and calls `on_unused` for those who have no links then. Returns the next
+    /// user, or `None` at the end.
+    pub(crate) fn unlink(
+        &self,
+        store: &Store,
+        first: u32,
+        mut max: usize,
+        mut on_unused: impl FnMut(u32),
+    ) -> Option<u32> {
+        let unlinked = self.taken.likers().try_for_each(first, |user, value| {
+            let Some(left) = max.checked_sub(1) else { return ControlFlow::Break(user) };
+            max = left;
+            if !Self::keeps(self.floor, value.length()) {
+                let (named, is_unused) = store.ids.users.unlink(user, self.post.to_link());
+                if named.has_many {
+                    self.note(store, user, value);
+                }
+                if is_unused {
+                    on_unused(user);
+                }
+            }
+            ControlFlow::Continue(())
+        });
+        unlinked.break_value()
+    }
+
+    /// Takes the like of one user out of the user's order now, because it is about to be read.
+    pub(crate) fn note_ahead(&self, store: &Store, user: u32) {
+        self.taken.likers().get(user).into_iter().for_each(|value| self.note(store, user, value));
+    }
+
+    fn note(&self, store: &Store, user: u32, value: Value) {
+        let is_same = |now: Value| now.liked() && now.at() == value.at();
+        let slot = store.slots[self.post.slot()].read();
+        // The user may have liked the post again within the same second.
+        if value.liked() && !slot.posts.likers(self.post.number).get(user).is_some_and(is_same) {
+            store.histories.note((user.into(), self.kind), (value.at(), self.post), false);
+        }
+    }
+}

@@ -1,0 +1,290 @@
+//! Every change of a slot. Each one changes the posts, their digests and all indexes, under one lock.
+
+use parking_lot::RwLockWriteGuard;
+
+use crate::algebra::floor::{Floor, Floors};
+use crate::algebra::id::{Kind, PostId};
+use crate::algebra::length::CausalLength;
+use crate::algebra::value::{Time, Value};
+use crate::encoding::digest::{Digests, PostHasher};
+use crate::indexes::bounds::{Bound, kind_bits};
+use crate::indexes::totals::SlotTotals;
+use crate::storage::ids::split_folder;
+use crate::storage::names::Named;
+use crate::storage::posts::{Found, Name, Posts};
+use crate::storage::slot::PostRef;
+use crate::storage::table::Key;
+use crate::store::cut::Cut;
+use crate::store::{By, Slot, Store};
+
+/// From this many entries on, the digests of a post are stored. For fewer, computing them again is worth the memory.
+const DIGEST_ENTRIES_MIN: u64 = 16;
+
+/// A slot that is locked for writing.
+pub(crate) struct Writer<'a> {
+    store: &'a Store,
+    slot: RwLockWriteGuard<'a, Slot>,
+    number: usize,
+}
+
+/// One kind of a post that is being changed.
+pub(crate) struct Target<'a> {
+    pub(crate) at: PostRef,
+    kind: Kind<'a>,
+    pub(crate) hasher: PostHasher,
+}
+
+/// The change of one entry. `None` stands for no entry.
+#[derive(Clone, Copy)]
+pub(crate) struct Change<'a> {
+    pub(crate) user: Named,
+    pub(crate) id: &'a [u8],
+    pub(crate) before: Option<Value>,
+    pub(crate) after: Option<Value>,
+}
+
+impl Slot {
+    /// Counts one kind of a post, in place of what was counted `before`.
+    #[inline]
+    pub(crate) fn count(
+        &mut self,
+        number: u32,
+        before: SlotTotals,
+        after: SlotTotals,
+        bound: Bound,
+    ) {
+        self.totals.replace(before, after);
+        self.bounds.raise(number, Bound { likes: after.likes as u32, ..bound });
+    }
+}
+
+impl Store {
+    #[inline]
+    pub(crate) fn write(&self, slot: usize) -> Writer<'_> {
+        Writer { store: self, slot: self.slots[slot].write(), number: slot }
+    }
+}
+
+impl Writer<'_> {
+    pub(crate) fn posts(&self) -> &Posts {
+        &self.slot.posts
+    }
+
+    #[inline]
+    pub(crate) fn find(&self, post: PostId<'_>, kind: Kind<'_>) -> Found<'_> {
+        self.slot.posts.find(&self.store.ids, post, kind)
+    }
+
+    /// One kind of a post, by the numbers that were found of its default kind and of itself. What is missing is added.
+    #[inline]
+    pub(crate) fn target<'k>(
+        &mut self,
+        post: PostId<'_>,
+        kind: Kind<'k>,
+        [default, number]: [Option<u32>; 2],
+    ) -> Target<'k> {
+        let number = number.unwrap_or_else(|| {
+            let default = default.unwrap_or_else(|| self.insert_post(post));
+            if kind.is_like() {
+                default
+            } else {
+                self.slot.posts.insert_kind(&self.store.ids, default, kind)
+            }
+        });
+        Target {
+            at: PostRef::new(self.number, number),
+            kind,
+            hasher: self.store.hasher(post, kind),
+        }
+    }
+
+    fn insert_post(&mut self, post: PostId<'_>) -> u32 {
+        let (ids, (folder, rest)) = (&self.store.ids, split_folder(post.as_str()));
+        let link = PostRef::new(self.number, self.slot.posts.end()).to_link();
+        let on_new = |number| self.store.scopes.add(ids, folder, number);
+        let folder = (!folder.is_empty())
+            .then(|| ids.folders.link(&ids.folder_key(folder), link, on_new).number);
+        self.slot.posts.insert_post(ids, folder, rest)
+    }
+
+    /// Links a user, who may have been `found`, to a post in which the user is about to get an entry.
+    #[inline]
+    pub(crate) fn link(&self, target: &Target<'_>, key: &Key<'_>, found: Option<Named>) -> Named {
+        // A user without entries can be removed at any moment.
+        let linked = found.and_then(|user| self.link_number(target, user.number));
+        linked.unwrap_or_else(|| self.store.ids.users.link(key, target.at.to_link(), drop))
+    }
+
+    /// The same by number, unless the user was removed.
+    #[inline]
+    pub(crate) fn link_number(&self, target: &Target<'_>, user: u32) -> Option<Named> {
+        self.store.ids.users.link_number(user, target.at.to_link())
+    }
+
+    /// Adds, replaces or removes an entry of a linked user. Returns how many users like the post now.
+    #[inline]
+    pub(crate) fn set(&mut self, target: &Target<'_>, change: Change<'_>) -> u64 {
+        let Change { user, id, before, after } = change;
+        let digests =
+            |it: Option<Value>| it.map(|it| target.hasher.digests(id, it)).unwrap_or_default();
+        let (digests, number) = (digests(after) - digests(before), target.at.number);
+        self.slot.digests += digests;
+        let newest = after.and_then(Value::at);
+        let were_many =
+            self.change(target, newest, |posts| posts.set(number, user.number, after, digests));
+        let likers = self.slot.posts.likers(number);
+        let (likes, are_many) = (likers.count(), likers.are_many());
+        if likers.entries_len() >= DIGEST_ENTRIES_MIN && likers.digests().is_none() {
+            let digests = self.store.digests(&target.hasher, likers);
+            self.slot.posts.add_digests(number, digests);
+        }
+        if were_many && !are_many {
+            self.store.likers.remove(target.at.to_link());
+        }
+        for (value, is_present) in [(before, false), (after, true)] {
+            value
+                .into_iter()
+                .for_each(|value| self.note(target, user, value, is_present, are_many));
+        }
+        likes
+    }
+
+    /// Removes an entry and the link of its user.
+    pub(crate) fn remove(&mut self, target: &Target<'_>, user: u32, id: &[u8], value: Value) {
+        let (user, _) = self.store.ids.users.unlink(user, target.at.to_link());
+        self.set(target, Change { user, id, before: Some(value), after: None });
+    }
+
+    /// Sets the entries of a post that has none, which is much faster than one by one. Their users must be linked.
+    pub(crate) fn fill(
+        &mut self,
+        target: &Target<'_>,
+        entries: &[(Named, Value)],
+        digests: Digests,
+    ) {
+        let mut sorted: Vec<_> =
+            entries.iter().map(|&(user, value)| (user.number, value)).collect();
+        sorted.sort_unstable_by_key(|&(user, _)| user);
+        let newest = sorted.iter().filter_map(|(_, value)| value.at()).max();
+        self.change(target, newest, |posts| {
+            posts.fill(target.at.number, &sorted, stored(&sorted, digests))
+        });
+        self.slot.digests += digests;
+        entries.iter().for_each(|&(user, value)| self.note(target, user, value, true, false));
+    }
+
+    /// Replaces the entry of a post's or a kind's floor in the digests. Call [`Self::cut`] for all that it covers.
+    pub(crate) fn replace_floor(&mut self, floor: Floor<'_>, from: CausalLength, to: CausalLength) {
+        self.slot.digests +=
+            self.store.floor_digests(floor, to) - self.store.floor_digests(floor, from);
+    }
+
+    /// Raises the floors of one kind of a post, and takes out the entries under them. Their users are still linked. O(1) for
+    /// each entry that has changed more than once, and nothing for the others.
+    pub(crate) fn cut(&mut self, target: &Target<'_>, floors: Floors) -> Option<Cut> {
+        let (number, floor) = (target.at.number, floors.post.max(floors.kind));
+        let likers = self.slot.posts.likers(number);
+        if floor <= likers.base() {
+            self.change(target, None, |posts| posts.set_floors(number, floors));
+            return None;
+        }
+        let kept = likers.changed(|length| Cut::keeps(floor, length));
+        let digests = self.store.digests_of_all(&target.hasher, &kept);
+        let void = self.store.digests(&target.hasher, likers) - digests;
+        self.slot.digests -= void;
+        let mut taken = None;
+        let were_many = self.change(target, None, |posts| {
+            taken = Some(posts.take(number, floors));
+            if !kept.is_empty() {
+                posts.fill(number, &kept, stored(&kept, digests));
+            }
+        });
+        if were_many {
+            self.store.likers.remove(target.at.to_link());
+        }
+        let (_, kind) = self.store.history_key(0, target.kind);
+        let taken = taken.filter(|taken| taken.likers().entries_len() > kept.len() as u64)?;
+        Some(Cut { post: target.at, kind, floor, taken })
+    }
+
+    /// Removes one kind of a post if nothing would be lost, and then the post and its folder if they are unused too.
+    /// Returns false if it has to stay for a reader.
+    pub(crate) fn remove_unused(&mut self, number: u32) -> bool {
+        let (ids, posts) = (&self.store.ids, &mut self.slot.posts);
+        let Some((name, _)) = posts
+            .get(number)
+            .filter(|_| posts.is_unused(number) && !posts.table.is_short_of_numbers())
+        else {
+            return true;
+        };
+        if !ids.idle_posts.is_free() {
+            return false;
+        }
+        let (default, folder) = match name {
+            Name::Kind(default, _) => (Some(default), None),
+            Name::Post(folder, _) => (None, folder),
+        };
+        posts.remove(ids, number);
+        folder.into_iter().for_each(|folder| self.unlink_folder(folder, number));
+        // If a reader has come since, the default kind stays until the next start.
+        default.into_iter().for_each(|default| _ = self.remove_unused(default));
+        true
+    }
+
+    fn unlink_folder(&self, folder: u32, post: u32) {
+        let (ids, mut text) = (&self.store.ids, Vec::new());
+        ids.append_folder(folder, &mut text);
+        let (_, is_unused) = ids.folders.unlink(folder, PostRef::new(self.number, post).to_link());
+        if is_unused && ids.folders.remove_unused(folder) {
+            self.store.scopes.remove(ids, &String::from_utf8_lossy(&text), folder);
+        }
+    }
+
+    /// Changes a record, and the totals and bounds with it. Returns whether its entries were many.
+    #[inline]
+    fn change(
+        &mut self,
+        target: &Target<'_>,
+        newest: Option<Time>,
+        change: impl FnOnce(&mut Posts),
+    ) -> bool {
+        let (slot, number, is_default) = (&mut *self.slot, target.at.number, target.kind.is_like());
+        let likers = slot.posts.likers(number);
+        let (before, were_many) = (SlotTotals::of(likers, is_default), likers.are_many());
+        change(&mut slot.posts);
+        let after = SlotTotals::of(slot.posts.likers(number), is_default);
+        let (kinds, changed) = (kind_bits(target.kind), self.store.leaders.epoch());
+        slot.count(number, before, after, Bound { likes: 0, newest, kinds, changed });
+        were_many
+    }
+
+    /// Tells the orders of the user, and those of the post if its entries `are_many`, that an entry has come or gone.
+    #[inline]
+    fn note(
+        &mut self,
+        target: &Target<'_>,
+        user: Named,
+        value: Value,
+        is_present: bool,
+        are_many: bool,
+    ) {
+        let (store, at) = (self.store, value.at());
+        self.slot.position_max = self.slot.position_max.max(value.length().parts().position);
+        if value.liked() && are_many {
+            store.likers.note(By::Time.key(target.at), (at, user.number), is_present);
+            store.likers.note(By::Id.key(target.at), (None, user.number), is_present);
+        }
+        if value.liked() && user.has_many {
+            store.histories.note(
+                store.history_key(user.number, target.kind),
+                (at, target.at),
+                is_present,
+            );
+        }
+    }
+}
+
+/// The digests of these entries, if they are to be stored.
+fn stored<T>(entries: &[T], digests: Digests) -> Option<Digests> {
+    (entries.len() as u64 >= DIGEST_ENTRIES_MIN).then_some(digests)
+}

@@ -1,0 +1,263 @@
+//! Every index gives the answer of a scan of all entries, whatever happens between two reads.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use likewise_state::chunk::ChunkLoader;
+use likewise_state::floor::{Floor, FloorChange, Rule};
+use likewise_state::id::{Kind, Like, PostId, UserId};
+use likewise_state::length::Action;
+use likewise_state::slot::SLOTS;
+use likewise_state::state::{Keys, State, Totals};
+use likewise_state::value::{Time, Value};
+use proptest::prelude::*;
+
+use crate::image;
+
+const KINDS: [&str; 3] = ["like", "heart", "rare"];
+const PREFIXES: [&str; 8] = ["", "a", "a/", "a/1/", "a/1/2", "b/", "b/3/", "none/"];
+
+/// Low numbers come often, so posts and users of every size occur.
+fn post(number: u32) -> String {
+    match number % 4 {
+        0 => format!("post-{number}"),
+        1 => format!("a/{}/{number}", number % 3),
+        2 => format!("a/{number}"),
+        _ => format!("b/{number}/"),
+    }
+}
+
+fn user(number: u32) -> String {
+    if number.is_multiple_of(2) { format!("user-{number}") } else { format!("{number}.x") }
+}
+
+#[derive(Clone, Debug)]
+enum Step {
+    /// Likes or unlikes of a range of users on a range of posts, at a few times from this one on.
+    Write(Action, [u32; 2], [u32; 2], usize, u32),
+    Post(u32, FloorChange),
+    ClearKind(u32, usize),
+    User(u32, FloorChange),
+    Sweep(usize),
+    Restart,
+    LimitLists(usize),
+}
+
+fn any_step() -> impl Strategy<Value = Step> {
+    let few = || (0..4u32, 1..3u32).prop_map(<[u32; 2]>::from);
+    let many = || (0..300u32, prop_oneof![1..40u32, 1..600u32]).prop_map(<[u32; 2]>::from);
+    let ranges = prop_oneof![(few(), many()), (many(), few()), (few(), few())];
+    let action = prop_oneof![3 => Just(Action::Like), 1 => Just(Action::Unlike)];
+    let kind = || prop_oneof![6 => Just(0), 3 => Just(1), 1 => Just(2)];
+    let change =
+        || prop::sample::select(vec![FloorChange::Clear, FloorChange::Close, FloorChange::Open]);
+    let number = || prop_oneof![0..5u32, 0..400u32];
+    prop_oneof![
+        12 => (action, ranges, kind(), 0..20u32).prop_map(|(action, (posts, users), kind, at)| Step::Write(action, posts, users, kind, at)),
+        2 => (number(), change()).prop_map(|(post, change)| Step::Post(post, change)),
+        1 => (number(), kind()).prop_map(|(post, kind)| Step::ClearKind(post, kind)),
+        2 => (number(), change()).prop_map(|(user, change)| Step::User(user, change)),
+        1 => (1..500usize).prop_map(Step::Sweep),
+        1 => prop_oneof![Just(Step::Restart), (0..20_000usize).prop_map(Step::LimitLists)],
+    ]
+}
+
+fn apply(state: &mut State, step: &Step) {
+    let kind = |number: usize| Kind::new(KINDS[number]).unwrap();
+    let floor = |floor: Floor<'_>, change| {
+        state.change_floor_with(floor, change, 0, Rule::Lives, |_, _, _| {})
+    };
+    match *step {
+        Step::Write(action, posts, users, kind, at) => {
+            for post_number in posts[0]..posts[0] + posts[1] {
+                for user_number in users[0]..users[0] + users[1] {
+                    let (post, user) = (post(post_number), user(user_number));
+                    let at = Time::new(at + (post_number + user_number) % 3);
+                    let target =
+                        |held: Value| held.length().target(action).map(|it| Value::new(it, at));
+                    let _ = state.write(Like::new(&post, KINDS[kind], &user).unwrap(), target);
+                }
+            }
+        }
+        Step::Post(number, change) => {
+            _ = floor(Floor::Post(PostId::new(&post(number)).unwrap()), change)
+        }
+        Step::ClearKind(number, it) => {
+            floor(Floor::Kind(PostId::new(&post(number)).unwrap(), kind(it)), FloorChange::Clear);
+        }
+        Step::User(number, change) => {
+            _ = floor(Floor::User(UserId::new(&user(number)).unwrap()), change)
+        }
+        Step::Sweep(entries) => {
+            state.forget_kinds();
+            state.sweep(entries);
+        }
+        Step::Restart => *state = image::load(&image::write(state), Keys::for_tests()).unwrap(),
+        Step::LimitLists(bytes) => state.limit_sorted_lists(bytes),
+    }
+}
+
+/// The likes of one kind: post, user and time.
+type Scan<'a> = Vec<(&'a str, &'a str, Option<Time>)>;
+
+/// Checks the pages of a list that is read by `read`, the newest like first.
+fn check_newest(
+    mut likes: Vec<(String, Option<Time>)>,
+    read: impl Fn(Option<(Option<Time>, &str)>, usize) -> Vec<(String, Option<Time>)>,
+) {
+    likes.sort_by(|one, other| (Reverse(one.1), &one.0).cmp(&(Reverse(other.1), &other.0)));
+    assert_eq!(read(None, usize::MAX), likes);
+    for start in (0..likes.len()).step_by(47) {
+        let after = start.checked_sub(1).map(|it| (likes[it].1, likes[it].0.as_str()));
+        assert_eq!(read(after, 30), likes[start..likes.len().min(start + 30)]);
+    }
+}
+
+fn check_post(state: &State, scan: &Scan<'_>, post: PostId<'_>, kind: Kind<'_>) {
+    let likes = scan.iter().filter(|like| like.0 == post.as_str());
+    let likes = BTreeSet::from_iter(likes.map(|&(_, user, at)| (at, user.to_owned())));
+    let timed = likes.iter().map(|(at, user)| (user.clone(), *at));
+    check_newest(timed.clone().collect(), |after, limit| state.newest(post, kind, after, limit));
+    let by_id = BTreeSet::from_iter(timed.clone().map(|(user, _)| user));
+    assert!(state.likers(post, kind, None, usize::MAX).iter().eq(&by_id));
+    let page = Vec::from_iter(by_id.into_iter().filter(|user| user.as_str() > "3").take(9));
+    assert_eq!(state.likers(post, kind, Some("3"), 9), page);
+    assert_eq!(state.page(&state.listing(post, kind), Some("3"), 9), page);
+    for (rank, (at, user)) in (0..).zip(&likes).step_by(29) {
+        let expected = ([rank, likes.len() as u64 - 1 - rank], *at);
+        assert_eq!(state.rank(post, kind, UserId::new(user).unwrap()), Some(expected));
+    }
+    let times = Time::new(5)..=Time::new(12);
+    let within = Vec::from_iter(timed.filter(|(_, at)| times.contains(at)));
+    assert_eq!(state.count_between(post, kind, &times), within.len() as u64);
+    let window = Time::new(5).unwrap()..=Time::new(12).unwrap();
+    assert_eq!(state.history(post, kind, window, 100, 1), [within.len() as u64]);
+    let (list, mut read) = (state.by_time(post, kind, &times, true, |_| 2..12), Vec::new());
+    state.for_each_timed_user(&list, 0..list.len(), |user, at| read.push((user.to_owned(), at)));
+    assert_eq!(read, Vec::from_iter(within.into_iter().rev().skip(2).take(10)));
+}
+
+fn check_user(state: &State, scan: &Scan<'_>, user: UserId<'_>, kind: Kind<'_>) {
+    let likes = scan.iter().filter(|like| like.1 == user.as_str());
+    let likes = Vec::from_iter(likes.map(|&(post, _, at)| (post.to_owned(), at)));
+    assert_eq!(state.liked_posts_count(user, kind), likes.len() as u64);
+    check_newest(likes, |after, limit| state.liked_posts(user, kind, after, limit));
+}
+
+fn check_top(state: &State, scan: &Scan<'_>, kind: Kind<'_>) {
+    for since in [None, Time::new(15)] {
+        let times = since.zip(Time::new(20)).map(|(since, until)| since..=until);
+        let is_within = |at: Option<Time>| {
+            times.as_ref().is_none_or(|it| at.is_some_and(|at| it.contains(&at)))
+        };
+        let mut counts = BTreeMap::<&str, u64>::new();
+        scan.iter()
+            .filter(|like| is_within(like.2))
+            .for_each(|like| *counts.entry(like.0).or_default() += 1);
+        let mut ranking = Vec::from_iter(counts);
+        ranking.sort_by_key(|&(_, likes)| Reverse(likes));
+        for (prefix, limit) in PREFIXES.into_iter().zip([16, 3, 16, 40].into_iter().cycle()) {
+            let expected = ranking.iter().filter(|(post, _)| post.starts_with(prefix)).take(limit);
+            let expected = Vec::from_iter(expected.map(|&(post, likes)| (post.to_owned(), likes)));
+            assert_eq!(
+                state.top(kind, times.clone(), prefix, limit),
+                expected,
+                "{prefix} since {since:?}"
+            );
+        }
+    }
+}
+
+fn check_reads(state: &State) {
+    let entries = Vec::from_iter((0..SLOTS).flat_map(|slot| state.entries(slot)));
+    for kind in KINDS {
+        let likes = entries.iter().filter(|entry| entry.1 == kind && entry.3.liked());
+        let scan: Scan<'_> =
+            likes.map(|(post, _, user, value)| (&**post, &**user, value.at())).collect();
+        let kind = Kind::new(kind).unwrap();
+        for number in [0, 1, 2, 3, 4, 77] {
+            check_post(state, &scan, PostId::new(&post(number)).unwrap(), kind);
+            check_user(state, &scan, UserId::new(&user(number)).unwrap(), kind);
+        }
+        check_top(state, &scan, kind);
+    }
+}
+
+/// Totals and digests are those of the entries, and nothing is left of users without any.
+fn check_totals(state: &State) {
+    let mut entries = Vec::new();
+    for slot in 0..SLOTS {
+        let of_slot = state.entries(slot);
+        assert_eq!(state.entries_in(slot), of_slot.len());
+        entries.extend(of_slot.into_iter().filter(|entry| !entry.2.is_empty()));
+    }
+    let likes = entries.iter().filter(|entry| entry.3.liked());
+    let expected = Totals {
+        posts: BTreeSet::from_iter(entries.iter().map(|entry| (&entry.0, &entry.1))).len() as u64,
+        likes: likes.clone().count() as u64,
+        users: BTreeSet::from_iter(entries.iter().map(|entry| &entry.2)).len() as u64,
+    };
+    assert_eq!(state.totals(), expected);
+    let liked = BTreeSet::from_iter(likes.filter(|entry| entry.1 == "like").map(|entry| &entry.0));
+    assert_eq!(state.liked_posts_total(), liked.len() as u64);
+    let (copy, mut loader) = (State::new(Keys::for_tests()), ChunkLoader::default());
+    state.chunks().for_each(|chunk| _ = loader.load(&copy, &chunk).unwrap());
+    assert_eq!(state.root_digest(), copy.root_digest());
+    for post in (0..5).map(post) {
+        let post = PostId::new(&post).unwrap();
+        assert_eq!(state.post(post, Kind::LIKE), copy.post(post, Kind::LIKE));
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 32, max_shrink_iters: 200, ..ProptestConfig::default() })]
+
+    #[test]
+    fn indexes_agree_with_a_scan(steps in prop::collection::vec((any_step(), any::<bool>()), 10..40)) {
+        let mut state = State::new(Keys::for_tests());
+        for (step, is_read) in &steps {
+            apply(&mut state, step);
+            // An erasure is acknowledged when it is done. What else is left to sweep must not show.
+            if *is_read && !state.is_erasing() {
+                check_reads(&state);
+            }
+        }
+        state.settle();
+        check_reads(&state);
+        check_totals(&state);
+    }
+}
+
+#[test]
+fn a_page_is_that_of_its_listing_whatever_has_changed_since() {
+    let mut state = State::new(Keys::for_tests());
+    let id = PostId::new("post-0").unwrap();
+    apply(&mut state, &Step::Write(Action::Like, [0, 1], [0, 500], 0, 1));
+    let (listing, expected) =
+        (state.listing(id, Kind::LIKE), state.likers(id, Kind::LIKE, Some("10"), 99));
+    for step in [
+        Step::Write(Action::Like, [0, 1], [1_000, 50], 0, 2),
+        Step::Write(Action::Unlike, [0, 1], [100, 30], 0, 2),
+        Step::User(131, FloorChange::Close),
+        Step::Post(0, FloorChange::Close),
+        Step::Sweep(usize::MAX),
+    ] {
+        apply(&mut state, &step);
+        assert_eq!(state.page(&listing, Some("10"), 99), expected, "after {step:?}");
+    }
+}
+
+#[test]
+fn the_top_is_right_after_all_of_its_posts_were_deleted() {
+    let mut state = State::new(Keys::for_tests());
+    apply(&mut state, &Step::Write(Action::Like, [0, 600], [0, 1], 0, 1));
+    let mut left = BTreeSet::from_iter((0..600).map(post));
+    while !left.is_empty() {
+        let top = state.top(Kind::LIKE, None, "", 10);
+        assert!(top.iter().map(|(post, _)| post).eq(left.iter().take(10)));
+        for (post, _) in top {
+            state.change_floor(Floor::Post(PostId::new(&post).unwrap()), FloorChange::Close, 0);
+            left.remove(&post);
+        }
+    }
+}
