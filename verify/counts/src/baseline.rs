@@ -18,6 +18,9 @@ const TOOLCHAIN: &str = "# Of ";
 /// elsewhere can affect which functions the compiler inlines.
 const TOLERANCE: f64 = 5.0;
 
+/// How many times the instructions a scenario may take with ten times the likes.
+const GROWTH_MAX: u64 = 2;
+
 /// The instructions of each scenario.
 #[derive(Default)]
 pub(crate) struct Baseline {
@@ -35,6 +38,18 @@ pub(crate) enum Verdict {
     Faster(String),
     /// More instructions, or no baseline, with an error message.
     Failed(String),
+}
+
+/// An error message for each scenario `of 100,000` likes that takes too much more than the same one `of 10,000`.
+pub(crate) fn check_growth(counts: &[(&str, u64)]) -> Vec<String> {
+    let errors = counts.iter().filter_map(|&(name, count)| {
+        let smaller = name.strip_suffix(", of 100,000")?.to_owned() + ", of 10,000";
+        let &(_, before) = counts.iter().find(|&&(other, _)| other == smaller)?;
+        (count > GROWTH_MAX * before).then(|| {
+            format!("`{name}` takes {count} instructions, more than {GROWTH_MAX} times the {before} of 10,000: optimize it")
+        })
+    });
+    errors.collect()
 }
 
 impl Baseline {
@@ -68,7 +83,7 @@ impl Baseline {
             Some(&before) => (before.to_string(), format!("{:+.2} %", change(before, count))),
             None => ("-".to_owned(), "new".to_owned()),
         };
-        format!("{name:<50} {count:>12} {before:>12} {change:>10}")
+        format!("{name:<58} {count:>12} {before:>12} {change:>10}")
     }
 
     /// Compares a scenario with the baseline.
@@ -127,5 +142,11 @@ mod tests {
     fn a_merge_conflict_in_the_baseline_is_an_error() {
         let error = Baseline::read("<<<<<<< ours\n").err();
         assert!(error.is_some_and(|error| error.contains("LIKEWISE_BLESS=1")));
+    }
+
+    #[test]
+    fn ten_times_the_likes_may_take_twice_the_instructions() {
+        let check = |count| check_growth(&[("a, of 10,000", 100), ("a, of 100,000", count)]).len();
+        assert_eq!((check(200), check(201)), (0, 1));
     }
 }

@@ -1,7 +1,8 @@
 //! Counts the instructions of scenarios of the core, and compares them with a baseline.
 //!
 //! `cargo run --release -p likewise-counts` runs each scenario under callgrind, in a process of its own, and fails if
-//! one takes more instructions than in `baseline.txt`. Times vary from run to run, but the number of instructions only
+//! one takes more instructions than in `baseline.txt`, or over twice as many with ten times the likes.
+//! Times vary from run to run, but the number of instructions only
 //! changes with the code. It does not include I/O, cache misses and other threads, which the benchmarks measure.
 //!
 //! Arguments select scenarios by a part of their names: `-- journal`. `LIKEWISE_BLESS=1` updates the baseline.
@@ -64,7 +65,9 @@ fn update() -> Result<(), String> {
 fn compare(filters: &[String]) -> Result<bool, String> {
     let (here, baseline) = (toolchain::here()?, read()?);
     let counts = count(&baseline, filters)?;
-    let mut passed = true;
+    let grown = baseline::check_growth(&counts);
+    grown.iter().for_each(|error| println!("\n{error}"));
+    let mut passed = grown.is_empty();
     for (name, count) in counts {
         match baseline.compare(name, count) {
             Verdict::Same => {}
@@ -88,7 +91,7 @@ fn compare(filters: &[String]) -> Result<bool, String> {
 
 /// Counts the scenarios whose names contain one of these parts, or all, and prints a row for each.
 fn count(baseline: &Baseline, filters: &[String]) -> Result<Vec<(&'static str, u64)>, String> {
-    println!("{:<50} {:>12} {:>12} {:>10}", "scenario", "instructions", "baseline", "change");
+    println!("{:<58} {:>12} {:>12} {:>10}", "scenario", "instructions", "baseline", "change");
     let is_selected =
         |name: &str| filters.is_empty() || filters.iter().any(|part| name.contains(part));
     let names = scenarios::all().map(|scenario| scenario.name).filter(|name| is_selected(name));

@@ -1,6 +1,7 @@
 //! The scenarios. Each prepares its data with fixed ids and keys, and passes the work to
 //! [`counted`](crate::callgrind::counted). So it does the same on each run.
 
+mod growth;
 mod journal;
 mod redis;
 mod replica;
@@ -18,7 +19,7 @@ pub(crate) struct Scenario {
 
 /// All scenarios.
 pub(crate) fn all() -> impl Iterator<Item = &'static Scenario> {
-    [state::SCENARIOS, replica::SCENARIOS, journal::SCENARIOS, redis::SCENARIOS]
+    [state::SCENARIOS, growth::SCENARIOS, replica::SCENARIOS, journal::SCENARIOS, redis::SCENARIOS]
         .into_iter()
         .flatten()
 }
