@@ -13,7 +13,7 @@ use crate::storage::gaps::UserEntry;
 use crate::storage::names::Named;
 use crate::storage::posts::Found;
 use crate::storage::prefetch::GROUP_LEN;
-use crate::store::writer::Change;
+use crate::store::writer::{self, Change};
 
 impl State {
     /// Raises a like to `target(current value)`. If that is `None` or not greater, nothing changes. O(1).
@@ -146,14 +146,16 @@ impl State {
         // When a node joins, nearly all posts are new, and get all their entries at once.
         let mut first = (likers.entries_len() == 0 && are_distinct(entries))
             .then(|| (Vec::new(), Digests::default()));
-        let mut target = None;
+        let mut target: Option<writer::Target<'_>> = None;
         let groups =
             entries.chunks(GROUP_LEN).inspect(|it| ids.prefetch_users(it.iter().map(|it| it.0)));
         for &(user, after) in groups.flatten() {
             let Some(id) = ids.user(user, &mut buffer) else { continue };
             let user_floor = self.user_floor(id);
             mistake!("a chunk brings an erased user back" => let user_floor = floors.user);
-            let held = number.filter(|_| first.is_none());
+            // An earlier entry may have added the post, and be of the same user.
+            let held =
+                target.as_ref().map(|it| it.at.number).or(number).filter(|_| first.is_none());
             let before = held.and_then(|number| writer.posts().likers(number).get(user));
             if Some(after) <= before
                 || !(Floors { user: user_floor, ..floors }).counts(after.length())
