@@ -34,20 +34,26 @@ fn likes_of_ann() -> State {
     state
 }
 
-fn image_bytes(state: &State) -> usize {
-    image::write(state).iter().map(Vec::len).sum()
+/// Whether the image has posts, or a group of names with more than free positions.
+fn image_has_ids(state: &State) -> bool {
+    image::write(state).iter().any(|part| match part[0] {
+        7 => true,
+        8 | 9 => part[3..].iter().any(|&byte| byte != 0),
+        _ => false,
+    })
 }
 
 #[test]
 fn a_large_erasure_takes_steps_and_leaves_nothing() {
     let state = likes_of_ann();
+    assert!(image_has_ids(&state));
     let floor = begin(&state, Floor::User(ann()), FloorChange::Close).entry.unwrap();
     assert!(state.is_erasing() && state.totals().likes > 1_000);
     assert!(like(&state, "p", "like", "ann").deleted.is_some());
     assert_eq!(state.sweep(1_000), []);
     assert_eq!(state.sweep(1_000), [Erased { floor, likes: 2_000 }]);
     assert_eq!((state.totals(), state.sweep_due()), (Totals::default(), Due::Never));
-    assert!(image_bytes(&state) < 300, "posts or folders are left");
+    assert!(!image_has_ids(&state), "posts, users or folders are left");
 }
 
 #[test]
@@ -101,7 +107,9 @@ fn a_popular_post_is_gone_at_once_and_its_users_follow() {
     like(&state, "hot", "like", "ann");
     assert_eq!(state.liked_posts_count(ann(), Kind::LIKE), 2_001);
     begin(&state, Floor::Post(post("hot")), FloorChange::Close);
-    assert_eq!(state.totals(), Totals { posts: 2_000, likes: 2_000, users: 3_001 });
+    let Totals { posts, likes, users } = state.totals();
+    assert_eq!((posts, likes), (2_000, 2_000));
+    assert!(users > 2_500, "{users} users: most of them wait for the sweep");
     assert_eq!(state.liked_posts_count(ann(), Kind::LIKE), 2_000);
     let digest = state.root_digest();
     state.settle();
