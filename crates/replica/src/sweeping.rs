@@ -57,12 +57,9 @@ impl Sweeping {
                 for (request, mut merged, _) in
                     self.waiting.extract_if(.., |it| it.2 == Some(floor))
                 {
-                    merged
-                        .outcomes
-                        .last_mut()
-                        .into_iter()
-                        .flatten()
-                        .for_each(|it| it.likes = likes);
+                    if let Some(Ok(erasure)) = merged.outcomes.last_mut() {
+                        erasure.likes = likes;
+                    }
                     done.push((request, merged));
                 }
             }

@@ -71,6 +71,18 @@ impl Leaders {
     }
 }
 
+/// The likes that it takes to pass a cut.
+fn likes_at(cut: Option<&Place>) -> u64 {
+    cut.map_or(1, |&(Reverse(likes), _)| likes)
+}
+
+impl Board {
+    /// Posts with fewer likes are not on it.
+    pub(crate) fn likes_min(&self) -> u64 {
+        likes_at(self.cut.as_ref())
+    }
+}
+
 impl Best {
     /// Selects up to `len_max` posts that are better than the cut of a board.
     pub(crate) fn new(len_max: usize, board: &Board) -> Self {
@@ -79,7 +91,7 @@ impl Best {
 
     /// Posts with fewer likes are not selected.
     pub(crate) fn likes_min(&self) -> u64 {
-        self.cut.as_ref().map_or(1, |&(Reverse(likes), _)| likes)
+        likes_at(self.cut.as_ref())
     }
 
     pub(crate) fn offer(&mut self, likes: u64, id: &str, post: PostRef) {

@@ -66,8 +66,7 @@ impl State {
         let best = match updated {
             Some(best) => best,
             None => {
-                let scope =
-                    self.scope(prefix, times.is_some().then(|| self.work_since(kind, &times)));
+                let scope = self.scope(kind, &times, prefix);
                 let has_board =
                     times.is_none() && scope.as_ref().is_none_or(|it| it.len() > FEW_POSTS);
                 let first = search(if has_board { key.2 } else { limit }, &Board::default());
@@ -97,18 +96,14 @@ impl State {
     ) -> u64 {
         let board = self.store.leaders.get(&board_key(kind, prefix, limit));
         let least = match board.filter(|_| times.is_none()) {
-            Some(board) => least(kind, &None, &Best::new(0, &board), board.epoch),
+            Some(board) => least(kind, &None, &board),
             None => match self.store.scopes.posts(&self.store.ids, prefix, FEW_POSTS) {
                 Some(posts) => return posts.len() as u64,
-                None => least(kind, &times, &Best::new(0, &Board::default()), 0),
+                None => least(kind, &times, &Board::default()),
             },
         };
         // Even the shortest search locks each slot.
         SLOTS as u64 + self.work_to_reach(least)
-    }
-
-    fn work_since(&self, kind: Kind<'_>, times: &Option<RangeInclusive<Time>>) -> u64 {
-        self.work_to_reach(least(kind, times, &Best::new(0, &Board::default()), 0))
     }
 
     /// About how many posts are in the ranges whose bounds reach this one.
@@ -120,18 +115,26 @@ impl State {
         (posts * SAMPLED) as u64
     }
 
-    /// The posts that can have a prefix, if reading them is less work than a search of the slots, which is `work` or all posts.
-    fn scope(&self, prefix: &str, work: Option<u64>) -> Option<Vec<PostRef>> {
+    /// The posts that can have a prefix, if reading them is less work than a search of the slots.
+    fn scope(
+        &self,
+        kind: Kind<'_>,
+        times: &Option<RangeInclusive<Time>>,
+        prefix: &str,
+    ) -> Option<Vec<PostRef>> {
         let posts = |max| self.store.scopes.posts(&self.store.ids, prefix, max);
-        let more = || (work.unwrap_or_else(|| self.totals().posts) / SCOPE_COST) as usize;
-        posts(FEW_POSTS).or_else(|| posts(more()))
+        let work = || match times {
+            Some(_) => self.work_to_reach(least(kind, times, &Board::default())),
+            None => self.totals().posts,
+        };
+        posts(FEW_POSTS).or_else(|| posts((work() / SCOPE_COST) as usize))
     }
 }
 
-/// What the bounds of a candidate have to reach.
-fn least(kind: Kind<'_>, times: &Option<RangeInclusive<Time>>, best: &Best, changed: u64) -> Bound {
+/// What the bounds of a post have to reach if it is to join a board.
+fn least(kind: Kind<'_>, times: &Option<RangeInclusive<Time>>, board: &Board) -> Bound {
     let newest = times.as_ref().map(|times| *times.start());
-    Bound { likes: best.likes_min() as u32, newest, kinds: kind_bits(kind), changed }
+    Bound { likes: board.likes_min() as u32, newest, kinds: kind_bits(kind), changed: board.epoch }
 }
 
 impl Search<'_> {
@@ -141,7 +144,8 @@ impl Search<'_> {
         for &post in &board.posts {
             self.offer(&store.slots[post.slot()].read().posts, post);
         }
-        let mut least = least(self.kind, &self.times, &self.best, board.epoch);
+        let likes = self.best.likes_min() as u32;
+        let mut least = Bound { likes, ..least(self.kind, &self.times, board) };
         for (number, slot) in store.slots.iter().enumerate() {
             let slot = slot.read();
             slot.bounds.search(&mut least, &mut |range, least| {

@@ -315,11 +315,11 @@ impl State {
             return;
         }
         let erasures = self.chores.queues.lock().erasures.clone();
-        for erasure in erasures {
-            let number = self.store.read(post, kind, |found, _| found.number);
-            number
-                .into_iter()
-                .for_each(|it| self.drop_like(&erasure, PostRef::new(self.slot(post), it)));
+        if !erasures.is_empty()
+            && let Some(number) = self.store.read(post, kind, |found, _| found.number)
+        {
+            let at = PostRef::new(self.slot(post), number);
+            erasures.iter().for_each(|erasure| self.drop_like(erasure, at));
         }
     }
 

@@ -6,6 +6,7 @@
 use roaring::RoaringBitmap;
 
 use crate::algebra::value::Time;
+use crate::storage::records::reserve;
 
 /// The most times in a block.
 const BLOCK_LEN_MAX: usize = 512;
@@ -112,10 +113,9 @@ impl Block {
         Self { first, newest: times.iter().copied().max().flatten(), times }
     }
 
-    /// Grows by an eighth: a vector that doubles would waste a third of the memory.
     fn insert(&mut self, rank: usize, time: Option<Time>) {
         if self.times.len() == self.times.capacity() {
-            self.times.reserve_exact(4.max(self.times.len() / 8));
+            reserve(&mut self.times, 4);
         }
         self.times.insert(rank, time);
         self.newest = self.newest.max(time);
