@@ -12,3 +12,5 @@ mod demo;
 
 #[doc(hidden)]
 pub mod fuzz;
+
+pub use top::wording::count as with_separators;

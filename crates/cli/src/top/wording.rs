@@ -6,7 +6,8 @@ use std::time::Duration;
 pub(super) const UNKNOWN: &str = "-";
 
 /// A count with thousands separators.
-pub(super) fn count(count: u64) -> String {
+#[must_use]
+pub fn count(count: u64) -> String {
     let digits = count.to_string();
     let mut text = String::new();
     for (index, digit) in digits.chars().enumerate() {

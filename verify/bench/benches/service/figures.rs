@@ -14,15 +14,7 @@ pub(crate) fn median(times: Vec<Duration>) -> Duration {
 
 /// Formats a number with commas between groups of three digits.
 pub(crate) fn grouped(number: impl Into<f64>) -> String {
-    let digits = format!("{:.0}", number.into());
-    let mut text = String::new();
-    for (at, digit) in digits.chars().enumerate() {
-        if at > 0 && (digits.len() - at).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
+    likewise_cli::with_separators(number.into().round_ties_even() as u64)
 }
 
 /// Formats a time in milliseconds, with two or three significant digits.
