@@ -4,7 +4,7 @@
 //! `LIKEWISE_BLESS=1 cargo test -p likewise-state golden` writes the files of the current version. A change of an
 //! existing file breaks compatibility.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use likewise_state::chunk::{ChunkLoader, ChunkWriter};
 use likewise_state::codec::Format;
@@ -32,8 +32,12 @@ fn delta() -> Delta {
     delta
 }
 
+fn path(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/golden").join(name)
+}
+
 fn golden(name: &str, bytes: &[u8]) -> Vec<u8> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/golden").join(name);
+    let path = path(name);
     if std::env::var_os("LIKEWISE_BLESS").is_some() {
         std::fs::write(&path, bytes).unwrap();
     }
@@ -64,8 +68,9 @@ fn chunks() {
         let mut writer = ChunkWriter::new(format);
         assert!((0..SLOTS).all(|slot| writer.slot(&state, slot).is_empty()));
         let chunk = writer.finish().unwrap();
-        let expected = golden(name, &chunk);
-        // The order of the users depends on the numbers that the node has given them.
+        // The order of the users depends on the numbers that the node has given them, so that of 0.2.0 differs.
+        assert_eq!(chunk, golden(&format!("written-{name}"), &chunk), "{name}");
+        let expected = std::fs::read(path(name)).unwrap();
         assert_eq!(chunk.len(), expected.len(), "{name}");
         for chunk in [chunk, expected] {
             let read = State::new(Keys::for_tests());

@@ -25,7 +25,7 @@ fn ann() -> UserId<'static> {
     UserId::new("ann").unwrap()
 }
 
-/// Ann likes 2,000 posts, which nobody else does.
+/// Ann likes 2,000 posts, which have no other likes.
 fn likes_of_ann() -> State {
     let state = State::new(Keys::for_tests());
     (0..2_000).for_each(|n| {
@@ -107,9 +107,8 @@ fn a_popular_post_is_gone_at_once_and_its_users_follow() {
     like(&state, "hot", "like", "ann");
     assert_eq!(state.liked_posts_count(ann(), Kind::LIKE), 2_001);
     begin(&state, Floor::Post(post("hot")), FloorChange::Close);
-    let Totals { posts, likes, users } = state.totals();
-    assert_eq!((posts, likes), (2_000, 2_000));
-    assert!(users > 2_500, "{users} users: most of them wait for the sweep");
+    // The deletion has unlinked 256 of 3,001 users, and Ann, who is among them, has other likes.
+    assert_eq!(state.totals(), Totals { posts: 2_000, likes: 2_000, users: 2_746 });
     assert_eq!(state.liked_posts_count(ann(), Kind::LIKE), 2_000);
     let digest = state.root_digest();
     state.settle();
