@@ -1,8 +1,8 @@
 //! Anti-entropy repair: two nodes compare their states, and send each other the entries that the other one lacks.
 //!
 //! Replication sends each change to each peer once. A peer misses changes when their sender crashes, when its outbox
-//! overflows, when it was down for long, or when it is new. Repair finds them, however they got lost. Its traffic
-//! depends on how much differs, and its work on the size of the slots that differ:
+//! overflows, when it was down for a long time, or when it is new. Repair finds them, however they got lost. Its
+//! traffic depends on how much differs, and its work on the size of the slots that differ:
 //!
 //! 1. **Compare** digests: of the whole state, then of groups of slots, then of slots. Usually all are equal,
 //!    and repair ends here.

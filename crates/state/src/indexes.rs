@@ -8,7 +8,7 @@
 //! | `orders`, `sorted`, `ranked_list` | the likes of a popular post or of a busy user, in order | at the first read |
 //! | `leaders` | the posts with the most likes | at the first read |
 //!
-//! Only [`store::writer`](crate::store::writer) tells them of changes.
+//! The [writer](crate::store::writer) tells them of changes, and a [cut](crate::store::cut) of the likes of a deleted post.
 
 pub(crate) mod totals;
 pub(crate) mod bounds;

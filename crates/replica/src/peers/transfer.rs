@@ -27,7 +27,7 @@ impl Peers {
         Some(&mut transfer.loader)
     }
 
-    /// Ends the transfers of links on which no frame waits, and no chunk has come for long.
+    /// Ends the transfers of links on which no frame waits, and no chunk has come for [`TRANSFER_OVER_AFTER`].
     pub(super) fn end_transfers(&mut self) {
         for link in self.links.values_mut().filter(|link| link.frames == 0) {
             link.chunks.take_if(|transfer| self.now >= transfer.last_chunk + TRANSFER_OVER_AFTER);

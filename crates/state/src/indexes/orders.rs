@@ -1,6 +1,6 @@
 //! Long [sorted](super::sorted) lists that are kept from one read to the next.
 //!
-//! A list is sorted when it is first read, so those that nobody reads cost nothing. From then on, a writer only appends its
+//! A list is sorted when it is first read, so lists that are never read cost nothing. From then on, a writer only appends its
 //! change to the list's log, and the next reader sorts the log in. So a writer never compares ids, and never waits for a sort.
 
 use std::collections::BTreeMap;

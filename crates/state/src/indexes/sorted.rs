@@ -16,7 +16,7 @@ pub(crate) type Timed<N> = (Option<Time>, N);
 /// Appends the id with a number to a buffer, unless it was removed.
 pub(crate) type IdOf<'a, N> = &'a dyn Fn(N, &mut Vec<u8>) -> Option<()>;
 
-/// The likes of a [`Sorted`] while nobody reads them.
+/// The likes of a [`Sorted`] between reads.
 pub(crate) struct List<N>(RankedList<Timed<N>>);
 
 /// A sorted list with the ids that it needs.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// The readers that need one sort of ids. Whoever removes such an id asks under its lock, and tries again later.
+/// The readers that need one sort of ids. The sweep checks this under the lock of an id, and postpones its removal.
 #[derive(Default)]
 pub(crate) struct Holds(Arc<AtomicUsize>);
 

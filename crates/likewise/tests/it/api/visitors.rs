@@ -178,7 +178,7 @@ fn neither_races_unlikes_nor_restarts_give_more_kinds() {
     for (user, kind) in [("ann", "like"), ("bob", "new"), ("ann", "new")] {
         connect(&node, user).send(&format!("PUT /v1/posts/p/likes/{user}?kind={kind}"), "").json();
     }
-    // Clearing frees the kinds that nobody else uses, and only those.
+    // Clearing frees the kinds that no other user has, and only those.
     connect(&node, "ann").send("DELETE /v1/users/ann/likes", "").json();
     assert_eq!(connect(&node, "ann").bulk(new_kinds("p", 9)).json()["accepted"], 3);
     assert_eq!(connect(&node, "bob").kinds("p"), 4);
