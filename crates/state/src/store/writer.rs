@@ -18,7 +18,7 @@ use crate::store::cut::Cut;
 use crate::store::{By, Slot, Store};
 
 /// From this many entries on, the digests of a post are stored. For fewer, computing them again is worth the memory.
-const DIGEST_ENTRIES_MIN: u64 = 8;
+const DIGEST_ENTRIES_MIN: u64 = 16;
 
 /// A slot that is locked for writing.
 pub(crate) struct Writer<'a> {
