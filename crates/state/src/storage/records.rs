@@ -151,7 +151,8 @@ impl Records {
     pub(crate) fn expect(&mut self, records: usize, bytes: impl FnOnce() -> usize) {
         let is_full = self.end.is_multiple_of(PAGE_RECORDS);
         if let Some(page) = self.pages.last_mut().filter(|_| is_full || records == 0) {
-            page.heap.shrink_to_fit();
+            // Without room, the first likes after a start would copy every page.
+            page.heap.shrink_to(page.heap.len() + page.room());
         }
         if is_full && records > 0 {
             let (page, here) = (self.next_page(), records.min(PAGE_RECORDS as usize));
