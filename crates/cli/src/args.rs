@@ -2,12 +2,17 @@
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::time::Duration;
 
 use clap::Subcommand;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use encoding_rs::Encoding;
 use likewise_access::permission::Permission;
+
+pub mod reads;
+
+use reads::{
+    CountArgs, HistoryArgs, LikesArgs, ReceivedArgs, TopArgs, TotalArgs, UsersArgs, WatchArgs,
+};
 
 /// The commands, apart from `serve`.
 #[derive(Debug, Subcommand)]
@@ -22,6 +27,12 @@ pub enum Command {
     Users(UsersArgs),
     /// List the posts that a user likes, the newest like first
     Likes(LikesArgs),
+    /// List the likes that the posts with a prefix have received, the newest first
+    Received(ReceivedArgs),
+    /// Add up the likes of the posts with a prefix, such as those of an author
+    Total(TotalArgs),
+    /// Show how many likes a post got in each day, or in other steps
+    History(HistoryArgs),
     /// Delete a post with its likes; later likes are refused
     Delete(DeleteArgs),
     /// Erase a user with all likes; later likes are refused
@@ -107,67 +118,6 @@ pub struct WriteArgs {
     pub node: NodeArgs,
 }
 
-/// `likewise count`
-#[derive(Debug, clap::Args)]
-pub struct CountArgs {
-    /// The posts
-    #[arg(required = true, value_name = "POST")]
-    pub posts: Vec<String>,
-    /// Kind of the likes
-    #[arg(long, default_value = "like")]
-    pub kind: String,
-    /// Wait until each post has exactly this many likes, and fail after 10 s
-    #[arg(long, value_name = "COUNT")]
-    pub expect: Option<u64>,
-    /// Print one JSON object per line
-    #[arg(long)]
-    pub json: bool,
-    /// The consistency.
-    #[command(flatten)]
-    pub consistency: ConsistencyArgs,
-    /// The node.
-    #[command(flatten)]
-    pub node: NodeArgs,
-}
-
-/// `likewise likes`
-#[derive(Debug, clap::Args)]
-pub struct LikesArgs {
-    /// The user
-    pub user: String,
-    /// Kind of the likes
-    #[arg(long, default_value = "like")]
-    pub kind: String,
-    /// Print one JSON object per line, with the time of each like
-    #[arg(long)]
-    pub json: bool,
-    /// The node.
-    #[command(flatten)]
-    pub node: NodeArgs,
-}
-
-/// `likewise users`
-#[derive(Debug, clap::Args)]
-pub struct UsersArgs {
-    /// The post
-    pub post: String,
-    /// Begin with the newest like, and show the time of each
-    #[arg(long)]
-    pub newest: bool,
-    /// Kind of the likes
-    #[arg(long, default_value = "like")]
-    pub kind: String,
-    /// Print each user as a JSON string, which also escapes line breaks
-    #[arg(long)]
-    pub json: bool,
-    /// The consistency.
-    #[command(flatten)]
-    pub consistency: ConsistencyArgs,
-    /// The node.
-    #[command(flatten)]
-    pub node: NodeArgs,
-}
-
 /// `likewise delete`
 #[derive(Debug, clap::Args)]
 pub struct DeleteArgs {
@@ -176,7 +126,7 @@ pub struct DeleteArgs {
     /// Only remove the likes of one kind; the post takes new ones at once
     #[arg(long)]
     pub likes: bool,
-    /// With --likes: the kind to remove [default: like]
+    /// With --likes: the kind or group to remove [default: like]
     #[arg(long, requires = "likes")]
     pub kind: Option<String>,
     /// Take likes again, after the post was deleted; `likewise restore --anew` also brings its likes back
@@ -217,58 +167,6 @@ pub struct EraseArgs {
     /// The node.
     #[command(flatten)]
     pub node: NodeArgs,
-}
-
-/// `likewise top`
-#[derive(Debug, clap::Args)]
-pub struct TopArgs {
-    /// Number of posts [default: 100, or 10 in a list]
-    #[arg(long, value_name = "COUNT")]
-    pub limit: Option<u32>,
-    /// Count only the likes given since then: how long ago, such as 24h, or a time; prints a list once
-    #[arg(long, value_name = "TIME")]
-    pub since: Option<String>,
-    /// Kind of the likes
-    #[arg(long, default_value = "like")]
-    pub kind: String,
-    /// Print a list of posts once and exit, as when not in a terminal
-    #[arg(long)]
-    pub once: bool,
-    /// Print the list once, as one JSON object per line
-    #[arg(long)]
-    pub json: bool,
-    /// Time between updates of the screen, from 100ms to 1h
-    #[arg(long, default_value = "1s", value_name = "TIME", value_parser = interval)]
-    pub interval: Duration,
-    /// The node.
-    #[command(flatten)]
-    pub node: NodeArgs,
-}
-
-/// `likewise watch`
-#[derive(Debug, clap::Args)]
-pub struct WatchArgs {
-    /// The posts to watch, up to 100; all posts unless given
-    #[arg(value_name = "POST")]
-    pub posts: Vec<String>,
-    /// Kind of the likes, or * for all kinds
-    #[arg(long, default_value = "like")]
-    pub kind: String,
-    /// Print only the counts of the given posts
-    #[arg(long, requires = "posts")]
-    pub counts: bool,
-    /// Print one JSON object per line
-    #[arg(long)]
-    pub json: bool,
-    /// The node.
-    #[command(flatten)]
-    pub node: NodeArgs,
-}
-
-fn interval(text: &str) -> Result<Duration, String> {
-    let range = Duration::from_millis(100)..=Duration::from_secs(3_600);
-    let time = humantime::parse_duration(text).ok().filter(|time| range.contains(time));
-    time.ok_or_else(|| "use a time from 100ms to 1h, such as 2s".to_owned())
 }
 
 /// `likewise import`

@@ -42,5 +42,5 @@ pub fn cluster_table(response: &str) -> Result<(usize, String), ClientError> {
 /// # Errors
 /// If the response is invalid.
 pub fn counts(response: &str, as_json: bool) -> Result<String, ClientError> {
-    commands::counts(&Answer::parse("URL", response.to_owned())?, as_json)
+    commands::reads::counts(&Answer::parse("URL", response.to_owned())?, as_json)
 }

@@ -10,9 +10,9 @@ use std::time::{Duration, Instant};
 
 use crossterm::event::{self, Event, KeyEventKind};
 
-use crate::args::TopArgs;
-use crate::client::{Client, ClientError, encoded};
-use crate::commands::{counts, print};
+use crate::args::reads::TopArgs;
+use crate::client::ClientError;
+use crate::commands::reads;
 use crate::top::keys::Action;
 use crate::top::model::Model;
 use crate::top::sample::Sampler;
@@ -29,9 +29,6 @@ mod theme;
 mod screen;
 mod terminal;
 
-/// The default number of posts in the list.
-const LIST_POSTS: u32 = 10;
-
 /// The default number of posts on the screen: more than it has rows.
 const SCREEN_POSTS: u32 = 100;
 
@@ -44,20 +41,11 @@ const REPORTS_MAX: usize = 4;
 /// Runs the command.
 pub(crate) fn run(args: &TopArgs) -> Result<(), ClientError> {
     let is_interactive = io::stdout().is_terminal() && theme::can_draw();
-    match args.once || args.json || args.since.is_some() || !is_interactive {
-        true => list(args),
+    match args.once || args.json || args.since.is_some() || args.prefix.is_some() || !is_interactive
+    {
+        true => reads::top(args),
         false => run_screen(args),
     }
-}
-
-fn list(args: &TopArgs) -> Result<(), ClientError> {
-    let client = Client::of(&args.node)?;
-    let limit = args.limit.unwrap_or(LIST_POSTS);
-    let since =
-        args.since.as_ref().map_or_else(String::new, |it| format!("&since={}", encoded(it)));
-    let path = format!("/v1/top?kind={}&limit={limit}{since}", encoded(&args.kind));
-    let answer = client.get(&path)?;
-    print(counts(&answer, args.json)?)
 }
 
 fn run_screen(args: &TopArgs) -> Result<(), ClientError> {

@@ -41,9 +41,8 @@ use scope::{Scope, View};
 pub use status::{PeerStatus, RepairMetrics};
 use transfer::Transfer;
 
-/// Why a link is closed if the peer would misread the floors of this node, and bring deleted likes back.
-pub const OUTDATED: &str =
-    "the peer runs an older release, which doesn't understand the deletions here; update it";
+/// Why a link is closed if the peer would misread the floors or kinds of this node.
+pub const OUTDATED: &str = "the peer runs an older release, which doesn't understand the deletions or kinds here; update it";
 
 /// Everything that a replica knows of its peers. Other modules read some of the fields, and only methods change them.
 pub(crate) struct Peers {
@@ -416,7 +415,7 @@ impl Peers {
     }
 
     pub(crate) fn send_bytes(&mut self, link: LinkId, message: Vec<u8>) {
-        if self.state.has_floors() && self.is_outdated(self.view(link).format) {
+        if self.state.oldest_format() > Format::V1 && self.is_outdated(self.view(link).format) {
             return self.close(link, OUTDATED.to_owned());
         }
         self.outputs.push_back(Output::Send { link, message });

@@ -8,12 +8,19 @@
 //! Queries and answers are encoded with `postcard`. [`likewise_state::query`] defines what clients ask; [`entries`] is for
 //! backups and exports, and [`streams`] for event streams.
 
+use likewise_state::id::{Kind, Kinds};
 pub use likewise_state::query::*;
+use likewise_state::scope::Scope;
 use likewise_state::state::State;
+use likewise_state::top::Ranking;
 use serde::Deserialize;
 
 pub mod entries;
 pub mod streams;
+
+/// Added to the tag of a query that [has a new kind](Tagged::has_new_kind). An older node then replies that it does not know the
+/// query. Otherwise it would find the query invalid, and close the link.
+const NEW_KIND: u8 = 0x80;
 
 /// A query that has a row in the table, so that any node can answer it.
 #[diagnostic::on_unimplemented(note = "add the query to the table in crates/replica/src/query.rs")]
@@ -21,15 +28,24 @@ pub trait Tagged: Query {
     /// The first byte of the encoded query.
     const TAG: u8;
 
+    /// Whether releases before 0.3.0 know the query, but not its kind.
+    fn has_new_kind(&self) -> bool {
+        false
+    }
+
     /// Answers such a query that this node has [encoded](encode), for another thread.
     fn answer_encoded(query: &[u8], state: &State) -> Self::Answer;
 }
 
-/// Gives each query its tag, and finds the query for a tag.
+/// Gives each query its tag, and finds the query for a tag. In brackets is the kind that a client can choose.
 macro_rules! table {
-    ($($tag:literal => $query:ty,)+) => {
+    ($($tag:literal => $query:ty $([$($kind:tt)+])?,)+) => {
         $(impl Tagged for $query {
             const TAG: u8 = $tag;
+
+            $(fn has_new_kind(&self) -> bool {
+                Kinds::from(self.$($kind)+).named().is_some_and(|kind| !kind.is_plain())
+            })?
 
             fn answer_encoded(query: &[u8], state: &State) -> Self::Answer {
                 decode::<$query>(query).expect("this node has encoded it").answer(state)
@@ -43,8 +59,8 @@ macro_rules! table {
         /// The [work](Query::work) of an encoded query, or 0 if it is invalid.
         #[must_use]
         pub fn work(query: &[u8], state: &State) -> u64 {
-            match query.first() {
-                $(Some($tag) => decode::<$query>(query).map_or(0, |query| query.work(state)),)+
+            match tag(query) {
+                $($tag => decode::<$query>(query).map_or(0, |query| query.work(state)),)+
                 _ => 0,
             }
         }
@@ -52,7 +68,7 @@ macro_rules! table {
         /// Answers an encoded query, unless it is invalid. `None` if that takes long, and `may_take_long` is false.
         #[deny(unreachable_patterns, reason = "two queries have the same tag")]
         pub fn answer(query: &[u8], state: &State, may_take_long: bool) -> Answered {
-            match query.first().copied().unwrap_or(0) {
+            match tag(query) {
                 $($tag => answer_decoded(&decode::<$query>(query)?, state, may_take_long),)+
                 unknown => Err(QueryError::Unknown(unknown)),
             }
@@ -62,21 +78,21 @@ macro_rules! table {
 
 // Nodes of different releases ask each other: never change a tag, or the fields of a query or of its answer.
 table! {
-    1 => posts::Count<'_>,
-    2 => posts::Summary<'_>,
-    3 => posts::ValueOf<'_>,
+    1 => posts::Count<'_> [kind],
+    2 => posts::Summary<'_> [kind],
+    3 => posts::ValueOf<'_> [0.kind],
     4 => posts::Reactions<'_>,
-    5 => posts::Likers<'_>,
-    6 => posts::NewestLikers<'_>,
-    7 => posts::History<'_>,
-    8 => feed::Feed<'_>,
-    9 => all::LikesOfUser<'_>,
-    10 => all::LikedPosts<'_>,
-    11 => all::Top<'_>,
+    5 => posts::Likers<'_> [kind],
+    6 => posts::NewestLikers<'_> [kind],
+    7 => posts::History<'_> [kind],
+    8 => feed::Feed<'_, Kind<'_>> [kind],
+    9 => all::LikesOfUser<'_> [kind],
+    10 => all::LikedPosts<'_> [kind],
+    11 => all::Top<'_> [kind],
     12 => posts::IsLiked<'_>,
     13 => entries::Entries,
     14 => entries::CountAll,
-    15 => streams::NextRound<'_>,
+    15 => streams::NextRound<'_> [kinds()],
     20 => scans::ScanLikers<'_>,
     21 => scans::ScanPosts,
     22 => scans::LikedPostsTotal,
@@ -86,9 +102,17 @@ table! {
     26 => users::ValuesOfUsers<'_>,
     27 => users::RandomLikers<'_>,
     28 => users::AreLiked<'_>,
-    29 => posts::KindsBefore<'_>,
-    30 => until::Until<all::Top<'_>>,
-    31 => until::Until<posts::History<'_>>,
+    29 => posts::KindsBefore<'_> [0.kind],
+    30 => until::Until<all::Top<'_>> [query.kind],
+    31 => until::Until<posts::History<'_>> [query.kind],
+    32 => kinds::SummaryOfKinds<'_>,
+    33 => feed::Feed<'_, kinds::FeedKinds<'_>>,
+    34 => kinds::PageOfPost<'_>,
+    35 => kinds::Steps<'_>,
+    36 => kinds::CountOfUser<'_>,
+    37 => kinds::PageOfScope<'_>,
+    38 => Scope<'_>,
+    39 => Ranking<'_>,
 }
 
 type Answered = Result<Option<Vec<u8>>, QueryError>;
@@ -107,7 +131,7 @@ pub enum QueryError {
 /// The query as bytes, for [`answer`].
 #[must_use]
 pub fn encode<Q: Tagged>(query: &Q) -> Vec<u8> {
-    let mut bytes = vec![Q::TAG];
+    let mut bytes = vec![if query.has_new_kind() { Q::TAG | NEW_KIND } else { Q::TAG }];
     bytes.extend(postcard::to_allocvec(query).expect("a query fits the memory"));
     bytes
 }
@@ -126,6 +150,10 @@ pub fn decode_answer<Q: Query>(bytes: &[u8]) -> Result<Q::Answer, QueryError> {
 /// If it is not one.
 pub fn decode<'a, Q: Deserialize<'a>>(bytes: &'a [u8]) -> Result<Q, QueryError> {
     Ok(postcard::from_bytes(bytes.get(1..).unwrap_or_default())?)
+}
+
+fn tag(query: &[u8]) -> u8 {
+    query.first().map_or(0, |first| first & !NEW_KIND)
 }
 
 fn answer_decoded(query: &impl Query, state: &State, may_take_long: bool) -> Answered {

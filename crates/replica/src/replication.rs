@@ -239,7 +239,9 @@ impl Replication {
             self.forget_ids_at.get_or_insert(self.peers.now + ERASED_ID_TIME);
         }
         self.commit_entry(entry, value, at);
-        self.peers.changed(at);
+        if !at.is_displaced() {
+            self.peers.changed(at);
+        }
     }
 
     /// Merges entries of another node. They are not sent to peers: the node that took them from a client does that.

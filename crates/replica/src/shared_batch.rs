@@ -19,6 +19,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use likewise_state::mistake;
@@ -79,13 +80,15 @@ impl SharedBatch {
     /// Merges the writes of a client into the state, on this thread. Pass the result to the replica as
     /// [`Input::Merged`](crate::input::Input::Merged), and the client is answered when they are durable.
     ///
-    /// `None` if nothing was done because only the replica can decide: about floors and voters, and while a user is erased, the
+    /// `None` if nothing was done because only the replica can decide: about floors, voters and older members, and while a user is erased, the
     /// memory is full, the journal can't write or too much waits for it. Then pass in
     /// [`Input::Write`](crate::input::Input::Write).
     #[must_use]
     pub fn merge(&self, writes: &Writes) -> Option<Merged> {
         assert!(writes.len() <= WRITES_MAX, "a request of {} writes", writes.len());
-        if writes.concerns_floors() || writes.consistency != Consistency::Local {
+        let is_first_new_kind = writes.has_new_kinds && self.state.oldest_format() < Format::V3;
+        if writes.concerns_floors() || is_first_new_kind || writes.consistency != Consistency::Local
+        {
             return None;
         }
         match self.own_shard.as_ref().and_then(|own| Division::new(writes, &self.state, own)) {
@@ -99,19 +102,24 @@ impl SharedBatch {
         if !self.changes.lock().admit(writes, &self.bounds) {
             return None;
         }
-        let (outcomes, trace) = writes.merge(
-            &self.state,
-            Understood::default(),
-            Memory::Available,
-            |entry, value, at| self.push(entry, value, at),
-        );
+        // A displaced choice waits for the next change, its winner. In an earlier batch it could survive a crash alone.
+        let mut displaced: Option<Delta> = None;
+        let on_change = |entry: Entry<'_>, value, at: EntryRef| match at.is_displaced() {
+            true => displaced.insert(Delta::default()).push(entry, value),
+            false => self.push(displaced.take(), entry, value, at),
+        };
+        let (outcomes, trace) =
+            writes.merge(&self.state, Understood::default(), Memory::Available, on_change);
         // All that was changed or found is in this batch at the latest.
         let batch = BatchId(self.next.load(Ordering::Relaxed));
         Some(Merged { outcomes, trace, batch, division })
     }
 
-    fn push(&self, entry: Entry<'_>, value: Value, at: EntryRef) {
+    fn push(&self, displaced: Option<Delta>, entry: Entry<'_>, value: Value, at: EntryRef) {
         let mut changes = self.changes.lock();
+        if let Some(mut displaced) = displaced {
+            changes.delta.append(&mut displaced);
+        }
         changes.delta.push(entry, value);
         changes.entries.push(at);
         self.has_changes.store(true, Ordering::Relaxed);

@@ -4,6 +4,8 @@
 //! 2. When no member is, they follow [`Rule::Lives`]. After the first one, older nodes are refused: they would misread it.
 //! 3. When all members are in sync, each node repeats the old deletions by the new rule. Any earlier, a deletion could
 //!    override its own reopening.
+//!
+//! Older releases can't read most names of kinds either. Such kinds are refused in step 1, and the first one shuts older nodes out.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -75,6 +77,11 @@ impl Update {
             || needs_proof && !self.all_members(|node| self.formats.contains_key(node));
         let keeps_old_rule = may_have_older && peers.state.oldest_format() < Format::V3;
         Understood { format, rule: if keeps_old_rule { Rule::Clock } else { Rule::Lives } }
+    }
+
+    /// Whether clients may use kinds that are not plain.
+    pub(crate) fn allows_new_kinds(&self, peers: &Peers) -> bool {
+        self.understood(peers).rule == Rule::Lives
     }
 
     fn all_members(&self, holds: impl FnMut(&NodeId) -> bool) -> bool {

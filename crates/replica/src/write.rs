@@ -147,6 +147,8 @@ pub struct Writes {
     pub(crate) consistency: Consistency,
     /// Whether any of them changes, implies or overrules a floor.
     concerns_floors: bool,
+    /// Whether any of them has a kind that releases before 0.3.0 can't read.
+    pub(crate) has_new_kinds: bool,
 }
 
 impl Writes {
@@ -247,6 +249,7 @@ impl Writes {
     #[inline]
     fn add(&mut self, write: Write<'_>) {
         self.concerns_floors |= write.concerns_floor();
+        self.has_new_kinds |= write.entry().has_new_kind();
         let (entry, number, at) = write.encode();
         self.packed.push(entry, number, at);
     }

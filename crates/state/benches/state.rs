@@ -12,7 +12,9 @@ use likewise_state::chunk::ChunkLoader;
 use likewise_state::delta::Delta;
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
+use likewise_state::scope::Scope;
 use likewise_state::state::{Keys, State};
+use likewise_state::top::Ranking;
 use likewise_state::value::{Time, Value};
 
 const LIKES: u32 = 1_000_000;
@@ -78,7 +80,7 @@ fn main() {
         bytes as f64 / held
     );
     let began = Instant::now();
-    black_box(full.top(Kind::LIKE, None, "", 10));
+    black_box(full.top(&Ranking::first(Scope::everywhere(Kind::LIKE), 10)));
     println!("top 10 of {POSTS} posts: {:.1} ms", began.elapsed().as_secs_f64() * 1e3);
     lists_among_ten_million();
     likers_of_a_million();
@@ -129,12 +131,9 @@ fn lists_among_ten_million() {
     }
     println!("newest 50 of 1,000 liked posts: {:.2} ms", began.elapsed().as_secs_f64());
     let began = Instant::now();
-    black_box(state.top(
-        Kind::LIKE,
-        Time::new(YEAR_END - 86_400).zip(Time::new(YEAR_END)).map(|(since, until)| since..=until),
-        "",
-        10,
-    ));
+    let times =
+        Time::new(YEAR_END - 86_400).zip(Time::new(YEAR_END)).map(|(since, until)| since..=until);
+    black_box(state.top(&Ranking { times, ..Ranking::first(Scope::everywhere(Kind::LIKE), 10) }));
     println!("top 10 of the last day: {:.1} ms", began.elapsed().as_secs_f64() * 1e3);
 }
 

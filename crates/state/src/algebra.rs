@@ -4,6 +4,7 @@
 //! |---|---|
 //! | [`length`], [`lattice`], [`value`] | the counter of one like, the laws that every merge obeys, and the time of a like |
 //! | [`life`], [`floor`] | how a deletion wins over everything before it |
+//! | [`exclusive`] | kinds that exclude each other |
 //! | [`id`], [`entry`] | valid ids, and likes and floors as entries |
 
 pub mod length;
@@ -11,5 +12,6 @@ pub mod lattice;
 pub mod value;
 pub mod life;
 pub mod floor;
+pub mod exclusive;
 pub mod id;
 pub mod entry;

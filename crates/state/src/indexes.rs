@@ -7,6 +7,7 @@
 //! | `scopes` | the folders within a folder | with each change |
 //! | `orders`, `sorted`, `ranked_list` | the likes of a popular post or of a busy user, in order | at the first read |
 //! | `leaders` | the posts with the most likes | at the first read |
+//! | `tallies` | what the posts of a large scope add up to | at the first read |
 //!
 //! The [writer](crate::store::writer) tells them of changes, and a [cut](crate::store::cut) of the likes of a deleted post.
 
@@ -17,3 +18,4 @@ mod ranked_list;
 pub(crate) mod sorted;
 pub(crate) mod orders;
 pub(crate) mod leaders;
+pub(crate) mod tallies;

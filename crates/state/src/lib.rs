@@ -51,10 +51,10 @@ pub mod image;
 #[cfg(not(mistakes))]
 mod mistake;
 
-pub use algebra::{entry, floor, id, lattice, length, life, value};
+pub use algebra::{entry, exclusive, floor, id, lattice, length, life, value};
 pub use encoding::{codec, delta, digest, packed};
 #[cfg(mistakes)]
 pub use likewise_mistakes::mistake;
-pub use reads::{by_time, liked_posts, listing, posts};
+pub use reads::{by_time, kinds, liked_posts, listing, page, posts, scope, top};
 pub use reconciliation::{chunk, sketch, slot_reader};
 pub use storage::{short_id, slot, table_key};

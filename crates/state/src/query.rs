@@ -7,6 +7,7 @@
 //! | [`feed`] | about many posts |
 //! | [`all`] | that each shard answers for the posts that it holds |
 //! | [`until`] | by time, without likes of the future |
+//! | [`kinds`] | about several kinds, and about scopes |
 //! | [`scans`] | for all users or posts, page by page |
 
 use serde::Serialize;
@@ -32,6 +33,7 @@ pub mod by_time;
 pub mod feed;
 pub mod all;
 pub mod until;
+pub mod kinds;
 pub mod scans;
 
 /// A question about likes.

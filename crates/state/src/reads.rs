@@ -4,14 +4,20 @@
 //! |---|---|
 //! | [`listing`] | the users of posts as sets |
 //! | [`by_time`] | the users of a post in order, by time or by id |
+//! | [`page`] | what the lists of a post, a user and a scope have in common |
+//! | [`kinds`] | several kinds of a post at once |
+//! | [`scope`] | the posts with a prefix: their total, and their likes |
 //! | [`liked_posts`] | the posts of a user |
 //! | [`posts`] | the kinds of a post, and all posts page by page |
-//! | `top` | the posts with the most likes |
+//! | [`top`] | the posts with the most likes |
 //!
 //! The *work* of a read is about how many likes it goes through. It is known before, so that a node can choose a thread.
 
 pub mod listing;
 pub mod by_time;
+pub mod page;
+pub mod kinds;
+pub mod scope;
 pub mod liked_posts;
 pub mod posts;
-mod top;
+pub mod top;

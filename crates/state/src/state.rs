@@ -6,6 +6,7 @@
 //! | modules | subject |
 //! |---|---|
 //! | `merging` | raising likes, one by one or those of a post at once |
+//! | `choices` | exclusive kinds |
 //! | `deletion`, [`erasure`] | posts and users that are cleared or deleted |
 //! | [`sweep`] | the work that they leave, in steps |
 //! | [`entries`], [`entry_ref`] | reading entries, and references to them |
@@ -19,25 +20,26 @@ use serde::{Deserialize, Serialize};
 
 use crate::algebra::entry::Entry;
 use crate::algebra::floor::{Deleted, Floor, Floors};
-use crate::algebra::id::{Kind, Like, PostId};
+use crate::algebra::id::{Kind, Kinds, Like, PostId};
 use crate::algebra::lattice::{Changed, Lattice};
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
 use crate::encoding::codec::Format;
-use crate::encoding::digest::{Digest, DigestKey};
+use crate::encoding::digest::{Digest, DigestKey, Digests};
 use crate::mistake;
 use crate::state::entry_ref::EntryRef;
 use crate::state::erasure::USER_FLOORS_SLOT;
 use crate::state::older::SeenFloors;
 use crate::state::sweep::Chores;
 use crate::storage::likers::Likers;
-use crate::storage::posts::Found;
+use crate::storage::posts::{Found, Posts};
 use crate::storage::slot::SLOTS;
 use crate::storage::table_key::TableKey;
 use crate::storage::user_floors::UserFloors;
 use crate::store::Store;
 
 mod merging;
+mod choices;
 mod deletion;
 pub mod erasure;
 pub mod sweep;
@@ -149,10 +151,11 @@ impl State {
         }
     }
 
-    /// Limits the memory of sorted lists. Beyond it, those that were not read for the longest are dropped.
+    /// Limits the memory of sorted lists and of the totals of scopes. Beyond it, those that were not read for the longest are dropped.
     pub fn limit_sorted_lists(&self, bytes: usize) {
-        self.store.likers.set_bytes_max(bytes / 2);
-        self.store.histories.set_bytes_max(bytes / 2);
+        self.store.likers.set_bytes_max(bytes / 3);
+        self.store.histories.set_bytes_max(bytes / 3);
+        self.store.tallies.set_bytes_max(bytes / 3);
     }
 
     /// Yields the same likes or entries in the same order, and prefetches what the state holds of them.
@@ -188,38 +191,70 @@ impl State {
         like: Like<'_>,
         read: impl FnOnce(Likers<'_>, u32) -> Option<V>,
     ) -> (V, u64) {
-        self.store.read(like.post, like.kind, |Found { likers, floors, .. }, _| {
-            let user = (likers.entries_len() > 0).then(|| self.store.ids.find_user(like.user));
-            let own = user.flatten().and_then(|user| read(likers, user.number)).unwrap_or_default();
+        self.store.read(like.post, like.kind, |Found { post, likers, floors, .. }, posts| {
+            let may_have_entry = likers.entries_len() > 0 || like.kind.group().is_some();
+            let user = may_have_entry.then(|| self.store.ids.find_user(like.user));
+            let user = user.flatten().map(|user| user.number);
+            let implied = || Some(self.rival(posts, like, post, user)?.implied.length().into());
+            let own = user.and_then(|user| read(likers, user)).or_else(implied).unwrap_or_default();
             let floors = Floors { user: self.user_floor(like.user), ..floors };
             (own.max(floors.length().into()), likers.count())
         })
     }
 
-    /// How many users like a post. O(1).
+    /// How many users like a post, or have a choice in a group of it. O(1), or O(kinds of the post) for a group.
     #[must_use]
     pub fn count(&self, post: PostId<'_>, kind: Kind<'_>) -> u64 {
-        self.store.read(post, kind, |found, _| found.likers.count())
+        self.store.read(post, kind, |found, posts| self.count_of(kind.into(), found, posts))
     }
 
-    /// The count and the digest of a post. O(1).
+    /// The count and the digest of a post. O(1) for one kind without a group, else O(kinds of the post).
     #[must_use]
-    pub fn post(&self, post: PostId<'_>, kind: Kind<'_>) -> PostSummary {
+    pub fn post<'a>(&self, post: PostId<'_>, kinds: impl Into<Kinds<'a>>) -> PostSummary {
+        let kinds = kinds.into();
+        let kind = kinds.named().unwrap_or(Kind::LIKE);
         self.erase_ahead(post, kind);
-        self.store.read(post, kind, |found, _| PostSummary {
-            likes: found.likers.count(),
-            digest: self.digest_of(post, kind, found),
+        self.store.read(post, kind, |found, posts| PostSummary {
+            likes: self.count_of(kinds, found, posts),
+            digest: self.digest_of(post, kinds, found, posts),
         })
+    }
+
+    #[inline]
+    fn count_of(&self, kinds: Kinds<'_>, found: Found<'_>, posts: &Posts) -> u64 {
+        match kinds.one() {
+            Some(_) => found.likers.count(),
+            None => {
+                posts.select(&self.store.ids, found.post, kinds).map(|it| it.likers.count()).sum()
+            }
+        }
     }
 
     /// The digest of the entries of a post, of the floors that cover them, and of those of all users. So voters that agree on a
     /// post agree on these too.
-    pub(crate) fn digest_of(&self, post: PostId<'_>, kind: Kind<'_>, found: Found<'_>) -> Digest {
-        let store = &self.store;
-        let mut digests = store.digests(&store.hasher(post, kind), found.likers);
+    ///
+    /// A choice has the digest of its group. Its own entries can return to an earlier state, but voters need one that only grows.
+    pub(crate) fn digest_of(
+        &self,
+        post: PostId<'_>,
+        kinds: Kinds<'_>,
+        found: Found<'_>,
+        posts: &Posts,
+    ) -> Digest {
+        let (store, kind) = (&self.store, kinds.named().map(Kind::or_group));
+        mistake!("voters compare a choice without its group" => let kind = kinds.named());
+        let kinds = kind.map_or(Kinds::ALL, Kinds::from);
+        let mut digests = Digests::default();
+        match kinds.one() {
+            Some(kind) => digests += store.digests(&store.hasher(post, kind), found.likers),
+            None => posts.select(&store.ids, found.post, kinds).for_each(|it| {
+                digests += store.digests(&store.hasher(post, it.kind), it.likers);
+            }),
+        }
         if self.has_floors() && !mistake!("voters compare a post without its floors") {
+            let floor = Floor::Kind(post, kind.unwrap_or(Kind::LIKE));
             digests += store.floor_digests(Floor::Post(post), found.floors.post);
-            digests += store.floor_digests(Floor::Kind(post, kind), found.floors.kind);
+            digests += store.floor_digests(floor, found.floors.kind);
             digests += self.user_floors.read().digests;
         }
         digests.lengths

@@ -5,7 +5,7 @@
 //! | `records`, `index`, `table`, [`table_key`] | records of bytes, found by number or by name |
 //! | [`short_id`], `ids` | ids as names of records |
 //! | `names`, `bag` | users and folders, each with the posts that use it |
-//! | [`slot`], `posts` | the posts of a 1,024th of the state, each with its kinds |
+//! | [`slot`], `posts`, `kinds` | the posts of a 1,024th of the state, each with its kinds |
 //! | `likers`, `gaps`, `large`, `time_column` | the entries of a post: packed into its record, or apart if they are many |
 //! | `holds`, `listed` | ids that have to stay because they are being read |
 //! | `user_floors`, `clean_snapshots` | users who were cleared or erased |
@@ -21,6 +21,7 @@ pub(crate) mod names;
 mod bag;
 pub mod slot;
 pub(crate) mod posts;
+pub(crate) mod kinds;
 pub(crate) mod likers;
 pub(crate) mod gaps;
 mod large;

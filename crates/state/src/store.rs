@@ -3,11 +3,13 @@
 //! Threads can share the store. Readers take the read lock of a slot, and a [`Writer`](writer::Writer) its write lock. The locks
 //! of users, folders and logs may be taken while a slot is locked, but never the reverse.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use parking_lot::RwLock;
 
 use crate::algebra::entry::Entry;
 use crate::algebra::floor::{Floor, Floors};
-use crate::algebra::id::{Kind, PostId};
+use crate::algebra::id::{Kind, Kinds, PostId};
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
 use crate::encoding::digest::{DigestKey, Digests, PostHasher};
@@ -15,8 +17,10 @@ use crate::indexes::bounds::Bounds;
 use crate::indexes::leaders::Leaders;
 use crate::indexes::orders::{OrderKey, Orders};
 use crate::indexes::scopes::Scopes;
+use crate::indexes::tallies::Tallies;
 use crate::indexes::totals::SlotTotals;
 use crate::storage::ids::Ids;
+use crate::storage::kinds::{Selected, own_floors};
 use crate::storage::likers::Likers;
 use crate::storage::posts::{Found, Posts};
 use crate::storage::prefetch::GROUP_LEN;
@@ -40,6 +44,9 @@ pub(crate) struct Store {
     pub(crate) likers: Orders<u32>,
     pub(crate) histories: Orders<PostRef>,
     pub(crate) leaders: Leaders,
+    pub(crate) tallies: Tallies,
+    /// Whether there ever was a kind that is not plain.
+    pub(crate) has_new_kinds: AtomicBool,
 }
 
 /// The posts of one slot, and what is derived from them alone.
@@ -73,8 +80,8 @@ pub(crate) fn floor_entries(
     floors: Floors,
     kind: Kind<'_>,
 ) -> impl Iterator<Item = (u32, CausalLength)> + use<> {
-    let of_post = kind.is_like().then_some((POST_FLOOR, floors.post));
-    let all = [(KIND_FLOOR, floors.kind)].into_iter().chain(of_post);
+    let floors = own_floors(floors, kind);
+    let all = [(KIND_FLOOR, floors.kind), (POST_FLOOR, floors.post)].into_iter();
     all.filter(|&(_, length)| length != CausalLength::UNTOUCHED)
 }
 
@@ -93,6 +100,8 @@ impl Store {
             likers: Orders::default(),
             histories: Orders::default(),
             leaders: Leaders::default(),
+            tallies: Tallies::default(),
+            has_new_kinds: AtomicBool::new(false),
         }
     }
 
@@ -113,15 +122,27 @@ impl Store {
         read(posts.find(&self.ids, post, kind), posts)
     }
 
+    /// A post is about to get a record of this kind.
+    #[inline]
+    pub(crate) fn note_kind(&self, kind: Kind<'_>) {
+        if !kind.is_plain() {
+            self.has_new_kinds.store(true, Ordering::Relaxed);
+        }
+    }
+
     /// A copy to read without holding the lock. It takes about 10 us for ten thousand likes.
     pub(crate) fn copy(&self, slot: usize) -> Posts {
         self.slots[slot].read().posts.clone()
     }
 
-    /// The key of the order of a user's likes of one kind.
-    #[inline]
-    pub(crate) fn history_key(&self, user: u32, kind: Kind<'_>) -> OrderKey {
-        (user.into(), if kind.is_like() { 0 } else { self.ids.key.hash(kind.as_str().as_bytes()) })
+    /// Calls `read` with the selected kinds of a post, while its slot is locked.
+    pub(crate) fn select<T>(
+        &self,
+        post: PostId<'_>,
+        kinds: Kinds<'_>,
+        read: impl FnOnce(&mut dyn Iterator<Item = Selected<'_>>) -> T,
+    ) -> T {
+        self.read(post, Kind::LIKE, |it, posts| read(&mut posts.select(&self.ids, it.post, kinds)))
     }
 
     #[inline]

@@ -21,7 +21,7 @@ use crate::clients::RequestRef;
 use crate::clock::Clock;
 use crate::model::Lengths;
 use crate::storage::Storage;
-use crate::world::{CallAttempt, DeletionRequest, ShardRequests, Versions};
+use crate::world::{CallAttempt, ChoiceRequest, DeletionRequest, ShardRequests, Versions};
 
 /// A machine, which survives its process.
 pub(crate) struct Machine {
@@ -80,6 +80,8 @@ pub(crate) struct Node {
     pub(crate) quorum_calls: BTreeMap<u64, CallAttempt>,
     /// Requests about posts and users that are deleted, with the floor that they raise, if they do.
     pub(crate) deletions: BTreeMap<u64, DeletionRequest>,
+    /// Requests about exclusive kinds.
+    pub(crate) choices: BTreeMap<u64, ChoiceRequest>,
     /// The versions of their likes at the last check.
     pub(crate) versions: Versions,
     /// Requests to other shards.

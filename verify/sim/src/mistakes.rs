@@ -24,6 +24,8 @@ const REMOVED: &str = "removed likes stay removed";
 
 const STAYS: &str = "only a reopening ends a deletion";
 
+const ONE_CHOICE: &str = "a user has at most one choice";
+
 /// All planted mistakes.
 pub const MISTAKES: &[Mistake] = &[
     // Replication, membership, storage and state.
@@ -173,6 +175,28 @@ pub const MISTAKES: &[Mistake] = &[
         name: "voters compare a post without its floors",
         seed: 388,
         found_by: &["a post is linearizable", "voters answer in the recovery phase"],
+    },
+    // Exclusive kinds.
+    Mistake { name: "a displaced choice stays", seed: 13, found_by: &[ONE_CHOICE] },
+    Mistake {
+        name: "the choice that arrives last wins",
+        seed: 13,
+        found_by: &["versions only grow", "a switch leaves a choice", "all nodes converge"],
+    },
+    Mistake {
+        name: "a new choice lacks the floor of its group",
+        seed: 13,
+        found_by: &["versions only grow", "all nodes converge", REMOVED, "nothing panics"],
+    },
+    Mistake {
+        name: "voters compare a choice without its group",
+        seed: 13,
+        found_by: &["a choice is linearizable"],
+    },
+    Mistake {
+        name: "voters confirm a displaced choice without its winner",
+        seed: 13,
+        found_by: &["a switch leaves a choice"],
     },
     // Voters and coordinators.
     Mistake { name: "a read returns the merged state", seed: 32, found_by: &[POST] },

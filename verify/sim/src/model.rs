@@ -34,6 +34,9 @@ pub(crate) const DELETED_POSTS: [&str; 3] = ["gone-0", "gone-1", "gone-2"];
 /// Posts that have likes again after a clear or a reopening, in some runs. The same holds for them.
 pub(crate) const RETURNING_POSTS: [&str; 4] = ["back-0", "back-1", "back-2", "back-3"];
 
+/// The post with exclusive kinds, in some runs. The same holds for it.
+pub(crate) const POLL: &str = "poll";
+
 /// The lengths of some likes.
 pub(crate) type Lengths = BTreeMap<Key, u64>;
 
@@ -87,7 +90,8 @@ impl Model {
             State::new(Keys { digest: DIGEST_KEY, table: TableKey::new([0; 16]), instance: 0 });
         let slot = |post: &str| state.slot(PostId::new(post).expect("it is an id"));
         let post_slots: Vec<usize> = posts.iter().map(|post| slot(post)).collect();
-        let others = DELETED_POSTS.iter().chain(&RETURNING_POSTS).map(|post| slot(post));
+        let others =
+            DELETED_POSTS.iter().chain(&RETURNING_POSTS).chain(&[POLL]).map(|post| slot(post));
         let mut slots: BTreeSet<usize> = post_slots.iter().copied().chain(others).collect();
         slots.insert(USER_FLOORS_SLOT);
         let numbered = posts.iter().enumerate().chain(users.iter().enumerate());
@@ -147,6 +151,7 @@ impl Model {
         let number = self.by_name.get(post);
         DELETED_POSTS.contains(&post)
             || RETURNING_POSTS.contains(&post)
+            || post == POLL
             || number.is_some_and(|&number| number >= self.cleared_from)
     }
 

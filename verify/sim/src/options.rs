@@ -196,6 +196,12 @@ impl Options {
         self.seed % 5 == 4
     }
 
+    /// Whether users switch between exclusive kinds, as in one run in ten. No machine of such a seed is of an older release.
+    #[must_use]
+    pub const fn has_choices(&self) -> bool {
+        matches!(self.seed % 20, 0 | 13)
+    }
+
     /// Whether the machines begin with release 0.2.0 and are updated, as in some runs with deletions.
     #[must_use]
     pub fn has_update(&self) -> bool {

@@ -31,6 +31,7 @@ mod links;
 mod connections;
 mod requests;
 mod deletions;
+mod choices;
 mod update;
 mod shards;
 mod returning;
@@ -38,10 +39,12 @@ mod quorum_calls;
 mod voters;
 mod recovery;
 
+pub(crate) use choices::Request as ChoiceRequest;
 pub(crate) use deletions::{Request as DeletionRequest, Versions};
 pub(crate) use quorum_calls::CallAttempt;
 pub(crate) use shards::ShardRequests;
 
+use choices::Choices;
 use connections::Connection;
 use deletions::Deletions;
 use faults::FaultEnd;
@@ -68,6 +71,8 @@ pub struct World {
     voter_tracker: VoterTracker,
     /// Exists if posts are deleted in the run.
     deletions: Option<Deletions>,
+    /// Exists if users switch between exclusive kinds in the run.
+    choices: Option<Choices>,
     /// Exists if there are several shards.
     shards: Option<Arc<Shards>>,
     returning: Option<Returning>,
@@ -106,6 +111,7 @@ enum Event {
     Refused { client: usize, operation: usize, attempt: u32 },
     QuorumCall(Step),
     Deletion,
+    Choice,
     Update { machine: usize },
     Returning,
     ReadElsewhere,
@@ -209,6 +215,7 @@ impl World {
                 .map(|quorum| QuorumClients::new(&options, quorum)),
             voter_tracker: VoterTracker::new(options.voters().max(1)),
             deletions: Deletions::of(&options),
+            choices: Choices::of(&options),
             model: Model::new(options.all_posts(), options.all_users(), options.padding),
             shards: (options.shards > 1).then(|| {
                 let names = (0..options.shards).map(|number| format!("shard-{number}"));
@@ -244,6 +251,9 @@ impl World {
         if world.deletions.is_some() {
             world.after(Duration::from_millis(400), Event::Deletion);
             world.plan_updates();
+        }
+        if world.choices.is_some() {
+            world.after(Duration::from_millis(400), Event::Choice);
         }
         if world.shards.is_some() {
             world.after(Duration::from_millis(400), Event::ReadElsewhere);
@@ -334,6 +344,7 @@ impl World {
             Event::QuorumCall(step) => self.quorum_call_step(step),
             Event::Update { machine } => self.update(machine),
             Event::Deletion => self.delete_or_like(),
+            Event::Choice => self.choose(),
             Event::Returning => self.return_owner(),
             Event::ReadElsewhere => self.read_elsewhere(),
         }

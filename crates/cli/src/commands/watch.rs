@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use ureq::BodyReader;
 
-use crate::args::WatchArgs;
+use crate::args::reads::WatchArgs;
 use crate::client::{Client, ClientError, counted, encoded};
 use crate::top::wording::sanitized;
 

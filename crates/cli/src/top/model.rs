@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
 
-use crate::args::TopArgs;
+use crate::args::reads::TopArgs;
 use crate::top::rates::Rates;
 use crate::top::sample::{Report, Snapshot};
 

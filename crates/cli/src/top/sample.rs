@@ -5,9 +5,12 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender};
 use std::time::{Duration, Instant};
 
 use likewise_server::http::handlers::cluster::{ClusterAnswer, MemberAnswer};
-use likewise_server::http::handlers::posts::{LikersAnswer, PostAnswer, TopAnswer};
+use likewise_server::http::handlers::likers::LikersAnswer;
+use likewise_server::http::handlers::posts::PostAnswer;
+use likewise_server::http::handlers::top::TopAnswer;
 
-use crate::args::{NodeArgs, TopArgs};
+use crate::args::NodeArgs;
+use crate::args::reads::TopArgs;
 use crate::client::answer::Answer;
 use crate::client::trust::Trust;
 use crate::client::{Client, ClientError, encoded};

@@ -71,10 +71,11 @@ pub(super) fn time(time: Duration) -> String {
 }
 
 /// Makes untrusted text safe for a terminal: replaces control characters and those that change the text direction.
+/// The joiner U+200D stays, because emoji contain it.
 pub(crate) fn sanitized(text: &str) -> String {
     let is_hidden = |c: char| {
         c.is_control()
-            || matches!(c, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+            || matches!(c, '\u{200b}' | '\u{200c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
     };
     text.chars().map(|c| if is_hidden(c) { '\u{fffd}' } else { c }).collect()
 }

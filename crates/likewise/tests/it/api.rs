@@ -9,6 +9,7 @@ mod bulk;
 pub(crate) mod client;
 mod deletion;
 mod erasure;
+mod kinds;
 mod negotiation;
 mod original;
 mod problems;

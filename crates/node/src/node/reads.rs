@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use likewise_replica::query::feed::{AMONG_POSTS_MAX, Feed, FeedItem};
+use likewise_replica::query::feed::{AMONG_POSTS_MAX, Feed};
 use likewise_replica::query::{self, GlobalQuery, PostQuery, SHORT_WORK_MAX, Tagged};
 use likewise_replica::shards::Shard;
 use likewise_state::id::PostId;
@@ -113,7 +113,13 @@ impl Node {
     ///
     /// # Errors
     /// If a shard that holds some of the posts does not answer.
-    pub async fn read_feed(&self, feed: &Feed<'_>) -> Result<Vec<FeedItem>, RequestError> {
+    pub async fn read_feed<'a, K: Copy, Item: Clone + Default>(
+        &self,
+        feed: &Feed<'a, K>,
+    ) -> Result<Vec<Item>, RequestError>
+    where
+        Feed<'a, K>: Tagged<Answer = Vec<Item>>,
+    {
         let Some(own) = self.own_shard() else { return Ok(self.read_here(feed).await) };
         let mut by_shard: BTreeMap<Shard, Vec<usize>> = BTreeMap::new();
         for (number, &post) in feed.posts.iter().enumerate() {
@@ -131,8 +137,8 @@ impl Node {
                 sent.push((self.send_query(own, shard, &part(numbers)), numbers));
             }
         }
-        let mut items = vec![FeedItem::default(); feed.posts.len()];
-        let mut fill = |numbers: &[usize], answer: Vec<FeedItem>| {
+        let mut items = vec![Item::default(); feed.posts.len()];
+        let mut fill = |numbers: &[usize], answer: Vec<Item>| {
             numbers.iter().zip(answer).for_each(|(&number, item)| items[number] = item);
         };
         if !here.is_empty() {

@@ -3,10 +3,14 @@
 
 use likewise_state::digest::Digest;
 use likewise_state::floor::{Floor, FloorChange};
-use likewise_state::id::Like;
+use likewise_state::id::{Kind, Kinds, Like};
+use likewise_state::kinds::{KindLikes, PostKinds};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::listing::Combination;
+use likewise_state::page::{self, Listed, Order};
+use likewise_state::scope::{Scope, Total};
 use likewise_state::state::Totals;
+use likewise_state::top::Ranking;
 use likewise_state::value::{Time, Value};
 
 use super::{Question, Received, Reply};
@@ -15,7 +19,7 @@ use crate::query::by_time::{Page, Ranks};
 use crate::query::entries::Wanted;
 use crate::query::streams::Position;
 use crate::query::{
-    TABLE, Tagged, all, by_time, entries, feed, posts, scans, streams, until, users,
+    TABLE, Tagged, all, by_time, entries, feed, kinds, posts, scans, streams, until, users,
 };
 use crate::trace::TraceContext;
 use crate::write::{Anew, Refusal, Writes, Written};
@@ -141,6 +145,35 @@ fn queries_about_many_posts_keep_their_bytes() {
             streams::NextRound { posts, kind: Some(kind), user: Some(user), is_first: true, after };
         query(next, Some(round));
     }
+}
+
+#[test]
+fn queries_about_several_kinds_keep_their_bytes() {
+    let (Like { post, user, .. }, at) = (like(), Some(time()));
+    let kinds = Kinds::new("vote:").unwrap();
+    let (newest, among) = (vec![("bob".into(), at)], Some((2, vec!["bob".into()])));
+    let up = KindLikes { kind: "vote:up".into(), likes: 300, value: value(), newest, among };
+    let votes = PostKinds { likes: 300, length: length(302), kinds: vec![up] };
+    let digest = Digest::from_bytes(*b"0123456789abcdef");
+    query(kinds::SummaryOfKinds(post, kinds), (votes.clone(), digest));
+    let (kind, among) = (kinds::FeedKinds { kinds, newest: 1 }, Some(vec![user]));
+    let feed = feed::Feed { posts: vec![post], kind, user: Some(user), among, names_max: 2 };
+    query(feed, vec![Some(votes), None]);
+    query(kinds::Steps { post, kinds, starts: vec![time()], end: time() }, vec![300]);
+    let scope = Scope { prefix: "ann/", kinds };
+    query(kinds::CountOfUser(user, scope), (300, true));
+    query(scope, Total { posts: 1, kinds: [("vote:up".into(), 300)].into() });
+    let ranking =
+        Ranking { scope, times: Some(time()..=time()), after: Some(("p", 301)), limit: 2 };
+    query(ranking, vec![("post".into(), 300)]);
+    let listed = Listed { post: "p".into(), user: "al".into(), kind: "vote:up".into(), at };
+    for order in [Order::Newest, Order::Oldest, Order::ById] {
+        let page = page::Page { order, times: None..=at, after: Some(listed.clone()), limit: 2 };
+        query(kinds::PageOfPost { post, kinds, page: page.clone() }, vec![listed.clone()]);
+        query(kinds::PageOfScope { scope, user: Some(user), page }, vec![listed.clone()]);
+    }
+    // Release 0.2.0 does not know this tag.
+    query(posts::Count { post, kind: Kind::new("👍").unwrap() }, 300);
 }
 
 #[test]

@@ -11,7 +11,7 @@
 
 use std::collections::BTreeMap;
 
-use likewise_state::id::{Kind, PostId, UserId};
+use likewise_state::id::{Kind, Kinds, PostId, UserId};
 use likewise_state::length::CausalLength;
 use likewise_state::state::State;
 use serde::{Deserialize, Serialize};
@@ -24,7 +24,7 @@ pub struct NextRound<'a> {
     /// The selected posts, all of them of the asked shard. Empty for all posts.
     #[serde(borrow)]
     pub posts: Vec<PostId<'a>>,
-    /// The selected kind; `None` for all kinds.
+    /// The selected kind or group; `None` for all kinds.
     #[serde(borrow)]
     pub kind: Option<Kind<'a>>,
     /// The user whose like each count includes.
@@ -70,7 +70,13 @@ impl NextRound<'_> {
     /// Whether an encoded query is one of these.
     #[must_use]
     pub fn is(query: &[u8]) -> bool {
-        query.first() == Some(&Self::TAG)
+        super::tag(query) == Self::TAG
+    }
+
+    /// The selected kinds.
+    #[must_use]
+    pub fn kinds(&self) -> Kinds<'_> {
+        self.kind.map_or(Kinds::ALL, Kinds::from)
     }
 
     /// The bytes of an answer, for the node that has asked.

@@ -42,7 +42,7 @@ pub(super) struct Reader {
     pub(super) request: RequestId,
     /// Whose length is wanted.
     pub(super) user: Option<String>,
-    /// Whether the list of users is wanted.
+    /// Whether the list of users or of a group's choices is wanted. It comes from the state of this node.
     pub(super) lists: bool,
     /// What is to be written then, by a write without a target.
     pub(super) action: Option<Action>,
@@ -267,8 +267,12 @@ impl Quorum {
             let at = reader.user.as_ref().and_then(|user| users.iter().position(|it| it == user));
             let length = at.map_or(CausalLength::UNTOUCHED, |at| lengths[at]);
             let listing = reader.lists.then(|| listing.clone()).flatten();
-            let agreed =
-                Agreed { likes: *likes, digest: *digest, listing, length, rounds: round + 1 };
+            let kinds = (reader.lists && post.kind().is_group()).then(|| {
+                let user = reader.user.as_ref().map(|user| post.like(user).user);
+                replication.state.kinds_of(post.id(), post.kind().into(), user)
+            });
+            let (likes, digest, rounds) = (*likes, *digest, round + 1);
+            let agreed = Agreed { likes, digest, listing, kinds, length, rounds };
             self.answer_reader(&post, reader, agreed, true, replication);
         }
         let Some(read) = self.reads.get_mut(&id) else { return };

@@ -5,6 +5,7 @@ use std::time::Duration;
 use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::id::{Kind, Like, PostId, UserId};
+use likewise_state::kinds::PostKinds;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::listing::Listing;
 use likewise_state::value::Time;
@@ -50,10 +51,10 @@ impl PostKey {
         PostId::new(&self.post).expect("it was an id")
     }
 
-    /// The kind of like.
+    /// The kind of like, or a group.
     #[must_use]
     pub fn kind(&self) -> Kind<'_> {
-        Kind::new(&self.kind).expect("it was a kind")
+        Kind::new_or_group(&self.kind).expect("it was a kind")
     }
 
     pub(crate) fn like<'a>(&'a self, user: &'a str) -> Like<'a> {
@@ -119,6 +120,13 @@ impl Operation {
         Self::on_post(post, kind, OperationKind::Read { user: None, lists: true })
     }
 
+    /// Reads the choices of a group, with those of `user`. Always linearizable.
+    #[must_use]
+    pub fn group(post: PostId<'_>, group: Kind<'_>, user: Option<UserId<'_>>) -> Self {
+        let user = user.map(|user| user.as_str().to_owned());
+        Self::on_post(post, group, OperationKind::Read { user, lists: true })
+    }
+
     fn on_post(post: PostId<'_>, kind: Kind<'_>, operation: OperationKind) -> Self {
         Self::new(Level::Linearizable, PostKey::new(post, kind), operation)
     }
@@ -152,6 +160,8 @@ pub struct Agreed {
     pub digest: Digest,
     /// Who likes the post. Set by [`Operation::list`].
     pub listing: Option<Listing>,
+    /// The choices of a group. Set by [`Operation::group`].
+    pub kinds: Option<PostKinds>,
     /// How many rounds it took.
     pub rounds: u32,
 }
@@ -159,7 +169,7 @@ pub struct Agreed {
 impl Agreed {
     /// An agreement on the length of one like, and on nothing else.
     pub(crate) fn on_length(length: CausalLength) -> Self {
-        Self { length, likes: 0, digest: Digest::default(), listing: None, rounds: 0 }
+        Self { length, likes: 0, digest: Digest::default(), listing: None, kinds: None, rounds: 0 }
     }
 }
 

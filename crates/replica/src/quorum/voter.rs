@@ -59,6 +59,7 @@ impl Quorum {
                     }
                     for user in &users {
                         entries.append(&mut state.floor_entries(post.like(user)));
+                        entries.append(&mut state.rival_entry(post.like(user)));
                     }
                 }
                 self.metrics.entries_sent += entries.len() as u64;

@@ -87,6 +87,11 @@ impl Quorum {
         if self.operations.len() >= OPERATIONS_MAX {
             return replication.answer(request, Answer::Quorum(Err(RequestError::Overloaded)));
         }
+        if !operation.post.kind().is_plain()
+            && !replication.update.allows_new_kinds(&replication.peers)
+        {
+            return replication.answer(request, Answer::Quorum(Err(Refusal::OlderMembers.into())));
+        }
         let deadline = replication.now() + timeout;
         self.next_check = self.next_check.min(deadline);
         let Operation { level, post, kind, now, trace } = operation;
@@ -186,7 +191,13 @@ impl Quorum {
         let now = if is_change && seen != Some(length) { now } else { None };
         let value = if is_void || held.length() == length { held } else { Value::new(length, now) };
         let mut entries = replication.state.floor_entries(like);
-        if value.length() > floors.length() {
+        // A length that another choice implies is confirmed by that choice. Otherwise readers could find neither of them.
+        let mut rival = replication.state.rival_entry(like);
+        let is_implied =
+            !rival.is_empty() && held.length() >= length && held.length() > floors.length();
+        if is_implied && !mistake!("voters confirm a displaced choice without its winner") {
+            entries.append(&mut rival);
+        } else if value.length() > floors.length() {
             entries.push(like, value);
             replication.write_target(like, value, trace);
         }

@@ -18,6 +18,7 @@ use crate::forwarding::serving::Serving;
 use crate::output::{Answer, Durable, Output};
 use crate::quorum::request::{Agreed, Consistency, Level, Operation};
 use crate::replica::Replica;
+use crate::replication::Replication;
 use crate::write::division::{Division, Joined, OWN_PART};
 use crate::write::{Change, Merged, Refusal, RequestId, Write, Writes, Written};
 
@@ -88,9 +89,11 @@ impl Replica {
 
     /// Whether a member would misread these writes, if they were forwarded to it.
     fn is_too_new(&self, writes: &Writes) -> bool {
-        writes.concerns_floors()
-            && self.replication.update.understood(&self.replication.peers).format < Format::V3
-            && writes.iter().any(|write| write.oldest_format() >= Format::V3)
+        let Replication { update, peers, .. } = &self.replication;
+        writes.has_new_kinds && !update.allows_new_kinds(peers)
+            || writes.concerns_floors()
+                && update.understood(peers).format < Format::V3
+                && writes.iter().any(|write| write.oldest_format() >= Format::V3)
     }
 
     fn refuse_too_new(&mut self, request: RequestId) {
@@ -136,6 +139,9 @@ impl Replica {
         level: Level,
         timeout: Duration,
     ) {
+        if writes.has_new_kinds && self.is_too_new(&writes) {
+            return self.refuse_too_new(request);
+        }
         let operation = match writes.only() {
             Write::Like(like, Change::Action { action, seen, .. }) => {
                 Operation::write(level, like, action, seen)

@@ -34,9 +34,9 @@ pub enum Refusal {
         "this node has not heard yet that the post or the user was cleared; retry in a moment, or use another node"
     )]
     Behind,
-    /// Release 0.1.0 knows no floors, and release 0.2.0 no lives.
+    /// Release 0.1.0 knows no floors, and release 0.2.0 neither lives nor kinds that are not plain.
     #[error(
-        "some members run a release that doesn't understand this write: update all members, then repeat the request"
+        "some members run a release that doesn't understand this request: update all members, then repeat the request"
     )]
     OlderMembers,
     /// The like has changed as often as a like can.

@@ -63,7 +63,9 @@ impl Writes {
             return Err(reader.error(DecodeCause::NumberTooLarge));
         }
         let concerns_floors = packed.iter().filter_map(Write::decode).any(Write::concerns_floor);
-        Ok(Self { packed, now, trace, concerns_floors, consistency: Consistency::Local })
+        let has_new_kinds = packed.iter().any(|(entry, ..)| entry.has_new_kind());
+        let consistency = Consistency::Local;
+        Ok(Self { packed, now, trace, concerns_floors, has_new_kinds, consistency })
     }
 }
 

@@ -2,6 +2,7 @@
 
 use likewise_replica::member::NodeId;
 use likewise_replica::peers::OUTDATED;
+use likewise_replica::write::Refusal;
 use likewise_state::codec::Format;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::length::Action::Like;
@@ -85,4 +86,19 @@ fn a_link_to_an_older_node_ends_when_a_new_deletion_arrives() {
     cluster.run_for(LONG);
     assert!(cluster.closed.iter().any(|reason| reason == OUTDATED));
     assert!(!cluster.nodes[1].state.has_floors());
+}
+
+#[test]
+fn new_kinds_are_refused_until_all_members_are_updated_and_then_shut_older_nodes_out() {
+    let mut cluster = mixed();
+    let vote = likewise_state::id::Like::new("poll", "vote:up", "ann").unwrap();
+    cluster.disconnect(0, 1);
+    let request = cluster.write(0, vote, Like);
+    assert_eq!(cluster.answer(0, request), Answer::Write(Err(Refusal::OlderMembers.into())));
+    reconnect(&mut cluster, Format::V3);
+    assert_eq!(outcome(&mut cluster, 0, Writes::one(vote, Like, None)), Ok(true));
+    cluster.run_for(LONG);
+    cluster.assert_equal();
+    reconnect(&mut cluster, Format::V2);
+    assert!(cluster.closed.iter().any(|reason| reason == OUTDATED));
 }

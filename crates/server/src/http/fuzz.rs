@@ -115,7 +115,7 @@ pub fn parameters(uri: &Uri) -> Result<Vec<Parameter>, String> {
             uri,
             &[POST, LIKER, KIND, SEEN, LIMIT, CURSOR, CONSISTENCY, TIMEOUT],
         )?;
-        let cursor = parameters.text(&CURSOR).map(cursor::id);
+        let cursor = parameters.text(&CURSOR).map(id_in);
         Ok(vec![
             Parameter::Segment(parameters.post()?.as_str().to_owned()),
             Parameter::Segment(parameters.user()?.as_str().to_owned()),
@@ -134,7 +134,7 @@ pub fn parameters(uri: &Uri) -> Result<Vec<Parameter>, String> {
 /// The cursor for the page after `user`.
 #[must_use]
 pub fn cursor_after(user: &str) -> String {
-    cursor::after_id(user)
+    cursor::write(None, &[user])
 }
 
 /// The last user of the page before `cursor`.
@@ -142,5 +142,9 @@ pub fn cursor_after(user: &str) -> String {
 /// # Errors
 /// The error that the client gets.
 pub fn user_of_cursor(cursor: &str) -> Result<String, String> {
-    cursor::id(cursor).map_err(|error| error.to_string())
+    id_in(cursor).map_err(|error| error.to_string())
+}
+
+fn id_in(cursor: &str) -> Result<String, crate::http::response::error::ApiError> {
+    cursor::read::<u32, 1>(cursor, false, [true]).map(|(_, [id])| id)
 }

@@ -13,7 +13,10 @@ use crate::http::route::{Route, routes};
 
 pub mod likes;
 pub mod posts;
-mod history;
+pub mod likers;
+pub mod history;
+pub mod top;
+pub mod scopes;
 pub mod feed;
 pub mod users;
 pub mod deletion;
@@ -36,7 +39,7 @@ routes! {
         DELETE WriteAsUser => likes::unlike,
         GET ReadPosts => likes::read;
     "/v1/posts/{post}/likes", Sheds:
-        GET ReadPosts => posts::likers,
+        GET ReadPosts => likers::list,
         DELETE Write => deletion::clear;
     "/v1/posts/{post}/reactions", Sheds: GET ReadPosts => posts::reactions;
     "/v1/posts/{post}", Sheds:
@@ -54,11 +57,14 @@ routes! {
         DELETE ClearAsUser => erasure::clear;
     "/v1/events", Sheds: GET ReadPosts => events::of_posts;
     "/v1/query", Sheds: POST ReadPosts => feed::query;
-    "/v1/likes", Sheds: POST WriteAsUser => bulk::write;
+    "/v1/likes", Sheds:
+        POST WriteAsUser => bulk::write,
+        GET Read => scopes::likes;
+    "/v1/total", Sheds: GET Read => scopes::total;
     "/v1/export", Sheds: GET Export => export::export;
     "/v1/backup", Sheds: GET Admin => backup::read;
     "/v1/restore", Sheds: POST Admin => restore::write;
-    "/v1/top", Sheds: GET Read => posts::top;
+    "/v1/top", Sheds: GET Read => top::list;
     "/like", Sheds: POST WriteAsUser => original::like;
     "/likes", Sheds: GET ReadPosts => original::likes;
     "/", ShedsOverload: GET Public => original::node;

@@ -19,7 +19,7 @@ pub(crate) const ROUND: Duration = Duration::from_millis(100);
 /// Changes that one round sends as events of their own. With more changes, only the counts are sent.
 pub(crate) const ROUND_CHANGES_MAX: usize = 100;
 
-/// Counts that one round sends, one per post and kind. Changes beyond them are reported as a gap;
+/// Counts that one round sends, one per post and kind; a long kind takes two. Changes beyond them are reported as a gap;
 /// for named posts, further kinds are not counted.
 pub(crate) const ROUND_POSTS_MAX: usize = 1_000;
 
@@ -94,6 +94,9 @@ pub(crate) const AMONG_MAX: usize = 5_000;
 
 /// Users whose names a query returns for each post.
 pub(crate) const AMONG_NAMES_MAX: usize = 10;
+
+/// The newest likes that a query returns for each post and kind. More get a 400.
+pub(crate) const QUERY_NEWEST_MAX: usize = 100;
 
 /// Steps in the history of a post. More get a 400.
 pub(crate) const HISTORY_STEPS_MAX: u32 = 1_000;

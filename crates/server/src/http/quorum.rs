@@ -12,11 +12,14 @@ use std::time::Duration;
 
 use likewise_node::node::RequestError;
 use likewise_replica::quorum::request::{Agreed, Level, NoMajority, Operation, ReplyStatus};
+use likewise_state::digest::Digest;
+use likewise_state::id::{Kinds, PostId, UserId};
+use likewise_state::kinds::PostKinds;
 
 use crate::api::Api;
 use crate::consistency::Consistency;
 use crate::http::limits::{QUORUM_TIMEOUT_DEFAULT, QUORUM_TIMEOUT_MAX, QUORUM_TIMEOUT_MIN};
-use crate::http::request::parameter::{CONSISTENCY, TIMEOUT};
+use crate::http::request::parameter::{CONSISTENCY, KIND, Parameter, TIMEOUT};
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::http::response::problem::{self, Problem};
@@ -69,6 +72,11 @@ impl<const N: usize> Parameters<'_, N> {
     }
 }
 
+/// The error for a parameter that asks for more than voters agree on.
+pub(crate) fn only_local(parameter: &Parameter) -> ApiError {
+    parameter.error("is not offered with consistency linearizable; add consistency=local")
+}
+
 fn timeout(text: &str) -> Result<Duration, ApiError> {
     let timeout = humantime::parse_duration(text).ok();
     let fits = |timeout: &Duration| (QUORUM_TIMEOUT_MIN..=QUORUM_TIMEOUT_MAX).contains(timeout);
@@ -79,6 +87,19 @@ fn timeout(text: &str) -> Result<Duration, ApiError> {
 }
 
 impl Api {
+    /// Reads the choices of a group from a majority of the voters. They can't agree on all kinds of a post.
+    pub(crate) async fn agree_on_group(
+        &self,
+        post: PostId<'_>,
+        kinds: Kinds<'_>,
+        user: Option<UserId<'_>>,
+        timeout: Duration,
+    ) -> Result<(PostKinds, Digest), ApiError> {
+        let group = kinds.named().ok_or_else(|| only_local(&KIND))?;
+        let agreed = self.agree(Operation::group(post, group, user), timeout).await?;
+        Ok((agreed.kinds.expect("the read of a group returns its choices"), agreed.digest))
+    }
+
     /// Reads from a majority of the voters.
     pub(crate) async fn agree(
         &self,

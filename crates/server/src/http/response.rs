@@ -11,7 +11,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::response::Response;
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use likewise_state::id::Kind;
+use likewise_state::id::{Kind, Kinds};
 use serde::Serialize;
 
 use crate::budgets::pool::SMALL_BYTES_MAX;
@@ -114,8 +114,9 @@ pub(crate) fn varying(mut response: Response) -> Response {
 }
 
 /// The kind, or `None` for the default kind, which responses omit.
-pub(crate) fn non_default(kind: Kind<'_>) -> Option<&str> {
-    (!kind.is_like()).then(|| kind.as_str())
+pub(crate) fn non_default<'a>(kinds: impl Into<Kinds<'a>>) -> Option<&'a str> {
+    let kinds = kinds.into();
+    (kinds != Kind::LIKE.into()).then(|| kinds.as_str())
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@
 //! |---|---|---|---|
 //! | a post | the post | `like` | empty |
 //! | the kind `like` | the post | `*` | empty |
-//! | another kind | the post | that kind | empty |
+//! | another kind, or a group | the post | its name | empty |
 //! | a user | `*` | `@` | the user |
 //! | a pseudonym | the pseudonym | `@` | empty, or the user |
 
@@ -42,6 +42,13 @@ impl<'a> Entry<'a> {
         }
     }
 
+    /// Whether it has a kind that is not [plain](Kind::is_plain), which releases before 0.3.0 can't read.
+    #[must_use]
+    #[inline]
+    pub fn has_new_kind(self) -> bool {
+        matches!(self, Self::Like(Like { kind, .. }) | Self::Floor(Floor::Kind(_, kind)) if !kind.is_plain())
+    }
+
     #[inline]
     pub(crate) fn encode(self) -> (PostId<'a>, Kind<'a>, UserId<'a>) {
         match self {
@@ -63,9 +70,9 @@ impl<'a> Entry<'a> {
             (Kind::USER_FLOOR, Some(user)) if post == PostId::ALL => Floor::User(user),
             (Kind::USER_FLOOR, _) => Floor::Pseudonym(PseudonymText(post), user),
             (Kind::LIKE_FLOOR, _) => Floor::Kind(post, Kind::LIKE),
-            (_, Some(user)) => return Self::Like(Like { post, kind, user }),
-            (Kind::LIKE, None) => Floor::Post(post),
-            (_, None) => Floor::Kind(post, kind),
+            (_, Some(user)) if !kind.is_group() => return Self::Like(Like { post, kind, user }),
+            (Kind::LIKE, _) => Floor::Post(post),
+            _ => Floor::Kind(post, kind),
         })
     }
 

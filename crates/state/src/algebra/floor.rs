@@ -25,7 +25,7 @@ const CLOCKS_AHEAD: u64 = 60_000_000;
 pub enum Floor<'a> {
     /// The likes of a post, of all kinds.
     Post(PostId<'a>),
-    /// The likes of a post that are of one kind.
+    /// The likes of a post that are of one kind, or of one [group](crate::algebra::exclusive).
     Kind(PostId<'a>, Kind<'a>),
     /// The likes of a user. This is how a request names the floor. It is never stored in this form.
     User(UserId<'a>),
@@ -53,7 +53,7 @@ impl<'a> Floor<'a> {
 pub struct Floors {
     /// The floor of its post.
     pub post: CausalLength,
-    /// The floor of its kind on that post.
+    /// The floor of its kind or its group on that post.
     pub kind: CausalLength,
     /// The floor of its user.
     pub user: CausalLength,

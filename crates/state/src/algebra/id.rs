@@ -2,12 +2,13 @@
 //!
 //! All three borrow their text, so a batch of a million likes takes no allocation for each.
 
+mod kind;
+
+pub use kind::{KIND_BYTES_MAX, Kind, Kinds};
+
 /// The longest post or user id, in bytes of UTF-8. A longer one is an error; applications with longer names can hash
 /// them.
 pub const ID_BYTES_MAX: usize = 512;
-
-/// The longest name of a kind, in bytes. A longer one is an error.
-pub const KIND_BYTES_MAX: usize = 32;
 
 /// What is liked: 1 to [`ID_BYTES_MAX`] bytes of any UTF-8.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -16,10 +17,6 @@ pub struct PostId<'a>(&'a str);
 /// Who likes: 1 to [`ID_BYTES_MAX`] bytes of any UTF-8.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct UserId<'a>(&'a str);
-
-/// The kind of reaction: 1 to [`KIND_BYTES_MAX`] bytes of `[a-z0-9_-]`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Kind<'a>(&'a str);
 
 /// Identifies one like.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -51,13 +48,21 @@ pub enum IdError {
         /// The largest length in bytes.
         bytes_max: usize,
     },
-    /// The kind contains a character that is not allowed.
-    #[error("kind {kind:?} holds {character:?}; use only a to z, 0 to 9, '_' and '-'")]
+    /// The kind contains a control character.
+    #[error("kind {kind:?} contains the control character {character:?}; remove it")]
     KindCharacter {
         /// The kind.
         kind: String,
         /// The character.
         character: char,
+    },
+    /// The name has a meaning of its own.
+    #[error("kind {kind:?} {why}")]
+    KindReserved {
+        /// The name.
+        kind: String,
+        /// Its meaning, and what to do.
+        why: &'static str,
     },
 }
 
@@ -98,49 +103,6 @@ impl<'a> UserId<'a> {
     }
 }
 
-impl<'a> Kind<'a> {
-    /// The default kind.
-    pub const LIKE: Kind<'static> = Kind("like");
-
-    /// The kind of the [floor](crate::algebra::floor) of the default kind alone. No client can name it.
-    pub(crate) const LIKE_FLOOR: Kind<'static> = Kind("*");
-
-    /// The kind of the [floor](crate::algebra::floor) of a user. No client can name it.
-    pub(crate) const USER_FLOOR: Kind<'static> = Kind("@");
-
-    /// Checks a text from an entry, which may be a floor.
-    pub(crate) fn of_entry(text: &'a str) -> Result<Self, IdError> {
-        match text {
-            "*" => Ok(Self::LIKE_FLOOR),
-            "@" => Ok(Self::USER_FLOOR),
-            _ => Self::new(text),
-        }
-    }
-
-    /// Checks the length and the characters of `text`.
-    pub fn new(text: &'a str) -> Result<Self, IdError> {
-        check_length("kind", text, KIND_BYTES_MAX)?;
-        let allowed =
-            |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_' || c == '-';
-        match text.chars().find(|&c| !allowed(c)) {
-            None => Ok(Self(text)),
-            Some(character) => Err(IdError::KindCharacter { kind: text.to_owned(), character }),
-        }
-    }
-
-    /// The kind as text.
-    #[must_use]
-    pub const fn as_str(self) -> &'a str {
-        self.0
-    }
-
-    /// Whether this is [`Kind::LIKE`], which is stored and sent as an empty text.
-    #[must_use]
-    pub fn is_like(self) -> bool {
-        self == Kind::LIKE
-    }
-}
-
 impl<'a> Like<'a> {
     /// Checks the three texts.
     pub fn new(post: &'a str, kind: &'a str, user: &'a str) -> Result<Self, IdError> {
@@ -162,7 +124,7 @@ impl IdError {
     pub const fn field(&self) -> &'static str {
         match self {
             Self::Empty { field } | Self::TooLong { field, .. } => field,
-            Self::KindCharacter { .. } => "kind",
+            Self::KindCharacter { .. } | Self::KindReserved { .. } => "kind",
         }
     }
 }
@@ -182,16 +144,6 @@ mod tests {
         assert_eq!(
             error.to_string(),
             "post has 513 bytes; give it at most 512, for example by hashing it"
-        );
-    }
-
-    #[test]
-    fn a_kind_is_a_short_name_in_lower_case() {
-        assert!(Kind::new("thumbs-up_2").is_ok());
-        assert!(Kind::new(&"k".repeat(33)).is_err());
-        assert_eq!(
-            Kind::new("Heart").unwrap_err().to_string(),
-            "kind \"Heart\" holds 'H'; use only a to z, 0 to 9, '_' and '-'"
         );
     }
 }

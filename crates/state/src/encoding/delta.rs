@@ -3,7 +3,7 @@
 //! Each entry states that the value of a like is at least the given one. Merging a delta twice, late, or after a newer
 //! one changes nothing.
 //!
-//! A delta has version 3 only if one of its lengths needs it. So release 0.2.0 reads exactly those that it understands.
+//! A delta has version 3 only if one of its lengths or kinds needs it. So release 0.2.0 reads exactly those that it understands.
 
 use std::borrow::Cow;
 
@@ -24,12 +24,12 @@ impl Delta {
     /// Appends an entry.
     #[inline]
     pub fn push<'a>(&mut self, entry: impl Into<Entry<'a>>, value: impl Into<Value>) {
-        let value = value.into();
+        let (entry, value) = (entry.into(), value.into());
         debug_assert!(value != Value::default(), "an untouched like is not a change");
-        if value.length().needs_lives() && self.0.format() == Format::V2 {
+        if (value.length().needs_lives() || entry.has_new_kind()) && self.0.format() == Format::V2 {
             self.0.require(Format::V3);
         }
-        self.0.push(entry.into(), value.length().value(), value.at());
+        self.0.push(entry, value.length().value(), value.at());
     }
 
     /// Appends all entries of another delta, which is left empty. O(bytes), or O(1) if this one is empty.

@@ -4,14 +4,14 @@
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::algebra::id::{Kind, Like, PostId, UserId};
+use crate::algebra::id::{Kind, Kinds, Like, PostId, UserId};
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::{Time, Value};
 use crate::encoding::digest::Digest;
 
 /// An id is its text.
 macro_rules! texts {
-    ($($id:ident)*) => {$(
+    ($($id:ident::$new:ident)*) => {$(
         impl Serialize for $id<'_> {
             fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
                 self.as_str().serialize(serializer)
@@ -20,13 +20,13 @@ macro_rules! texts {
 
         impl<'de: 'a, 'a> Deserialize<'de> for $id<'a> {
             fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-                Self::new(Deserialize::deserialize(deserializer)?).map_err(D::Error::custom)
+                Self::$new(Deserialize::deserialize(deserializer)?).map_err(D::Error::custom)
             }
         }
     )*};
 }
 
-texts! { PostId UserId Kind }
+texts! { PostId::new UserId::new Kind::new_or_group Kinds::new }
 
 impl Serialize for Like<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {

@@ -87,7 +87,9 @@ pub(super) fn read(
         let (prefix, kind) = match Name::read(name) {
             Name::Post(_, id) => (check(id), Some(Kind::LIKE)),
             other @ Name::Kind(post, _) => {
-                (posts.is_post(post).then_some(0), other.kind().filter(|it| !it.is_like()))
+                let is_valid =
+                    |it: &Kind<'_>| !it.is_like() && Kind::new_or_group(it.as_str()).is_ok();
+                (posts.is_post(post).then_some(0), other.kind().filter(is_valid))
             }
         };
         let (prefix, kind) =
@@ -95,9 +97,10 @@ pub(super) fn read(
         let (stored, Summary { likes, newest, position_max }) = read_likes(reader, name)?;
         posts.push(&stored, likes);
         *used |= prefix;
-        let totals = SlotTotals::new(likes, stored.entries, stored.floors, kind.is_like());
+        let totals = SlotTotals::new(likes, stored.entries, stored.floors, kind);
+        state.store.note_kind(kind);
         slot.count(
-            record,
+            (record, Name::read(name).default()),
             SlotTotals::default(),
             totals,
             Bound { newest, kinds: kind_bits(kind), ..Bound::default() },

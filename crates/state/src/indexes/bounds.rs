@@ -2,6 +2,9 @@
 //!
 //! Sixteen posts with numbers in a row share a bound, sixteen of these bounds share another one, and so on. Bounds only
 //! rise. One that is too high after unlikes costs a search some time, and no answer depends on it.
+//!
+//! The bound of a post's default kind also covers its other kinds, except for their likes. So a search for several kinds meets
+//! each post there.
 
 use std::ops::Range;
 
@@ -10,7 +13,7 @@ use crate::algebra::value::Time;
 use crate::storage::prefetch::prefetch;
 use crate::storage::records::reserve;
 
-const FAN_OUT: usize = 16;
+pub(crate) const FAN_OUT: usize = 16;
 
 /// What no post of a range exceeds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -28,15 +31,16 @@ pub(crate) struct Bound {
 #[derive(Default)]
 pub(crate) struct Bounds(Vec<Vec<Bound>>);
 
-/// Two of 64 bits that stand for a kind, as in a Bloom filter.
+/// Two of 64 bits that stand for a kind, as in a Bloom filter. A choice also has those of its group.
 #[inline]
 pub(crate) fn kind_bits(kind: Kind<'_>) -> u64 {
     if kind.is_like() {
         return 1;
     }
+    let group = kind.group().filter(|&group| group != kind).map_or(0, kind_bits);
     let fold = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     let hash = kind.as_str().bytes().fold(0, fold);
-    2 << ((hash >> 48) % 63) | 2 << ((hash >> 32 & 0xffff) % 63)
+    group | 2 << ((hash >> 48) % 63) | 2 << ((hash >> 32 & 0xffff) % 63)
 }
 
 impl Bound {

@@ -21,6 +21,9 @@ const CHANGE_WORK: u64 = 4;
 /// So many changes are sorted in within a fraction of a millisecond.
 const FEW_CHANGES: usize = 256;
 
+/// The lists of one owner, all of which a writer has to tell. A new one replaces another.
+const OWNER_ORDERS_MAX: usize = 32;
+
 /// The bytes of all orders, unless another limit is set.
 const BYTES_MAX: usize = 1 << 30;
 
@@ -56,7 +59,7 @@ pub(crate) struct Order<N> {
 struct Log<N> {
     /// Likes that came (true) and went, in order. `None` if the list has to be sorted anew.
     changes: Option<Vec<(Timed<N>, bool)>>,
-    /// The length of the list at the last read.
+    /// About how many likes it takes to sort the list anew.
     len: usize,
     is_sorted: bool,
 }
@@ -83,17 +86,23 @@ impl<N: Copy + Ord> Orders<N> {
         if self.is_used.load(Ordering::Relaxed)
             && let Some((order, _)) = self.kept.read().orders.get(&key)
         {
-            let log = &mut *order.log.lock();
-            // With more changes, sorting anew is as fast.
-            log.changes.take_if(|changes| changes.len() > 64 + log.len / 4);
-            log.changes.iter_mut().for_each(|changes| changes.push((like, is_present)));
+            order.note(like, is_present);
+        }
+    }
+
+    /// The same for all lists of an owner. Their readers drop the likes that belong to other lists.
+    #[inline]
+    pub(crate) fn note_all(&self, owner: u64, like: Timed<N>, is_present: bool) {
+        if self.is_used.load(Ordering::Relaxed) {
+            let kept = self.kept.read();
+            kept.orders.range(keys_of(owner)).for_each(|(_, it)| it.0.note(like, is_present));
         }
     }
 
     /// Drops the lists of a post or a user.
     pub(crate) fn remove(&self, owner: u64) {
         if self.is_used.load(Ordering::Relaxed) {
-            let dropped = self.kept.write().remove((owner, 0)..=(owner, u64::MAX));
+            let dropped = self.kept.write().remove(keys_of(owner));
             drop(dropped);
         }
     }
@@ -118,14 +127,22 @@ impl<N: Copy + Ord> Orders<N> {
         self.is_used.store(true, Ordering::Relaxed);
         let log = Mutex::new(Log { changes: Some(Vec::new()), len, is_sorted: false });
         let new = Order { list: Mutex::new(None), log, was_read: AtomicBool::new(true) };
-        self.kept.write().orders.entry(key).or_insert_with(|| (Arc::new(new), 0)).0.clone()
+        let mut kept = self.kept.write();
+        let surplus = kept.orders.range(keys_of(key.0)).nth(OWNER_ORDERS_MAX - 1).map(|it| *it.0);
+        let dropped = surplus.map(|surplus| kept.remove(surplus..=surplus));
+        let order = kept.orders.entry(key).or_insert_with(|| (Arc::new(new), 0)).0.clone();
+        // Freeing takes time, in which writers should not wait.
+        drop((kept, dropped));
+        order
     }
 
     /// Brings an order up to date, and reads it. `load` returns all of its likes, and is only called if they have to be sorted.
+    /// Of the likes that have come since, the list takes those that it `contains`.
     pub(crate) fn read<T>(
         &self,
         (key, order): (OrderKey, &Arc<Order<N>>),
         load: impl FnOnce() -> Vec<Timed<N>>,
+        contains: impl Fn(N) -> bool,
         id_of: IdOf<'_, N>,
         read: impl FnOnce(&Sorted<'_, N>) -> T,
     ) -> T {
@@ -141,9 +158,11 @@ impl<N: Copy + Ord> Orders<N> {
         let mut sorted = list.as_mut().expect("it has just been sorted").with_ids(id_of);
         let changes = changes.filter(|changes| !changes.is_empty());
         if is_new || changes.is_some() {
-            sorted.apply(changes.unwrap_or_default());
+            let mut changes = changes.unwrap_or_default();
+            changes.retain(|&((_, number), is_present)| !is_present || contains(number));
+            sorted.apply(changes);
             let log = &mut *order.log.lock();
-            (log.len, log.is_sorted) = (sorted.len(), true);
+            (log.len, log.is_sorted) = (log.len.max(sorted.len()), true);
         }
         let (answer, len) = (read(&sorted), sorted.len());
         drop(list);
@@ -194,7 +213,21 @@ impl<N> Kept<N> {
     }
 }
 
+const fn keys_of(owner: u64) -> RangeInclusive<OrderKey> {
+    (owner, 0)..=(owner, u64::MAX)
+}
+
 impl<N> Order<N> {
+    #[inline]
+    fn note(&self, like: Timed<N>, is_present: bool) {
+        let log = &mut *self.log.lock();
+        // With more changes, sorting anew is as fast.
+        log.changes.take_if(|changes| changes.len() > 64 + log.len / 4);
+        if let Some(changes) = &mut log.changes {
+            changes.push((like, is_present));
+        }
+    }
+
     /// The changes so far, or `None` if some are missing. The log is valid from now on.
     fn take_changes(&self) -> Option<Vec<(Timed<N>, bool)>> {
         let log = &mut *self.log.lock();

@@ -4,8 +4,8 @@
 //! numbers, and looks up an id when two times are equal.
 
 use std::cell::{Cell, RefCell};
-use std::cmp::{Ordering, Reverse};
-use std::ops::Range;
+use std::cmp::Reverse;
+use std::ops::{Range, RangeInclusive};
 
 use crate::algebra::value::Time;
 use crate::indexes::ranked_list::RankedList;
@@ -71,14 +71,19 @@ impl<N: Copy + Ord> Sorted<'_, N> {
 
     /// The rank of the first like after this time and id. O(log n).
     pub(crate) fn after(&self, time: Option<Time>, id: &[u8]) -> usize {
+        self.skip(time, |other| other <= id)
+    }
+
+    /// The rank of the first like that is later, or has this time and an id that is not `is_passed`. O(log n).
+    fn skip(&self, time: Option<Time>, is_passed: impl Fn(&[u8]) -> bool) -> usize {
         let buffer = &mut *self.buffer.borrow_mut();
         self.list.partition_point(|(other_time, other)| {
-            let by_id = || {
+            let mut is_passed = || {
                 buffer.clear();
                 self.is_lost.set(self.is_lost.get() | (self.id_of)(other, buffer).is_none());
-                (**buffer).cmp(id)
+                is_passed(buffer)
             };
-            other_time.cmp(&time).then_with(by_id) != Ordering::Greater
+            other_time < time || other_time == time && is_passed()
         })
     }
 
@@ -90,19 +95,28 @@ impl<N: Copy + Ord> Sorted<'_, N> {
         after.checked_sub(1).filter(|&rank| self.list.get(rank) == Some(like)).ok_or(after)
     }
 
-    /// The first `limit` likes after `after`, the newest first. Those with the same time stay in the order of their ids.
-    pub(crate) fn newest(
+    /// The first `limit` likes at these times, the newest or the oldest first. Those with the same time stay in the order of their
+    /// ids. `after` has the last time of the page before, and tells the ids at this time that were on earlier pages.
+    pub(crate) fn page(
         &self,
-        after: Option<(Option<Time>, &str)>,
+        is_newest_first: bool,
+        times: &RangeInclusive<Option<Time>>,
+        after: Option<(Option<Time>, impl Fn(&[u8]) -> bool)>,
         limit: usize,
     ) -> Vec<Timed<N>> {
-        let (mut page, mut end) = (Vec::with_capacity(limit.min(self.len())), self.len());
-        if let Some((time, id)) = after {
-            let tied = self.between(time, time);
-            page.extend(self.range(self.after(time, id.as_bytes())..tied.end).take(limit));
-            end = tied.start;
+        let Range { start: first, mut end } = self.between(*times.start(), *times.end());
+        let next = after.map(|(time, is_passed)| (time, self.skip(time, is_passed).max(first)));
+        let mut page = Vec::with_capacity(limit.min(end - first));
+        if !is_newest_first {
+            page.extend(self.range(next.map_or(first, |(_, next)| next)..end).take(limit));
+            return page;
         }
-        let start = end.saturating_sub(limit - page.len());
+        if let Some((time, next)) = next {
+            let tied = self.between(time, time);
+            page.extend(self.range(next..tied.end.min(end)).take(limit));
+            end = end.min(tied.start);
+        }
+        let start = end.saturating_sub(limit - page.len()).max(first);
         if let Some((oldest, _)) = self.list.get(start).filter(|_| start < end) {
             // Of those with the oldest time on the page, it has the first ones.
             let tied = self.between(oldest, oldest);

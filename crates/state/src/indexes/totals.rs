@@ -1,7 +1,9 @@
 //! What the posts of a slot add up to, so that no request has to count them.
 
 use crate::algebra::floor::Floors;
+use crate::algebra::id::Kind;
 use crate::algebra::length::CausalLength;
+use crate::storage::kinds::own_floors;
 use crate::storage::likers::Likers;
 
 /// The totals of one slot, or of one post.
@@ -20,19 +22,20 @@ pub(crate) struct SlotTotals {
 impl SlotTotals {
     /// What one kind of a post contributes.
     #[inline]
-    pub(crate) fn of(likers: Likers<'_>, is_default_kind: bool) -> Self {
-        Self::new(likers.count(), likers.entries_len(), likers.floors(), is_default_kind)
+    pub(crate) fn of(likers: Likers<'_>, kind: Kind<'_>) -> Self {
+        Self::new(likers.count(), likers.entries_len(), likers.floors(), kind)
     }
 
     #[inline]
-    pub(crate) fn new(likes: u64, entries: u64, floors: Floors, is_default_kind: bool) -> Self {
+    pub(crate) fn new(likes: u64, entries: u64, floors: Floors, kind: Kind<'_>) -> Self {
+        let floors = own_floors(floors, kind);
         let is_set = |floor| u64::from(floor != CausalLength::UNTOUCHED);
         Self {
             likes,
             entries,
-            floors: is_set(floors.kind) + if is_default_kind { is_set(floors.post) } else { 0 },
+            floors: is_set(floors.kind) + is_set(floors.post),
             posts: u64::from(entries > 0),
-            liked_posts: u64::from(likes > 0 && is_default_kind),
+            liked_posts: u64::from(likes > 0 && kind.is_like()),
         }
     }
 

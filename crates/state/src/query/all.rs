@@ -5,11 +5,13 @@ use std::cmp::Reverse;
 
 use serde::{Deserialize, Serialize};
 
+use super::kinds::CountOfUser;
 use super::until::Until;
 use super::{GlobalQuery, Query};
 use crate::algebra::id::{Kind, UserId};
 use crate::algebra::value::Time;
 use crate::reads::liked_posts::TimedPost;
+use crate::reads::scope::Scope;
 use crate::state::State;
 
 /// How many posts a user likes, and whether the user was erased.
@@ -27,7 +29,7 @@ impl Query for LikesOfUser<'_> {
     type Answer = (u64, bool);
 
     fn work(&self, state: &State) -> u64 {
-        state.work_of_user(self.user, self.kind)
+        state.work_of_user(self.user, Scope::everywhere(self.kind))
     }
 
     fn answer(&self, state: &State) -> (u64, bool) {
@@ -37,8 +39,7 @@ impl Query for LikesOfUser<'_> {
 
 impl GlobalQuery for LikesOfUser<'_> {
     fn combine(&self, answers: Vec<(u64, bool)>) -> (u64, bool) {
-        let likes = answers.iter().map(|&(likes, _)| likes).sum();
-        (likes, answers.iter().any(|&(_, is_erased)| is_erased))
+        CountOfUser(self.user, Scope::everywhere(self.kind)).combine(answers)
     }
 }
 
@@ -61,7 +62,9 @@ impl Query for LikedPosts<'_> {
     type Answer = Vec<TimedPost>;
 
     fn work(&self, state: &State) -> u64 {
-        state.work_of_user(self.user, self.kind).saturating_add(self.limit as u64 / 2)
+        state
+            .work_of_user(self.user, Scope::everywhere(self.kind))
+            .saturating_add(self.limit as u64 / 2)
     }
 
     fn answer(&self, state: &State) -> Vec<TimedPost> {
@@ -106,11 +109,16 @@ impl Query for Top<'_> {
 
 impl GlobalQuery for Top<'_> {
     fn combine(&self, answers: Vec<Vec<(String, u64)>>) -> Vec<(String, u64)> {
-        let mut posts = answers.concat();
-        posts.sort_unstable_by(|(one, likes), (other, more)| {
-            (Reverse(likes), one).cmp(&(Reverse(more), other))
-        });
-        posts.truncate(self.limit);
-        posts
+        best_of(answers, self.limit)
     }
+}
+
+/// The first posts of several rankings.
+pub(super) fn best_of(rankings: Vec<Vec<(String, u64)>>, limit: usize) -> Vec<(String, u64)> {
+    let mut posts = rankings.concat();
+    posts.sort_unstable_by(|(one, likes), (other, more)| {
+        (Reverse(likes), one).cmp(&(Reverse(more), other))
+    });
+    posts.truncate(limit);
+    posts
 }

@@ -11,20 +11,20 @@ use crate::reads::listing::LikedBy;
 use crate::state::State;
 
 /// Looking up so many users in a post is the work of reading one like.
-const LOOKUPS: u64 = 30;
+pub(super) const LOOKUPS: u64 = 30;
 
 /// Posts in a query with `among`. Those of one shard are divided at it, so that the answer fits a frame.
 pub const AMONG_POSTS_MAX: usize = 500;
 
 /// The likes of many posts, as a feed needs them.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Feed<'a> {
+#[serde(bound(deserialize = "K: Deserialize<'de>"))]
+pub struct Feed<'a, K = Kind<'a>> {
     /// The posts.
     #[serde(borrow)]
     pub posts: Vec<PostId<'a>>,
-    /// The kind of like.
-    #[serde(borrow)]
-    pub kind: Kind<'a>,
+    /// The kind of like, or [several](super::kinds::FeedKinds).
+    pub kind: K,
     /// The user of whom to return whether they like each post.
     #[serde(borrow)]
     pub user: Option<UserId<'a>>,
@@ -46,7 +46,7 @@ pub struct FeedItem {
     pub among: Option<(u64, Vec<String>)>,
 }
 
-impl Query for Feed<'_> {
+impl Query for Feed<'_, Kind<'_>> {
     type Answer = Vec<FeedItem>;
 
     fn work(&self, _: &State) -> u64 {

@@ -11,7 +11,7 @@ use crate::reads::by_time::TimedUser;
 use crate::state::{PostSummary, State};
 
 /// Reading so many times is the work of reading one like.
-const TIMES: u64 = 16;
+pub(super) const TIMES: u64 = 16;
 
 /// How many users like a post.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]

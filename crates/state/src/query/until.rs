@@ -2,14 +2,14 @@
 //!
 //! Nodes of older releases know only the plain queries, so these have tags of their own.
 
-use std::ops::RangeInclusive;
-
 use serde::{Deserialize, Serialize};
 
 use super::all::Top;
 use super::posts::History;
 use super::{GlobalQuery, Query};
 use crate::algebra::value::Time;
+use crate::reads::scope::Scope;
+use crate::reads::top::Ranking;
 use crate::state::State;
 
 /// A query whose window of time ends now.
@@ -22,8 +22,16 @@ pub struct Until<Q> {
 }
 
 impl<Q> Until<Q> {
-    fn window(&self, since: Time) -> RangeInclusive<Time> {
-        since..=Time::new(self.now.max(1)).expect("it is not 0")
+    fn end(&self) -> Time {
+        Time::new(self.now.max(1)).expect("it is not 0")
+    }
+}
+
+impl Until<Top<'_>> {
+    fn ranking(&self) -> Ranking<'_> {
+        let Top { kind, since, prefix, limit } = self.query;
+        let first = Ranking::first(Scope { prefix, kinds: kind.into() }, limit);
+        Ranking { times: since.map(|since| since..=self.end()), ..first }
     }
 }
 
@@ -31,13 +39,11 @@ impl Query for Until<Top<'_>> {
     type Answer = Vec<(String, u64)>;
 
     fn work(&self, state: &State) -> u64 {
-        let Top { kind, prefix, limit, .. } = self.query;
-        state.work_of_top(kind, self.query.since.map(|it| self.window(it)), prefix, limit)
+        state.work_of_top(&self.ranking())
     }
 
     fn answer(&self, state: &State) -> Vec<(String, u64)> {
-        let Top { kind, since, prefix, limit } = self.query;
-        state.top(kind, since.map(|it| self.window(it)), prefix, limit)
+        state.top(&self.ranking())
     }
 }
 
@@ -59,7 +65,13 @@ impl Query for Until<History<'_>> {
 
     fn answer(&self, state: &State) -> Vec<u64> {
         let History { post, kind, since, step, steps } = self.query;
-        state.history(post, kind, self.window(since), step, steps.min(HISTORY_STEPS_MAX))
+        let steps = steps.min(HISTORY_STEPS_MAX);
+        let next = |start: &Time| Time::new(start.seconds().checked_add(step.max(1))?);
+        // The step after the last one takes the later likes.
+        let starts = Vec::from_iter(std::iter::successors(Some(since), next).take(steps + 1));
+        let mut counts = state.history(post, kind.into(), &starts, self.end());
+        counts.resize(steps, 0);
+        counts
     }
 }
 

@@ -5,13 +5,15 @@
 
 use std::ops::{Range, RangeInclusive};
 
-use crate::algebra::id::{Kind, PostId, UserId};
+use crate::algebra::id::{Kind, Kinds, PostId, UserId};
 use crate::algebra::value::Time;
 use crate::indexes::sorted::{List, Sorted};
 use crate::reads::listing::Listing;
+use crate::reads::page::Page;
 use crate::state::State;
 use crate::storage::likers::{Liker, Likers};
 use crate::storage::listed::OpenList;
+use crate::storage::posts::Found;
 use crate::storage::slot::PostRef;
 use crate::store::By;
 
@@ -52,13 +54,13 @@ impl State {
     /// The work before the likes of a post can be read by time. O(1).
     #[must_use]
     pub fn work_by_time(&self, post: PostId<'_>, kind: Kind<'_>) -> u64 {
-        self.work_to_sort(post, kind, By::Time)
+        self.work_of_order(post, kind, By::Time)
     }
 
     /// The work before they can be read by id. O(1).
     #[must_use]
     pub fn work_by_id(&self, post: PostId<'_>, kind: Kind<'_>) -> u64 {
-        self.work_to_sort(post, kind, By::Id)
+        self.work_of_order(post, kind, By::Id)
     }
 
     /// The work before a [page](Self::page) of a listing can be read. O(1).
@@ -148,7 +150,9 @@ impl State {
         after: Option<(Option<Time>, &str)>,
         limit: usize,
     ) -> Vec<TimedUser> {
-        let (page, _open) = self.sorted(post, kind, By::Time, |sorted| sorted.newest(after, limit));
+        let after = after.map(|(at, last)| (at, move |user: &[u8]| user <= last.as_bytes()));
+        let page = |sorted: &Sorted<'_, u32>| sorted.page(true, &Page::ALL_TIMES, after, limit);
+        let (page, _open) = self.sorted(post, kind, By::Time, page);
         let mut users = Vec::with_capacity(page.len());
         for (at, user) in page {
             self.store.ids.with_text(user, |id| users.push((id.to_owned(), at)));
@@ -184,23 +188,22 @@ impl State {
         users_after(&list.with_ids(id_of), after).take(limit).filter_map(id).collect()
     }
 
-    /// The likes of a post by when they were given: one count for each `step` seconds of the `window`. Likes that were
-    /// removed don't count, and neither do those whose time is unknown. O(likes since the window began).
+    /// The likes of a post by when they were given: one count for each step, up to `end`. Likes that were removed don't count,
+    /// and neither do those whose time is unknown. O(likes since the first step began).
     #[must_use]
     pub fn history(
         &self,
         post: PostId<'_>,
-        kind: Kind<'_>,
-        window: RangeInclusive<Time>,
-        step: u32,
-        steps: usize,
+        kinds: Kinds<'_>,
+        starts: &[Time],
+        end: Time,
     ) -> Vec<u64> {
-        let mut counts = vec![0; steps];
-        let count = |time: Time| {
-            let at = (time.seconds() - window.start().seconds()) / step.max(1);
-            counts.get_mut(at as usize).into_iter().for_each(|count| *count += 1);
-        };
-        self.store.read(post, kind, |found, _| found.likers.for_each_time(&window, count));
+        let mut counts = vec![0; starts.len()];
+        let Some(&first) = starts.first() else { return counts };
+        let mut count = |time| counts[starts[1..].partition_point(|&start| start <= time)] += 1;
+        self.store.select(post, kinds, |kinds| {
+            kinds.for_each(|it| it.likers.for_each_time(&(first..=end), &mut count));
+        });
         counts
     }
 
@@ -214,30 +217,32 @@ impl State {
             likers.likers(post.number).are_many().then(|| orders.get(key, listing.len()))?
         };
         let load = || likes_by(lock.read().posts.likers(post.number), By::Id);
-        orders.read((key, &order), load, &|user, id| self.append_user(user, id), |sorted| {
+        let id_of = &|user, id: &mut Vec<u8>| self.append_user(user, id);
+        let read = |sorted: &Sorted<'_, u32>| {
             let current = {
                 let slot = lock.read();
                 orders.is_current(key, &order).then(|| slot.posts.likers(post.number).users())?
             };
             let next = users_after(sorted, after).filter(|&user| listing.users.contains(user));
             Some(next.take(limit).chain(&listing.users - current).collect())
+        };
+        orders.read((key, &order), load, |_| true, id_of, read)
+    }
+
+    fn work_of_order(&self, post: PostId<'_>, kind: Kind<'_>, by: By) -> u64 {
+        let slot = self.slot(post);
+        self.store.read(post, kind, |Found { number, likers, .. }, _| {
+            number.map_or(0, |number| self.work_to_sort(PostRef::new(slot, number), likers, by))
         })
     }
 
-    fn work_to_sort(&self, post: PostId<'_>, kind: Kind<'_>, by: By) -> u64 {
-        let slot = self.slot(post);
-        self.store.read(post, kind, |found, _| {
-            match found.number.filter(|_| found.likers.are_many()) {
-                Some(number) => {
-                    self.store.likers.work(by.key(PostRef::new(slot, number)), found.likers.count())
-                }
-                None => found.likers.count(),
-            }
-        })
+    pub(super) fn work_to_sort(&self, post: PostRef, likers: Likers<'_>, by: By) -> u64 {
+        let likes = likers.count();
+        if likers.are_many() { self.store.likers.work(by.key(post), likes) } else { likes }
     }
 
     /// Calls `read` with the sorted likes of a post. The ids of their users can be read as long as the second result exists.
-    fn sorted<T>(
+    pub(super) fn sorted<T>(
         &self,
         post: PostId<'_>,
         kind: Kind<'_>,
@@ -258,7 +263,7 @@ impl State {
         let order = store.likers.get(key, found.likers.count() as usize);
         drop(locked);
         let load = || likes_by(store.slots[slot].read().posts.likers(number), by);
-        (store.likers.read((key, &order), load, id_of, read), open)
+        (store.likers.read((key, &order), load, |_| true, id_of, read), open)
     }
 
     fn append_user(&self, user: u32, id: &mut Vec<u8>) -> Option<()> {

@@ -1,12 +1,16 @@
-//! The posts that a user likes, page by page, the newest like first.
+//! The posts that a user likes, page by page.
 //!
-//! A user with many likes keeps their [order](crate::indexes::orders) once it was read, so each read here takes
+//! A user with many likes keeps an [order](crate::indexes::orders) for each scope once it was read, so each read here takes
 //! O(log likes), plus what it returns.
 
 use crate::algebra::id::{Kind, UserId};
 use crate::algebra::value::Time;
+use crate::indexes::orders::OrderKey;
 use crate::indexes::sorted::{List, Sorted, Timed};
+use crate::reads::page::{Listed, Order, Page};
+use crate::reads::scope::Scope;
 use crate::state::State;
+use crate::storage::posts::Posts;
 use crate::storage::prefetch::GROUP_LEN;
 use crate::storage::slot::PostRef;
 
@@ -16,23 +20,28 @@ pub type TimedPost = (String, Option<Time>);
 impl State {
     /// The work before the likes of a user can be read. O(1).
     #[must_use]
-    pub fn work_of_user(&self, user: UserId<'_>, kind: Kind<'_>) -> u64 {
+    pub fn work_of_user(&self, user: UserId<'_>, scope: Scope<'_>) -> u64 {
         let Some(user) = self.store.ids.find_user(user).filter(|user| user.has_many) else {
             return 0;
         };
         let links = self.store.ids.users.links_len(user.number);
-        self.store.histories.work(self.store.history_key(user.number, kind), links as u64)
+        self.store.histories.work(self.history_key(user.number, scope), links as u64)
             + self.chores.cuts_len()
     }
 
-    /// How many posts a user likes.
+    /// How many likes a user has in a scope.
     #[must_use]
-    pub fn liked_posts_count(&self, user: UserId<'_>, kind: Kind<'_>) -> u64 {
-        self.sorted_posts(user, kind, |sorted| sorted.len() as u64)
+    pub fn count_of_user(&self, user: UserId<'_>, scope: Scope<'_>) -> u64 {
+        self.sorted_posts(user, scope, |sorted| sorted.len() as u64)
     }
 
-    /// The first `limit` posts after `after` that a user likes, the newest like first, and those last whose time is
-    /// unknown. Posts with the same time are sorted by the bytes of their ids.
+    /// The same for one kind of all posts.
+    #[must_use]
+    pub fn liked_posts_count(&self, user: UserId<'_>, kind: Kind<'_>) -> u64 {
+        self.count_of_user(user, Scope::everywhere(kind))
+    }
+
+    /// The first `limit` posts after `after` that a user likes, in the order [`Order::Newest`].
     #[must_use]
     pub fn liked_posts(
         &self,
@@ -41,59 +50,110 @@ impl State {
         after: Option<(Option<Time>, &str)>,
         limit: usize,
     ) -> Vec<TimedPost> {
-        self.sorted_posts(user, kind, |sorted| {
-            let page = sorted.newest(after, limit);
-            let (mut posts, mut id) = (Vec::with_capacity(page.len()), Vec::new());
+        let after =
+            after.map(|(at, post)| Listed { post: post.to_owned(), at, ..Listed::default() });
+        let page = Page { after, ..Page::first(Order::Newest, limit) };
+        let likes = self.likes_of_user(user, Scope::everywhere(kind), &page);
+        likes.into_iter().map(|like| (like.post, like.at)).collect()
+    }
+
+    /// A page of the likes that a user has in a scope, by time.
+    #[must_use]
+    pub fn likes_of_user(&self, user: UserId<'_>, scope: Scope<'_>, page: &Page) -> Vec<Listed> {
+        let after = page.after.as_ref().map(|last| {
+            let mut last_key = last.post.clone().into_bytes();
+            end_key(&mut last_key, 0, scope.kinds.one().map_or(&last.kind, Kind::as_str));
+            (last.at, move |key: &[u8]| *key <= *last_key)
+        });
+        self.sorted_posts(user, scope, |sorted| {
+            let page = sorted.page(page.order == Order::Newest, &page.times, after, page.limit);
+            let (mut likes, mut buffer) = (Vec::with_capacity(page.len()), Vec::new());
             for group in page.chunks(GROUP_LEN) {
                 self.store.prefetch_posts(group.iter().map(|&(_, post)| post));
-                posts.extend(group.iter().filter_map(|&(at, post)| {
-                    id.clear();
-                    self.append_post(post, &mut id)?;
-                    Some((std::str::from_utf8(&id).ok()?.to_owned(), at))
+                likes.extend(group.iter().filter_map(|&(at, post)| {
+                    let posts = &self.store.slots[post.slot()].read().posts;
+                    let (post, kind) = posts.ids(&self.store.ids, post.number, &mut buffer)?;
+                    let kind = if scope.kinds.one().is_some() { "" } else { kind.as_str() };
+                    let (post, kind) = (post.as_str().to_owned(), kind.to_owned());
+                    Some(Listed { post, user: String::new(), kind, at })
                 }));
             }
-            posts
+            likes
         })
+    }
+
+    fn history_key(&self, user: u32, Scope { prefix, kinds }: Scope<'_>) -> OrderKey {
+        let hash = |text: &str| self.store.ids.key.hash(text.as_bytes());
+        let is_default = prefix.is_empty() && kinds == Kind::LIKE.into();
+        (
+            user.into(),
+            if is_default { 0 } else { hash(kinds.as_str()) ^ hash(prefix).rotate_left(1) },
+        )
     }
 
     /// Calls `read` with the sorted likes of a user.
     fn sorted_posts<T: Default>(
         &self,
         user: UserId<'_>,
-        kind: Kind<'_>,
+        scope: Scope<'_>,
         read: impl FnOnce(&Sorted<'_, PostRef>) -> T,
     ) -> T {
         let store = &self.store;
         let Some(user) = store.ids.find_user(user) else { return T::default() };
         let _posts = store.ids.idle_posts.hold();
-        let load = || self.likes_of(user.number, kind);
-        let id_of = &|post, id: &mut Vec<u8>| self.append_post(post, id);
+        let load = || self.likes_of(user.number, scope);
+        let id_of = &|post, key: &mut Vec<u8>| self.append_key(post, key);
         if !user.has_many {
             return read(&List::new(load(), id_of).with_ids(id_of));
         }
-        let key = store.history_key(user.number, kind);
+        let key = self.history_key(user.number, scope);
         let order = store.histories.get(key, store.ids.users.links_len(user.number));
         self.unlink_ahead(user.number);
-        store.histories.read((key, &order), load, id_of, read)
+        let contains = |post: PostRef| {
+            self.is_in(scope, &store.slots[post.slot()].read().posts, post, &mut Vec::new())
+        };
+        store.histories.read((key, &order), load, contains, id_of, read)
     }
 
     /// The posts that a user likes now, in no order. One that was cleared and liked again can occur twice.
-    fn likes_of(&self, user: u32, kind: Kind<'_>) -> Vec<Timed<PostRef>> {
+    fn likes_of(&self, user: u32, scope: Scope<'_>) -> Vec<Timed<PostRef>> {
         let links = self.store.ids.users.links(user);
-        let mut likes = Vec::with_capacity(links.len());
+        let (mut likes, mut buffer) = (Vec::with_capacity(links.len()), Vec::new());
         for group in links.chunks(GROUP_LEN) {
             let group = group.iter().map(|&link| PostRef::from_link(link));
             self.store.prefetch_posts(group.clone());
             likes.extend(group.filter_map(|post| {
                 let posts = &self.store.slots[post.slot()].read().posts;
-                let (_, likers) = posts.get(post.number).filter(|(name, _)| name.is_of(kind))?;
+                let likers = self
+                    .is_in(scope, posts, post, &mut buffer)
+                    .then(|| posts.likers(post.number))?;
                 Some((likers.get(user).filter(|value| value.liked())?.at(), post))
             }));
         }
         likes
     }
 
-    fn append_post(&self, post: PostRef, id: &mut Vec<u8>) -> Option<()> {
-        self.store.slots[post.slot()].read().posts.append_id(&self.store.ids, post.number, id)
+    fn is_in(&self, scope: Scope<'_>, posts: &Posts, post: PostRef, id: &mut Vec<u8>) -> bool {
+        id.clear();
+        posts.get(post.number).is_some_and(|(name, _)| name.is_of(scope.kinds))
+            && (scope.prefix.is_empty()
+                || posts.append_id(&self.store.ids, post.number, id).is_some()
+                    && id.starts_with(scope.prefix.as_bytes()))
     }
+
+    /// Appends what sorts a like among those with the same time.
+    fn append_key(&self, post: PostRef, key: &mut Vec<u8>) -> Option<()> {
+        let (posts, start) = (&self.store.slots[post.slot()].read().posts, key.len());
+        posts.append_id(&self.store.ids, post.number, key)?;
+        end_key(key, start, posts.selected(post.number)?.kind.as_str());
+        Some(())
+    }
+}
+
+/// Turns the id of a post from `start` on into bytes that sort by post, and then by kind. An id can contain a 0 but never
+/// a 255, so adding 1 to each byte frees the 0 as a separator.
+fn end_key(key: &mut Vec<u8>, start: usize, kind: &str) {
+    key[start..].iter_mut().for_each(|byte| *byte += 1);
+    key.push(0);
+    key.extend_from_slice(kind.as_bytes());
 }

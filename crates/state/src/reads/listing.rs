@@ -66,8 +66,8 @@ impl State {
     pub fn listing(&self, post: PostId<'_>, kind: Kind<'_>) -> Listing {
         self.erase_ahead(post, kind);
         let open = self.store.ids.lists.open();
-        self.store.read(post, kind, |found, _| Listing {
-            digest: self.digest_of(post, kind, found),
+        self.store.read(post, kind, |found, posts| Listing {
+            digest: self.digest_of(post, kind.into(), found, posts),
             post: found.number.map(|number| PostRef::new(self.slot(post), number)),
             users: found.likers.users(),
             open,

@@ -1,6 +1,6 @@
 //! The kinds of reactions to a post, and all posts that have likes of the default kind, page by page.
 
-use crate::algebra::id::{Kind, Like, PostId};
+use crate::algebra::id::{Kind, Kinds, Like, PostId};
 use crate::state::State;
 use crate::storage::likers::Likers;
 use crate::storage::slot::SLOTS;
@@ -75,10 +75,7 @@ impl State {
         post: PostId<'_>,
         map: impl Fn(Kind<'_>, Likers<'_>) -> Option<T>,
     ) -> Vec<T> {
-        self.store.read(post, Kind::LIKE, |found, posts| {
-            let others = found.post.into_iter().flat_map(|post| posts.other_kinds(post));
-            let kinds = found.post.into_iter().chain(others).filter_map(|number| posts.get(number));
-            kinds.filter_map(|(name, likers)| map(name.kind()?, likers)).collect()
-        })
+        self.store
+            .select(post, Kinds::ALL, |all| all.filter_map(|it| map(it.kind, it.likers)).collect())
     }
 }

@@ -4,192 +4,192 @@
 //! |---|---|
 //! | with the prefix of a few posts | those in its [scope](crate::indexes::scopes) |
 //! | within some time | those that the [bounds](crate::indexes::bounds) show to be liked since then |
-//! | any other, the first time | those that the bounds show to have enough likes |
+//! | any other, the first time, and later pages | those that the bounds show to have enough likes |
 //! | from then on | those on its [board](crate::indexes::leaders), and those that have changed since |
+//!
+//! Bounds know the likes of single kinds. So a search for the sum of several reads all posts that may have these kinds.
 
+use std::cmp::Reverse;
 use std::ops::RangeInclusive;
 
-use crate::algebra::id::{Kind, PostId};
+use serde::{Deserialize, Serialize};
+
 use crate::algebra::value::Time;
-use crate::indexes::bounds::{Bound, kind_bits};
+use crate::indexes::bounds::Bound;
 use crate::indexes::leaders::{Best, Board, BoardKey};
+use crate::reads::scope::{FEW_POSTS, Scope};
 use crate::state::State;
-use crate::storage::posts::Posts;
+use crate::storage::likers::Likers;
+use crate::storage::posts::{Name, Posts};
 use crate::storage::slot::{PostRef, SLOTS};
 use crate::store::Store;
-
-/// A scope with up to so many posts needs no board.
-const FEW_POSTS: usize = 256;
 
 /// Reading a post of a scope takes as long as passing so many in a slot.
 const SCOPE_COST: u64 = 16;
 
-/// The work of a query is estimated from one of so many slots.
-const SAMPLED: usize = 64;
+/// A page of the posts with the most likes. Posts with equal counts are sorted by id.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Ranking<'a> {
+    /// The posts, and the kinds whose likes are added up.
+    #[serde(borrow)]
+    pub scope: Scope<'a>,
+    /// Only likes at these times count.
+    pub times: Option<RangeInclusive<Time>>,
+    /// The last post of the page before, and its likes.
+    pub after: Option<(&'a str, u64)>,
+    /// How many posts.
+    pub limit: usize,
+}
 
 /// One pass over the candidates of a query.
 struct Search<'a> {
     store: &'a Store,
-    kind: Kind<'a>,
-    times: Option<RangeInclusive<Time>>,
-    prefix: &'a str,
+    ranking: &'a Ranking<'a>,
     best: Best,
     buffer: Vec<u8>,
 }
 
-/// A board has more posts than a query asks for, so that it lasts while some lose their likes.
-fn board_key(kind: Kind<'_>, prefix: &str, limit: usize) -> BoardKey {
-    let len = limit.clamp(16, usize::MAX / 8).next_power_of_two() * 2;
-    (kind.as_str().to_owned(), prefix.to_owned(), len)
+impl<'a> Ranking<'a> {
+    /// The first posts of a scope, by their likes of all times.
+    #[must_use]
+    pub const fn first(scope: Scope<'a>, limit: usize) -> Self {
+        Self { scope, times: None, after: None, limit }
+    }
+
+    /// The key of its board, if it can have one. A board has more posts than a query asks for, so that it lasts while some lose
+    /// their likes.
+    fn board_key(&self) -> Option<BoardKey> {
+        let len = self.limit.clamp(16, usize::MAX / 8).next_power_of_two() * 2;
+        let key = || (self.scope.kinds.as_str().to_owned(), self.scope.prefix.to_owned(), len);
+        (self.times.is_none() && self.after.is_none()).then(key)
+    }
+
+    /// What the bound of a post has to reach if it has changed since an epoch, and has so many likes.
+    fn least(&self, epoch: u64, likes: u64) -> Bound {
+        Bound {
+            likes: if self.scope.kinds.one().is_some() { likes as u32 } else { 0 },
+            newest: self.times.as_ref().map(|times| *times.start()),
+            ..self.scope.changed_since(epoch)
+        }
+    }
 }
 
 impl State {
-    /// The `limit` posts with the most likes of a kind, or with the most that were given at these `times`, whose ids
-    /// begin with `prefix`. Posts with equal counts are sorted by id.
+    /// The posts of a ranking, with their likes.
     #[must_use]
-    pub fn top(
-        &self,
-        kind: Kind<'_>,
-        times: Option<RangeInclusive<Time>>,
-        prefix: &str,
-        limit: usize,
-    ) -> Vec<(String, u64)> {
-        let (store, key) = (&self.store, board_key(kind, prefix, limit));
-        let search = |len, board: &Board| {
-            let (times, best) = (times.clone(), Best::new(len, board));
-            Search { store, kind, times, prefix, best, buffer: Vec::new() }
+    pub fn top(&self, ranking: &Ranking<'_>) -> Vec<(String, u64)> {
+        let (leaders, limit) = (&self.store.leaders, ranking.limit);
+        let search = |len, board: &Board| Search {
+            store: &self.store,
+            ranking,
+            best: Best::new(len, board),
+            buffer: Vec::new(),
         };
-        let epoch = if times.is_none() { store.leaders.begin_epoch() } else { 0 };
-        let updated = store.leaders.get(&key).filter(|_| times.is_none()).and_then(|board| {
-            Some(search(key.2, &board).in_slots(&board)).filter(|best| best.has(limit))
-        });
-        let best = match updated {
-            Some(best) => best,
-            None => {
-                let scope = self.scope(kind, &times, prefix);
-                let has_board =
-                    times.is_none() && scope.as_ref().is_none_or(|it| it.len() > FEW_POSTS);
-                let first = search(if has_board { key.2 } else { limit }, &Board::default());
-                let best = match scope {
-                    Some(posts) => first.in_scope(&posts),
-                    None => first.in_slots(&Board::default()),
-                };
-                if !has_board {
-                    return best.finish(limit, epoch).0;
-                }
-                best
-            }
+        let first = |len, posts: Option<Vec<PostRef>>| match posts {
+            Some(posts) => search(len, &Board::default()).in_scope(&posts),
+            None => search(len, &Board::default()).in_slots(&Board::default()),
         };
+        let few = self.posts_in(ranking.scope.prefix, FEW_POSTS);
+        let Some(key) = ranking.board_key().filter(|_| few.is_none()) else {
+            return first(limit, few.or_else(|| self.candidates_of(ranking))).finish(limit, 0).0;
+        };
+        let epoch = leaders.begin_epoch();
+        let updated = leaders.get(&key).map(|board| search(key.2, &board).in_slots(&board));
+        let updated = updated.filter(|best| best.has(limit));
+        let best = updated.unwrap_or_else(|| first(key.2, self.candidates_of(ranking)));
         let (top, board) = best.finish(limit, epoch);
-        store.leaders.put(key, board);
+        leaders.put(key, board);
         top
     }
 
     /// The work of [`Self::top`]. O(a 64th of it).
     #[must_use]
-    pub fn work_of_top(
-        &self,
-        kind: Kind<'_>,
-        times: Option<RangeInclusive<Time>>,
-        prefix: &str,
-        limit: usize,
-    ) -> u64 {
-        let board = self.store.leaders.get(&board_key(kind, prefix, limit));
-        let least = match board.filter(|_| times.is_none()) {
-            Some(board) => least(kind, &None, &board),
-            None => match self.store.scopes.posts(&self.store.ids, prefix, FEW_POSTS) {
-                Some(posts) => return posts.len() as u64,
-                None => least(kind, &times, &Board::default()),
-            },
-        };
-        // Even the shortest search locks each slot.
-        SLOTS as u64 + self.work_to_reach(least)
-    }
-
-    /// About how many posts are in the ranges whose bounds reach this one.
-    fn work_to_reach(&self, mut least: Bound) -> u64 {
-        let mut posts = 0;
-        for slot in self.store.slots.iter().step_by(SAMPLED) {
-            slot.read().bounds.search(&mut least, &mut |range, _| posts += range.len());
+    pub fn work_of_top(&self, ranking: &Ranking<'_>) -> u64 {
+        if let Some(posts) = self.posts_in(ranking.scope.prefix, FEW_POSTS) {
+            return posts.len() as u64;
         }
-        (posts * SAMPLED) as u64
+        let board = ranking.board_key().and_then(|key| self.store.leaders.get(&key));
+        let board = board.unwrap_or_default();
+        // Even the shortest search locks each slot.
+        SLOTS as u64 + self.work_to_reach(ranking.least(board.epoch, board.likes_min()))
     }
 
-    /// The posts that can have a prefix, if reading them is less work than a search of the slots.
-    fn scope(
-        &self,
-        kind: Kind<'_>,
-        times: &Option<RangeInclusive<Time>>,
-        prefix: &str,
-    ) -> Option<Vec<PostRef>> {
-        let posts = |max| self.store.scopes.posts(&self.store.ids, prefix, max);
-        let work = || match times {
-            Some(_) => self.work_to_reach(least(kind, times, &Board::default())),
+    /// The posts that can have the prefix, if reading them is less work than a search of the slots.
+    fn candidates_of(&self, ranking: &Ranking<'_>) -> Option<Vec<PostRef>> {
+        let work = match ranking.times {
+            _ if ranking.scope.prefix.is_empty() => return None,
+            Some(_) => self.work_to_reach(ranking.least(0, 1)),
             None => self.totals().posts,
         };
-        posts(FEW_POSTS).or_else(|| posts((work() / SCOPE_COST) as usize))
+        self.posts_in(ranking.scope.prefix, (work / SCOPE_COST) as usize)
     }
-}
-
-/// What the bounds of a post have to reach if it is to join a board.
-fn least(kind: Kind<'_>, times: &Option<RangeInclusive<Time>>, board: &Board) -> Bound {
-    let newest = times.as_ref().map(|times| *times.start());
-    Bound { likes: board.likes_min() as u32, newest, kinds: kind_bits(kind), changed: board.epoch }
 }
 
 impl Search<'_> {
     /// Reads the posts on a board, and those that have changed since its epoch.
     fn in_slots(mut self, board: &Board) -> Best {
-        let store = self.store;
+        let (store, ranking) = (self.store, self.ranking);
         for &post in &board.posts {
             self.offer(&store.slots[post.slot()].read().posts, post);
         }
-        let likes = self.best.likes_min() as u32;
-        let mut least = Bound { likes, ..least(self.kind, &self.times, board) };
+        let mut least = ranking.least(board.epoch, self.best.likes_min());
         for (number, slot) in store.slots.iter().enumerate() {
             let slot = slot.read();
             slot.bounds.search(&mut least, &mut |range, least| {
-                range.clone().for_each(|post| slot.posts.table.records.prefetch_record(post));
+                range.clone().for_each(|post| slot.posts.prefetch(post));
                 let posts = range.map(|post| PostRef::new(number, post));
                 let posts = posts.filter(|post| board.posts.binary_search(post).is_err());
                 posts.for_each(|post| self.offer(&slot.posts, post));
-                least.likes = self.best.likes_min() as u32;
+                if least.likes > 0 {
+                    least.likes = self.best.likes_min() as u32;
+                }
             });
         }
         self.best
     }
 
-    /// Reads the posts of a scope, and the one whose id is the prefix.
+    /// Reads some posts, by their default kinds.
     fn in_scope(mut self, scope: &[PostRef]) -> Best {
-        let store = self.store;
-        let itself = PostId::new(self.prefix).ok().and_then(|post| {
-            let number = store.read(post, Kind::LIKE, |found, _| found.post)?;
-            Some(PostRef::new(store.slot_of(post), number)).filter(|post| !scope.contains(post))
-        });
-        for post in scope.iter().copied().chain(itself) {
-            let posts = &store.slots[post.slot()].read().posts;
-            if let Some(number) = posts.find_kind(&store.ids, post.number, self.kind).number {
+        for &post in scope {
+            let posts = &self.store.slots[post.slot()].read().posts;
+            let number = match self.ranking.scope.kinds.one() {
+                Some(kind) => posts.find_kind(&self.store.ids, post.number, kind).number,
+                None => Some(post.number),
+            };
+            if let Some(number) = number {
                 self.offer(posts, PostRef::new(post.slot(), number));
             }
         }
         self.best
     }
 
+    /// Offers the record of the wanted kind, or for several kinds that of the default kind. Other records are skipped.
     #[inline]
     fn offer(&mut self, posts: &Posts, post: PostRef) {
+        let Ranking { scope: Scope { prefix, kinds }, ref times, after, .. } = *self.ranking;
         let Some((name, likers)) = posts.get(post.number) else { return };
-        let mut likes = likers.count();
-        // Most posts are skipped by their count, without reading their times or ids.
-        if likes < self.best.likes_min() || !name.is_of(self.kind) {
-            return;
-        }
-        if let Some(times) = &self.times {
-            likes = 0;
+        let count = |likers: Likers<'_>| {
+            let Some(times) = times else { return likers.count() };
+            let mut likes = 0;
             likers.for_each_time(times, |_| likes += 1);
-        }
+            likes
+        };
+        let likes = match (kinds.one(), name) {
+            // Most posts are skipped by their count, without reading their times or ids.
+            (Some(_), _) if likers.count() < self.best.likes_min() || !name.is_of(kinds) => return,
+            (Some(_), _) => count(likers),
+            (None, Name::Kind(..)) => return,
+            (None, Name::Post(..)) => {
+                let selected = posts.select(&self.store.ids, Some(post.number), kinds);
+                selected.map(|it| count(it.likers)).sum()
+            }
+        };
         if likes >= self.best.likes_min()
+            && after.is_none_or(|(_, most)| likes <= most)
             && let Some((id, _)) = posts.ids(&self.store.ids, post.number, &mut self.buffer)
-            && id.as_str().starts_with(self.prefix)
+            && id.as_str().starts_with(prefix)
+            && after
+                .is_none_or(|(last, most)| (Reverse(likes), id.as_str()) > (Reverse(most), last))
         {
             self.best.offer(likes, id.as_str(), post);
         }

@@ -82,9 +82,10 @@ impl State {
         target: Target,
         mut on_change: impl OnChange,
     ) -> Raised {
-        let (post, kind) = match floor {
-            Floor::Post(post) => (post, Kind::LIKE),
-            Floor::Kind(post, kind) => (post, kind),
+        let (floor, post, kind) = match floor {
+            Floor::Post(post) => (floor, post, Kind::LIKE),
+            // A floor of one choice would drop a winner, and let a delayed loser return.
+            Floor::Kind(post, kind) => (Floor::Kind(post, kind.or_group()), post, kind.or_group()),
             _ => return self.raise_user_floor(floor, target, on_change),
         };
         let raised = self.raise_post_floor(floor, (post, kind), target);
@@ -94,7 +95,7 @@ impl State {
         raised
     }
 
-    /// Raises the floor of a post or a kind, which the record of this kind holds.
+    /// Raises the floor of a post, a kind or a group, which the record of this kind holds.
     fn raise_post_floor(
         &self,
         floor: Floor<'_>,
@@ -105,8 +106,14 @@ impl State {
         let mut writer = self.store.write(self.slot(post));
         let Found { post: default, number, floors, .. } = writer.find(post, kind);
         let own = if is_of_post { floors.post } else { floors.kind };
-        let others = default.filter(|_| is_of_post).map(|it| writer.posts().other_kinds(it));
-        let others: Vec<u32> = others.into_iter().flatten().collect();
+        let others: Vec<u32> = match default {
+            Some(default) if is_of_post => writer.posts().other_kinds(default).collect(),
+            _ if kind.is_group() => {
+                let choices = writer.posts().select(&self.store.ids, default, kind.into());
+                choices.map(|choice| choice.number).collect()
+            }
+            _ => Vec::new(),
+        };
         let known = || {
             let covered = number.iter().chain(&others).map(|&it| writer.posts().likers(it));
             let position = own.max(floors.post).parts().position;
@@ -122,14 +129,15 @@ impl State {
         self.seen_floors.add(to);
         writer.replace_floor(floor, own, to);
         let holder = writer.target(post, kind, [default, number]);
-        let floors =
-            if is_of_post { Floors { post: to, ..floors } } else { Floors { kind: to, ..floors } };
-        let (mut cuts, mut buffer) = (Vec::from_iter(writer.cut(&holder, floors)), Vec::new());
+        let raise =
+            |it| if is_of_post { Floors { post: to, ..it } } else { Floors { kind: to, ..it } };
+        let (mut cuts, mut buffer) =
+            (Vec::from_iter(writer.cut(&holder, raise(floors))), Vec::new());
         for &other in &others {
             let Some((_, kind)) = writer.posts().ids(&self.store.ids, other, &mut buffer) else {
                 continue;
             };
-            let floors = Floors { post: to, ..writer.posts().likers(other).floors() };
+            let floors = raise(writer.posts().likers(other).floors());
             let target = writer.target(post, kind, [default, Some(other)]);
             cuts.extend(writer.cut(&target, floors));
         }

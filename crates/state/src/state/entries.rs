@@ -11,6 +11,7 @@ use crate::algebra::value::Value;
 use crate::encoding::delta::Delta;
 use crate::state::State;
 use crate::state::entry_ref::EntryRef;
+use crate::storage::kinds::Selected;
 use crate::storage::posts::Found;
 use crate::storage::slot::{PostRef, SLOTS};
 use crate::store::{KIND_FLOOR, POST_FLOOR, floor_entries, floor_of};
@@ -144,9 +145,9 @@ impl State {
             return Delta::default();
         }
         let (post, user) = match entry.into() {
-            Entry::Like(Like { post, kind, user }) => (Some((post, kind)), Some(user)),
+            Entry::Like(Like { post, kind, user }) => (Some((post, kind.or_group())), Some(user)),
             Entry::Floor(Floor::Post(post)) => (Some((post, Kind::LIKE)), None),
-            Entry::Floor(Floor::Kind(post, kind)) => (Some((post, kind)), None),
+            Entry::Floor(Floor::Kind(post, kind)) => (Some((post, kind.or_group())), None),
             Entry::Floor(Floor::User(user)) => (None, Some(user)),
             Entry::Floor(Floor::Pseudonym(_, user)) => (None, user),
         };
@@ -204,7 +205,7 @@ impl State {
     }
 
     /// References to all entries of a post if there are at most `entries_max`, else to the newest ones of the post in
-    /// `recent`, which has the newest last. O(entries of the post), else O(`recent`).
+    /// `recent`, which has the newest last. For a choice they are those of its group. O(entries of the post), else O(`recent`).
     #[must_use]
     pub fn entry_refs(
         &self,
@@ -213,16 +214,19 @@ impl State {
         entries_max: usize,
         recent: impl DoubleEndedIterator<Item = EntryRef>,
     ) -> Vec<EntryRef> {
-        let slot = self.slot(post);
-        let mut entries = self.store.read(post, kind, |found, _| {
+        let (slot, kind) = (self.slot(post), kind.or_group());
+        let mut entries = self.store.read(post, kind, |found, posts| {
             let mut entries = floor_refs(slot, found);
-            let Some(at) = found.number.map(|number| PostRef::new(slot, number)) else {
-                return entries;
-            };
-            if found.likers.entries_len() <= entries_max as u64 {
-                found.likers.for_each(|user, _| entries.push(EntryRef::new(at, user)));
+            let kinds = Vec::from_iter(posts.select(&self.store.ids, found.post, kind.into()));
+            let at = |it: &Selected<'_>| PostRef::new(slot, it.number);
+            if kinds.iter().map(|it| it.likers.entries_len()).sum::<u64>() <= entries_max as u64 {
+                for it in &kinds {
+                    it.likers.for_each(|user, _| entries.push(EntryRef::new(at(it), user)));
+                }
             } else {
-                entries.extend(recent.rev().filter(|entry| entry.post == at).take(entries_max));
+                let is_of_post =
+                    |entry: &EntryRef| kinds.binary_search_by_key(&entry.post, at).is_ok();
+                entries.extend(recent.rev().filter(is_of_post).take(entries_max));
             }
             entries
         });

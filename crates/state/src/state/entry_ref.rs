@@ -6,9 +6,13 @@
 
 use crate::state::erasure::USER_FLOORS_SLOT;
 use crate::storage::slot::PostRef;
+use crate::store::KIND_FLOOR;
 
 /// The post in references to floors of users, whose own number is in place of the user's.
 const USER_FLOORS: PostRef = PostRef::new(USER_FLOORS_SLOT, u32::MAX);
+
+/// No user has this number.
+const DISPLACED: u32 = KIND_FLOOR - 1;
 
 /// A reference to an entry of a [`State`](super::State).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,6 +29,17 @@ impl EntryRef {
     /// A reference to the floor of a user.
     pub(crate) const fn of_user_floor(number: u32) -> Self {
         Self::new(USER_FLOORS, number)
+    }
+
+    /// What stands for the entry of a choice that another one has displaced. It refers to nothing.
+    pub(super) const fn displaced(post: PostRef) -> Self {
+        Self::new(post, DISPLACED)
+    }
+
+    /// Whether the change is the unlike of a [choice](crate::algebra::exclusive) that the next change displaces.
+    #[must_use]
+    pub const fn is_displaced(self) -> bool {
+        self.user == DISPLACED
     }
 
     pub(super) fn is_of_user_floor(self) -> bool {

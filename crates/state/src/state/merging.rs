@@ -99,11 +99,14 @@ impl State {
         let known = self.store.ids.users.find(&key);
         let Found { post, number, likers, floors } = writer.find(like.post, like.kind);
         let entry = known.and_then(|user| likers.get(user.number));
+        let rival = known.filter(|_| entry.is_none());
+        let rival = self.rival(writer.posts(), like, post, rival.map(|user| user.number));
         let floors = Floors { user: user_floor, ..floors };
         let deleted = if is_write { floors.deleted() } else { None };
         mistake!("an entry under a floor is merged" => let floors = Floors::default());
         // An entry is under its floors until an erasure has reached it.
-        let before = entry.unwrap_or_default().max(floors.length().into());
+        let held = entry.or(rival.map(|rival| rival.implied));
+        let before = held.unwrap_or_default().max(floors.length().into());
         let after = if deleted.is_some() { None } else { target(before) };
         let is_new = |&it: &Value| it > before || mistake!("the later write wins") && it != before;
         let Some(after) =
@@ -117,6 +120,9 @@ impl State {
         let id = like.user.as_str().as_bytes();
         let likes = writer.set(&target, Change { user, id, before: entry, after: Some(after) });
         self.note_closed(user.number, user_floor);
+        if let Some(rival) = rival {
+            self.displace(&mut writer, rival, (like, user.number, after), floors, &mut on_change);
+        }
         let entry = EntryRef::new(target.at, user.number);
         on_change(like.into(), after, entry);
         Raised { before, after, likes, entry: Some(entry), deleted }
@@ -133,10 +139,12 @@ impl State {
     ) {
         let (ids, mut buffer) = (&self.store.ids, Vec::new());
         let is_floor = kind == Kind::USER_FLOOR || kind == Kind::LIKE_FLOOR;
-        for (user, value) in entries.extract_if(.., |(_, it)| is_floor || it.length().needs_lives())
+        // These entries concern more than their own record.
+        let is_special = is_floor || kind.group().is_some();
+        for (user, value) in entries.extract_if(.., |it| is_special || it.1.length().needs_lives())
         {
             if let Some(user) = ids.user(user, &mut buffer).filter(|_| !is_floor) {
-                self.merge_entry(Like { post, kind, user }.into(), value, |it, at, _| {
+                self.merge_entry(Entry::decode(post, kind, user), value, |it, at, _| {
                     on_new(it, at)
                 });
             }

@@ -54,10 +54,12 @@ impl State {
         self.seen_floors.any.load(Ordering::Relaxed)
     }
 
-    /// The oldest format whose readers understand all floors of this state.
+    /// The oldest format whose readers understand all floors and kinds of this state.
     #[must_use]
     pub fn oldest_format(&self) -> Format {
-        match (self.has_floors(), self.seen_floors.lives.load(Ordering::Relaxed)) {
+        let is_new = self.seen_floors.lives.load(Ordering::Relaxed)
+            || self.store.has_new_kinds.load(Ordering::Relaxed);
+        match (self.has_floors(), is_new) {
             (_, true) => Format::V3,
             (true, false) => Format::V2,
             (false, false) => Format::V1,

@@ -205,10 +205,12 @@ impl State {
         if !self.chores.are_left() || !self.chores.queues.lock().is_searching() {
             return;
         }
-        let few = |likers: Likers<'_>| {
-            (likers.entries_len() <= SEARCHED_AHEAD_MAX).then(|| likers.entries())
-        };
-        let Some(entries) = self.store.read(post, kind, |found, _| few(found.likers)) else {
+        let entries = self.store.select(post, kind.or_group().into(), |kinds| {
+            let all = Vec::from_iter(kinds.map(|it| it.likers));
+            let are_few = all.iter().map(|it| it.entries_len()).sum::<u64>() <= SEARCHED_AHEAD_MAX;
+            are_few.then(|| Vec::from_iter(all.into_iter().flat_map(Likers::entries)))
+        });
+        let Some(entries) = entries else {
             self.search(&mut self.chores.search.lock(), usize::MAX);
             return;
         };
@@ -315,9 +317,13 @@ impl State {
             return;
         }
         let erasures = self.chores.queues.lock().erasures.clone();
-        if !erasures.is_empty()
-            && let Some(number) = self.store.read(post, kind, |found, _| found.number)
-        {
+        if erasures.is_empty() {
+            return;
+        }
+        let numbers: Vec<u32> = self
+            .store
+            .select(post, kind.or_group().into(), |kinds| kinds.map(|it| it.number).collect());
+        for number in numbers {
             let at = PostRef::new(self.slot(post), number);
             erasures.iter().for_each(|erasure| self.drop_like(erasure, at));
         }

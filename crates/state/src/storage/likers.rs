@@ -216,6 +216,15 @@ impl<'a> Likers<'a> {
         }
     }
 
+    /// Times that include those of all likes. O(entries), or a 500th of that if they are many.
+    pub(crate) fn times(self) -> RangeInclusive<Option<Time>> {
+        if let Some(large) = self.large {
+            return None..=large.times.newest();
+        }
+        let times = || gaps::entries(self.list()).filter(|it| it.1.liked()).map(|it| it.1.at());
+        times().min().flatten()..=times().max().flatten()
+    }
+
     /// Calls `visit` with the time of each like within these times. It reads little more than the likes since the first.
     #[inline]
     pub(crate) fn for_each_time(self, times: &RangeInclusive<Time>, mut visit: impl FnMut(Time)) {

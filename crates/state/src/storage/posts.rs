@@ -6,18 +6,20 @@
 //! ```
 //!
 //! So the id of a post is stored once, and the record of the default kind exists as long as any other. It holds the floor of
-//! the post, and the others have a copy.
+//! the post, and the others have a copy. In the same way the record of a group holds the floor of its choices.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::algebra::floor::Floors;
-use crate::algebra::id::{Kind, PostId};
+use crate::algebra::id::{Kind, Kinds, PostId};
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
 use crate::encoding::codec::take_varint;
 use crate::encoding::digest::Digests;
+use crate::mistake;
 use crate::storage::gaps::{self, UserEntry};
 use crate::storage::ids::{Ids, split_folder};
+use crate::storage::kinds::own_floors;
 use crate::storage::large::Large;
 use crate::storage::likers::{
     EMPTY, HAS_DIGESTS, HAS_KIND_FLOOR, HAS_POST_FLOOR, IS_LARGE, Likers, Taken, digests_at,
@@ -82,19 +84,25 @@ impl<'a> Name<'a> {
         }
     }
 
-    pub(crate) fn kind(self) -> Option<Kind<'a>> {
+    /// The number of the default kind, if this is another one.
+    pub(crate) const fn default(self) -> Option<u32> {
         match self {
-            Self::Post(..) => Some(Kind::LIKE),
-            Self::Kind(_, kind) => Kind::new(std::str::from_utf8(kind).ok()?).ok(),
+            Self::Post(..) => None,
+            Self::Kind(default, _) => Some(default),
         }
     }
 
     #[inline]
-    pub(crate) fn is_of(self, kind: Kind<'_>) -> bool {
+    pub(crate) fn kind(self) -> Option<Kind<'a>> {
         match self {
-            Self::Post(..) => kind.is_like(),
-            Self::Kind(_, own) => own == kind.as_str().as_bytes(),
+            Self::Post(..) => Some(Kind::LIKE),
+            Self::Kind(_, kind) => std::str::from_utf8(kind).ok().map(Kind::stored),
         }
+    }
+
+    #[inline]
+    pub(crate) fn is_of(self, kinds: Kinds<'_>) -> bool {
+        self.kind().is_some_and(|kind| kinds.contains(kind))
     }
 }
 
@@ -152,7 +160,12 @@ impl Posts {
         match self.table.find(&kind_key(&ids.key, post, kind)) {
             Some((number, record)) => found(number, self.likers_in(number, record)),
             None => {
-                let floors = Floors { post: default.floors().post, ..Floors::default() };
+                let floors = match kind.group().filter(|&group| group != kind) {
+                    Some(group) => self.find_kind(ids, post, group).floors,
+                    None => Floors { post: default.floors().post, ..Floors::default() },
+                };
+                mistake!("a new choice lacks the floor of its group" =>
+                    let floors = Floors { kind: CausalLength::UNTOUCHED, ..floors });
                 Found { post: Some(post), floors, ..Found::default() }
             }
         }
@@ -162,6 +175,11 @@ impl Posts {
     #[inline]
     pub(crate) fn likers(&self, number: u32) -> Likers<'_> {
         self.table.records.get(number).map_or_else(Likers::default, |it| self.likers_in(number, it))
+    }
+
+    #[inline]
+    pub(crate) fn prefetch(&self, number: u32) {
+        self.table.records.prefetch_record(number);
     }
 
     /// The name and the entries of a record, unless it was removed. O(1).
@@ -205,13 +223,18 @@ impl Posts {
         let (post, kind) = std::str::from_utf8(buffer).ok()?.split_at_checked(len)?;
         Some((
             PostId::new(post).ok()?,
-            if kind.is_empty() { Kind::LIKE } else { Kind::new(kind).ok()? },
+            if kind.is_empty() { Kind::LIKE } else { Kind::stored(kind) },
         ))
     }
 
     /// The other kinds of the post whose default kind has this number.
     pub(crate) fn other_kinds(&self, post: u32) -> impl Iterator<Item = u32> + Clone {
         self.kinds.range((post, 0)..=(post, u32::MAX)).map(|&(_, number)| number)
+    }
+
+    /// The number of the default kind of a post, by that of another kind.
+    pub(crate) fn default_of(&self, number: u32) -> Option<u32> {
+        Name::read(self.table.records.get(number)?.name).default()
     }
 
     /// Adds the default kind of a post that is not there.
@@ -222,7 +245,7 @@ impl Posts {
 
     /// Adds another kind that is not there.
     pub(crate) fn insert_kind(&mut self, ids: &Ids, post: u32, kind: Kind<'_>) -> u32 {
-        let floors = Floors { post: self.likers(post).floors().post, ..Floors::default() };
+        let floors = self.find_kind(ids, post, kind).floors;
         let number =
             self.table.insert(&ids.key, &kind_key(&ids.key, post, kind), &start(floors, None));
         self.kinds.insert((post, number));
@@ -232,10 +255,11 @@ impl Posts {
     /// Whether a record exists, and holds nothing that would be lost without it.
     pub(crate) fn is_unused(&self, number: u32) -> bool {
         self.get(number).is_some_and(|(name, likers)| {
-            let Floors { post, kind, .. } = likers.floors();
-            let is_needed = matches!(name, Name::Post(..))
-                && (post != CausalLength::UNTOUCHED || self.other_kinds(number).next().is_some());
-            likers.entries_len() == 0 && kind == CausalLength::UNTOUCHED && !is_needed
+            likers.entries_len() == 0
+                && name
+                    .kind()
+                    .is_some_and(|it| own_floors(likers.floors(), it) == Floors::default())
+                && self.other_kinds(number).next().is_none()
         })
     }
 

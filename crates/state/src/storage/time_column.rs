@@ -73,6 +73,11 @@ impl TimeColumn {
         }
     }
 
+    /// No time is later.
+    pub(crate) fn newest(&self) -> Option<Time> {
+        self.0.iter().filter_map(|block| block.newest).max()
+    }
+
     /// Calls `visit` with times that include all from `since` on. It skips the blocks that have only earlier ones.
     pub(crate) fn visit_since(&self, since: Time, mut visit: impl FnMut(&[Option<Time>])) {
         let blocks = self.0.iter().filter(|block| block.newest >= Some(since));

@@ -12,8 +12,6 @@ use crate::store::Store;
 /// The entries that one kind of a post had before a floor was raised.
 pub(crate) struct Cut {
     pub(super) post: PostRef,
-    /// The kind, as in the [key](Store::history_key) of a user's order.
-    pub(super) kind: u64,
     pub(super) floor: CausalLength,
     pub(super) taken: Taken,
 }
@@ -64,7 +62,7 @@ impl Cut {
         let slot = store.slots[self.post.slot()].read();
         // The user may have liked the post again within the same second.
         if value.liked() && !slot.posts.likers(self.post.number).get(user).is_some_and(is_same) {
-            store.histories.note((user.into(), self.kind), (value.at(), self.post), false);
+            store.histories.note_all(user.into(), (value.at(), self.post), false);
         }
     }
 }

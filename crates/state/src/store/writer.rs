@@ -31,6 +31,8 @@ pub(crate) struct Writer<'a> {
 pub(crate) struct Target<'a> {
     pub(crate) at: PostRef,
     kind: Kind<'a>,
+    /// The number of the default kind, if this is another one.
+    default: Option<u32>,
     pub(crate) hasher: PostHasher,
 }
 
@@ -44,17 +46,20 @@ pub(crate) struct Change<'a> {
 }
 
 impl Slot {
-    /// Counts one kind of a post, in place of what was counted `before`.
+    /// Counts one kind of a post, in place of what was counted `before`. `default` is the post, if this is another kind.
     #[inline]
     pub(crate) fn count(
         &mut self,
-        number: u32,
+        (number, default): (u32, Option<u32>),
         before: SlotTotals,
         after: SlotTotals,
         bound: Bound,
     ) {
         self.totals.replace(before, after);
         self.bounds.raise(number, Bound { likes: after.likes as u32, ..bound });
+        if let Some(default) = default {
+            self.bounds.raise(default, bound);
+        }
     }
 }
 
@@ -88,12 +93,14 @@ impl Writer<'_> {
             if kind.is_like() {
                 default
             } else {
+                self.store.note_kind(kind);
                 self.slot.posts.insert_kind(&self.store.ids, default, kind)
             }
         });
         Target {
             at: PostRef::new(self.number, number),
             kind,
+            default: if kind.is_like() { None } else { self.slot.posts.default_of(number) },
             hasher: self.store.hasher(post, kind),
         }
     }
@@ -202,9 +209,8 @@ impl Writer<'_> {
         if were_many {
             self.store.likers.remove(target.at.to_link());
         }
-        let (_, kind) = self.store.history_key(0, target.kind);
         let taken = taken.filter(|taken| taken.likers().entries_len() > kept.len() as u64)?;
-        Some(Cut { post: target.at, kind, floor, taken })
+        Some(Cut { post: target.at, floor, taken })
     }
 
     /// Removes one kind of a post if nothing would be lost, and then the post and its folder if they are unused too.
@@ -248,13 +254,18 @@ impl Writer<'_> {
         newest: Option<Time>,
         change: impl FnOnce(&mut Posts),
     ) -> bool {
-        let (slot, number, is_default) = (&mut *self.slot, target.at.number, target.kind.is_like());
+        let (slot, number, kind) = (&mut *self.slot, target.at.number, target.kind);
         let likers = slot.posts.likers(number);
-        let (before, were_many) = (SlotTotals::of(likers, is_default), likers.are_many());
+        let (before, were_many) = (SlotTotals::of(likers, kind), likers.are_many());
         change(&mut slot.posts);
-        let after = SlotTotals::of(slot.posts.likers(number), is_default);
+        let after = SlotTotals::of(slot.posts.likers(number), kind);
         let (kinds, changed) = (kind_bits(target.kind), self.store.leaders.epoch());
-        slot.count(number, before, after, Bound { likes: 0, newest, kinds, changed });
+        slot.count(
+            (number, target.default),
+            before,
+            after,
+            Bound { likes: 0, newest, kinds, changed },
+        );
         were_many
     }
 
@@ -275,11 +286,7 @@ impl Writer<'_> {
             store.likers.note(By::Id.key(target.at), (None, user.number), is_present);
         }
         if value.liked() && user.has_many {
-            store.histories.note(
-                store.history_key(user.number, target.kind),
-                (at, target.at),
-                is_present,
-            );
+            store.histories.note_all(user.number.into(), (at, target.at), is_present);
         }
     }
 }

@@ -7,14 +7,17 @@ use likewise_state::chunk::ChunkLoader;
 use likewise_state::floor::{Floor, FloorChange, Rule};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::Action;
+use likewise_state::page::Listed;
+use likewise_state::scope::Scope;
 use likewise_state::slot::SLOTS;
 use likewise_state::state::{Keys, State, Totals};
+use likewise_state::top::Ranking;
 use likewise_state::value::{Time, Value};
 use proptest::prelude::*;
 
-use crate::image;
+use crate::{image, scopes};
 
-const KINDS: [&str; 3] = ["like", "heart", "rare"];
+const KINDS: [&str; 4] = ["like", "vote:up", "vote:down", "rare"];
 const PREFIXES: [&str; 8] = ["", "a", "a/", "a/1/", "a/1/2", "b/", "b/3/", "none/"];
 
 /// Low numbers come often, so posts and users of every size occur.
@@ -48,7 +51,7 @@ fn any_step() -> impl Strategy<Value = Step> {
     let many = || (0..300u32, prop_oneof![1..40u32, 1..600u32]).prop_map(<[u32; 2]>::from);
     let ranges = prop_oneof![(few(), many()), (many(), few()), (few(), few())];
     let action = prop_oneof![3 => Just(Action::Like), 1 => Just(Action::Unlike)];
-    let kind = || prop_oneof![6 => Just(0), 3 => Just(1), 1 => Just(2)];
+    let kind = || prop_oneof![6 => Just(0), 3 => Just(1), 3 => Just(2), 1 => Just(3)];
     let change =
         || prop::sample::select(vec![FloorChange::Clear, FloorChange::Close, FloorChange::Open]);
     let number = || prop_oneof![0..5u32, 0..400u32];
@@ -130,8 +133,8 @@ fn check_post(state: &State, scan: &Scan<'_>, post: PostId<'_>, kind: Kind<'_>) 
     let times = Time::new(5)..=Time::new(12);
     let within = Vec::from_iter(timed.filter(|(_, at)| times.contains(at)));
     assert_eq!(state.count_between(post, kind, &times), within.len() as u64);
-    let window = Time::new(5).unwrap()..=Time::new(12).unwrap();
-    assert_eq!(state.history(post, kind, window, 100, 1), [within.len() as u64]);
+    let [start, end] = [5, 12].map(|seconds| Time::new(seconds).unwrap());
+    assert_eq!(state.history(post, kind.into(), &[start], end), [within.len() as u64]);
     let (list, mut read) = (state.by_time(post, kind, &times, true, |_| 2..12), Vec::new());
     state.for_each_timed_user(&list, 0..list.len(), |user, at| read.push((user.to_owned(), at)));
     assert_eq!(read, Vec::from_iter(within.into_iter().rev().skip(2).take(10)));
@@ -159,8 +162,9 @@ fn check_top(state: &State, scan: &Scan<'_>, kind: Kind<'_>) {
         for (prefix, limit) in PREFIXES.into_iter().zip([16, 3, 16, 40].into_iter().cycle()) {
             let expected = ranking.iter().filter(|(post, _)| post.starts_with(prefix)).take(limit);
             let expected = Vec::from_iter(expected.map(|&(post, likes)| (post.to_owned(), likes)));
+            let scope = Scope { prefix, kinds: kind.into() };
             assert_eq!(
-                state.top(kind, times.clone(), prefix, limit),
+                state.top(&Ranking { scope, times: times.clone(), after: None, limit }),
                 expected,
                 "{prefix} since {since:?}"
             );
@@ -181,6 +185,9 @@ fn check_reads(state: &State) {
         }
         check_top(state, &scan, kind);
     }
+    let likes = entries.into_iter().filter(|entry| entry.3.liked());
+    let likes = likes.map(|(post, kind, user, value)| Listed { post, user, kind, at: value.at() });
+    scopes::check(state, &Vec::from_iter(likes), [&post(1), &post(3)], [&user(0), &user(1)]);
 }
 
 /// Totals and digests are those of the entries, and nothing is left of users without any.
@@ -253,7 +260,7 @@ fn the_top_is_right_after_all_of_its_posts_were_deleted() {
     apply(&mut state, &Step::Write(Action::Like, [0, 600], [0, 1], 0, 1));
     let mut left = BTreeSet::from_iter((0..600).map(post));
     while !left.is_empty() {
-        let top = state.top(Kind::LIKE, None, "", 10);
+        let top = state.top(&Ranking::first(Scope::everywhere(Kind::LIKE), 10));
         assert!(top.iter().map(|(post, _)| post).eq(left.iter().take(10)));
         for (post, _) in top {
             state.change_floor(Floor::Post(PostId::new(&post).unwrap()), FloorChange::Close, 0);

@@ -88,7 +88,7 @@ impl fmt::Debug for Compared {
     }
 }
 
-const KINDS: [&str; 2] = ["like", "heart"];
+const KINDS: [&str; 4] = ["like", "heart", "vote:up", "vote:down"];
 
 #[derive(Clone, Copy, Debug)]
 enum Step {
@@ -107,8 +107,8 @@ fn any_state() -> impl Strategy<Value = Compared> {
     let change =
         prop_oneof![Just(FloorChange::Clear), Just(FloorChange::Close), Just(FloorChange::Open)];
     let values = prop_oneof![any_value(), any_length_near_floors()];
-    let like = (0..2u8, 0..2usize, 0..14u8, values);
-    let floor = (0..2u8, 0..3usize, change, 0..20u64);
+    let like = (0..2u8, 0..KINDS.len(), 0..14u8, values);
+    let floor = (0..2u8, 0..=KINDS.len(), change, 0..20u64);
     let step = prop_oneof![
         4 => like.prop_map(|(post, kind, user, value)| Step::Like(post, kind, user, value)),
         1 => floor.prop_map(|(post, kind, change, now)| Step::Floor(post, kind, change, now)),

@@ -4,12 +4,14 @@
 
 mod by_time;
 mod erasure;
+mod exclusive;
 mod lives;
 mod older;
 mod floors;
 mod golden;
 mod image;
 mod indexes;
+mod scopes;
 mod sweep;
 mod laws;
 mod lists;

@@ -12,9 +12,11 @@ use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::id::{Kind, Like, PostId};
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::scope::Scope;
 use likewise_state::slot::SLOTS;
 use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::state::{Keys, State};
+use likewise_state::top::Ranking;
 use likewise_state::value::{Time, Value};
 use proptest::prelude::*;
 use siphasher::sip128::{Hasher128, SipHasher24};
@@ -292,7 +294,8 @@ pub(crate) fn check(state: &State, reference: &Reference) {
             for since in [None, Time::new(1), Time::new(3), Time::new(800_000_000)] {
                 for prefix in ["", "p", "post-1", "\u{e9}"] {
                     let times = since.map(|since| since..=Time::new(u32::MAX).unwrap());
-                    let top = state.top(Kind::new(kind).unwrap(), times, prefix, limit);
+                    let scope = Scope { prefix, kinds: Kind::new(kind).unwrap().into() };
+                    let top = state.top(&Ranking { scope, times, after: None, limit });
                     assert_eq!(top, reference.top(kind, since, prefix, limit));
                 }
             }

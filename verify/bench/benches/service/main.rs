@@ -4,6 +4,7 @@
 //!
 //! - `comparison`: throughput and memory next to Valkey and PostgreSQL. Missing servers are skipped with a message.
 //! - `scaling`: what each request costs at ten times the data.
+//! - `kinds`: what a feed with several kinds costs.
 //! - `growth`: a node with a hundred times the data, next to the binary in `LIKEWISE_BENCH_BASELINE` if that is set.
 //!
 //! `LIKEWISE_BENCH_LIKES` is the size of the data, a million by default. `-- --quick` only checks that everything
@@ -29,6 +30,7 @@ mod postgres;
 mod competitors;
 mod comparison;
 mod scaling;
+mod kinds;
 mod growth;
 
 use std::path::Path;
@@ -64,8 +66,12 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Part = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Part); 3] =
-    [("comparison", comparison::run), ("scaling", scaling::run), ("growth", growth::run)];
+const PARTS: [(&str, Part); 4] = [
+    ("comparison", comparison::run),
+    ("scaling", scaling::run),
+    ("kinds", kinds::run),
+    ("growth", growth::run),
+];
 
 fn main() {
     let arguments = Arguments::from_command_line(env!("CARGO_TARGET_TMPDIR"));

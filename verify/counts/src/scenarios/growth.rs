@@ -3,9 +3,12 @@
 //! Before each request comes a like that concerns it, so no scenario can answer from a copy of the last answer.
 
 use likewise_state::floor::{Floor, FloorChange};
-use likewise_state::id::{Kind, Like, PostId, UserId};
+use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
+use likewise_state::page::{Order, Page};
+use likewise_state::scope::Scope;
 use likewise_state::state::{Keys, State};
+use likewise_state::top::Ranking;
 use likewise_state::value::{Time, Value};
 
 use crate::callgrind::counted;
@@ -26,6 +29,9 @@ pub(super) const SCENARIOS: &[Scenario] = at_two_sizes! {
     "top since" => |likes| top(likes, "like", true, ""),
     "top with a prefix" => |likes| top(likes, "like", false, "author-7/"),
     "top of a rare kind" => |likes| top(likes, "rare", false, ""),
+    "top of all kinds" => |likes| top(likes, "*", false, ""),
+    "total and newest likes of a scope" => of_scope,
+    "a user's likes of all kinds with a prefix" => of_user_in_scope,
     "count and page of a user" => of_user,
     "first likers of 20 posts" => first_likers,
     "range, rank and count by time" => by_time,
@@ -68,13 +74,15 @@ fn rounds(round: impl Fn(u32)) {
     counted(|| (1..=ROUNDS).for_each(round));
 }
 
-fn top(likes: u32, kind: &str, is_recent: bool, prefix: &str) {
+fn top(likes: u32, kinds: &str, is_recent: bool, prefix: &str) {
+    let scope = Scope { prefix, kinds: Kinds::new(kinds).expect("these are kinds") };
+    let kind = scope.kinds.one().map_or("vote:up", Kind::as_str);
     let state = state(likes, |number| (number, number % 100));
     (0..20).for_each(|number| like(&state, &post_id(number * 499), kind, "ann", NOW));
     let times = Time::new(NOW).filter(|_| is_recent).map(|now| now..=now);
     rounds(|round| {
         like(&state, &post_id(70 + round % 10), kind, &format!("new-{round}"), NOW);
-        let top = state.top(Kind::new(kind).expect("it is a kind"), times.clone(), prefix, 10);
+        let top = state.top(&Ranking { scope, times: times.clone(), after: None, limit: 10 });
         assert_eq!(top.len(), 10);
     });
 }
@@ -86,6 +94,30 @@ fn of_user(likes: u32) {
         like(&state, &format!("new-{round}"), "like", user.as_str(), NOW + round);
         assert_eq!(state.liked_posts_count(user, Kind::LIKE), u64::from(likes + round + 1));
         assert_eq!(state.liked_posts(user, Kind::LIKE, None, 50).len(), 50);
+    });
+}
+
+/// A ninth of the posts are in the scope.
+fn of_scope(likes: u32) {
+    let state = State::new(Keys::for_tests());
+    for number in 0..likes {
+        like(&state, &format!("topic-{}/{number}", number % 9), "vote:up", "ann", 1 + number);
+    }
+    let scope = Scope { prefix: "topic-0/", kinds: Kinds::ALL };
+    rounds(|round| {
+        like(&state, "topic-0/0", "vote:down", &format!("new-{round}"), NOW + round);
+        assert_eq!(state.total(scope).kinds["vote:down"], u64::from(round + 1));
+        assert_eq!(state.likes_of_scope(scope, &Page::first(Order::Newest, 50)).len(), 50);
+    });
+}
+
+fn of_user_in_scope(likes: u32) {
+    let state = state(likes, |number| (number, 0));
+    let user = UserId::new("user-0").expect("it is an id");
+    let scope = Scope { prefix: "author-7/", kinds: Kinds::ALL };
+    rounds(|round| {
+        like(&state, &post_id(70), &format!("kind-{round}"), user.as_str(), NOW + round);
+        assert_eq!(state.likes_of_user(user, scope, &Page::first(Order::Oldest, 10)).len(), 10);
     });
 }
 

@@ -6,9 +6,11 @@ use likewise_state::delta::Delta;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like};
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::scope::Scope;
 use likewise_state::sketch::{Encoder, decode, element};
 use likewise_state::slot_reader::SlotReader;
 use likewise_state::state::{Keys, State};
+use likewise_state::top::Ranking;
 
 use crate::callgrind::counted;
 use crate::scenarios::{Scenario, TIMES, likes, names};
@@ -113,7 +115,7 @@ fn page() {
 fn top() {
     let (state, names) = (Shape::MIXED.state(), Shape::MIXED.more(NEW_USERS));
     raise(&state, &likes(&names)[..10], Action::Like);
-    let top = counted(|| state.top(Kind::LIKE, None, "", 10));
+    let top = counted(|| state.top(&Ranking::first(Scope::everywhere(Kind::LIKE), 10)));
     assert!(top.len() == 10 && top.iter().all(|&(_, likes)| likes == 6));
 }
 

@@ -12,6 +12,7 @@ mod shards;
 #[cfg(target_os = "linux")]
 mod partition;
 mod cut_links;
+mod choices;
 #[cfg(target_os = "linux")]
 mod network;
 mod voters;

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use likewise_schedules::thread;
 use likewise_state::chunk::ChunkLoader;
 use likewise_state::id::Kind;
+use likewise_state::scope::Scope;
 use likewise_state::state::{PostSummary, State, Totals};
+use likewise_state::top::Ranking;
 
 use crate::{exhaust, explore, length, post, raise_to, state};
 
@@ -241,7 +243,9 @@ fn loading_writing_and_reading_never_deadlock() {
             }),
             spawn(|state, _| drop((0..3).map(|_| likers(state)).collect::<Vec<_>>())),
             spawn(|state, _| drop(state.chunks().collect::<Vec<_>>())),
-            spawn(|state, _| drop((state.totals(), state.top(Kind::LIKE, None, "", 5)))),
+            spawn(|state, _| {
+                drop((state.totals(), state.top(&Ranking::first(Scope::everywhere(Kind::LIKE), 5))))
+            }),
         ];
         for thread in threads {
             thread.join().unwrap();

@@ -293,7 +293,7 @@ fn is_deleted(state: &State, owner: Floor<'_>) -> bool {
     state.floors_of(like).deleted().is_some()
 }
 
-fn raise(versions: &mut Versions, like: Like<'static>, version: CausalLength) {
+pub(super) fn raise(versions: &mut Versions, like: Like<'static>, version: CausalLength) {
     let known = versions.entry(like).or_default();
     *known = version.max(*known);
 }

@@ -162,6 +162,7 @@ impl World {
             requests: Default::default(),
             quorum_calls: Default::default(),
             deletions: Default::default(),
+            choices: Default::default(),
             versions: Default::default(),
             shards: Default::default(),
             may_be_ready: is_alone,

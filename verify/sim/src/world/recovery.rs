@@ -191,6 +191,7 @@ impl World {
             let checked = self.model.check_state(machine, &state);
             self.check("the state of a node is valid", machine, checked);
             self.check_deletions_stand(machine, &state);
+            self.check_choices_stand(machine, &state);
             if self.must_finish_update(machine) {
                 self.check_deleted_are_empty(machine, &state);
             }
@@ -236,8 +237,10 @@ impl World {
         let everything = entries * (2 * self.options.padding + ENTRY_BYTES_MAX);
         let batch_bytes = bounds.batch_bytes.max(bounds.batch_bytes_from_peers + everything);
         let known = node.membership.members().count();
-        let (requests, asked) =
-            (bounds.batch_requests, node.quorum_calls.len() + node.deletions.len());
+        let (requests, asked) = (
+            bounds.batch_requests,
+            node.quorum_calls.len() + node.deletions.len() + node.choices.len(),
+        );
         let [forwarded, served] = backlog.forwarded;
         let checks = [
             ("quorum requests", backlog.operations, asked),
@@ -263,7 +266,7 @@ impl World {
         let Some(node) = &self.machines[machine].node else { return };
         let backlog = node.replica.backlog();
         let waits = (
-            node.quorum_calls.len() + node.deletions.len(),
+            node.quorum_calls.len() + node.deletions.len() + node.choices.len(),
             backlog.operations,
             backlog.paused_writes,
             backlog.voter_replies,

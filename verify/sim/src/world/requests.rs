@@ -103,6 +103,9 @@ impl World {
 
     /// A node answers.
     pub(super) fn answer(&mut self, machine: usize, request: RequestId, answer: Answer) {
+        if self.choice_answered(machine, request, &answer) {
+            return;
+        }
         let result = match answer {
             Answer::Write(result) => result.map(|durable| durable.outcomes),
             Answer::Quorum(result) => return self.quorum_read_answered(machine, request, result),

@@ -253,6 +253,7 @@ impl World {
             let checked = self.model.check_state(machine, &state);
             self.check("the state of a node is valid", machine, checked);
             self.check_deletions(machine, &state);
+            self.check_choices(machine, &state);
             if self.machines[machine].format == Format::V2 && state.oldest_format() > Format::V2 {
                 self.fail("an older node gets only what it understands", format!("n{machine}"));
             }

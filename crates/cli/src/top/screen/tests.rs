@@ -7,7 +7,7 @@ use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::style::Color;
 
-use crate::args::TopArgs;
+use crate::args::reads::TopArgs;
 use crate::top::model::{Focus, Model, Prompt};
 use crate::top::rates::Metrics;
 use crate::top::sample::{Member, Opened, Report, Snapshot};

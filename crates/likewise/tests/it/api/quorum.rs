@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::client::{Answer, Client, Served};
 
 /// A node that is the only voter, with this default consistency.
-fn sole_voter(consistency: &str) -> Served {
+pub(super) fn sole_voter(consistency: &str) -> Served {
     let settings = Settings {
         name: Some("test-node".to_owned()),
         http: Some("127.0.0.1:0".to_owned()),

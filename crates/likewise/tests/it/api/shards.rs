@@ -16,7 +16,7 @@ const TIMED_LIKE: &str =
     r#"POST /v1/likes {"post":"<post>","user":"<user>","kind":"<kind>","at":"<time>"}"#;
 
 /// Method, path and body of each request about likes, and how often it is chosen.
-const REQUESTS: [(&str, usize); 24] = [
+const REQUESTS: [(&str, usize); 33] = [
     (TIMED_LIKE, 20),
     ("PUT /v1/posts/<post>/likes/<user>?kind=<kind>", 8),
     (r#"POST /like?kind=<kind> {"post":"<post>","user":"<user>"}"#, 2),
@@ -39,6 +39,15 @@ const REQUESTS: [(&str, usize); 24] = [
     ("GET /v1/top?kind=<kind>&limit=3", 2),
     ("GET /v1/top?kind=<kind>&limit=3&since=<time>", 2),
     ("GET /v1/top?prefix=<post>", 2),
+    ("GET /v1/posts/<post>?kind=*", 2),
+    ("GET /v1/posts/<post>/likes/<user>?kind=vote:", 2),
+    ("GET /v1/posts/<post>/likes?kind=*&limit=2&order=oldest&since=<time>", 2),
+    ("GET /v1/posts/<post>/history?kind=*&since=<time>&step=1000w&tz=Asia/Tokyo", 2),
+    ("GET /v1/users/<user>/likes?kind=*&limit=2&prefix=p&until=<time>", 2),
+    ("GET /v1/top?kind=vote:&limit=3", 2),
+    ("GET /v1/total?kind=*", 2),
+    ("GET /v1/likes?kind=*&limit=9", 2),
+    (r#"POST /v1/query {"posts":["p3","<post>","p0"],"user":"<user>","kind":"*","newest":2}"#, 2),
     ("GET /likes?post=<post>&detail=true", 2),
     (
         r#"POST /v1/query {"posts":["p3","<post>","p0","p2","p1"],"user":"<user>","among":["u0","u1","u2"]}"#,
@@ -75,6 +84,9 @@ fn remove_clock(value: &mut Value) {
     if value["changed"] == true && value["at"].is_string() {
         value["at"] = json!("now");
     }
+    if let Some(Value::Object(kinds)) = value.get_mut("kinds") {
+        kinds.values_mut().for_each(remove_clock);
+    }
     if let Some(Value::Array(posts)) = value.get_mut("posts") {
         posts.iter_mut().for_each(remove_clock);
     }
@@ -95,7 +107,8 @@ fn random_requests_have_the_responses_of_a_single_node() {
     for round in 0..2_000 {
         let chosen = weighted[rng.random_range(0..weighted.len())];
         let [post, user, day] = [8, 6, 4].map(|count| rng.random_range(0..count));
-        let kind = if rng.random_ratio(1, 4) { "heart" } else { "like" };
+        let kind =
+            ["like", "like", "like", "heart", "vote:up", "vote:down"][rng.random_range(0..6)];
         // The order of lists must not depend on the second in which each node received a like.
         let is_untimed = REQUESTS[1..3].iter().any(|(request, _)| *request == chosen);
         for template in [chosen].into_iter().chain(is_untimed.then_some(TIMED_LIKE)) {

@@ -405,3 +405,27 @@ fn streams_are_limited_and_end_with_the_node() {
         assert_eq!(ended.unwrap_err(), mpsc::RecvTimeoutError::Disconnected);
     }
 }
+
+#[test]
+fn a_stream_reports_the_choice_that_a_switch_displaces() {
+    let served = Served::start();
+    let mut client = served.client();
+    client.put("/v1/posts/p/likes/ann?kind=vote:up");
+    let of = |kind: &str, mut data: Value| {
+        data["kind"] = kind.into();
+        data
+    };
+    let group = Stream::open(&served, "/v1/posts/p/events?kind=vote:");
+    let counts = Stream::open(&served, "/v1/posts/p/events?kind=vote:up&changes=false");
+    group.expect("count", of("vote:up", count("p", 1)));
+    counts.expect("count", of("vote:up", count("p", 1)));
+    client.put("/v1/posts/p/likes/ann?kind=other");
+    client.put("/v1/posts/p/likes/ann?kind=vote:down");
+    group.expect("change", of("vote:up", change("p", "ann", 2)));
+    group.expect("change", of("vote:down", change("p", "ann", 3)));
+    group.expect("count", json!({"post": "p", "kind": "vote:down", "likes": 1, "changes": 1}));
+    group.expect("count", json!({"post": "p", "kind": "vote:up", "likes": 0, "changes": 1}));
+    counts.expect("count", of("vote:up", count("p", 0)));
+    client.delete("/v1/posts/p/likes?kind=vote:");
+    group.expect("count", of("vote:down", count("p", 0)));
+}

@@ -16,7 +16,7 @@ use crate::http::request::parameter::{CONSISTENCY, KIND, POST, TIMEOUT, paramete
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
 
-parameters!(ToClear: POST, KIND, CONSISTENCY, TIMEOUT);
+parameters!(ToClear: POST, KIND.about("The kind of like, `like` by default, or a group such as `vote:`"), CONSISTENCY, TIMEOUT);
 parameters!(ToChange: POST, CONSISTENCY, TIMEOUT);
 
 /// Removes all likes of a post.
@@ -35,7 +35,14 @@ pub(crate) async fn clear(
 ) -> Result<Response, ApiError> {
     let parameters = ToClear::parse(&uri)?;
     let post = parameters.post()?;
-    let kind = parameters.kind()?;
+    let kind = parameters.kind_or_group()?;
+    if let Some(group) = kind.group().filter(|_| kind.is_choice()) {
+        let (choice, group) = (kind.as_str(), group.as_str());
+        let problem = format!(
+            "is {choice:?}, and one choice can't be cleared alone; clear its group, {group:?}"
+        );
+        return Err(KIND.error(problem));
+    }
     let likes = api.node.read(&Count { post, kind }).await?;
     let voters = parameters.quorum_options(api.consistency)?;
     change(&api, Floor::Kind(post, kind), FloorChange::Clear, voters).await?;

@@ -27,7 +27,7 @@ use crate::http::handlers::events::merged::MergedStream;
 use crate::http::handlers::events::round::{Counts, Round};
 use crate::http::limits::{EVENT_HEARTBEAT, ROUND, STREAM_TIME_MAX};
 use crate::http::middleware::access::Requester;
-use crate::http::request::parameter::{Form, KIND, POST, Parameter, header, parameters, query};
+use crate::http::request::parameter::{Form, KINDS, POST, Parameter, header, parameters, query};
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::http::response::sse::{self, EventSender};
@@ -100,11 +100,6 @@ pub struct GapData<'a> {
 
 const POSTS: Parameter =
     query("post", Form::List, "A post; repeat for up to 100 posts. All posts by default");
-const KINDS: Parameter = query(
-    KIND.name,
-    Form::Pattern("^([a-z0-9_-]{1,32}|[*])$"),
-    "The kind of like, `like` by default; `*` is all of them",
-);
 const VIEWER: Parameter =
     query("user", Form::Id, "Each `count` then says whether this user likes the post");
 const CHANGES: Parameter = query("changes", Form::Boolean, "`false` for counts only");

@@ -1,6 +1,6 @@
 //! `POST /v1/query`: the likes of many posts in one request, as a feed needs them.
 
-use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use axum::body::Body;
@@ -8,8 +8,10 @@ use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use likewise_replica::query::feed::{Feed, FeedItem};
+use likewise_replica::query::kinds::{FEED_BYTES_MAX, FeedKinds};
 use likewise_replica::quorum::request::Operation;
-use likewise_state::id::{Kind, PostId, UserId};
+use likewise_state::id::{Kinds, PostId, UserId};
+use likewise_state::kinds::{KindLikes, PostKinds};
 use likewise_state::length::CausalLength;
 use serde::{Deserialize, Serialize};
 use tokio::task::JoinSet;
@@ -17,40 +19,45 @@ use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{REQUEST_WORK, Visitor, in_turn};
-use crate::http::limits::{AMONG_MAX, AMONG_NAMES_MAX, CHEAP_QUERY_POSTS_MAX, QUERY_POSTS_MAX};
+use crate::http::handlers::likers::LikeOfPost;
+use crate::http::limits::{
+    AMONG_MAX, AMONG_NAMES_MAX, CHEAP_QUERY_POSTS_MAX, QUERY_NEWEST_MAX, QUERY_POSTS_MAX,
+};
+use crate::http::quorum::only_local;
 use crate::http::request::body::{check_json, object, read};
+use crate::http::request::id::Id;
 use crate::http::request::parameter::{CONSISTENCY_OF_POSTS, KIND, TIMEOUT, parameters};
 use crate::http::response::error::{ApiError, ProblemDocument};
 use crate::http::response::{json, non_default};
-
-/// A string in the body, borrowed unless it contains escapes.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(transparent)]
-#[schema(value_type = String)]
-pub(crate) struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
+use crate::timestamp::At;
 
 /// A query for the likes of many posts.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = Query)]
 pub(crate) struct Query<'a> {
-    /// The posts, up to 1000.
+    /// The posts, up to 1000. An integer counts as the string of its digits, here and for users.
     #[serde(borrow)]
     #[schema(value_type = Vec<String>, max_items = 1000)]
-    posts: Vec<Text<'a>>,
+    posts: Vec<Id<'a>>,
     /// The user for whom to return whether they like each post.
     #[serde(borrow, default)]
     #[schema(value_type = Option<String>)]
-    user: Option<Text<'a>>,
-    /// The kind of the likes, `like` by default.
-    #[serde(borrow, default)]
-    #[schema(value_type = Option<String>, pattern = "^[a-z0-9_-]{1,32}$")]
-    kind: Option<Text<'a>>,
+    user: Option<Id<'a>>,
+    /// The kind of the likes, `like` by default. `*` is all kinds, only with consistency `local`. A group such as `vote:` is
+    /// its choices.
+    #[serde(default)]
+    #[schema(min_length = 1, max_length = 255)]
+    kind: Option<String>,
     /// Users, up to 5000, such as the friends of `user`: for each post the answer says who of them likes it. Only with
     /// consistency `local`.
     #[serde(borrow, default)]
     #[schema(value_type = Option<Vec<String>>, max_items = 5000)]
-    among: Option<Vec<Text<'a>>>,
+    among: Option<Vec<Id<'a>>>,
+    /// How many of the newest likes to return for each post and kind, up to 100. Only with consistency `local`.
+    #[serde(default)]
+    #[schema(maximum = 100)]
+    newest: usize,
 }
 
 parameters!(ToQuery: KIND.about("The kind of like if the body has none, `like` by default"), CONSISTENCY_OF_POSTS, TIMEOUT);
@@ -83,74 +90,78 @@ pub(crate) async fn query(
     if query.posts.len() > QUERY_POSTS_MAX {
         return Err(ApiError::TooManyPosts(query.posts.len()));
     }
-    let kind = match &query.kind {
-        Some(text) => Kind::new(&text.0)?,
-        None => parameters.kind()?,
+    if query.newest > QUERY_NEWEST_MAX {
+        let detail = format!(
+            "`newest` is {}; ask for at most {QUERY_NEWEST_MAX}, and list the likes of a post for more",
+            query.newest
+        );
+        return Err(ApiError::Body(detail));
+    }
+    let kinds = match &query.kind {
+        Some(text) => Kinds::new(text)?,
+        None => parameters.kinds()?,
     };
-    let user = query.user.as_ref().map(|user| UserId::new(&user.0)).transpose()?;
-    let among = query.among.as_deref().map(among).transpose()?;
+    let posts = query.posts.iter().map(|post| PostId::new(&post.0));
+    let feed = Feed {
+        posts: posts.collect::<Result<_, _>>()?,
+        kind: FeedKinds { kinds, newest: query.newest },
+        user: query.user.as_ref().map(|user| UserId::new(&user.0)).transpose()?,
+        among: query.among.as_deref().map(among).transpose()?,
+        names_max: AMONG_NAMES_MAX,
+    };
+    let has_names = feed.among.is_some() || query.newest > 0;
     let posts = match parameters.quorum_timeout(api.consistency)? {
         None => {
-            let posts = query.posts.iter().map(|post| Ok(PostId::new(&post.0)?));
-            let posts = posts.collect::<Result<Vec<_>, ApiError>>()?;
-            let is_costly = among.is_some() || posts.len() > CHEAP_QUERY_POSTS_MAX;
-            let feed = Feed { posts, kind, user, among, names_max: AMONG_NAMES_MAX };
+            let is_costly = has_names || feed.posts.len() > CHEAP_QUERY_POSTS_MAX;
             in_turn(visitor.filter(|_| is_costly), look_up(&api, feed)).await?
         }
-        Some(_) if among.is_some() => {
-            let detail =
-                "`among` is not offered with consistency linearizable; add consistency=local";
-            return Err(ApiError::Body(detail.to_owned()));
+        Some(_) if has_names => {
+            let field = if feed.among.is_some() { "among" } else { "newest" };
+            let detail = format!(
+                "`{field}` is not offered with consistency linearizable; add consistency=local"
+            );
+            return Err(ApiError::Body(detail));
         }
         Some(timeout) => {
             if let Some(visitor) = visitor {
                 // Each post is a request to the voters.
                 visitor.take_work(REQUEST_WORK * query.posts.len() as u32).await?;
             }
-            agree_on_all(&api, &query.posts, kind, user, timeout).await?
+            agree_on_all(&api, &feed, timeout).await?
         }
     };
-    Ok(json(&FeedAnswer { kind: non_default(kind), posts }))
+    Ok(json(&FeedAnswer { kind: non_default(kinds), posts }))
 }
 
 /// Asks the voters for all posts concurrently.
 async fn agree_on_all<'a>(
     api: &Api,
-    posts: &'a [Text<'a>],
-    kind: Kind<'_>,
-    user: Option<UserId<'_>>,
+    feed: &Feed<'a, FeedKinds<'_>>,
     timeout: Duration,
 ) -> Result<Vec<FeedPost<'a>>, ApiError> {
-    let operation = |post: &Text<'_>| Ok(Operation::count(PostId::new(&post.0)?, kind, user));
-    let operations: Vec<Operation> =
-        posts.iter().map(operation).collect::<Result<_, ApiError>>()?;
+    let kind = feed.kind.kinds.named().ok_or_else(|| only_local(&KIND))?;
+    let read = if kind.is_group() { Operation::group } else { Operation::count };
     let mut requests = JoinSet::new();
-    for (index, operation) in operations.into_iter().enumerate() {
-        let api = api.clone();
+    for (index, &post) in feed.posts.iter().enumerate() {
+        let (api, operation) = (api.clone(), read(post, kind, feed.user));
         requests.spawn(async move { (index, api.agree(operation, timeout).await) });
     }
-    let empty = |post: &'a Text<'a>| FeedPost {
-        post: &post.0,
-        likes: 0,
-        liked: None,
-        version: None,
-        among: None,
-    };
-    let mut answers: Vec<FeedPost<'a>> = posts.iter().map(empty).collect();
+    let mut answers = Vec::from_iter(feed.posts.iter().map(|&post| FeedPost::new(post, 0, None)));
     // Returning early drops the set, which cancels the other requests.
     while let Some(joined) = requests.join_next().await {
         let (index, agreed) =
             joined.expect("these tasks are never cancelled, and a panic aborts the process");
-        let agreed = agreed?;
-        answers[index].likes = agreed.likes;
-        answers[index].liked = user.map(|_| agreed.length.liked());
-        answers[index].version = user.map(|_| agreed.length.value());
+        let (post, agreed) = (feed.posts[index], agreed?);
+        answers[index] = match agreed.kinds {
+            Some(kinds) => FeedPost::of_kinds(post, kinds, feed),
+            None => FeedPost::new(post, agreed.likes, feed.user.map(|_| agreed.length)),
+        };
     }
     Ok(answers)
 }
 
 /// The users in `among`.
-fn among<'a>(among: &'a [Text<'_>]) -> Result<Vec<UserId<'a>>, ApiError> {
+fn among<'a>(among: &'a [Id<'_>]) -> Result<Vec<UserId<'a>>, ApiError> {
     if among.len() > AMONG_MAX {
         let count = among.len();
         let detail = format!("`among` names {count} users; name at most {AMONG_MAX}");
@@ -159,14 +170,60 @@ fn among<'a>(among: &'a [Text<'_>]) -> Result<Vec<UserId<'a>>, ApiError> {
     among.iter().map(|user| Ok(UserId::new(&user.0)?)).collect()
 }
 
-async fn look_up<'a>(api: &Api, feed: Feed<'a>) -> Result<Vec<FeedPost<'a>>, ApiError> {
+async fn look_up<'a>(
+    api: &Api,
+    feed: Feed<'a, FeedKinds<'a>>,
+) -> Result<Vec<FeedPost<'a>>, ApiError> {
+    let Some(kind) = feed.kind.kinds.one().filter(|_| feed.kind.newest == 0) else {
+        let items = api.node.read_feed(&feed).await?;
+        let post = |(&post, kinds): (_, Option<_>)| Some(FeedPost::of_kinds(post, kinds?, &feed));
+        return feed.posts.iter().zip(items).map(post).collect::<Option<_>>().ok_or_else(|| {
+            let megabytes = FEED_BYTES_MAX >> 20;
+            ApiError::Body(format!("the kinds and users in the answer exceed {megabytes} MiB; name fewer posts, or lower `newest`"))
+        });
+    };
+    let Feed { posts, user, among, names_max, .. } = feed;
+    let feed = Feed { posts, kind, user, among, names_max };
     let items = api.node.read_feed(&feed).await?;
-    let posts = feed.posts.iter().zip(items).map(|(post, FeedItem { likes, length, among })| {
-        let (liked, version) = (length.map(CausalLength::liked), length.map(CausalLength::value));
-        let among = among.map(|(likes, users)| AmongAnswer { likes, users });
-        FeedPost { post: post.as_str(), likes, liked, version, among }
+    let posts = feed.posts.iter().zip(items).map(|(&post, FeedItem { likes, length, among })| {
+        FeedPost { among: among.map(AmongAnswer::new), ..FeedPost::new(post, likes, length) }
     });
     Ok(posts.collect())
+}
+
+impl<'a> FeedPost<'a> {
+    fn new(post: PostId<'a>, likes: u64, length: Option<CausalLength>) -> Self {
+        let (liked, version) = (length.map(CausalLength::liked), length.map(CausalLength::value));
+        Self { post: post.as_str(), likes, liked, version, among: None, newest: None, kinds: None }
+    }
+
+    fn of_kinds(post: PostId<'a>, all: PostKinds, feed: &Feed<'_, FeedKinds<'_>>) -> Self {
+        let empty = Self::new(post, all.likes, feed.user.map(|_| all.length));
+        let liked = feed.user.map(|_| all.kinds.iter().any(|it| it.value.liked()));
+        let mut kinds =
+            all.kinds.into_iter().map(|KindLikes { kind, likes, value, newest, among }| {
+                let like =
+                    |(user, at): (_, Option<_>)| LikeOfPost { user, kind: None, at: at.map(At) };
+                let item = FeedKind {
+                    likes,
+                    liked: feed.user.map(|_| value.liked()),
+                    version: feed.user.map(|_| value.length().value()),
+                    among: among.map(AmongAnswer::new),
+                    newest: (feed.kind.newest > 0).then(|| newest.into_iter().map(like).collect()),
+                };
+                (kind, item)
+            });
+        match feed.kind.kinds.one().and_then(|_| kinds.next()) {
+            Some((_, FeedKind { among, newest, .. })) => Self { among, newest, ..empty },
+            None => Self { liked, kinds: Some(kinds.collect()), ..empty },
+        }
+    }
+}
+
+impl AmongAnswer {
+    fn new((likes, users): (u64, Vec<String>)) -> Self {
+        Self { likes, users }
+    }
 }
 
 /// The likes of several posts.
@@ -185,18 +242,45 @@ pub struct FeedAnswer<'a> {
 pub struct FeedPost<'a> {
     /// The post.
     pub post: &'a str,
-    /// How many users like it.
+    /// How many users like it. Several kinds are added up.
     pub likes: u64,
-    /// Whether the `user` of the request likes it. Absent if the request names no user.
+    /// Whether the `user` of the request likes it, with any of the kinds. Absent if the request names no user.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub liked: Option<bool>,
-    /// The version of that user's like. Send it as `seen` with the next write.
+    /// The version of that user's like. Send it as `seen` with the next write. With several kinds it is the `seen` for a kind
+    /// that is not in `kinds`. A choice of a group needs at least the highest version in the group, rounded up to even.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(maximum = 9_007_199_254_740_991i64)]
     pub version: Option<u64>,
     /// Who of the users in `among` likes it. Absent if the request has no `among`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub among: Option<AmongAnswer>,
+    /// The newest likes, if the request asks for them and for one kind.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub newest: Option<Vec<LikeOfPost>>,
+    /// Only if the request asks for several kinds: the 200 with the most likes, and those that `user` has liked or unliked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kinds: Option<BTreeMap<String, FeedKind>>,
+}
+
+/// One kind of a post.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct FeedKind {
+    /// How many users like the post so.
+    pub likes: u64,
+    /// Whether the `user` of the request does. Absent if the request names no user.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub liked: Option<bool>,
+    /// The version of that user's like. Send it as `seen` with the next write.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(maximum = 9_007_199_254_740_991i64)]
+    pub version: Option<u64>,
+    /// Who of the users in `among` does. Absent if the request has no `among`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub among: Option<AmongAnswer>,
+    /// The newest likes, if the request asks for them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub newest: Option<Vec<LikeOfPost>>,
 }
 
 /// Who of some users likes a post.

@@ -1,19 +1,24 @@
 //! `GET /v1/posts/{post}/history`: how many likes a post got when.
 
+use std::collections::BTreeSet;
+
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
 use likewise_node::node::RequestError;
+use likewise_replica::query::kinds::Steps;
 use likewise_replica::query::posts::History;
 use likewise_replica::query::until::Until;
 use likewise_state::value::Time;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::limits::HISTORY_STEPS_MAX;
-use crate::http::request::parameter::{Form, KIND, POST, Parameter, SINCE, parameters, query};
+use crate::http::request::parameter::{Form, KINDS, POST, Parameter, SINCE, parameters, query};
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
 use crate::timestamp::{At, now};
@@ -29,12 +34,20 @@ const STEP: Parameter = query(
     "The length of a step, 1d by default. There can be 1,000 steps",
 );
 
-parameters!(ToRead: POST, START, STEP, KIND);
+const ZONE: Parameter = query(
+    "tz",
+    Form::Example("Europe/Berlin"),
+    "A time zone. With it, days begin at local midnight, and weeks on Monday",
+);
+
+const DAY: u32 = 86_400;
+
+parameters!(ToRead: POST, START, STEP, KINDS, ZONE);
 
 /// Returns the likes of a post by when they were given, as known to this node.
 ///
-/// Each step is as long as `step`, and begins at a multiple of it in UTC, so that steps of a day are whole days. Likes
-/// that were removed and likes whose time is unknown or in the future don't count.
+/// Each step is as long as `step`, and begins at a multiple of it in UTC or in `tz`, so that steps of a day are whole days.
+/// Likes that were removed and likes whose time is unknown or in the future don't count. Several kinds are added up.
 #[utoipa::path(
     get, path = "/v1/posts/{post}/history", operation_id = "getHistory", tag = "posts",
     params(ToRead),
@@ -47,25 +60,63 @@ pub(crate) async fn read(
 ) -> Result<Response, ApiError> {
     let parameters = ToRead::parse(&uri)?;
     let post = parameters.post()?;
-    let kind = parameters.kind()?;
+    let kinds = parameters.kinds()?;
     let step = seconds_of_step(parameters.text(&STEP).unwrap_or("1d"))?;
-    let since = parameters.since()?.unwrap_or_else(|| now().saturating_sub(30 * 86_400));
-    let first = since / step * step;
-    let steps = now().saturating_sub(first) / step + 1;
-    if steps > HISTORY_STEPS_MAX {
+    let zone = parameters.text(&ZONE).map(zone).transpose()?;
+    let end = Time::new(now().max(1)).expect("it is not 0");
+    let since = parameters.time(&SINCE)?.unwrap_or_else(|| end.seconds().saturating_sub(30 * DAY));
+    let starts = starts(since, end.seconds(), step, zone.as_ref())?;
+    let read = async {
+        match kinds.one().filter(|_| zone.is_none()) {
+            Some(kind) => {
+                counts(&api, History { post, kind, since: starts[0], step, steps: starts.len() })
+                    .await
+            }
+            None => Ok(api.node.read(&Steps { post, kinds, starts: starts.clone(), end }).await?),
+        }
+    };
+    let counts = in_turn(visitor.as_ref(), read).await?;
+    let steps = starts.iter().zip(counts).map(|(&at, likes)| HistoryStep { at: At(at), likes });
+    let (post, kind) = (post.as_str(), non_default(kinds));
+    Ok(json(&HistoryAnswer { post, kind, steps: steps.collect() }))
+}
+
+/// When the steps begin, from the one that contains `since` to the one that contains `now`. There is at least one.
+fn starts(since: u32, now: u32, step: u32, zone: Option<&TimeZone>) -> Result<Vec<Time>, ApiError> {
+    if zone.is_some() && !step.is_multiple_of(DAY) && !DAY.is_multiple_of(step) {
+        return Err(STEP.error(
+            "does not fit local days; use whole days or weeks, or a part of a day such as 1h",
+        ));
+    }
+    // Steps are regular on the clocks of the zone. The 5th of January 1970 was a Monday.
+    let origin =
+        if zone.is_some() && step.is_multiple_of(7 * DAY) { 4 * i64::from(DAY) } else { 0 };
+    let (zone, step) = (zone.cloned().unwrap_or(TimeZone::UTC), i64::from(step));
+    let instant =
+        |seconds| Timestamp::from_second(seconds).expect("it is within 200 years of 1970");
+    let [first, last] = [since, now].map(|time| {
+        let local = i64::from(time) + i64::from(zone.to_offset(instant(time.into())).seconds());
+        (local - origin).div_euclid(step)
+    });
+    let steps = (last - first).max(0) + 1;
+    if steps > HISTORY_STEPS_MAX.into() {
+        let since = Time::new(since).map_or_else(|| "1970".to_owned(), |it| At(it).to_string());
         let problem = format!(
-            "makes {steps} steps since {}, and there can be {HISTORY_STEPS_MAX}; use a longer one",
-            Time::new(since).map_or_else(|| "1970".to_owned(), |since| At(since).to_string())
+            "makes {steps} steps since {since}, and there can be {HISTORY_STEPS_MAX}; use a longer one"
         );
         return Err(STEP.error(problem));
     }
-    let since = Time::new(first.max(1)).expect("it is not 0");
-    let query = History { post, kind, since, step, steps: steps as usize };
-    let counts = in_turn(visitor.as_ref(), counts(&api, query)).await?;
-    let at = |number: u32| Time::new((first + number * step).max(1)).map(At);
-    let steps = (0..).zip(counts).map(|(number, likes)| HistoryStep { at: at(number), likes });
-    let (post, kind) = (post.as_str(), non_default(kind));
-    Ok(json(&HistoryAnswer { post, kind, steps: steps.collect() }))
+    let starts = (first..first + steps).filter_map(|number| {
+        let clock = TimeZone::UTC.to_datetime(instant(origin + number * step));
+        Time::new(zone.to_timestamp(clock).ok()?.as_second().clamp(1, u32::MAX.into()) as u32)
+    });
+    // A time that the clocks skip stands for one that they show later.
+    Ok(BTreeSet::from_iter(starts).into_iter().collect())
+}
+
+fn zone(name: &str) -> Result<TimeZone, ApiError> {
+    TimeZone::get(name)
+        .map_err(|_| ZONE.invalid(name, "the name of a time zone, such as Europe/Berlin or UTC"))
 }
 
 fn seconds_of_step(text: &str) -> Result<u32, ApiError> {
@@ -83,24 +134,57 @@ async fn counts(api: &Api, query: History<'_>) -> Result<Vec<u64>, ApiError> {
 }
 
 /// The likes of a post by when they were given.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = History)]
-pub(crate) struct HistoryAnswer<'a> {
+pub struct HistoryAnswer<'a> {
     /// The post.
-    post: &'a str,
+    pub post: &'a str,
     /// The kind of the likes. Absent if it is `like`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    kind: Option<&'a str>,
+    pub kind: Option<&'a str>,
     /// The steps, the oldest first. The last one is not over yet.
-    steps: Vec<HistoryStep>,
+    pub steps: Vec<HistoryStep>,
 }
 
 /// A step of a history.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct HistoryStep {
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct HistoryStep {
     /// When the step begins.
     #[schema(value_type = String, format = DateTime)]
-    at: Option<At>,
+    pub at: At,
     /// How many likes were given in it.
-    likes: u64,
+    pub likes: u64,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn steps(since: &str, now: &str, step: &str, name: Option<&str>) -> Vec<String> {
+        let [since, now] = [since, now].map(|time| At::parse(time).unwrap().0.seconds());
+        let zone = name.map(|name| zone(name).unwrap());
+        let starts = starts(since, now, seconds_of_step(step).unwrap(), zone.as_ref()).unwrap();
+        starts.into_iter().map(|start| At(start).to_string()).collect()
+    }
+
+    #[test]
+    fn local_days_follow_summer_time_and_weeks_begin_on_monday() {
+        let (since, now) = ("2026-03-28T23:30:00Z", "2026-03-30T12:00:00Z");
+        let berlin = Some("Europe/Berlin");
+        assert_eq!(
+            steps(since, now, "1d", berlin),
+            ["2026-03-28T23:00:00Z", "2026-03-29T22:00:00Z"]
+        );
+        assert_eq!(
+            steps(since, now, "1w", berlin),
+            ["2026-03-22T23:00:00Z", "2026-03-29T22:00:00Z"]
+        );
+        // Without a zone, weeks begin on Thursday, as 1970 did.
+        assert_eq!(steps(since, now, "1w", None), ["2026-03-26T00:00:00Z"]);
+        assert_eq!(
+            steps("2026-03-29T00:10:00Z", "2026-03-29T02:10:00Z", "1h", berlin),
+            ["2026-03-29T00:00:00Z", "2026-03-29T01:00:00Z", "2026-03-29T02:00:00Z"]
+        );
+        assert_eq!(steps(now, now, "1d", Some("Asia/Kolkata")), ["2026-03-29T18:30:00Z"]);
+    }
 }

@@ -3,6 +3,8 @@
 use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
+use likewise_replica::query::feed::Feed;
+use likewise_replica::query::kinds::FeedKinds;
 use likewise_replica::query::posts::ValueOf;
 use likewise_replica::quorum::request::{Agreed, Operation};
 use likewise_replica::write::{Writes, Written};
@@ -18,6 +20,7 @@ use crate::budgets::visitor::Visitor;
 use crate::http::middleware::access::Requester;
 use crate::http::quorum::{QuorumOptions, Retry};
 use crate::http::request::body::NoBody;
+use crate::http::request::cursor;
 use crate::http::request::parameter::{
     CONSISTENCY, IF_NONE_MATCH, KIND, LIKER, POST, Parameter, SEEN, TIMEOUT, parameters,
 };
@@ -28,7 +31,7 @@ use crate::timestamp::At;
 const LEVEL: Parameter = CONSISTENCY.about("`local` asks this node only. `quorum` and `linearizable` ask a majority of the voters: `quorum` is linearizable per like, `linearizable` per post. Defaults to the node's setting");
 
 parameters!(ToWrite: POST, LIKER, SEEN, KIND, LEVEL, TIMEOUT);
-parameters!(ToRead: POST, LIKER, SEEN, KIND, LEVEL, TIMEOUT, IF_NONE_MATCH);
+parameters!(ToRead: POST, LIKER, SEEN, KIND.about("The kind of like, `like` by default, or a group such as `vote:`"), LEVEL, TIMEOUT, IF_NONE_MATCH);
 
 /// Likes a post.
 ///
@@ -160,6 +163,9 @@ fn value_of(api: &Api, like: Like<'_>, agreed: &Agreed) -> Value {
 ///
 /// With `seen`, the response is at least as new as that version: clients see their own writes even on nodes that have
 /// not received them yet. With consistency `quorum` or `linearizable` this is always so, and `seen` is ignored.
+///
+/// For a group, the response has the user's `choice`, and an even `version` that is the `seen` for any write in the group.
+/// It ignores `seen`, which does not tell the choice.
 #[utoipa::path(
     get, path = "/v1/posts/{post}/likes/{user}", operation_id = "getLike", tag = "likes",
     params(ToRead),
@@ -176,9 +182,17 @@ pub(crate) async fn read(
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let parameters = ToRead::parse(&uri)?;
-    let like = parameters.like()?;
+    let like = Like {
+        post: parameters.post()?,
+        kind: parameters.kind_or_group()?,
+        user: parameters.user()?,
+    };
     let seen = parameters.seen()?.unwrap_or_default();
-    let value = match parameters.quorum_options(api.consistency)? {
+    let voters = parameters.quorum_options(api.consistency)?;
+    if like.kind.is_group() {
+        return read_choice(&api, like, voters, &headers).await;
+    }
+    let value = match voters {
         None => api.node.read(&ValueOf(like)).await?.max(seen.into()),
         // Ignore `seen`: it may come from a write that never took effect.
         Some(QuorumOptions { level, timeout }) => {
@@ -192,6 +206,34 @@ pub(crate) async fn read(
         None => format!("\"{}\"", value.length()),
     };
     Ok(tagged_json(&headers, &tag, &LikeAnswer::new(like, value)))
+}
+
+/// Returns the choice of a user in the group that `like` has as its kind.
+async fn read_choice(
+    api: &Api,
+    like: Like<'_>,
+    voters: Option<QuorumOptions>,
+    headers: &HeaderMap,
+) -> Result<Response, ApiError> {
+    let (post, kinds, user) = (like.post, like.kind.into(), Some(like.user));
+    let group = match voters {
+        Some(voters) => api.agree_on_group(post, kinds, user, voters.timeout).await?.0,
+        None => {
+            let kind = FeedKinds { kinds, newest: 0 };
+            let feed = Feed { posts: vec![post], kind, user, among: None, names_max: 0 };
+            api.node.read_feed(&feed).await?.pop().flatten().expect("one post without names fits")
+        }
+    };
+    let chosen = group.kinds.iter().find(|it| it.value.liked());
+    let answer = LikeAnswer {
+        choice: chosen.map(|it| it.kind.as_str()),
+        version: group.length.value(),
+        ..LikeAnswer::new(like, chosen.map(|it| it.value).unwrap_or_default())
+    };
+    // The choices of one round have the same version.
+    let seconds = answer.at.map_or(0, |At(time)| time.seconds());
+    let choice = cursor::write(Some(seconds.into()), &[answer.choice.unwrap_or_default()]);
+    Ok(tagged_json(headers, &format!("\"{}-{choice}\"", answer.version), &answer))
 }
 
 /// The result of a like or unlike.
@@ -237,6 +279,9 @@ pub(crate) struct LikeAnswer<'a> {
     /// The kind of the like. Absent if it is `like`.
     #[serde(skip_serializing_if = "Option::is_none")]
     kind: Option<&'a str>,
+    /// The kind that the user has chosen, if `kind` is a group. Absent without a choice.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    choice: Option<&'a str>,
     /// Whether the user likes the post.
     liked: bool,
     /// How often the like has changed: odd means liked, even means not liked. Send it as `seen` with the next write.
@@ -255,6 +300,7 @@ impl<'a> LikeAnswer<'a> {
             post: like.post.as_str(),
             user: like.user.as_str(),
             kind: non_default(like.kind),
+            choice: None,
             liked: value.liked(),
             version: value.length().value(),
             at: value.at().map(At),

@@ -1,24 +1,28 @@
-//! What a user likes: the other direction of the lists in [`posts`](super::posts).
+//! What a user likes: the other direction of the lists in [`likers`](super::likers).
 
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use likewise_replica::query::all::{LikedPosts, LikesOfUser};
+use likewise_replica::query::kinds::{CountOfUser, PageOfScope};
+use likewise_state::id::{Kind, UserId};
+use likewise_state::page::{Listed, Order, Page};
+use likewise_state::scope::Scope;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
-use crate::http::limits::PAGE_DEFAULT;
 use crate::http::middleware::access::Requester;
-use crate::http::request::cursor;
-use crate::http::request::parameter::{CURSOR, KIND, LIMIT, USER, parameters};
+use crate::http::request::page::{self, LIKED_SINCE, ListOf, ORDER, UNTIL, listed_kind};
+use crate::http::request::parameter::{CURSOR, KINDS, LIMIT, PREFIX, USER, parameters};
+use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
 use crate::timestamp::At;
 
-parameters!(ToCount: USER, KIND);
-parameters!(ToList: USER, LIMIT.about("Posts per page, 100 by default"), CURSOR, KIND);
+parameters!(ToCount: USER, KINDS, PREFIX);
+parameters!(ToList: USER, LIMIT.about("Posts per page, 100 by default"), CURSOR, KINDS, PREFIX, ORDER, LIKED_SINCE, UNTIL);
 
 /// Counts the posts that a user likes, as known to this node.
 #[utoipa::path(
@@ -34,19 +38,29 @@ pub(crate) async fn read(
 ) -> Result<Response, ApiError> {
     let parameters = ToCount::parse(&uri)?;
     let user = parameters.user()?;
-    let kind = parameters.kind()?;
+    let scope = scope(&parameters)?;
     requester.may_read_user(user)?;
-    let read =
-        async { api.node.read_all(&LikesOfUser { user, kind }).await.map_err(ApiError::from) };
+    let read = async {
+        Ok::<_, ApiError>(match plain(scope) {
+            Some(kind) => api.node.read_all(&LikesOfUser { user, kind }).await?,
+            None => api.node.read_all(&CountOfUser(user, scope)).await?,
+        })
+    };
     let (likes, erased) = in_turn(visitor.as_ref(), read).await?;
     // With shards, this node may not have heard of the erasure yet.
     let on_disk = erased.then(|| !api.node.state().is_erased(user) || api.node.has_on_disk(user));
-    Ok(json(&UserAnswer { user: user.as_str(), kind: non_default(kind), likes, erased, on_disk }))
+    Ok(json(&UserAnswer {
+        user: user.as_str(),
+        kind: non_default(scope.kinds),
+        likes,
+        erased,
+        on_disk,
+    }))
 }
 
 /// Lists the posts that a user likes, as known to this node.
 ///
-/// The newest like comes first, and likes whose time is unknown come last. Posts that the user likes or unlikes
+/// By default the newest like comes first, and likes whose time is unknown come last. Posts that the user likes or unlikes
 /// meanwhile neither repeat nor hide others.
 #[utoipa::path(
     get, path = "/v1/users/{user}/likes", operation_id = "listLikesOfUser", tag = "users",
@@ -61,18 +75,41 @@ pub(crate) async fn likes(
 ) -> Result<Response, ApiError> {
     let parameters = ToList::parse(&uri)?;
     let user = parameters.user()?;
-    let kind = parameters.kind()?;
+    let scope = scope(&parameters)?;
     requester.may_read_user(user)?;
-    let limit = parameters.limit(PAGE_DEFAULT)?;
-    let after = parameters.text(&CURSOR).map(cursor::time_and_id).transpose()?;
-    let after = after.as_ref().map(|(at, post)| (*at, post.as_str()));
-    // Fetch one more to find out whether there is a next page.
-    let query = LikedPosts { user, kind, after, limit: limit + 1 };
-    let read = async { api.node.read_all(&query).await.map_err(ApiError::from) };
-    let mut posts = in_turn(visitor.as_ref(), read).await?;
-    let next = cursor::cut(&mut posts, limit, |(post, at)| cursor::after_time(*at, post));
-    let likes = posts.into_iter().map(|(post, at)| LikedPost { post, at: at.map(At) });
-    Ok(json(&LikedPostsAnswer { likes: likes.collect(), next }))
+    let page = parameters.page(ListOf::User, scope.kinds)?;
+    let mut likes = in_turn(visitor.as_ref(), read_likes(&api, user, scope, &page)).await?;
+    let next = page::cut(&mut likes, &page);
+    let like =
+        |Listed { post, kind, at, .. }| LikedPost { post, kind: listed_kind(kind), at: at.map(At) };
+    Ok(json(&LikedPostsAnswer { likes: likes.into_iter().map(like).collect(), next }))
+}
+
+async fn read_likes(
+    api: &Api,
+    user: UserId<'_>,
+    scope: Scope<'_>,
+    page: &Page,
+) -> Result<Vec<Listed>, ApiError> {
+    let is_plain = page.order == Order::Newest && page.times == Page::ALL_TIMES;
+    let Some(kind) = plain(scope).filter(|_| is_plain) else {
+        return Ok(api
+            .node
+            .read_all(&PageOfScope { scope, user: Some(user), page: page.clone() })
+            .await?);
+    };
+    let after = page.after.as_ref().map(|last| (last.at, last.post.as_str()));
+    let likes = api.node.read_all(&LikedPosts { user, kind, after, limit: page.limit }).await?;
+    Ok(likes.into_iter().map(|(post, at)| Listed { post, at, ..Listed::default() }).collect())
+}
+
+fn scope<'a, const N: usize>(parameters: &'a Parameters<'_, N>) -> Result<Scope<'a>, ApiError> {
+    Ok(Scope { prefix: parameters.text(&PREFIX).unwrap_or_default(), kinds: parameters.kinds()? })
+}
+
+/// The kind of a scope that a query of release 0.2.0 can ask for. Other shards may still run that release.
+fn plain(scope: Scope<'_>) -> Option<Kind<'_>> {
+    scope.kinds.one().filter(|_| scope.prefix.is_empty())
 }
 
 /// How many posts a user likes.
@@ -84,7 +121,7 @@ pub struct UserAnswer<'a> {
     /// The kind of the likes. Absent if it is `like`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kind: Option<&'a str>,
-    /// How many posts the user likes.
+    /// How many posts the user likes. With several kinds, a post counts for each.
     pub likes: u64,
     /// Whether the user is erased, and can't like posts. Absent if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -98,7 +135,7 @@ pub struct UserAnswer<'a> {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = LikedPosts)]
 pub struct LikedPostsAnswer {
-    /// The posts, the newest like first.
+    /// The posts, the newest like first unless `order` says otherwise.
     pub likes: Vec<LikedPost>,
     /// The `cursor` for the next page. Any node accepts it. Null on the last page.
     #[schema(required)]
@@ -110,6 +147,9 @@ pub struct LikedPostsAnswer {
 pub struct LikedPost {
     /// The post.
     pub post: String,
+    /// The kind of the like. Only in lists of several kinds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kind: Option<String>,
     /// When the user liked it. Absent if that is unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, format = DateTime)]

@@ -1,26 +1,42 @@
 //! Cursors: where the next page of a list begins.
 //!
 //! A cursor is the last item of the page before, so every node accepts it at any time. It is hexadecimal because that
-//! needs no escaping in URLs and shells. In lists that are sorted by time, the time comes first: `69a3f5c4-616e6e`.
+//! needs no escaping in URLs and shells. A number that sorts the list comes first, and dots separate the ids that differ
+//! from item to item: `69a3f5c4-616e6e.2b31` has a time, a user and a kind.
 
 use std::fmt::Write as _;
-
-use likewise_state::value::Time;
 
 use crate::http::request::parameter::CURSOR;
 use crate::http::response::error::ApiError;
 
-/// The cursor for the page after the item with this id.
-pub(crate) fn after_id(id: &str) -> String {
-    id.bytes().fold(String::with_capacity(2 * id.len()), |mut text, byte| {
-        write!(text, "{byte:02x}").expect("writing to a string can't fail");
-        text
-    })
+/// The cursor for the page after an item. Empty ids are left out.
+pub(crate) fn write(number: Option<u64>, ids: &[&str]) -> String {
+    let mut text = number.map(|number| format!("{number:x}-")).unwrap_or_default();
+    for (index, id) in ids.iter().filter(|id| !id.is_empty()).enumerate() {
+        text.extend((index > 0).then_some('.'));
+        id.bytes().for_each(|byte| write!(text, "{byte:02x}").expect("a string takes any text"));
+    }
+    text
 }
 
-/// The cursor for the page after the item with this time and id.
-pub(crate) fn after_time(at: Option<Time>, id: &str) -> String {
-    format!("{:x}-{}", at.map_or(0, Time::seconds), after_id(id))
+/// The number in a cursor, or 0 for a list without numbers, and the ids for which `has_ids` is true. The others are empty.
+pub(crate) fn read<T: TryFrom<u64> + Default, const N: usize>(
+    cursor: &str,
+    has_number: bool,
+    has_ids: [bool; N],
+) -> Result<(T, [String; N]), ApiError> {
+    let read = || {
+        let (number, ids) = if has_number { cursor.split_once('-')? } else { ("0", cursor) };
+        let number = u64::from_str_radix(number, 16).ok().filter(|_| !number.starts_with('+'))?;
+        let (mut texts, mut ids) = (ids.split('.'), [const { String::new() }; N]);
+        for (id, _) in ids.iter_mut().zip(has_ids).filter(|&(_, has_id)| has_id) {
+            *id = read_id(texts.next()?)?;
+        }
+        texts.next().is_none().then_some((T::try_from(number).ok()?, ids))
+    };
+    let valid =
+        "`next` from an earlier response to the same request, or omit it to start at the beginning";
+    read().ok_or_else(|| CURSOR.invalid(cursor, valid))
 }
 
 /// Cuts a page that was read with one item more than `limit`. Returns the cursor for the next page, if there is one.
@@ -34,22 +50,6 @@ pub(crate) fn cut<T>(
     page.last().filter(|_| !is_last).map(cursor_after)
 }
 
-/// The id in a cursor.
-pub(crate) fn id(cursor: &str) -> Result<String, ApiError> {
-    read_id(cursor).ok_or_else(|| invalid(cursor))
-}
-
-/// The time and the id in a cursor of a list that is sorted by time.
-pub(crate) fn time_and_id(cursor: &str) -> Result<(Option<Time>, String), ApiError> {
-    let read = || {
-        let (seconds, id) = cursor.split_once('-')?;
-        let is_hex = !seconds.starts_with('+');
-        let seconds = u32::from_str_radix(seconds, 16).ok().filter(|_| is_hex)?;
-        Some((Time::new(seconds), read_id(id)?))
-    };
-    read().ok_or_else(|| invalid(cursor))
-}
-
 fn read_id(hex: &str) -> Option<String> {
     let digit = |byte: u8| char::from(byte).to_digit(16).map(|digit| digit as u8);
     let pairs = hex.as_bytes().chunks(2);
@@ -58,29 +58,26 @@ fn read_id(hex: &str) -> Option<String> {
     String::from_utf8(bytes?).ok().filter(|id| !id.is_empty())
 }
 
-fn invalid(cursor: &str) -> ApiError {
-    let valid =
-        "`next` from an earlier response to the same request, or omit it to start at the beginning";
-    CURSOR.invalid(cursor, valid)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn cursors_contain_the_last_item() {
-        for user in ["a", "\u{1f600}/ %", "0"] {
-            assert_eq!(id(&after_id(user)).unwrap(), user);
-            for at in [None, Time::new(1), Time::new(u32::MAX)] {
-                assert_eq!(time_and_id(&after_time(at, user)).unwrap(), (at, user.to_owned()));
+        assert_eq!(write(Some(0x69a3_f5c4), &["", "ann", "+1"]), "69a3f5c4-616e6e.2b31");
+        for user in ["a", "\u{1f600}/ %.", "0"] {
+            assert_eq!(read(&write(None, &[user]), false, [true]).unwrap(), (0u32, [user.into()]));
+            for at in [0, 1, u32::MAX] {
+                let cursor = write(Some(at.into()), &["", user, "k"]);
+                let expected = (at, ["", user, "k"].map(String::from));
+                assert_eq!(read(&cursor, true, [false, true, true]).unwrap(), expected);
             }
         }
-        for cursor in ["", "6", "6g", "ff", "+1", "0-61"] {
-            assert!(id(cursor).is_err(), "{cursor:?}");
+        for cursor in ["", "6", "6g", "ff", "+1", "0-61", "61.61"] {
+            assert!(read::<u32, 1>(cursor, false, [true]).is_err(), "{cursor:?}");
         }
-        for cursor in ["", "61", "-61", "+1-61", "1-", "100000000-61", "1-6g"] {
-            assert!(time_and_id(cursor).is_err(), "{cursor:?}");
+        for cursor in ["", "61", "-61", "+1-61", "1-", "100000000-61", "1-6g", "1-61."] {
+            assert!(read::<u32, 1>(cursor, true, [true]).is_err(), "{cursor:?}");
         }
     }
 }

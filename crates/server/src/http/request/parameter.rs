@@ -2,7 +2,7 @@
 //!
 //! This file has the parameters of several routes. A parameter of one route stands next to its handler.
 
-use likewise_state::id::ID_BYTES_MAX;
+use likewise_state::id::{ID_BYTES_MAX, KIND_BYTES_MAX};
 use likewise_state::length::CausalLength;
 use serde_json::json;
 use utoipa::PartialSchema;
@@ -70,6 +70,7 @@ pub(crate) enum Form {
     Example(&'static str),
     Pattern(&'static str),
     Id,
+    Kind,
     /// The parameter may be repeated.
     List,
     Boolean,
@@ -82,8 +83,12 @@ pub(crate) const POST: Parameter =
 pub(crate) const USER: Parameter =
     segment(2, "user", Form::Id, "The user: 1 to 512 bytes of UTF-8, percent-encoded");
 pub(crate) const LIKER: Parameter = Parameter { place: Place::Path(4), ..USER };
-pub(crate) const KIND: Parameter =
-    query("kind", Form::Pattern("^[a-z0-9_-]{1,32}$"), "The kind of like, `like` by default");
+pub(crate) const KIND: Parameter = query("kind", Form::Kind, "The kind of like, `like` by default");
+pub(crate) const KINDS: Parameter = KIND.about(
+    "The kind of like, `like` by default. `*` is all kinds, and a group such as `vote:` is its choices",
+);
+pub(crate) const PREFIX: Parameter =
+    query("prefix", Form::Example("photo/"), "Only posts whose ids begin with this");
 pub(crate) const SEEN: Parameter =
     query("seen", Form::Version, "The last version that the client has seen");
 pub(crate) const LIMIT: Parameter =
@@ -163,6 +168,7 @@ impl Parameter {
             Form::Text | Form::Example(_) => text.into(),
             Form::Pattern(pattern) => text.pattern(Some(pattern)).into(),
             Form::Id => text.min_length(Some(1)).max_length(Some(ID_BYTES_MAX)).into(),
+            Form::Kind => text.min_length(Some(1)).max_length(Some(KIND_BYTES_MAX)).into(),
             Form::List => Vec::<String>::schema(),
             Form::Boolean => bool::schema(),
             Form::Version => integer(KnownFormat::Int64, 0, CausalLength::MAX.value()),

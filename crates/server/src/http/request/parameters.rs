@@ -7,14 +7,12 @@ use std::borrow::Cow;
 use std::fmt::Display;
 
 use axum::http::Uri;
-use likewise_state::id::{Kind, Like, PostId, UserId};
+use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
 use percent_encoding::percent_decode_str;
 
 use crate::http::limits::PAGE_MAX;
-use crate::http::request::parameter::{
-    Form, KIND, LIMIT, POST, Parameter, Place, SEEN, SINCE, USER,
-};
+use crate::http::request::parameter::{Form, KIND, LIMIT, POST, Parameter, Place, SEEN, USER};
 use crate::http::response::error::{ApiError, excerpt};
 use crate::timestamp::{At, now};
 
@@ -72,6 +70,11 @@ impl<'a, const N: usize> Parameters<'a, N> {
                     "is not valid UTF-8: {value:?}; encode the value as UTF-8, then percent-encode it"
                 )));
             };
+            if matches!(parameter.form, Form::Kind) && has_lost_plus(&decoded, value) {
+                return Err(parameter.error(format!(
+                    "is {value:?}, and a plus sign in a query stands for a space; write %2B for a plus sign, or %20 for a space"
+                )));
+            }
             if matches!(parameter.form, Form::List) {
                 list.push(decoded);
             } else if values[index].replace(decoded).is_some() {
@@ -114,6 +117,22 @@ impl<'a, const N: usize> Parameters<'a, N> {
         }
     }
 
+    /// The kind of like, or several.
+    pub(crate) fn kinds(&self) -> Result<Kinds<'_>, ApiError> {
+        match self.text(&KIND) {
+            None => Ok(Kind::LIKE.into()),
+            Some(text) => Ok(Kinds::new(text)?),
+        }
+    }
+
+    /// The kind of like, or a group.
+    pub(crate) fn kind_or_group(&self) -> Result<Kind<'_>, ApiError> {
+        match self.kinds()?.named() {
+            Some(kind) => Ok(kind),
+            None => self.kind(),
+        }
+    }
+
     /// The last version that the client has seen.
     pub(crate) fn seen(&self) -> Result<Option<CausalLength>, ApiError> {
         let Some(text) = self.text(&SEEN) else { return Ok(None) };
@@ -125,16 +144,16 @@ impl<'a, const N: usize> Parameters<'a, N> {
         Ok(Some(seen))
     }
 
-    /// Since when to count, in seconds since 1970: a time, or how long ago.
-    pub(crate) fn since(&self) -> Result<Option<u32>, ApiError> {
-        let Some(text) = self.text(&SINCE) else { return Ok(None) };
+    /// A time in seconds since 1970, which the client gives as such or as how long ago.
+    pub(crate) fn time(&self, parameter: &Parameter) -> Result<Option<u32>, ApiError> {
+        let Some(text) = self.text(parameter) else { return Ok(None) };
         let ago =
             humantime::parse_duration(text).ok().and_then(|ago| u32::try_from(ago.as_secs()).ok());
         if let Some(ago) = ago {
             return Ok(Some(now().saturating_sub(ago)));
         }
         let valid = "how long ago, such as 24h or 30d, or a time such as 2026-03-01T08:15:00Z";
-        let At(time) = At::parse(text).map_err(|_| SINCE.invalid(text, valid))?;
+        let At(time) = At::parse(text).map_err(|_| parameter.invalid(text, valid))?;
         Ok(Some(time.seconds()))
     }
 
@@ -151,6 +170,11 @@ impl<'a, const N: usize> Parameters<'a, N> {
 /// Parses plain digits: a sign or a space is more likely a mistake than intended.
 fn digits(text: &str) -> Option<u64> {
     if text.bytes().all(|byte| byte.is_ascii_digit()) { text.parse().ok() } else { None }
+}
+
+/// Whether a kind such as `+1`, `c++` or `vote:+1` was not encoded, and so would silently become another one.
+fn has_lost_plus(kind: &str, raw: &str) -> bool {
+    raw.contains('+') && (kind.starts_with(' ') || kind.ends_with(' ') || kind.contains(": "))
 }
 
 /// Decodes a name or value of the query string, in which a plus sign is a space.
@@ -194,7 +218,9 @@ mod tests {
             parameters.limit(1)?;
             Ok::<_, ApiError>(())
         };
-        for query in ["", "&", "seen=0", "seen=2147483647&kind=heart&limit=1000"] {
+        for query in
+            ["", "&", "seen=0", "seen=2147483647&kind=heart&limit=1000", "kind=%2B1", "kind=a+b"]
+        {
             parse(query).unwrap();
         }
         for query in [
@@ -208,7 +234,10 @@ mod tests {
             "limit=0",
             "limit=1001",
             "kind=",
-            "kind=H",
+            "kind=Like",
+            "kind=+1",
+            "kind=vote:+1",
+            "kind=vote:",
             "kind=%ff",
         ] {
             let error = parse(query).unwrap_err();

@@ -36,7 +36,7 @@ macro_rules! problems {
 
 problems! {
     INVALID_ID = "invalid-id", BAD_REQUEST, "Invalid id or kind", None,
-        "Post and user ids are 1 to 512 bytes of UTF-8. In a path they are percent-encoded. A kind is 1 to 32 of the characters a to z, 0 to 9, '_' and '-'.";
+        "Post and user ids are 1 to 512 bytes of UTF-8. In a path they are percent-encoded. A kind is 1 to 255 bytes of UTF-8 without control characters. No like can have the kinds '*' and '@', 'like' in another case, or the name of a group such as 'vote:'.";
     INVALID_PARAMETER = "invalid-parameter", BAD_REQUEST, "Invalid query parameter", None,
         "A query parameter is missing, repeated or has an invalid value. The detail names it.";
     UNKNOWN_PARAMETER = "unknown-parameter", BAD_REQUEST, "Unknown query parameter", None,
@@ -73,8 +73,8 @@ problems! {
         "The user can't like posts. To let the user return, send PUT /v1/users/{user}: they then begin without likes.";
     BEHIND = "behind", SERVICE_UNAVAILABLE, "The node is behind the version in `seen`", Some(1),
         "`seen` is from after a moment at which the post or the user was cleared or deleted, and this node has not heard of that yet. Retry after the number of seconds in Retry-After, or use another node.";
-    OLDER_MEMBERS = "older-members", CONFLICT, "Some members can't delete", None,
-        "A member runs a release that would misread this deletion, restore or import. Update all members, then repeat the request.";
+    OLDER_MEMBERS = "older-members", CONFLICT, "Some members run an older release", None,
+        "A member runs a release that would misread this deletion, restore, import or kind. Update all members, then repeat the request.";
     BODY_TOO_LARGE = "body-too-large", PAYLOAD_TOO_LARGE, "The body is too large", None,
         "The limit is 1 MiB for JSON bodies and 1 GiB for bulk bodies. Split the body into several requests.";
     PRECONDITION_FAILED = "precondition-failed", PRECONDITION_FAILED, "Conditional writes are not supported", None,

@@ -47,7 +47,7 @@ const fn row(name: &'static str, like: fn(u32, &str) -> String, request: fn(u32)
     Row { name, like, request }
 }
 
-pub(super) const ROWS: [Row; 17] = [
+pub(super) const ROWS: [Row; 21] = [
     row("count of a post: the least that a request costs", of_giant, |_| {
         Ask::Get(format!("/v1/posts/{GIANT}"))
     }),
@@ -60,6 +60,16 @@ pub(super) const ROWS: [Row; 17] = [
         top(&format!("&prefix={GROWING_SCOPE}"))
     }),
     row("`top` of a rare kind", of_rare_kind, |_| top(&format!("&kind={RARE_KIND}"))),
+    row("`top` of all kinds", of_popular, |_| top("&kind=*")),
+    row("total of a prefix with a tenth of all posts", of_tail, |_| {
+        Ask::Get(format!("/v1/total?kind=*&prefix={GROWING_SCOPE}"))
+    }),
+    row("newest 50 likes of that prefix", of_tail, |_| {
+        Ask::Get(format!("/v1/likes?kind=*&limit=50&prefix={GROWING_SCOPE}"))
+    }),
+    row("a page of a user's likes of all kinds, with a prefix", by_heavy_user, |_| {
+        Ask::Get(format!("/v1/users/{HEAVY_USER}/likes?kind=*&limit=50&prefix={GROWING_SCOPE}"))
+    }),
     row("a user's count", by_heavy_user, |_| Ask::Get(format!("/v1/users/{HEAVY_USER}"))),
     row("a page of a user's likes", by_heavy_user, |_| {
         Ask::Get(format!("/v1/users/{HEAVY_USER}/likes?limit=50"))

@@ -11,6 +11,7 @@ use utoipa::ToSchema;
 
 use crate::http::limits::LINE_BYTES_MAX;
 use crate::http::request::body::object;
+use crate::http::request::id::Id;
 use crate::timestamp::At;
 
 /// Splits a stream into lines. A line that lies within one piece of the stream is not copied.
@@ -128,7 +129,7 @@ pub(crate) struct WriteLine<'a> {
     at: Option<At>,
     /// The kind of the like.
     #[serde(borrow, default = "kind_by_default")]
-    #[schema(value_type = String, pattern = "^[a-z0-9_-]{1,32}$")]
+    #[schema(value_type = String, min_length = 1, max_length = 255)]
     kind: Cow<'a, str>,
 }
 
@@ -138,42 +139,6 @@ const fn is_liked_by_default() -> bool {
 
 const fn kind_by_default() -> Cow<'static, str> {
     Cow::Borrowed("like")
-}
-
-/// An id. Databases export many as numbers.
-#[derive(Debug)]
-struct Id<'a>(Cow<'a, str>);
-
-impl<'de: 'a, 'a> Deserialize<'de> for Id<'a> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(IdVisitor).map(Id)
-    }
-}
-
-struct IdVisitor;
-
-impl<'de> Visitor<'de> for IdVisitor {
-    type Value = Cow<'de, str>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a string or an integer of 64 bits")
-    }
-
-    fn visit_borrowed_str<E: Error>(self, text: &'de str) -> Result<Self::Value, E> {
-        Ok(Cow::Borrowed(text))
-    }
-
-    fn visit_str<E: Error>(self, text: &str) -> Result<Self::Value, E> {
-        Ok(Cow::Owned(text.to_owned()))
-    }
-
-    fn visit_u64<E: Error>(self, number: u64) -> Result<Self::Value, E> {
-        Ok(Cow::Owned(number.to_string()))
-    }
-
-    fn visit_i64<E: Error>(self, number: i64) -> Result<Self::Value, E> {
-        Ok(Cow::Owned(number.to_string()))
-    }
 }
 
 /// The `seen` of a line.

@@ -1,21 +1,17 @@
-//! The filter of a stream: some posts or all, one kind of like or all.
+//! The filter of a stream: some posts or all, one kind of like or several.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use likewise_node::changes::slots::Slots;
 use likewise_replica::query::streams::{NextRound, Position};
-use likewise_state::id::{Kind, PostId, UserId};
+use likewise_state::id::{Kind, Kinds, PostId, UserId};
 
 use super::{CHANGES, POSTS, VIEWER};
 use crate::api::Api;
 use crate::http::limits::STREAM_POSTS_MAX;
-use crate::http::request::parameter::KIND;
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
-
-/// Selects all kinds. Not a valid kind itself.
-const ALL_KINDS: &str = "*";
 
 /// The filter of a stream.
 pub(super) struct Filter {
@@ -23,8 +19,7 @@ pub(super) struct Filter {
     pub(super) posts: Option<BTreeMap<String, usize>>,
     /// The slots of these posts.
     pub(super) slots: Slots,
-    /// The selected kind; `None` for all kinds.
-    pub(super) kind: Option<String>,
+    kinds: String,
     /// The user whose like each count includes.
     pub(super) user: Option<String>,
     /// Whether the stream has counts only.
@@ -41,10 +36,7 @@ impl Filter {
         let mut filter = Self {
             posts: None,
             slots: Slots::default(),
-            kind: match parameters.text(&KIND) {
-                Some(ALL_KINDS) => None,
-                _ => Some(parameters.kind()?.as_str().to_owned()),
-            },
+            kinds: parameters.kinds()?.as_str().to_owned(),
             user: match parameters.text(&VIEWER) {
                 None => None,
                 Some(text) => Some(UserId::new(text)?.as_str().to_owned()),
@@ -74,7 +66,7 @@ impl Filter {
         let mut filter = Self {
             posts: None,
             slots: Slots::default(),
-            kind: query.kind.map(|kind| kind.as_str().to_owned()),
+            kinds: query.kinds().as_str().to_owned(),
             user: query.user.map(|user| user.as_str().to_owned()),
             counts_only: matches!(query.after, Position::Counts(_)),
         };
@@ -90,8 +82,8 @@ impl Filter {
 
     /// Whether the filter selects a change.
     pub(super) fn includes(&self, post: PostId<'_>, kind: Kind<'_>) -> bool {
-        self.kind.as_ref().is_none_or(|wanted| wanted == kind.as_str())
-            && self.posts.as_ref().is_none_or(|posts| posts.contains_key(post.as_str()))
+        self.posts.as_ref().is_none_or(|posts| posts.contains_key(post.as_str()))
+            && (self.kinds == kind.as_str() || self.selected().contains(kind))
     }
 
     /// Whether the filter may select changes in these slots.
@@ -101,19 +93,27 @@ impl Filter {
 
     /// The kinds of a post that the stream counts.
     pub(super) fn kinds(&self, post: PostId<'_>, api: &Api) -> Vec<String> {
-        match &self.kind {
-            Some(kind) => vec![kind.clone()],
-            None => {
-                let kinds = api.node.state().reactions(post);
-                kinds.into_iter().map(|(kind, _)| kind).collect()
-            }
+        if let Some(kind) = self.selected().one() {
+            return vec![kind.as_str().to_owned()];
         }
+        let kinds = api.node.state().reactions(post).into_iter().map(|(kind, _)| kind);
+        kinds.filter(|name| self.selected().contains(kind(name))).collect()
+    }
+
+    /// The kind in the count of a post that has no likes of the selected kinds.
+    pub(super) fn kind_without_likes(&self) -> String {
+        self.selected().named().unwrap_or(Kind::LIKE).as_str().to_owned()
+    }
+
+    /// The selected kinds.
+    pub(super) fn selected(&self) -> Kinds<'_> {
+        Kinds::new(&self.kinds).expect("the kinds were validated before")
     }
 }
 
-/// Converts a kind that was validated before.
+/// Converts a kind or a group that was validated before.
 pub(super) fn kind(text: &str) -> Kind<'_> {
-    Kind::new(text).expect("the kind was validated before")
+    Kind::new_or_group(text).expect("the kind was validated before")
 }
 
 fn counts_only<const N: usize>(parameters: &Parameters<'_, N>) -> Result<bool, ApiError> {

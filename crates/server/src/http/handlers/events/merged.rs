@@ -19,7 +19,7 @@ use likewise_state::id::{PostId, UserId};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
-use super::filter::{Filter, kind};
+use super::filter::Filter;
 use super::id::EventId;
 use super::round::CHANGES_UNAVAILABLE;
 use super::{GapData, RETRY, UNKNOWN_CURSOR};
@@ -155,7 +155,7 @@ impl MergedStream {
         let user = |user| UserId::new(user).expect("the id was validated before");
         let query = NextRound {
             posts: posts.iter().map(|text| post(text)).collect(),
-            kind: self.filter.kind.as_deref().map(kind),
+            kind: self.filter.selected().named(),
             user: self.filter.user.as_deref().map(user),
             is_first: *is_first,
             after: position.clone(),

@@ -7,7 +7,7 @@ use likewise_replica::query::streams;
 use likewise_state::digest::Digest;
 use likewise_state::entry::Entry;
 use likewise_state::floor::Floor;
-use likewise_state::id::{Kind, Like, PostId, UserId};
+use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
 use likewise_state::value::Value;
 
@@ -26,6 +26,8 @@ pub(super) const CHANGES_UNAVAILABLE: &str = "the node no longer has the changes
 const TOO_MANY_POSTS: &str =
     "more than 1,000 posts changed at once; select posts, or stream counts only";
 
+const SHORT_KIND_BYTES_MAX: usize = 32;
+
 /// One round.
 pub(super) struct Round<'a> {
     api: &'a Api,
@@ -36,6 +38,7 @@ pub(super) struct Round<'a> {
     changes_total: usize,
     /// The number of changes by post and kind.
     changes_by_post: BTreeMap<String, BTreeMap<String, u64>>,
+    /// The [`weight`] of the counts.
     posts: usize,
     /// The number of changes to posts beyond [`ROUND_POSTS_MAX`].
     uncounted: u64,
@@ -66,7 +69,7 @@ type Count = (u64, Option<CausalLength>);
 impl Counts {
     /// Continues a stream that another node may have begun.
     pub(super) fn sent_before(mut sent: streams::Counts) -> Self {
-        sent.retain(|(_, kind), _| Kind::new(kind).is_ok());
+        sent.retain(|(_, kind), _| Kind::new_or_group(kind).is_ok());
         Self { sent, digests: BTreeMap::new() }
     }
 }
@@ -96,7 +99,7 @@ impl<'a> Round<'a> {
             let post = PostId::new(name).expect("the id was validated before");
             let mut kinds = self.filter.kinds(post, self.api);
             if kinds.is_empty() {
-                kinds.push(Kind::LIKE.as_str().to_owned());
+                kinds.push(self.filter.kind_without_likes());
             }
             kinds.truncate(ROUND_POSTS_MAX.saturating_sub(self.posts));
             for kind in kinds {
@@ -134,11 +137,13 @@ impl<'a> Round<'a> {
         // The floor of a user may have removed likes of any post.
         let Some(post) = floor.post() else { return self.include_named() };
         let kinds = match floor {
-            Floor::Kind(_, kind) => vec![kind.as_str().to_owned()],
+            Floor::Kind(_, kind) if !kind.is_group() => vec![kind.as_str().to_owned()],
             _ => self.api.node.state().kinds(post),
         };
         for name in kinds {
-            if self.filter.includes(post, kind(&name)) {
+            let is_covered =
+                !matches!(floor, Floor::Kind(_, it) if !Kinds::from(it).contains(kind(&name)));
+            if is_covered && self.filter.includes(post, kind(&name)) {
                 self.include(post.as_str(), &name, 0);
             }
         }
@@ -150,7 +155,7 @@ impl<'a> Round<'a> {
             Some(counted) => *counted += changes,
             None if self.posts >= ROUND_POSTS_MAX => self.uncounted += 1,
             None => {
-                self.posts += 1;
+                self.posts += weight(kind);
                 let kinds = self.changes_by_post.entry(post.to_owned()).or_default();
                 kinds.insert(kind.to_owned(), changes);
             }
@@ -194,6 +199,7 @@ impl<'a> Round<'a> {
     /// Writes the counts that differ from those already sent.
     pub(super) fn recount(&mut self, counts: &mut Counts) {
         let state = self.api.node.state();
+        self.posts = counts.sent.keys().map(|(_, kind)| weight(kind)).sum();
         let slots = self.filter.posts.iter().flatten();
         let digests: BTreeMap<usize, Digest> =
             slots.map(|(_, &slot)| (slot, state.slot_digest(slot))).collect();
@@ -213,12 +219,15 @@ impl<'a> Round<'a> {
         let known = known.take_while(|((post, _), _)| post == name);
         kinds.extend(known.map(|((_, kind), _)| kind.clone()));
         if kinds.is_empty() {
-            kinds.insert(Kind::LIKE.as_str().to_owned());
+            kinds.insert(self.filter.kind_without_likes());
         }
         for kind_name in kinds {
             let key = (name.to_owned(), kind_name.clone());
-            if sent.len() >= ROUND_POSTS_MAX && !sent.contains_key(&key) {
-                continue;
+            if !sent.contains_key(&key) {
+                if self.posts >= ROUND_POSTS_MAX {
+                    continue;
+                }
+                self.posts += weight(&kind_name);
             }
             let count = self.read_count(name, &kind_name);
             let last = sent.insert(key, count);
@@ -282,6 +291,11 @@ impl<'a> Round<'a> {
     }
 }
 
+/// A count with a long kind takes the room of two, so that a round fits a frame between nodes.
+fn weight(kind: &str) -> usize {
+    if kind.len() > SHORT_KIND_BYTES_MAX { 2 } else { 1 }
+}
+
 #[cfg(test)]
 mod tests {
     use likewise_node::cluster::stream::FRAME_BYTES_MAX;
@@ -294,14 +308,21 @@ mod tests {
     /// Nodes of other shards get a round as one message, which may have other replies before it.
     #[test]
     fn the_longest_round_fits_a_frame() {
-        // JSON escapes this character with six.
-        let (id, kind) = ("\u{1}".repeat(ID_BYTES_MAX), "k".repeat(KIND_BYTES_MAX));
-        let (post, user, kind) = (&*id, &*id, Some(&*kind));
+        // JSON escapes these characters with six and with two.
+        let (id, long) = ("\u{1}".repeat(ID_BYTES_MAX), "\"".repeat(KIND_BYTES_MAX));
+        let (post, user, kind) = (&*id, &*id, Some(&*long));
         let (max, cursor) = (u64::MAX, Cursor { log: u32::MAX, offset: u64::MAX });
         let at = Time::new(1).map(At);
         let change = ChangeData { post, kind, user, liked: false, version: max, at };
         let (changes, liked, version) = (Some(max), Some(false), Some(max));
-        let count = CountData { post, kind, likes: max, changes, liked, version };
+        let count = CountData {
+            post,
+            kind: Some(&long[..SHORT_KIND_BYTES_MAX]),
+            likes: max,
+            changes,
+            liked,
+            version,
+        };
         let mut text = String::new();
         (0..ROUND_CHANGES_MAX)
             .for_each(|_| sse::event(&mut text, "change", &change, Some(&cursor)));

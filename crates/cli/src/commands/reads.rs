@@ -1,0 +1,203 @@
+//! The commands that print counts and lists.
+
+use std::time::{Duration, Instant};
+
+use likewise_server::http::handlers::feed::{FeedAnswer, FeedPost};
+use likewise_server::http::handlers::history::HistoryAnswer;
+use likewise_server::http::handlers::likers::LikersAnswer;
+use likewise_server::http::handlers::scopes::{ReceivedAnswer, TotalAnswer};
+use likewise_server::http::handlers::top::TopAnswer;
+use likewise_server::http::handlers::users::LikedPostsAnswer;
+use likewise_server::timestamp::At;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::json;
+
+use super::{consistency, parameters, print};
+use crate::args::reads::{
+    CountArgs, HistoryArgs, LikesArgs, ReceivedArgs, TimeArgs, TopArgs, TotalArgs, UsersArgs,
+};
+use crate::client::answer::Answer;
+use crate::client::{Client, ClientError, counted, encoded};
+use crate::top::wording::sanitized;
+
+/// Posts in one query: the node's limit.
+const QUERY_POSTS_MAX: usize = 1_000;
+
+/// Items on one page: the node's limit.
+const PAGE_MAX: u32 = 1_000;
+
+/// The default number of top posts.
+const TOP_POSTS: u32 = 10;
+
+/// How long to wait for an expected count. Replication takes far less in a healthy cluster.
+const EXPECTED_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The pause between two requests while waiting for an expected count.
+const EXPECTED_INTERVAL: Duration = Duration::from_millis(100);
+
+pub(super) fn count(args: &CountArgs) -> Result<(), ClientError> {
+    let client = Client::of(&args.node)?;
+    let path = format!("/v1/query?kind={}{}", encoded(&args.kind), consistency(&args.consistency));
+    for posts in args.posts.chunks(QUERY_POSTS_MAX) {
+        let body = json!({ "posts": posts }).to_string();
+        let request = || client.post(&path, "application/json", body.as_bytes());
+        let answer = request()?;
+        let answer = match args.expect {
+            Some(expected) => expect(&client, expected, answer, request)?,
+            None => answer,
+        };
+        print(counts(&answer, args.json)?)?;
+    }
+    Ok(())
+}
+
+/// The posts of a feed or a ranking with their counts, one per line.
+pub(crate) fn counts(answer: &Answer, as_json: bool) -> Result<String, ClientError> {
+    let FeedAnswer { posts, .. } = answer.read()?;
+    Ok(lines(&posts, as_json, |FeedPost { likes, post, kinds, .. }| {
+        let kinds = kinds.iter().flatten().map(|(kind, it)| (kind, it.likes));
+        format!("{likes:>10}  {post}{}", by_kind(kinds))
+    }))
+}
+
+/// Repeats the request until each post has exactly `expected` likes, or until the timeout.
+fn expect(
+    client: &Client,
+    expected: u64,
+    mut answer: Answer,
+    request: impl Fn() -> Result<Answer, ClientError>,
+) -> Result<Answer, ClientError> {
+    let started = Instant::now();
+    loop {
+        let FeedAnswer { posts, .. } = answer.read()?;
+        let Some(other) = posts.iter().find(|entry| entry.likes != expected) else {
+            return Ok(answer);
+        };
+        if started.elapsed() > EXPECTED_TIMEOUT {
+            return Err(ClientError::Unexpected {
+                url: client.url().to_owned(),
+                post: other.post.to_owned(),
+                expected,
+                found: other.likes,
+            });
+        }
+        std::thread::sleep(EXPECTED_INTERVAL);
+        answer = request()?;
+    }
+}
+
+pub(super) fn users(args: &UsersArgs) -> Result<(), ClientError> {
+    let client = Client::of(&args.node)?;
+    let (post, kind) = (encoded(&args.post), encoded(&args.kind));
+    let (level, times) = (consistency(&args.consistency), times(&args.times));
+    let order = if args.newest { "&order=newest" } else { "" };
+    let path = format!("/v1/posts/{post}/likes?kind={kind}&limit={PAGE_MAX}{level}{order}{times}");
+    print_pages(&client, &path, |LikersAnswer { users, likes, next }| match likes {
+        Some(likes) => {
+            (lines(&likes, args.json, |it| timed(it.at, &it.user, it.kind.as_ref())), next)
+        }
+        None => (lines(&users, args.json, String::clone), next),
+    })
+}
+
+pub(super) fn likes(args: &LikesArgs) -> Result<(), ClientError> {
+    let client = Client::of(&args.node)?;
+    let (user, kind) = (encoded(&args.user), encoded(&args.kind));
+    let (prefix, times) = (parameters([("prefix", &args.prefix)]), times(&args.times));
+    let path = format!("/v1/users/{user}/likes?kind={kind}&limit={PAGE_MAX}{prefix}{times}");
+    print_pages(&client, &path, |LikedPostsAnswer { likes, next }| {
+        (lines(&likes, args.json, |it| timed(it.at, &it.post, it.kind.as_ref())), next)
+    })
+}
+
+pub(super) fn received(args: &ReceivedArgs) -> Result<(), ClientError> {
+    let client = Client::of(&args.node)?;
+    let (prefix, times) = (parameters([("prefix", &args.prefix)]), times(&args.times));
+    let path = format!("/v1/likes?kind={}&limit={PAGE_MAX}{prefix}{times}", encoded(&args.kind));
+    print_pages(&client, &path, |ReceivedAnswer { likes, next }| {
+        let text = lines(&likes, args.json, |it| {
+            timed(it.at, &format!("{} likes {}", it.user, it.post), it.kind.as_ref())
+        });
+        (text, next)
+    })
+}
+
+pub(super) fn total(args: &TotalArgs) -> Result<(), ClientError> {
+    let prefix = parameters([("prefix", &args.prefix)]);
+    let path = format!("/v1/total?kind={}{prefix}", encoded(&args.kind));
+    let answer = Client::of(&args.node)?.get(&path)?;
+    if args.json {
+        return print(format!("{answer}\n"));
+    }
+    let TotalAnswer { likes, posts, kinds, .. } = answer.read()?;
+    let kinds = by_kind(kinds.iter().flatten().map(|(kind, &likes)| (kind, likes)));
+    print(format!("{} of {}{kinds}\n", counted(likes, "like"), counted(posts, "post")))
+}
+
+pub(super) fn history(args: &HistoryArgs) -> Result<(), ClientError> {
+    let steps = parameters([("since", &args.since), ("step", &args.step), ("tz", &args.tz)]);
+    let (post, kind) = (encoded(&args.post), encoded(&args.kind));
+    let answer =
+        Client::of(&args.node)?.get(&format!("/v1/posts/{post}/history?kind={kind}{steps}"))?;
+    let HistoryAnswer { steps, .. } = answer.read()?;
+    print(lines(&steps, args.json, |step| format!("{}  {:>10}", step.at, step.likes)))
+}
+
+/// Prints the most liked posts once.
+pub(crate) fn top(args: &TopArgs) -> Result<(), ClientError> {
+    let client = Client::of(&args.node)?;
+    let (mut left, mut cursor) = (args.limit.unwrap_or(TOP_POSTS), None);
+    loop {
+        let (kind, limit) = (encoded(&args.kind), left.min(PAGE_MAX));
+        let more =
+            parameters([("since", &args.since), ("prefix", &args.prefix), ("cursor", &cursor)]);
+        let answer = client.get(&format!("/v1/top?kind={kind}&limit={limit}{more}"))?;
+        print(counts(&answer, args.json)?)?;
+        (left, cursor) = (left - limit, answer.read::<TopAnswer<'_>>()?.next);
+        if left == 0 || cursor.is_none() {
+            return Ok(());
+        }
+    }
+}
+
+/// The query parameters for the times and the order of a list.
+fn times(args: &TimeArgs) -> String {
+    let order = args.oldest.then(|| "oldest".to_owned());
+    parameters([("order", &order), ("since", &args.since), ("until", &args.until)])
+}
+
+/// One line for each item: its JSON, or its `text`.
+fn lines<T: Serialize>(items: &[T], as_json: bool, text: impl Fn(&T) -> String) -> String {
+    let line = |item| if as_json { json!(item).to_string() } else { text(item) };
+    items.iter().map(|item| line(item) + "\n").collect()
+}
+
+/// The time of a like, its ids, and its kind in a list of several.
+fn timed(at: Option<At>, ids: &str, kind: Option<&String>) -> String {
+    let at = at.map_or_else(|| "-".to_owned(), |at| at.to_string());
+    let kind = kind.map(|kind| format!("  ({})", sanitized(kind))).unwrap_or_default();
+    format!("{at:<20}  {ids}{kind}")
+}
+
+/// The counts of several kinds, to follow their sum.
+fn by_kind<'a>(kinds: impl Iterator<Item = (&'a String, u64)>) -> String {
+    let counts: Vec<_> =
+        kinds.map(|(kind, likes)| format!("{} {likes}", sanitized(kind))).collect();
+    if counts.is_empty() { String::new() } else { format!("  ({})", counts.join(", ")) }
+}
+
+/// Prints all pages of a list. `show` returns the lines of a page, and the cursor of the next page.
+fn print_pages<P: DeserializeOwned>(
+    client: &Client,
+    first: &str,
+    show: impl Fn(P) -> (String, Option<String>),
+) -> Result<(), ClientError> {
+    let mut path = first.to_owned();
+    loop {
+        let (lines, next) = show(client.get(&path)?.read()?);
+        print(lines)?;
+        let Some(cursor) = next else { return Ok(()) };
+        path = format!("{first}&cursor={}", encoded(&cursor));
+    }
+}

@@ -1,0 +1,145 @@
+//! `GET /v1/posts/{post}/likes`: who likes a post.
+
+use std::time::Duration;
+
+use axum::extract::State;
+use axum::http::Uri;
+use axum::response::Response;
+use likewise_replica::query::kinds::PageOfPost;
+use likewise_replica::query::posts::{Likers, NewestLikers};
+use likewise_replica::query::work_of_sets;
+use likewise_replica::quorum::request::Operation;
+use likewise_state::id::{Kind, Kinds, PostId};
+use likewise_state::page::{Listed, Order, Page};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::api::Api;
+use crate::budgets::visitor::{Visitor, in_turn};
+use crate::http::quorum::only_local;
+use crate::http::request::page::{self, LIKED_SINCE, ListOf, UNTIL, listed_kind};
+use crate::http::request::parameter::{
+    CONSISTENCY_OF_POSTS, CURSOR, KINDS, LIMIT, POST, Parameter, TIMEOUT, parameters,
+};
+use crate::http::response::error::{ApiError, ProblemDocument};
+use crate::http::response::json;
+use crate::timestamp::At;
+
+const ORDER: Parameter = page::ORDER.about(
+    "Which like comes first. By default the list is sorted by id, or with `since` or `until` the newest comes first",
+);
+
+parameters!(ToList: POST, ORDER, LIMIT, CURSOR, KINDS, CONSISTENCY_OF_POSTS, TIMEOUT, LIKED_SINCE, UNTIL);
+
+/// Lists the users who like a post.
+///
+/// Users are sorted by the bytes of their ids, in the same order on all nodes, so concurrent likes
+/// neither repeat nor hide a user on another page. With consistency `linearizable`, each page is
+/// consistent by itself; several pages together are not a snapshot.
+///
+/// Lists by time and lists of several kinds need consistency `local`. An unknown time counts as the oldest.
+#[utoipa::path(
+    get, path = "/v1/posts/{post}/likes", operation_id = "listLikesOfPost", tag = "posts",
+    params(ToList),
+    responses(
+        (status = 200, description = "A page of users", body = LikersAnswer),
+        (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
+    ),
+)]
+pub(crate) async fn list(
+    State(api): State<Api>,
+    visitor: Option<Visitor>,
+    uri: Uri,
+) -> Result<Response, ApiError> {
+    let parameters = ToList::parse(&uri)?;
+    let (post, kinds) = (parameters.post()?, parameters.kinds()?);
+    let page = parameters.page(ListOf::Post, kinds)?;
+    let has_details = page.order != Order::ById || kinds.one().is_none();
+    let mut likes = match (parameters.quorum_timeout(api.consistency)?, kinds.one()) {
+        (None, _) => in_turn(visitor.as_ref(), read(&api, post, kinds, &page)).await?,
+        (Some(timeout), Some(kind)) if !has_details => {
+            in_turn(visitor.as_ref(), agree(&api, post, kind, &page, timeout)).await?
+        }
+        // Voters agree on who likes a post, and not on the times.
+        (Some(_), Some(_)) => return Err(only_local(&ORDER)),
+        (Some(_), None) => return Err(only_local(&KINDS)),
+    };
+    let next = page::cut(&mut likes, &page);
+    let users = likes.iter().map(|like| like.user.clone()).collect();
+    let like = |Listed { user, kind, at, .. }| LikeOfPost {
+        user,
+        kind: listed_kind(kind),
+        at: at.map(At),
+    };
+    let likes = has_details.then(|| likes.into_iter().map(like).collect());
+    Ok(json(&LikersAnswer { users, likes, next }))
+}
+
+/// Asks with a query of release 0.2.0 if there is one, because another shard may still run it.
+async fn read(
+    api: &Api,
+    post: PostId<'_>,
+    kinds: Kinds<'_>,
+    page: &Page,
+) -> Result<Vec<Listed>, ApiError> {
+    let (last, limit) = (page.after.as_ref(), page.limit);
+    Ok(match (kinds.one().filter(|_| page.times == Page::ALL_TIMES), page.order) {
+        (Some(kind), Order::ById) => {
+            let after = last.map(|last| last.user.as_str());
+            untimed(api.node.read(&Likers { post, kind, after, limit }).await?)
+        }
+        (Some(kind), Order::Newest) => {
+            let after = last.map(|last| (last.at, last.user.as_str()));
+            let likes = api.node.read(&NewestLikers { post, kind, after, limit }).await?;
+            likes.into_iter().map(|(user, at)| Listed { user, at, ..Listed::default() }).collect()
+        }
+        _ => api.node.read(&PageOfPost { post, kinds, page: page.clone() }).await?,
+    })
+}
+
+/// A page of the list that the voters agree on.
+async fn agree(
+    api: &Api,
+    post: PostId<'_>,
+    kind: Kind<'_>,
+    page: &Page,
+    timeout: Duration,
+) -> Result<Vec<Listed>, ApiError> {
+    let agreed = api.agree(Operation::list(post, kind), timeout).await?;
+    let listing = agreed.listing.expect("a list operation returns a listing");
+    let work = api.node.state().work_of_page(&listing) + work_of_sets(listing.len() as u64);
+    let (after, limit) = (page.after.clone().map(|last| last.user), page.limit);
+    Ok(untimed(api.node.scan(work, move |it| it.page(&listing, after.as_deref(), limit)).await))
+}
+
+fn untimed(users: Vec<String>) -> Vec<Listed> {
+    users.into_iter().map(|user| Listed { user, ..Listed::default() }).collect()
+}
+
+/// A page of users who like a post.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Likers)]
+pub struct LikersAnswer {
+    /// The users, sorted by the bytes of their ids, or as `order` says. With several kinds, one for each like.
+    pub users: Vec<String>,
+    /// The same users with the times of their likes. Only in lists by time, and in lists of several kinds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub likes: Option<Vec<LikeOfPost>>,
+    /// The `cursor` for the next page. Any node accepts it. Null on the last page.
+    #[schema(required)]
+    pub next: Option<String>,
+}
+
+/// A user who likes a post.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct LikeOfPost {
+    /// The user.
+    pub user: String,
+    /// The kind of the like. Only in lists of several kinds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kind: Option<String>,
+    /// When the user liked the post. Absent if that is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub at: Option<At>,
+}

@@ -1,0 +1,87 @@
+//! `GET /v1/top`: the most liked posts.
+
+use axum::extract::State;
+use axum::http::Uri;
+use axum::response::Response;
+use likewise_node::node::RequestError;
+use likewise_replica::query::all::Top;
+use likewise_replica::query::until::Until;
+use likewise_state::scope::Scope;
+use likewise_state::top::Ranking;
+use likewise_state::value::Time;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::api::Api;
+use crate::http::limits::TOP_DEFAULT;
+use crate::http::request::cursor;
+use crate::http::request::parameter::{CURSOR, KINDS, LIMIT, PREFIX, SINCE, parameters};
+use crate::http::response::error::ApiError;
+use crate::http::response::{json, non_default};
+use crate::timestamp::now;
+
+parameters!(ToRank: LIMIT.about("Number of posts, 10 by default"), SINCE, PREFIX, KINDS, CURSOR);
+
+/// Lists the most liked posts, as known to this node.
+///
+/// With `since`, only likes count that were given between then and now. Several kinds are added up. A post whose count
+/// changes between two pages may be on both or on neither.
+#[utoipa::path(
+    get, path = "/v1/top", operation_id = "listTopPosts", tag = "posts",
+    params(ToRank),
+    responses((status = 200, description = "The posts with exact counts", body = TopAnswer<'static>)),
+)]
+pub(crate) async fn list(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+    let parameters = ToRank::parse(&uri)?;
+    let (kinds, limit) = (parameters.kinds()?, parameters.limit(TOP_DEFAULT)?);
+    let since = parameters.time(&SINCE)?.and_then(|since| Time::new(since.max(1)));
+    let last = parameters.text(&CURSOR).map(|it| cursor::read(it, true, [true])).transpose()?;
+    let ranking = Ranking {
+        scope: Scope { prefix: parameters.text(&PREFIX).unwrap_or_default(), kinds },
+        times: since.zip(Time::new(now().max(1))).map(|(since, now)| since..=now),
+        after: last.as_ref().map(|(likes, [post])| (post.as_str(), *likes)),
+        // One more shows whether there is a next page.
+        limit: limit + 1,
+    };
+    let mut top = read(&api, &ranking).await?;
+    let next = cursor::cut(&mut top, limit, |(post, likes)| cursor::write(Some(*likes), &[post]));
+    let posts = top.into_iter().map(|(post, likes)| TopPost { post, likes }).collect();
+    Ok(json(&TopAnswer { kind: non_default(kinds), posts, next }))
+}
+
+/// Falls back to the queries of older releases if a shard runs one.
+async fn read(api: &Api, ranking: &Ranking<'_>) -> Result<Vec<(String, u64)>, RequestError> {
+    let Ranking { scope: Scope { prefix, kinds }, ref times, after, limit } = *ranking;
+    let kind = match (api.node.read_all(ranking).await, kinds.one()) {
+        (Err(RequestError::Unanswerable(_)), Some(kind)) if after.is_none() => kind,
+        (top, _) => return top,
+    };
+    let query = Top { kind, since: times.as_ref().map(|times| *times.start()), prefix, limit };
+    match api.node.read_all(&Until { query, now: now() }).await {
+        Err(RequestError::Unanswerable(_)) => api.node.read_all(&query).await,
+        top => top,
+    }
+}
+
+/// The most liked posts.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Top)]
+pub struct TopAnswer<'a> {
+    /// The kind of the likes. Absent if it is `like`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<&'a str>,
+    /// The posts, most liked first. Posts with the same count are sorted by id.
+    pub posts: Vec<TopPost>,
+    /// The `cursor` for the next page. Any node accepts it. Null on the last page.
+    #[serde(default)]
+    pub next: Option<String>,
+}
+
+/// One of the most liked posts.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct TopPost {
+    /// The post.
+    pub post: String,
+    /// How many users like it.
+    pub likes: u64,
+}

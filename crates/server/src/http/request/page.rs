@@ -1,0 +1,71 @@
+//! The parameters of a list of likes: its order, its times, and the page.
+
+use likewise_state::id::Kinds;
+use likewise_state::page::{Listed, Order, Page};
+use likewise_state::value::Time;
+
+use crate::http::limits::PAGE_DEFAULT;
+use crate::http::request::cursor;
+use crate::http::request::parameter::{CURSOR, Form, Parameter, SINCE, query};
+use crate::http::request::parameters::Parameters;
+use crate::http::response::error::ApiError;
+
+pub(crate) const ORDER: Parameter = query(
+    "order",
+    Form::Pattern("^(newest|oldest)$"),
+    "Which like comes first, the newest by default. An unknown time counts as the oldest",
+);
+pub(crate) const LIKED_SINCE: Parameter =
+    SINCE.about("Only likes from then on: how long ago, or a time such as 2026-03-01T00:00:00Z");
+pub(crate) const UNTIL: Parameter =
+    query("until", Form::Example("24h"), "Only likes before then, written like `since`");
+
+/// Whose likes a list has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ListOf {
+    Post,
+    User,
+    Scope,
+}
+
+impl<const N: usize> Parameters<'_, N> {
+    /// The page of a list. It has one like more than the client wants, which shows whether there is a next page.
+    pub(crate) fn page(&self, list: ListOf, kinds: Kinds<'_>) -> Result<Page, ApiError> {
+        let (since, until) = (self.time(&SINCE)?, self.time(&UNTIL)?);
+        if since.zip(until).is_some_and(|(since, until)| until < since) {
+            return Err(UNTIL.error("is before `since`; swap them"));
+        }
+        let times = match (since, until) {
+            (None, None) => Page::ALL_TIMES,
+            _ => {
+                let last = until.map_or(u32::MAX, |until| until.saturating_sub(1));
+                Time::new(since.unwrap_or(0).max(1))..=Time::new(last)
+            }
+        };
+        let order = match self.text(&ORDER) {
+            None if list == ListOf::Post && since.or(until).is_none() => Order::ById,
+            None | Some("newest") => Order::Newest,
+            Some("oldest") => Order::Oldest,
+            Some(other) => return Err(ORDER.invalid(other, "newest or oldest, or omit it")),
+        };
+        let has_ids = [list != ListOf::Post, list != ListOf::User, kinds.one().is_none()];
+        let after = self.text(&CURSOR).map(|it| cursor::read(it, order != Order::ById, has_ids));
+        let after = after.transpose()?;
+        let after =
+            after.map(|(at, [post, user, kind])| Listed { post, user, kind, at: Time::new(at) });
+        Ok(Page { order, times, after, limit: self.limit(PAGE_DEFAULT)? + 1 })
+    }
+}
+
+/// Cuts the likes of a [page](Parameters::page) to what the client wants. Returns the cursor for the next page, if there is one.
+pub(crate) fn cut(likes: &mut Vec<Listed>, page: &Page) -> Option<String> {
+    cursor::cut(likes, page.limit - 1, |Listed { post, user, kind, at }| {
+        let seconds = at.map_or(0, Time::seconds).into();
+        cursor::write((page.order != Order::ById).then_some(seconds), &[post, user, kind])
+    })
+}
+
+/// The kind of a like in a list of several kinds.
+pub(crate) fn listed_kind(kind: String) -> Option<String> {
+    (!kind.is_empty()).then_some(kind)
+}

@@ -1,0 +1,36 @@
+//! Exclusive kinds: a choice such as `vote:up` excludes the other choices of its group, `vote:`.
+//!
+//! A node keeps one entry for each post, group and user. Lengths 1 and 2 form *round* 1, lengths 3 and 4 round 2, and so
+//! on. A merge keeps the entry with the greatest (round, kind, length):
+//!
+//! ```text
+//! down 1 < down 2 < up 1 < up 2 < down 3 < down 4 < up 3 ...
+//! ```
+//!
+//! Each other choice has its last length in this order, up to the entry. That length is even, so at most one choice is liked.
+//! An entry wins exactly if it is above the length of its own kind, so choices are written and merged like any other like.
+//! Floors are even too, and so they cover whole rounds: a loser can't outlive the entry that beat it.
+//!
+//! Groups follow from names and not from settings, because nodes that disagreed on a group would drop different entries.
+
+use std::cmp::Ordering;
+
+use crate::algebra::id::Kind;
+use crate::algebra::length::CausalLength;
+use crate::algebra::value::Value;
+use crate::mistake;
+
+/// The value of `kind` for a user whose entry in the group is `entry`, of the kind `chosen`.
+///
+/// The name of the group comes before its choices. So the group has the end of the round, from which any choice wins.
+#[must_use]
+pub fn value(kind: Kind<'_>, chosen: Kind<'_>, entry: Value) -> Value {
+    let round_end = entry.length().value().next_multiple_of(2);
+    let length = match kind.cmp(&chosen) {
+        Ordering::Equal => return entry,
+        Ordering::Less if !mistake!("the choice that arrives last wins") => round_end,
+        _ => round_end.saturating_sub(2),
+    };
+    // No entry that counts is in the last round, whose end is not a length.
+    CausalLength::new(length).unwrap_or_default().into()
+}

@@ -1,0 +1,180 @@
+//! Several kinds of one post at once: their counts with the likes of one user, and their likes as one list.
+
+use std::cmp::Reverse;
+
+use serde::{Deserialize, Serialize};
+
+use crate::algebra::exclusive;
+use crate::algebra::floor::Floors;
+use crate::algebra::id::{Kind, Kinds, Like, PostId, UserId};
+use crate::algebra::length::CausalLength;
+use crate::algebra::value::Value;
+use crate::reads::by_time::TimedUser;
+use crate::reads::page::{Listed, Merger, Order, Page};
+use crate::state::State;
+use crate::storage::kinds::Selected;
+use crate::storage::likers::Likers;
+use crate::storage::slot::PostRef;
+use crate::store::By;
+
+/// The kinds that a post shows besides those of the user: the ones with the most likes.
+pub const SHOWN_KINDS_MAX: usize = 200;
+
+/// The selected kinds of a post.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PostKinds {
+    /// The likes of all of them, shown or not.
+    pub likes: u64,
+    /// The user's length of a kind that is not shown. In a group it is the end of the round, from which any choice wins.
+    pub length: CausalLength,
+    /// Those that have likes or an entry of the user, by name.
+    pub kinds: Vec<KindLikes>,
+}
+
+/// One kind of a post.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KindLikes {
+    /// Its name.
+    pub kind: String,
+    /// How many users like the post so.
+    pub likes: u64,
+    /// The like of the user.
+    pub value: Value,
+    /// The newest likes, if the query asks for them.
+    pub newest: Vec<TimedUser>,
+    /// How many of some users like it, and the names of a few, if the query names any.
+    pub among: Option<(u64, Vec<String>)>,
+}
+
+impl State {
+    /// The selected kinds of a post, with the likes of a user. O(1) for one kind, else O(kinds of the post).
+    #[must_use]
+    pub fn kinds_of(
+        &self,
+        post: PostId<'_>,
+        kinds: Kinds<'_>,
+        user: Option<UserId<'_>>,
+    ) -> PostKinds {
+        if let Some(kind) = kinds.one() {
+            let value = user.map(|user| self.value(Like { post, kind, user })).unwrap_or_default();
+            let (kind, likes) = (kind.as_str().to_owned(), self.count(post, kind));
+            let kinds = vec![KindLikes { kind, likes, value, ..KindLikes::default() }];
+            return PostKinds { likes, length: value.length(), kinds };
+        }
+        let (ids, floor) =
+            (&self.store.ids, user.map(|it| self.user_floor(it)).unwrap_or_default());
+        let user = user.and_then(|user| ids.find_user(user));
+        self.store.read(post, kinds.named().unwrap_or(Kind::LIKE), |found, posts| {
+            let entry = |it: Selected<'_>| user.and_then(|user| it.likers.get(user.number));
+            let mut all =
+                Vec::from_iter(posts.select(ids, found.post, kinds).map(|it| (it, entry(it))));
+            let likes = all.iter().map(|(it, _)| it.likers.count()).sum();
+            all.retain(|(it, entry)| it.likers.count() > 0 || entry.is_some());
+            if all.len() > SHOWN_KINDS_MAX {
+                all.sort_unstable_by_key(|(it, _)| (Reverse(it.likers.count()), it.kind));
+                let others = all.split_off(SHOWN_KINDS_MAX).into_iter();
+                all.extend(others.filter(|(_, entry)| entry.is_some()));
+            }
+            all.sort_unstable_by_key(|(it, _)| it.kind);
+            let chosen = all.iter().filter_map(|&(it, entry)| Some((it.kind, entry?)));
+            let chosen = Vec::from_iter(chosen.filter(|(kind, _)| kind.is_choice()));
+            let value = |kind: Kind<'_>, entry: Option<Value>, floors| {
+                let rival = chosen.iter().find(|(other, _)| other.group() == kind.group());
+                let held = entry.or(rival.map(|&(other, it)| exclusive::value(kind, other, it)));
+                held.unwrap_or_default().max(Floors { user: floor, ..floors }.length().into())
+            };
+            let length = match kinds.named() {
+                Some(group) => value(group, None, found.floors).length(),
+                None => {
+                    Floors { post: found.floors.post, user: floor, ..Floors::default() }.length()
+                }
+            };
+            let shown = all.iter().map(|&(Selected { kind, likers, .. }, entry)| KindLikes {
+                kind: kind.as_str().to_owned(),
+                likes: likers.count(),
+                value: value(kind, entry, likers.floors()),
+                ..KindLikes::default()
+            });
+            PostKinds { likes, length, kinds: shown.collect() }
+        })
+    }
+
+    /// The work to find the selected kinds of a post, and to read `limit` likes of each in an order.
+    #[must_use]
+    pub fn work_of_kinds(
+        &self,
+        post: PostId<'_>,
+        kinds: Kinds<'_>,
+        order: Order,
+        limit: usize,
+    ) -> u64 {
+        let (slot, by) = (self.slot(post), By::of(order));
+        let work = |number, likers: Likers<'_>| match limit {
+            0 => 0,
+            _ => {
+                self.work_to_sort(PostRef::new(slot, number), likers, by)
+                    + likers.count().min(limit as u64) / 2
+            }
+        };
+        self.store.select(post, kinds, |all| all.map(|it| 1 + work(it.number, it.likers)).sum())
+    }
+
+    /// A page of the likes of a post. O(kinds of the post), plus the page.
+    #[must_use]
+    pub fn likes_of_post(&self, post: PostId<'_>, kinds: Kinds<'_>, page: &Page) -> Vec<Listed> {
+        let mut merger = Merger::new(page);
+        self.merge_likes(&mut merger, page, (post, ""), kinds);
+        let mut likes = merger.finish();
+        for like in likes.iter_mut().filter(|_| page.order == Order::ById) {
+            let kind = kinds.one().unwrap_or(Kind::stored(&like.kind));
+            let user = UserId::new(&like.user).expect("only valid ids are stored");
+            like.at = self.value(Like { post, kind, user }).at();
+        }
+        likes
+    }
+
+    /// Offers a page of each selected kind of a post. `name` stands for the post in the list.
+    pub(super) fn merge_likes(
+        &self,
+        merger: &mut Merger<'_>,
+        page: &Page,
+        (post, name): (PostId<'_>, &str),
+        kinds: Kinds<'_>,
+    ) {
+        let by = By::of(page.order);
+        let liked: Vec<(String, _)> = self.store.select(post, kinds, |all| {
+            let liked = all.filter(|it| it.likers.count() > 0);
+            liked.map(|it| (it.kind.as_str().to_owned(), it.likers.times())).collect()
+        });
+        for (kind, times) in &liked {
+            if !merger.wants(name, times) {
+                continue;
+            }
+            let kind_name = if kinds.one().is_some() { "" } else { kind };
+            let after = page.after.as_ref().map(|last| {
+                let is_passed = move |user: &[u8]| {
+                    (name, user, kind_name) <= (&last.post, last.user.as_bytes(), &last.kind)
+                };
+                (last.at.filter(|_| by == By::Time), is_passed)
+            });
+            let (likes, _open) = self.sorted(post, Kind::stored(kind), by, |sorted| {
+                sorted.page(page.order == Order::Newest, &merger.times(), after, page.limit)
+            });
+            for (at, user) in likes {
+                let Some(user) = self.store.ids.with_text(user, str::to_owned) else { continue };
+                merger.offer(Listed {
+                    post: name.to_owned(),
+                    user,
+                    kind: kind_name.to_owned(),
+                    at,
+                });
+            }
+        }
+    }
+}
+
+impl By {
+    fn of(order: Order) -> Self {
+        if order == Order::ById { Self::Id } else { Self::Time }
+    }
+}

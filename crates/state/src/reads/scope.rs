@@ -1,0 +1,204 @@
+//! The posts whose ids begin with a prefix, such as those of an author: their total, and their likes as one list.
+//!
+//! A scope of a few posts is counted for each read. A larger one keeps a [tally](crate::indexes::tallies), so a read costs
+//! what has changed since the last one, or what the scope holds if that is less.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::algebra::id::{Kind, Kinds, PostId};
+use crate::indexes::bounds::{Bound, FAN_OUT, kind_bits};
+use crate::indexes::tallies::{Run, Tally, TallyKey};
+use crate::reads::page::{Listed, Merger, Order, Page, overlap};
+use crate::state::State;
+use crate::storage::posts::{Name, Posts};
+use crate::storage::slot::{PostRef, SLOTS};
+
+/// A scope with up to so many posts is read anew each time.
+pub(super) const FEW_POSTS: usize = 256;
+
+/// Counting a post is the work of reading so many likes.
+const POST_WORK: u64 = 8;
+
+/// The work of a search is estimated from one of so many slots.
+const SAMPLED: usize = 64;
+
+/// Some kinds of some posts.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Scope<'a> {
+    /// The ids of the posts begin with this.
+    pub prefix: &'a str,
+    /// The kinds.
+    #[serde(borrow)]
+    pub kinds: Kinds<'a>,
+}
+
+/// What a scope adds up to.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Total {
+    /// The posts that have likes.
+    pub posts: u64,
+    /// The likes of each kind that has any.
+    pub kinds: BTreeMap<String, u64>,
+}
+
+impl<'a> Scope<'a> {
+    /// These kinds of all posts.
+    #[must_use]
+    pub fn everywhere(kinds: impl Into<Kinds<'a>>) -> Self {
+        Self { prefix: "", kinds: kinds.into() }
+    }
+
+    /// What the bound of a post has to reach if it may have changed since an epoch.
+    pub(super) fn changed_since(self, epoch: u64) -> Bound {
+        Bound { kinds: self.kinds.named().map_or(0, kind_bits), changed: epoch, ..Bound::default() }
+    }
+
+    fn key(self) -> TallyKey {
+        (self.kinds.as_str().to_owned(), self.prefix.to_owned())
+    }
+}
+
+impl State {
+    /// What a scope adds up to.
+    #[must_use]
+    pub fn total(&self, scope: Scope<'_>) -> Total {
+        self.tally(scope, |tally| Total {
+            posts: tally.posts,
+            kinds: tally.kinds.iter().map(|(kind, &likes)| (kind.to_string(), likes)).collect(),
+        })
+    }
+
+    /// A page of the likes of a scope. For the newest likes it reads little more than their posts. Other pages read the posts
+    /// that have likes before and after them.
+    #[must_use]
+    pub fn likes_of_scope(&self, scope: Scope<'_>, page: &Page) -> Vec<Listed> {
+        let (mut merger, mut buffer) = (Merger::new(page), Vec::new());
+        let mut read = |(first, run): (PostRef, &Run)| {
+            if page.order == Order::Newest && run.times.end() < merger.times().start() {
+                return None;
+            }
+            let numbers = (0..FAN_OUT as u32).filter(|bit| run.posts >> bit & 1 == 1);
+            for number in numbers.map(|bit| first.number + bit) {
+                if !overlap(&run.times, &merger.times()) {
+                    break;
+                }
+                let slot = self.store.slots[first.slot()].read();
+                let post = slot.posts.ids(&self.store.ids, number, &mut buffer).map(|it| it.0);
+                drop(slot);
+                if let Some(post) = post.filter(|post| merger.wants(post.as_str(), &run.times)) {
+                    self.merge_likes(&mut merger, page, (post, post.as_str()), scope.kinds);
+                }
+            }
+            Some(())
+        };
+        self.tally(scope, |tally| match page.order {
+            Order::Newest => tally.runs().rev().try_for_each(&mut read),
+            Order::Oldest | Order::ById => tally.runs().try_for_each(&mut read),
+        });
+        merger.finish()
+    }
+
+    /// The work before a scope can be read.
+    #[must_use]
+    pub fn work_of_scope(&self, scope: Scope<'_>) -> u64 {
+        let posts = match self.posts_in(scope.prefix, FEW_POSTS) {
+            Some(posts) => posts.len() as u64,
+            // Even the shortest search locks each slot.
+            None => {
+                let epoch = self.store.tallies.epoch(&scope.key());
+                SLOTS as u64 + self.work_to_reach(scope.changed_since(epoch))
+            }
+        };
+        posts * POST_WORK
+    }
+
+    /// The default kinds of some posts, which include all with a prefix. `None` if it has no `/`, or if they are more than `max`.
+    pub(super) fn posts_in(&self, prefix: &str, max: usize) -> Option<Vec<PostRef>> {
+        let store = &self.store;
+        let mut posts = store.scopes.posts(&store.ids, prefix, max)?;
+        let itself = PostId::new(prefix).ok().and_then(|post| {
+            let number = store.read(post, Kind::LIKE, |found, _| found.post)?;
+            Some(PostRef::new(store.slot_of(post), number))
+        });
+        posts.extend(itself.filter(|post| !posts.contains(post)));
+        Some(posts)
+    }
+
+    /// About how many posts are in the runs whose bounds reach this one.
+    pub(super) fn work_to_reach(&self, mut least: Bound) -> u64 {
+        let mut posts = 0;
+        for slot in self.store.slots.iter().step_by(SAMPLED) {
+            slot.read().bounds.search(&mut least, &mut |range, _| posts += range.len());
+        }
+        (posts * SAMPLED) as u64
+    }
+
+    /// Calls `read` with the current tally of a scope.
+    fn tally<T>(&self, scope: Scope<'_>, read: impl FnOnce(&Tally) -> T) -> T {
+        if let Some(posts) = self.posts_in(scope.prefix, FEW_POSTS) {
+            return read(&self.tally_of(scope, posts));
+        }
+        self.store.tallies.read(scope.key(), |tally| {
+            let (mut least, epoch) =
+                (scope.changed_since(tally.epoch), self.store.leaders.begin_epoch());
+            match self.posts_in(scope.prefix, self.work_to_reach(least) as usize / 2) {
+                Some(posts) => *tally = self.tally_of(scope, posts),
+                None => {
+                    for (number, slot) in self.store.slots.iter().enumerate() {
+                        let slot = slot.read();
+                        slot.bounds.search(&mut least, &mut |run, _| {
+                            let first = PostRef::new(number, run.start);
+                            self.count_run(tally, scope, &slot.posts, first, run);
+                        });
+                    }
+                }
+            }
+            tally.epoch = epoch;
+            read(tally)
+        })
+    }
+
+    fn tally_of(&self, scope: Scope<'_>, mut posts: Vec<PostRef>) -> Tally {
+        let run_of = |post: &PostRef| {
+            PostRef::new(post.slot(), post.number / FAN_OUT as u32 * FAN_OUT as u32)
+        };
+        let mut tally = Tally::default();
+        posts.sort_unstable();
+        for run in posts.chunk_by(|one, other| run_of(one) == run_of(other)) {
+            let (first, slot) = (run_of(&run[0]), self.store.slots[run[0].slot()].read());
+            self.count_run(&mut tally, scope, &slot.posts, first, run.iter().map(|it| it.number));
+        }
+        tally
+    }
+
+    /// Counts a run anew. `numbers` include those of all its posts that are in the scope.
+    fn count_run(
+        &self,
+        tally: &mut Tally,
+        scope: Scope<'_>,
+        posts: &Posts,
+        first: PostRef,
+        numbers: impl Iterator<Item = u32>,
+    ) {
+        let (ids, mut id) = (&self.store.ids, Vec::new());
+        let (mut liked, mut likes) = (0, BTreeMap::new());
+        let (mut newest, mut oldest) = Page::ALL_TIMES.into_inner();
+        for number in numbers {
+            id.clear();
+            let is_in_scope = matches!(posts.get(number), Some((Name::Post(..), _)))
+                && (scope.prefix.is_empty()
+                    || posts.append_id(ids, number, &mut id).is_some()
+                        && id.starts_with(scope.prefix.as_bytes()));
+            let kinds = posts.select(ids, is_in_scope.then_some(number), scope.kinds);
+            for it in kinds.filter(|it| it.likers.count() > 0) {
+                let (from, to) = it.likers.times().into_inner();
+                (oldest, newest) = (oldest.min(from), newest.max(to));
+                liked |= 1 << (number - first.number);
+                *likes.entry(it.kind.as_str()).or_default() += it.likers.count();
+            }
+        }
+        tally.set(first, liked, oldest..=newest, &likes);
+    }
+}

@@ -1,0 +1,183 @@
+//! Exclusive kinds against their definition: of the entries of a user in a group, the greatest (round, kind, version) stays.
+
+use std::collections::BTreeMap;
+
+use likewise_state::chunk::ChunkLoader;
+use likewise_state::codec::Format;
+use likewise_state::delta::Delta;
+use likewise_state::floor::Floor;
+use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
+use likewise_state::length::{Action, CausalLength};
+use likewise_state::state::{Keys, State};
+use proptest::prelude::*;
+
+use crate::image;
+
+/// More kinds than a post keeps without entries, so that both ways to find a choice are used.
+const CHOICES: u8 = 12;
+const USERS: [&str; 3] = ["ann", "bob", "cid"];
+
+#[derive(Clone, Copy, Debug)]
+enum Entry {
+    /// The numbers of the user and the choice, and the version.
+    Choice(usize, u8, u64),
+    Floor(u64),
+}
+
+fn choice(number: u8) -> String {
+    format!("vote:{}", char::from(b'a' + number))
+}
+
+fn post() -> PostId<'static> {
+    PostId::new("poll").unwrap()
+}
+
+fn group() -> Kind<'static> {
+    Kind::new_or_group("vote:").unwrap()
+}
+
+fn length(number: u64) -> CausalLength {
+    CausalLength::new(number).unwrap()
+}
+
+/// Merges the entries, and returns the changes as a journal has them.
+fn merge(state: &State, entries: &[Entry]) -> Delta {
+    let mut journal = Delta::default();
+    for &entry in entries {
+        let on_change =
+            |entry: likewise_state::entry::Entry<'_>, value, _| journal.push(entry, value);
+        match entry {
+            Entry::Choice(user, kind, version) => {
+                let kind = choice(kind);
+                let like = Like::new("poll", &kind, USERS[user]).unwrap();
+                state.merge_entry(like.into(), length(version).into(), on_change)
+            }
+            Entry::Floor(to) => {
+                state.merge_entry(Floor::Kind(post(), group()).into(), length(to).into(), on_change)
+            }
+        };
+    }
+    state.settle();
+    journal
+}
+
+/// The last version of a kind in the order of all entries, up to the winner.
+fn version(kind: u8, winner: Option<(u64, u8, u64)>, floor: u64) -> u64 {
+    let is_passed = |&version: &u64| Some((version.div_ceil(2), kind, version)) <= winner;
+    (1..30).filter(is_passed).max().unwrap_or(0).max(floor)
+}
+
+fn check(state: &State, entries: &[Entry]) {
+    let floors = entries.iter().map(|it| if let Entry::Floor(to) = it { *to } else { 0 });
+    let (floor, mut counts) = (floors.max().unwrap_or(0), BTreeMap::new());
+    for (number, user) in USERS.into_iter().enumerate() {
+        let own = entries.iter().filter_map(|&entry| match entry {
+            Entry::Choice(of, kind, version) if of == number => {
+                Some((version.div_ceil(2), kind, version))
+            }
+            _ => None,
+        });
+        let winner = own.max();
+        let shown = state.kinds_of(post(), group().into(), Some(UserId::new(user).unwrap()));
+        assert_eq!(shown.length.value(), winner.map_or(0, |(round, ..)| 2 * round).max(floor));
+        for kind in 0..CHOICES {
+            let (name, expected) = (choice(kind), version(kind, winner, floor));
+            assert_eq!(state.length(Like::new("poll", &name, user).unwrap()).value(), expected);
+            let shown = shown.kinds.iter().find(|it| it.kind == name);
+            assert_eq!(shown.map_or(expected / 2 * 2, |it| it.value.length().value()), expected);
+            if expected % 2 == 1 {
+                *counts.entry(name).or_insert(0) += 1;
+            }
+        }
+    }
+    assert_eq!(state.count(post(), group()), counts.values().sum::<u64>());
+    assert_eq!(state.reactions(post()), Vec::from_iter(counts));
+    assert!(state.entries_in(state.slot(post())) <= USERS.len() + 1, "a loser is left");
+}
+
+fn any_entries() -> impl Strategy<Value = Vec<Entry>> {
+    let entry = prop_oneof![
+        12 => (0..USERS.len(), 0..CHOICES, 1..14u64).prop_map(|(user, kind, version)| Entry::Choice(user, kind, version)),
+        1 => (1..4u64).prop_map(|to| Entry::Floor(4 * to)),
+    ];
+    prop::collection::vec(entry, 0..60)
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(64))]
+
+    #[test]
+    fn the_greatest_entry_stays_in_any_order_and_in_every_copy(
+        (entries, shuffled) in any_entries().prop_flat_map(|it| (Just(it.clone()), Just(it).prop_shuffle())),
+    ) {
+        let [state, other, replayed, transferred] = [(); 4].map(|()| State::new(Keys::for_tests()));
+        let journal = merge(&state, &entries);
+        merge(&other, &shuffled);
+        replayed.merge_delta(&Delta::decode(journal.as_bytes().to_vec()).unwrap());
+        // The receiver of a transfer has some losers already.
+        merge(&transferred, &shuffled[..shuffled.len() / 2]);
+        let mut loader = ChunkLoader::default();
+        state.chunks().for_each(|chunk| _ = loader.load(&transferred, &chunk).unwrap());
+        let restarted = image::load(&image::write(&state), Keys::for_tests()).unwrap();
+        for copy in [&state, &other, &replayed, &transferred, &restarted] {
+            check(copy, &entries);
+            prop_assert_eq!(copy.root_digest(), state.root_digest());
+            prop_assert_eq!(copy.post(post(), group()), state.post(post(), group()));
+        }
+    }
+}
+
+fn write(state: &State, kind: &str, action: Action) -> Vec<(String, u64)> {
+    let mut changes = Vec::new();
+    let like = Like::new("poll", kind, "ann").unwrap();
+    state.write_with(
+        like,
+        |held| held.length().target(action),
+        |entry, value, _| {
+            changes.push((entry.like().unwrap().kind.as_str().to_owned(), value.length().value()));
+        },
+    );
+    changes
+}
+
+#[test]
+fn a_switch_reports_the_unlike_of_the_old_choice_and_then_the_new_one() {
+    let state = State::new(Keys::for_tests());
+    let change = |kind: &str, version| (kind.to_owned(), version);
+    assert_eq!(write(&state, "vote:up", Action::Like), [change("vote:up", 1)]);
+    assert_eq!(write(&state, "vote:down", Action::Unlike), []);
+    assert_eq!(
+        write(&state, "vote:down", Action::Like),
+        [change("vote:up", 2), change("vote:down", 3)]
+    );
+    assert_eq!(
+        write(&state, "vote:up", Action::Like),
+        [change("vote:down", 4), change("vote:up", 3)]
+    );
+    // Other kinds and other groups are not concerned.
+    for kind in ["vote", "like", "votes:up"] {
+        assert_eq!(write(&state, kind, Action::Like), [change(kind, 1)]);
+    }
+    assert_eq!(state.kinds_of(post(), Kinds::ALL, None).likes, 4);
+}
+
+#[test]
+fn switching_between_ever_new_choices_leaves_few_kinds() {
+    let state = State::new(Keys::for_tests());
+    (0..1_000).for_each(|number| _ = write(&state, &format!("vote:{number}"), Action::Like));
+    assert_eq!(state.reactions(post()), [("vote:999".to_owned(), 1)]);
+    assert!(state.kinds(post()).len() <= 10, "{:?}", state.kinds(post()));
+}
+
+#[test]
+fn kinds_that_are_not_plain_shut_older_releases_out_also_after_a_restart() {
+    for (kind, format) in [("heart", Format::V1), ("👍", Format::V3), ("vote:up", Format::V3)] {
+        let state = State::new(Keys::for_tests());
+        write(&state, kind, Action::Like);
+        let restarted = image::load(&image::write(&state), Keys::for_tests()).unwrap();
+        assert_eq!([state.oldest_format(), restarted.oldest_format()], [format; 2]);
+        let mut delta = Delta::default();
+        delta.push(Like::new("poll", kind, "ann").unwrap(), length(1));
+        assert_eq!(delta.as_bytes()[0], format.max(Format::V2) as u8);
+    }
+}
