@@ -199,7 +199,7 @@ fn kinds_are_counted_separately() {
     assert_eq!(client.get("/v1/posts/p/reactions?kind=heart").json(), only);
     assert_eq!(client.get("/v1/posts/p/likes?kind=heart").json()["users"], json!(["ann"]));
     assert_eq!(client.get("/v1/posts/p/likes/bob?kind=heart").json()["liked"], false);
-    let top = json!({"kind": "heart", "posts": [{"post": "p", "likes": 1}]});
+    let top = json!({"kind": "heart", "posts": [{"post": "p", "likes": 1}], "next": null});
     assert_eq!(client.get("/v1/top?kind=heart").json(), top);
     let feed = json!({"kind": "heart", "posts": [{"post": "p", "likes": 1, "liked": false, "version": 0}]});
     let query = r#"{"posts":["p"],"user":"bob","kind":"heart"}"#;
@@ -274,7 +274,7 @@ fn the_most_liked_posts_come_first() {
     let expected = json!([
         {"post": "thrice", "likes": 3}, {"post": "also-twice", "likes": 2}, {"post": "twice", "likes": 2},
     ]);
-    assert_eq!(top, json!({"posts": expected}));
+    assert_eq!(top["posts"], expected);
     assert_eq!(client.get("/v1/top").json()["posts"].as_array().unwrap().len(), 4);
 }
 

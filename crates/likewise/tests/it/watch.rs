@@ -63,7 +63,7 @@ fn watch_prints_json_on_request_and_reports_errors() {
     assert_eq!(watch.line(), "{\"event\":\"count\",\"likes\":0,\"post\":\"p\"}");
     put(&node, "/v1/posts/p/likes/ann");
     assert_eq!(watch.line(), "{\"event\":\"count\",\"likes\":1,\"post\":\"p\"}");
-    let mut refused = Watch::start(&node.url, &["--kind", "Not a kind"]);
+    let mut refused = Watch::start(&node.url, &["--kind", "LIKE"]);
     assert_eq!(refused.child.wait().unwrap().code(), Some(1));
     let mut unreachable = Watch::start("http://127.0.0.1:1", &[]);
     assert_eq!(unreachable.child.wait().unwrap().code(), Some(3));

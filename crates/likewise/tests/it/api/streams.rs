@@ -332,7 +332,7 @@ fn invalid_subscriptions_are_refused() {
         ("after=x", "use the id of the last event"),
         ("after=-", "use the id of the last event"),
         ("after=0000001a-7.0000001b-9", "use the id of the last event"),
-        ("kind=H", "kind"),
+        ("kind=Like", "kind"),
         ("user=", "user"),
         ("post=", "post"),
         ("posts=p", "posts"),

@@ -67,7 +67,7 @@ fn an_order_or_a_cursor_that_does_not_fit_is_refused() {
     let served = Served::start();
     let mut client = served.client();
     for (query, expected) in [
-        ("order=oldest", "\"order\" is \"oldest\"; use newest"),
+        ("order=best", "\"order\" is \"best\"; use newest or oldest"),
         ("order=newest&cursor=616e6e", "use `next` from an earlier response to the same request"),
         ("cursor=1-616e6e", "use `next` from an earlier response to the same request"),
     ] {

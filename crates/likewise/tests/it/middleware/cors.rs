@@ -83,7 +83,7 @@ fn only_pages_of_listed_origins_can_read_responses() {
     for (method, path, status) in [
         ("PUT", "/v1/posts/p/likes/u", 200),
         ("GET", "/livez", 200),
-        ("GET", "/v1/posts/p?kind=%20", 400),
+        ("GET", "/v1/posts/p?kind=%09", 400),
         ("GET", "/nowhere", 404),
         ("OPTIONS", "/v1/posts/p", 405),
         // The outermost middleware rejects this request.

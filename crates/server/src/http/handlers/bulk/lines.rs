@@ -260,7 +260,7 @@ mod tests {
             (r#"{"post":"p","user":"u","seen":9007199254740992}"#, "expected an integer from 0 to"),
             (r#"{"post":"p","user":"u","at":"today"}"#, "\"today\" is not a time; write it like"),
             (r#"{"post":"","user":"u"}"#, "post is empty"),
-            (r#"{"post":"p","user":"u","kind":"K"}"#, "kind \"K\" holds 'K'"),
+            (r#"{"post":"p","user":"u","kind":"*"}"#, "kind \"*\" stands for all kinds"),
             (r#"["p","u"]"#, "expected a JSON object, found an array"),
             ("7", "expected a JSON object, found a number"),
             (r#"{"post":1.5,"user":"u"}"#, "expected a string or an integer of 64 bits"),
