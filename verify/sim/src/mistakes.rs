@@ -177,25 +177,25 @@ pub const MISTAKES: &[Mistake] = &[
         found_by: &["a post is linearizable", "voters answer in the recovery phase"],
     },
     // Exclusive kinds.
-    Mistake { name: "a displaced choice stays", seed: 13, found_by: &[ONE_CHOICE] },
+    Mistake { name: "a displaced choice stays", seed: 33, found_by: &[ONE_CHOICE] },
     Mistake {
-        name: "the choice that arrives last wins",
-        seed: 13,
-        found_by: &["versions only grow", "a switch leaves a choice", "all nodes converge"],
+        name: "the choice that arrives first wins",
+        seed: 33,
+        found_by: &["all nodes converge", "a switch leaves a choice"],
     },
     Mistake {
         name: "a new choice lacks the floor of its group",
-        seed: 13,
+        seed: 93,
         found_by: &["versions only grow", "all nodes converge", REMOVED, "nothing panics"],
     },
     Mistake {
         name: "voters compare a choice without its group",
-        seed: 13,
-        found_by: &["a choice is linearizable"],
+        seed: 420,
+        found_by: &["a choice is linearizable", "a switch leaves a choice"],
     },
     Mistake {
         name: "voters confirm a displaced choice without its winner",
-        seed: 13,
+        seed: 560,
         found_by: &["a switch leaves a choice"],
     },
     // Voters and coordinators.

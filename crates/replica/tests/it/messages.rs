@@ -116,7 +116,8 @@ fn the_manual_lists_every_kind_of_message_and_every_query() {
     let mut kinds: Vec<(u8, String)> =
         all_messages().map(|it| (it.encode(Format::V2)[0], it.name().to_owned())).collect();
     kinds.sort();
-    let queries = TABLE.iter().map(|(tag, name, _)| (*tag, name.replace("<'_>", "").replace("'_, ", "")));
+    let queries =
+        TABLE.iter().map(|(tag, name, _)| (*tag, name.replace("<'_>", "").replace("'_, ", "")));
     let rows = include_str!("../../../../docs/protocol.md").lines().filter_map(|line| {
         let (number, rest) = line.strip_prefix("| ")?.split_once(" | `")?;
         Some((number.parse::<u8>().ok()?, rest.split_once('`')?.0.to_owned()))

@@ -28,8 +28,10 @@ pub fn value(kind: Kind<'_>, chosen: Kind<'_>, entry: Value) -> Value {
     let round_end = entry.length().value().next_multiple_of(2);
     let length = match kind.cmp(&chosen) {
         Ordering::Equal => return entry,
-        Ordering::Less if !mistake!("the choice that arrives last wins") => round_end,
-        _ => round_end.saturating_sub(2),
+        Ordering::Greater if !mistake!("the choice that arrives first wins") => {
+            round_end.saturating_sub(2)
+        }
+        _ => round_end,
     };
     // No entry that counts is in the last round, whose end is not a length.
     CausalLength::new(length).unwrap_or_default().into()

@@ -80,7 +80,8 @@ impl State {
             let chosen = Vec::from_iter(chosen.filter(|(kind, _)| kind.is_choice()));
             let value = |kind: Kind<'_>, entry: Option<Value>, floors| {
                 let rival = chosen.iter().find(|(other, _)| other.group() == kind.group());
-                let held = entry.or(rival.map(|&(other, it)| exclusive::value(kind, other, it)));
+                let held =
+                    entry.or_else(|| rival.map(|&(other, it)| exclusive::value(kind, other, it)));
                 held.unwrap_or_default().max(Floors { user: floor, ..floors }.length().into())
             };
             let length = match kinds.named() {
@@ -126,7 +127,7 @@ impl State {
         self.merge_likes(&mut merger, page, (post, ""), kinds);
         let mut likes = merger.finish();
         for like in likes.iter_mut().filter(|_| page.order == Order::ById) {
-            let kind = kinds.one().unwrap_or(Kind::stored(&like.kind));
+            let kind = kinds.one().unwrap_or_else(|| Kind::stored(&like.kind));
             let user = UserId::new(&like.user).expect("only valid ids are stored");
             like.at = self.value(Like { post, kind, user }).at();
         }

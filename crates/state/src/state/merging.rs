@@ -105,7 +105,7 @@ impl State {
         let deleted = if is_write { floors.deleted() } else { None };
         mistake!("an entry under a floor is merged" => let floors = Floors::default());
         // An entry is under its floors until an erasure has reached it.
-        let held = entry.or(rival.map(|rival| rival.implied));
+        let held = entry.or_else(|| rival.map(|rival| rival.implied));
         let before = held.unwrap_or_default().max(floors.length().into());
         let after = if deleted.is_some() { None } else { target(before) };
         let is_new = |&it: &Value| it > before || mistake!("the later write wins") && it != before;

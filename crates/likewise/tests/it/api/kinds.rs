@@ -41,7 +41,7 @@ fn listed(client: &mut Client, path: &str, fields: &[&str]) -> Vec<String> {
     let (mut items, mut cursor) = (Vec::new(), String::new());
     loop {
         let page = client.get(&format!("{path}&limit=1{cursor}")).json();
-        for item in page.get("likes").unwrap_or(&page["posts"]).as_array().unwrap() {
+        for item in page.get("likes").unwrap_or_else(|| &page["posts"]).as_array().unwrap() {
             let text = |field: &&str| item[field].to_string().replace('"', "");
             items.push(Vec::from_iter(fields.iter().map(text)).join(" "));
         }
