@@ -1,0 +1,146 @@
+"""The JSON objects of the HTTP API. Times are in RFC 3339 format. An absent `kind` is the one of the request."""
+
+from typing import Literal, NotRequired, TypedDict
+
+
+class Like(TypedDict):
+    """A user's like of a post. For a group, `choice` is the chosen kind, and `version` is even."""
+
+    post: str
+    user: str
+    kind: NotRequired[str]
+    choice: NotRequired[str]
+    liked: bool
+    version: int
+    at: NotRequired[str]
+
+
+class Written(Like):
+    """A like after a write. `changed` and the count `likes` are only known with consistency `local`."""
+
+    changed: NotRequired[bool]
+    likes: NotRequired[int]
+
+
+class Count(TypedDict):
+    """The likes of a post. With several kinds, `likes` is the sum of `kinds`."""
+
+    post: str
+    kind: NotRequired[str]
+    likes: int
+    kinds: NotRequired[dict[str, int]]
+
+
+class Liker(TypedDict):
+    user: str
+    kind: NotRequired[str]
+    at: NotRequired[str]
+
+
+class Liked(TypedDict):
+    post: str
+    kind: NotRequired[str]
+    at: NotRequired[str]
+
+
+class Received(Liked):
+    user: str
+
+
+class Among(TypedDict):
+    likes: int
+    users: list[str]
+
+
+class FeedKind(TypedDict):
+    """The likes of one kind in a feed. `liked` and `version` need a `user`, the others their own options."""
+
+    likes: int
+    liked: NotRequired[bool]
+    version: NotRequired[int]
+    newest: NotRequired[list[Liker]]
+    among: NotRequired[Among]
+
+
+class FeedPost(FeedKind):
+    post: str
+    kinds: NotRequired[dict[str, FeedKind]]
+
+
+class Ranked(TypedDict):
+    post: str
+    likes: int
+
+
+class Step(TypedDict):
+    at: str
+    likes: int
+
+
+class Total(TypedDict):
+    prefix: NotRequired[str]
+    kind: NotRequired[str]
+    likes: int
+    posts: int
+    kinds: NotRequired[dict[str, int]]
+
+
+class User(TypedDict):
+    user: str
+    kind: NotRequired[str]
+    likes: int
+    erased: NotRequired[bool]
+    on_disk: NotRequired[bool]
+
+
+class Line(TypedDict):
+    """A line of a bulk write or an export."""
+
+    post: str | int
+    user: str | int
+    kind: NotRequired[str]
+    liked: NotRequired[bool]
+    seen: NotRequired[int]
+    at: NotRequired[str]
+
+
+class LineError(TypedDict):
+    line: int
+    detail: str
+
+
+class BulkWritten(TypedDict):
+    """The numbers of lines by outcome, and the first 100 errors."""
+
+    accepted: int
+    changed: int
+    void: int
+    rejected: int
+    errors: list[LineError]
+
+
+class ChangeEvent(Like):
+    """A like or an unlike. In all events, an absent `kind` is `like`."""
+
+    event: Literal["change"]
+
+
+class CountEvent(TypedDict):
+    event: Literal["count"]
+    post: str
+    kind: NotRequired[str]
+    likes: int
+    changes: NotRequired[int]
+    liked: NotRequired[bool]
+    version: NotRequired[int]
+
+
+class GapEvent(TypedDict):
+    """Changes were missed. The counts that follow are current."""
+
+    event: Literal["gap"]
+    missed: NotRequired[int | None]
+    reason: str
+
+
+Event = ChangeEvent | CountEvent | GapEvent

@@ -1,0 +1,324 @@
+"""The routes of the HTTP API as methods."""
+
+import json
+import ssl
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from datetime import datetime, timedelta
+from itertools import islice
+from typing import Any, Literal, Self, TypeVar, cast
+
+from . import answers
+from .errors import Refused, Unavailable
+from .listing import Listing, Page
+from .stream import IDLE_TIMEOUT, Stream
+from .transport import Token, Transport, lines, target
+from .versions import Versions, group
+
+T = TypeVar("T")
+Id = str | int
+# A time, or how long ago. As text: "2026-03-01T00:00:00Z" or "24h".
+Moment = datetime | timedelta | str | None
+Order = Literal["newest", "oldest"]
+# None is the node's default, or `local` for reads that are only offered so.
+Consistency = Literal["local", "quorum", "linearizable"] | None
+
+# A version that is further ahead of a write comes from a clear or a reopening, and not from the user's clicks.
+CLICKS_AHEAD_MAX = 100
+# How often a click is sent again with a newer `seen`.
+RESENDS_MAX = 3
+# Posts in one query, and lines in one bulk write. Longer inputs take several requests.
+BATCH_MAX = 1_000
+ERRORS_MAX = 100
+
+
+class Likewise:
+    """A client of one cluster, which threads can share.
+
+    `urls` is a node or a load balancer, or several. `token` may be a function, which is called for each request.
+    An attempt fails after `timeout` seconds of silence. Each URL is tried, and tried again for `retry_for` seconds.
+    `tls` is for private authorities: `ssl.create_default_context(cafile=…)`.
+
+    In reads, `kind` may also be a group such as "vote:", or "*" for all kinds.
+    Methods raise `Refused` or `Unavailable`.
+    """
+
+    def __init__(
+        self,
+        urls: str | Sequence[str],
+        *,
+        token: Token = None,
+        timeout: float = 5,
+        retry_for: float = 10,
+        versions_max: int = 10_000,
+        tls: ssl.SSLContext | None = None,
+    ) -> None:
+        self._transport = Transport([urls] if isinstance(urls, str) else urls, token, timeout, retry_for, tls)
+        self._versions = Versions(versions_max)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Closes the idle connections."""
+        self._transport.close()
+
+    def request(self, method: str, *path: Id, body: object = None, **query: object) -> Any:
+        """Calls any JSON route below /v1, such as `request("GET", "cluster")`. The request may be sent repeatedly."""
+        return self._transport.json(method, target(path, query), body)
+
+    def like(
+        self,
+        post: Id,
+        user: Id,
+        *,
+        kind: str = "like",
+        seen: int | None = None,
+        replay: bool = False,
+        consistency: Consistency = None,
+    ) -> answers.Written:
+        """Likes a post. A kind such as "vote:up" replaces the user's other choice in its group.
+
+        Without `seen`, this is a new click, which wins over all earlier changes. With the version that the user saw as
+        `seen`, it loses against the user's later clicks, so a form can be submitted twice. It still wins over a clear,
+        unless `replay` says that the request may be older than the clear.
+        """
+        return self._click(post, user, kind, True, seen, replay, consistency)
+
+    def unlike(
+        self,
+        post: Id,
+        user: Id,
+        *,
+        kind: str = "like",
+        seen: int | None = None,
+        replay: bool = False,
+        consistency: Consistency = None,
+    ) -> answers.Written:
+        """Removes a like. The options are those of `like`."""
+        return self._click(post, user, kind, False, seen, replay, consistency)
+
+    def _click(
+        self, post: Id, user: Id, kind: str, liked: bool, seen: int | None, replay: bool, consistency: Consistency
+    ) -> answers.Written:
+        if replay and seen is None:
+            raise ValueError("replay=True needs `seen`; store the version together with the request")
+        key = (str(post), str(user), kind)
+        base = self._versions.seen(*key, liked) if seen is None else seen
+        for _ in range(1 + RESENDS_MAX):
+            try:
+                like: answers.Written = self.request(
+                    "PUT" if liked else "DELETE",
+                    *("posts", post, "likes", user),
+                    kind=kind,
+                    seen=base,
+                    consistency=consistency,
+                )
+            except (Refused, Unavailable) as error:
+                # A cluster that was restored or emptied would refuse the remembered version permanently.
+                problem = error.__cause__ or error
+                if isinstance(problem, Refused) and problem.type in ("/problems/behind", "/problems/seen-too-far"):
+                    self._versions.forget(*key)
+                raise
+            self._versions.note(*key, like["version"])
+            was_cleared = like["version"] > base + CLICKS_AHEAD_MAX
+            is_still_wanted = seen is None or (was_cleared and not replay)
+            if like["liked"] == liked or not is_still_wanted:
+                break
+            base = like["version"]
+        return like
+
+    def write(self, likes: Iterable[answers.Line]) -> answers.BulkWritten:
+        """Writes many likes. Invalid lines are reported and skipped. Only lines with `seen` are safe to replay."""
+        total: answers.BulkWritten = {"accepted": 0, "changed": 0, "void": 0, "rejected": 0, "errors": []}
+        for number, batch in enumerate(_batches(likes)):
+            try:
+                part = self.request("POST", "likes", body=batch)
+            except Refused as error:
+                if error.type != "/problems/nothing-accepted":
+                    raise
+                part = error.problem
+            for name in ("accepted", "changed", "void", "rejected"):
+                total[name] += part.get(name, 0)
+            for line in part["errors"][: ERRORS_MAX - len(total["errors"])]:
+                total["errors"].append({"line": number * BATCH_MAX + line["line"], "detail": line["detail"]})
+        return total
+
+    def export(self) -> Iterator[answers.Line]:
+        """Yields all likes and unlikes, for `write`. An export that breaks can't resume, and raises `Unavailable`."""
+        for line in lines(self._transport.send("GET", target(["export"], {}), idle=IDLE_TIMEOUT)):
+            yield json.loads(line)
+
+    def state(self, post: Id, user: Id, *, kind: str = "like", consistency: Consistency = None) -> answers.Like:
+        """Whether a user likes a post, or the user's `choice` in a group."""
+        like: answers.Like = self.request("GET", "posts", post, "likes", user, kind=kind, consistency=consistency)
+        if "choice" in like:
+            self._versions.note(like["post"], like["user"], like["choice"], like["version"] - 1)
+        else:
+            self._versions.note(like["post"], like["user"], kind, like["version"])
+        return like
+
+    def count(self, post: Id, *, kind: str = "like", consistency: Consistency = None) -> answers.Count:
+        """The number of likes of a post."""
+        level = _level(consistency, is_local=kind == "*")
+        return cast(answers.Count, self.request("GET", "posts", post, kind=kind, consistency=level))
+
+    def query(
+        self,
+        posts: Iterable[Id],
+        *,
+        user: Id | None = None,
+        kind: str = "like",
+        newest: int | None = None,
+        among: Iterable[Id] | None = None,
+        consistency: Consistency = None,
+    ) -> list[answers.FeedPost]:
+        """The counts of many posts, with the likes of `user`, the `newest` likers, and likers `among` some users."""
+        options = {"user": user, "kind": kind, "newest": newest, "among": None if among is None else _ids(among)}
+        body = {name: value for name, value in options.items() if value is not None}
+        level = _level(consistency, is_local=kind == "*" or newest is not None or among is not None)
+        feed: list[answers.FeedPost] = []
+        for batch in _batches(_ids(posts)):
+            feed += self.request("POST", "query", body={"posts": batch, **body}, consistency=level)["posts"]
+        if user is not None:
+            is_several = kind in ("*", group(kind))
+            for post in feed:
+                kinds: dict[str, answers.FeedKind] = post.get("kinds", {}) if is_several else {kind: post}
+                for name, like in kinds.items():
+                    self._versions.note(post["post"], str(user), name, like.get("version", 0))
+        return feed
+
+    def likers(
+        self,
+        post: Id,
+        *,
+        kind: str = "like",
+        order: Order = "newest",
+        since: Moment = None,
+        until: Moment = None,
+        page_size: int = 100,
+    ) -> Listing[answers.Liker]:
+        """The users who like a post. As in all lists, `since` is inclusive, and `until` exclusive."""
+        options = {"kind": kind, "order": order, "since": since, "until": until, "consistency": "local"}
+        return self._listing(["posts", post, "likes"], "likes", page_size, options)
+
+    def liked(
+        self,
+        user: Id,
+        *,
+        kind: str = "like",
+        prefix: str | None = None,
+        order: Order = "newest",
+        since: Moment = None,
+        until: Moment = None,
+        page_size: int = 100,
+    ) -> Listing[answers.Liked]:
+        """The posts that a user likes."""
+        options = {"kind": kind, "prefix": prefix, "order": order, "since": since, "until": until}
+        return self._listing(["users", user, "likes"], "likes", page_size, options)
+
+    def received(
+        self,
+        prefix: str | None = None,
+        *,
+        kind: str = "like",
+        order: Order = "newest",
+        since: Moment = None,
+        until: Moment = None,
+        page_size: int = 100,
+    ) -> Listing[answers.Received]:
+        """The likes of all posts, or of those with a prefix that ends in "/", such as an author."""
+        options = {"kind": kind, "prefix": prefix, "order": order, "since": since, "until": until}
+        return self._listing(["likes"], "likes", page_size, options)
+
+    def top(
+        self, prefix: str | None = None, *, kind: str = "like", since: Moment = None, page_size: int = 100
+    ) -> Listing[answers.Ranked]:
+        """The most liked posts."""
+        return self._listing(["top"], "posts", page_size, {"kind": kind, "prefix": prefix, "since": since})
+
+    def _listing(self, path: list[Id], field: str, limit: int, options: Mapping[str, object]) -> Listing[Any]:
+        def load(cursor: str | None) -> Page[Any]:
+            page = self.request("GET", *path, limit=limit, cursor=cursor, **options)
+            return Page(page[field], page.get("next"))
+
+        return Listing(load)
+
+    def user(self, user: Id, *, kind: str = "like") -> answers.User:
+        """The number of likes that a user has given, and whether the user is erased."""
+        return cast(answers.User, self.request("GET", "users", user, kind=kind))
+
+    def total(self, prefix: str | None = None, *, kind: str = "like") -> answers.Total:
+        """The numbers of likes and of liked posts: all, or those with a prefix that ends in "/"."""
+        return cast(answers.Total, self.request("GET", "total", prefix=prefix, kind=kind))
+
+    def history(
+        self,
+        post: Id,
+        *,
+        kind: str = "like",
+        since: Moment = "30d",
+        step: timedelta | str = "1d",
+        tz: str | None = None,
+    ) -> list[answers.Step]:
+        """The likes of a post by when they were given. With `tz`, such as "Europe/Berlin", days and weeks are local."""
+        history = self.request("GET", "posts", post, "history", kind=kind, since=since, step=step, tz=tz)
+        return cast(list[answers.Step], history["steps"])
+
+    def events(
+        self,
+        posts: Iterable[Id] | None = None,
+        *,
+        kind: str = "like",
+        user: Id | None = None,
+        changes: bool = True,
+        after: str | None = None,
+    ) -> Stream:
+        """Streams the counts and changes of up to 100 posts, or of all. `user` adds that user's like to each count."""
+        ids = None if posts is None else _ids(posts)
+        if ids == []:
+            raise ValueError("the list of posts is empty; name a post, or pass None for all posts")
+        query = {"post": ids, "kind": kind, "user": user, "changes": changes}
+        return Stream(self._transport, target(["events"], query), after)
+
+    def clear_post(self, post: Id, *, kind: str = "like", consistency: Consistency = None) -> int:
+        """Removes the likes of one kind or group from a post, and returns their number."""
+        return int(self.request("DELETE", "posts", post, "likes", kind=kind, consistency=consistency)["removed"])
+
+    def delete_post(self, post: Id, *, consistency: Consistency = None) -> None:
+        """Removes all likes of a post, and refuses new ones until it is reopened."""
+        self.request("DELETE", "posts", post, consistency=consistency)
+
+    def reopen_post(self, post: Id, *, consistency: Consistency = None) -> None:
+        """Lets a deleted post take likes again."""
+        self.request("PUT", "posts", post, consistency=consistency)
+
+    def clear_user(self, user: Id, *, consistency: Consistency = None) -> int:
+        """Removes all likes of a user, and returns their number."""
+        return int(self.request("DELETE", "users", user, "likes", consistency=consistency)["removed"])
+
+    def erase_user(self, user: Id, *, consistency: Consistency = None) -> None:
+        """Removes all likes and the id of a user, and refuses new likes until the user is reopened."""
+        self.request("DELETE", "users", user, consistency=consistency)
+
+    def reopen_user(self, user: Id, *, consistency: Consistency = None) -> None:
+        """Lets an erased user like posts again."""
+        self.request("PUT", "users", user, consistency=consistency)
+
+
+def _level(consistency: Consistency, *, is_local: bool) -> Consistency:
+    return "local" if consistency is None and is_local else consistency
+
+
+def _ids(ids: Iterable[Id]) -> list[str]:
+    if isinstance(ids, str):
+        raise TypeError(f"expected several ids, found the string {ids!r}; write [{ids!r}]")
+    return [str(one) for one in ids]
+
+
+def _batches(items: Iterable[T]) -> Iterator[list[T]]:
+    rest = iter(items)
+    while batch := list(islice(rest, BATCH_MAX)):
+        yield batch

@@ -1,0 +1,32 @@
+"""The ways in which a request fails."""
+
+import json
+from typing import Any
+
+
+class LikewiseError(Exception):
+    """A request has failed."""
+
+
+class Refused(LikewiseError):
+    """A response with an error status. `type`, such as "/problems/post-deleted", is stable; `detail` is for people."""
+
+    def __init__(self, status: int, body: bytes) -> None:
+        super().__init__(status, body)
+        try:
+            problem = json.loads(body)
+        except ValueError:
+            # Proxies answer with HTML.
+            problem = None
+        self.problem: dict[str, Any] = problem if isinstance(problem, dict) else {}
+        self.status = status
+        self.type: str = self.problem.get("type", "about:blank")
+        self.title: str = self.problem.get("title", "Unexpected response")
+        self.detail: str = self.problem.get("detail", "check that the URL leads to a Likewise node")
+
+    def __str__(self) -> str:
+        return f"{self.status} {self.title}: {self.detail}"
+
+
+class Unavailable(LikewiseError):
+    """All attempts have failed; `__cause__` is the last failure. A write may have taken effect."""

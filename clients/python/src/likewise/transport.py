@@ -1,0 +1,155 @@
+"""HTTP requests with retries and failover. Every request is safe to repeat: that is up to the caller."""
+
+import json
+import random
+import re
+import ssl
+import time
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from datetime import UTC, datetime, timedelta
+from typing import Any
+from urllib.parse import quote, urlencode, urlsplit
+
+from urllib3 import BaseHTTPResponse, PoolManager, Timeout
+from urllib3.exceptions import HTTPError
+
+from .errors import LikewiseError, Refused, Unavailable
+
+Token = str | Callable[[], str] | None
+
+TEMPORARY = (408, 429, 502, 503, 504)
+# Seconds between two rounds of attempts. The wait doubles with each round.
+BACKOFF_MIN = 0.1
+BACKOFF_MAX = 2.0
+# Idle connections that are kept for each node. More threads open more, and close them after the request.
+CONNECTIONS_KEPT = 32
+# A line of a stream or an export has a few KiB at most.
+LINE_BYTES_MAX = 1 << 16
+
+
+class Transport:
+    def __init__(
+        self, urls: Sequence[str], token: Token, timeout: float, retry_for: float, tls: ssl.SSLContext | None
+    ) -> None:
+        if not urls:
+            raise ValueError("the list of URLs is empty; name at least one node")
+        for url in urls:
+            parts = urlsplit(url)
+            if "@" in parts.netloc:
+                raise ValueError(f"the URL of {parts.hostname} has a user or a password; use `token` instead")
+            if parts.scheme not in ("http", "https") or not parts.hostname or parts.query or parts.fragment:
+                raise ValueError(f"{url!r} is not the URL of a node; write it like 'http://127.0.0.1:8080'")
+        self._urls = [url.rstrip("/") for url in urls]
+        self._current = 0
+        self._token = token
+        self._timeout = timeout
+        self._retry_for = retry_for
+        self._pool = PoolManager(num_pools=len(urls), maxsize=CONNECTIONS_KEPT, retries=False, ssl_context=tls)
+
+    def close(self) -> None:
+        self._pool.clear()
+
+    def json(self, method: str, target: str, body: object = None) -> Any:
+        """Sends a request, and returns the JSON of the response."""
+        response = self.send(method, target, body)
+        try:
+            return json.loads(response.data)
+        except ValueError:
+            raise Refused(response.status, response.data) from None
+
+    def send(
+        self, method: str, target: str, body: object = None, *, idle: float | None = None, last_id: str | None = None
+    ) -> BaseHTTPResponse:
+        """Returns the first successful response. With `idle`, its body is unread, and may pause for that long."""
+        data = None if body is None else json.dumps(body, ensure_ascii=False, separators=(",", ":")).encode()
+        deadline = time.monotonic() + self._retry_for
+        backoff = BACKOFF_MIN
+        while True:
+            wait = backoff * random.uniform(0.5, 1)
+            first = self._current
+            for offset in range(len(self._urls)):
+                index = (first + offset) % len(self._urls)
+                self._current = index
+                failure: Exception
+                try:
+                    response = self._attempt(method, self._urls[index] + target, data, idle, last_id)
+                    if response.status < 300:
+                        return response
+                    failure = Refused(response.status, response.data)
+                except HTTPError as error:
+                    failure = error
+                    continue
+                if response.status not in TEMPORARY:
+                    raise failure
+                retry_after = response.headers.get("Retry-After", "")
+                wait = max(wait, int(retry_after) if retry_after.isdecimal() else 0)
+                # Each node has its own limits, so moving on would evade them.
+                if response.status == 429:
+                    break
+            if time.monotonic() + wait > deadline:
+                raise Unavailable(f"{method} {self._urls[index]}{target} failed: {failure}") from failure
+            time.sleep(wait)
+            backoff = min(2 * backoff, BACKOFF_MAX)
+
+    def _attempt(
+        self, method: str, url: str, data: bytes | None, idle: float | None, last_id: str | None
+    ) -> BaseHTTPResponse:
+        headers = {}
+        if token := self._token() if callable(self._token) else self._token:
+            # Checked here, because the error of the HTTP library would show the token.
+            if not re.fullmatch(r"[!-~]+", token.strip()):
+                raise ValueError("the token has spaces or characters beyond ASCII; pass it without 'Bearer'")
+            headers["Authorization"] = f"Bearer {token.strip()}"
+        if data is not None:
+            headers["Content-Type"] = "application/json"
+        if last_id:
+            headers["Last-Event-ID"] = last_id
+        timeout = Timeout(connect=self._timeout, read=idle or self._timeout)
+        return self._pool.request(
+            method, url, body=data, headers=headers, timeout=timeout, redirect=False, preload_content=idle is None
+        )
+
+
+def lines(response: BaseHTTPResponse) -> Iterator[bytes]:
+    """Yields each complete line as soon as it arrives. Closes the response at the end."""
+    rest = b""
+    try:
+        while chunk := response.read1(LINE_BYTES_MAX):
+            *complete, rest = (rest + chunk).split(b"\n")
+            if len(rest) > LINE_BYTES_MAX:
+                raise LikewiseError("the response has an endless line; check that the URL leads to a Likewise node")
+            yield from complete
+    except HTTPError as error:
+        raise Unavailable(f"the response was cut off: {error}") from error
+    finally:
+        response.close()
+        response.release_conn()
+
+
+def target(path: Sequence[str | int], query: Mapping[str, object]) -> str:
+    """The path below /v1 and the query of a request. Parameters that are None are left out."""
+    for part in path:
+        # URLs lose such parts, so an unlike could become the deletion of a post.
+        if part is None or part in ("", ".", ".."):
+            raise ValueError(f"{part!r} can't be an id in a URL; use another id")
+    pairs = [
+        (name, _text(one))
+        for name, value in query.items()
+        for one in (value if isinstance(value, list) else [value])
+        if one is not None
+    ]
+    joined = "/v1/" + "/".join(quote(str(part), safe="") for part in path)
+    return f"{joined}?{urlencode(pairs, quote_via=quote)}" if pairs else joined
+
+
+def _text(value: object) -> str:
+    match value:
+        case bool():
+            return str(value).lower()
+        case timedelta():
+            return f"{int(value.total_seconds())}s"
+        case datetime() if value.tzinfo is None:
+            raise ValueError(f"the time {value} has no time zone; give it one, such as datetime.UTC")
+        case datetime():
+            return value.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+    return str(value)

@@ -1,0 +1,83 @@
+"""Real nodes for the tests. LIKEWISE_BINARY is the program."""
+
+import os
+import re
+import subprocess
+import tempfile
+import time
+import unittest
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, TypeVar
+
+from likewise import Likewise
+from proxy import Proxy
+
+T = TypeVar("T")
+TIMEOUT = 20
+
+
+def binary() -> str:
+    if "LIKEWISE_BINARY" not in os.environ:
+        raise RuntimeError("LIKEWISE_BINARY is not set; set it to the path of the program likewise")
+    return os.environ["LIKEWISE_BINARY"]
+
+
+def wait_for(what: str, probe: Callable[[], T | None]) -> T:
+    deadline = time.monotonic() + TIMEOUT
+    while not (found := probe()):
+        if time.monotonic() > deadline:
+            raise TimeoutError(f"waited {TIMEOUT} s for {what}")
+        time.sleep(0.02)
+    return found
+
+
+class Node:
+    def __init__(self, folder: Path, *options: str) -> None:
+        self._log = folder / "log"
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("LIKEWISE_")}
+        command = [binary(), "serve", "--data", str(folder / "data"), "--http", "127.0.0.1:0", *options]
+        with self._log.open("w") as log:
+            self._process = subprocess.Popen(command, stdout=log, stderr=log, env=environment)
+
+    @property
+    def url(self) -> str:
+        return wait_for("the address of the node", self._find_url)
+
+    def _find_url(self) -> str | None:
+        found = re.search(r"http://127\.0\.0\.1:\d+", self._log.read_text())
+        if not found and self._process.poll() is not None:
+            raise RuntimeError(f"the node has ended: {self._log.read_text()}")
+        return found[0] if found else None
+
+    def kill(self) -> None:
+        self._process.kill()
+        self._process.wait()
+
+
+class Case(unittest.TestCase):
+    """Starts nodes, proxies and clients that end with the test."""
+
+    def folder(self) -> Path:
+        return Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def node(self, *options: str) -> Node:
+        node = Node(self.folder(), *options)
+        self.addCleanup(node.kill)
+        return node
+
+    def cluster(self) -> tuple[Node, Node]:
+        first = self.node("--name", "a", "--cluster", "127.0.0.1:0")
+        client = self.client(first.url)
+        address = client.request("GET", "cluster")["members"][0]["address"]
+        second = self.node("--name", "b", "--cluster", "127.0.0.1:0", "--join", address)
+        wait_for("a link", lambda: any(one["linked"] for one in client.request("GET", "cluster")["members"][1:]))
+        return first, second
+
+    def proxy(self, node: Node) -> Proxy:
+        proxy = Proxy(node.url)
+        self.addCleanup(proxy.close)
+        return proxy
+
+    def client(self, *urls: str, **options: Any) -> Likewise:
+        return self.enterContext(Likewise(urls, **options))

@@ -1,0 +1,72 @@
+"""A proxy in front of a node that records requests, and fails as a test tells it to."""
+
+import socket
+import threading
+from collections import deque
+from collections.abc import Callable
+from contextlib import closing, suppress
+from http.client import HTTPConnection, HTTPException
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Literal
+from urllib.parse import urlsplit
+
+# What happens to a request. A status is sent without asking the node. The node processes the others, and then the
+# response is lost, cut off, never sent, or lost after the function has run.
+Fault = int | Literal["lose", "cut", "hang"] | Callable[[], object]
+
+
+class Proxy(ThreadingHTTPServer):
+    def __init__(self, node: str) -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.node = urlsplit(node).netloc
+        self.url = f"http://127.0.0.1:{self.server_port}"
+        self.faults: deque[Fault] = deque()
+        self.requests: list[str] = []
+        self.clients: list[socket.socket] = []
+        self.closed = threading.Event()
+        threading.Thread(target=self.serve_forever, args=(0.02,)).start()
+
+    def disconnect(self) -> None:
+        for client in self.clients:
+            with suppress(OSError):
+                client.shutdown(socket.SHUT_RDWR)
+
+    def close(self) -> None:
+        self.closed.set()
+        self.disconnect()
+        self.shutdown()
+        self.server_close()
+
+
+class Handler(BaseHTTPRequestHandler):
+    server: Proxy
+
+    def forward(self) -> None:
+        self.server.requests.append(f"{self.command} {self.path}")
+        self.server.clients.append(self.connection)
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        fault = self.server.faults.popleft() if self.server.faults else None
+        if isinstance(fault, int):
+            return self.send_error(fault)
+        with closing(HTTPConnection(self.server.node)) as node, suppress(OSError, HTTPException):
+            node.request(self.command, self.path, body, dict(self.headers))
+            response = node.getresponse()
+            if callable(fault):
+                fault()
+            elif fault == "hang":
+                self.server.closed.wait()
+            elif fault != "lose":
+                self.send_response(response.status)
+                if fault == "cut":
+                    self.send_header("Content-Length", "1000000")
+                self.end_headers()
+                while chunk := response.read1():
+                    # The end of the first chunk of a stream is the empty line that completes an event.
+                    self.wfile.write(chunk[:-1] if fault == "cut" else chunk)
+                    if fault == "cut":
+                        break
+
+    do_GET = do_PUT = do_POST = do_DELETE = forward
+
+    def log_message(self, *_: object, **__: object) -> None:
+        pass
