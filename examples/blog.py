@@ -1,57 +1,34 @@
-"""A small blog that keeps its likes in Likewise. It needs Python 3.11 or later, and no packages.
+"""A small blog that keeps its likes in Likewise. It needs Python 3.11 or later.
 
+    pip install ./clients/python
     likewise serve --in-memory    # in one terminal
     python3 examples/blog.py      # in another; then open http://127.0.0.1:8000/?me=ann
 
-LIKEWISE_URL is the address of the node, and PORT the port of the blog. Posts are in memory only.
+LIKEWISE_URL lists the nodes, with commas, and PORT is the blog's port. Posts are in memory only.
 There is no authentication: `?me=` names the user. All users who like something here are friends.
 """
 
-import json
 import os
-import time
 import uuid
 from html import escape
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import Any
-from urllib.error import HTTPError
-from urllib.parse import parse_qsl, quote, urlencode, urlsplit
-from urllib.request import Request, urlopen
+from urllib.parse import parse_qsl, urlencode, urlsplit
 
-LIKEWISE = os.environ.get("LIKEWISE_URL", "http://127.0.0.1:8080")
+from likewise import Likewise, LikewiseError, Refused
+from likewise.answers import FeedPost
+
 PAGES = {"/": "Newest", "/trending": "Trending today", "/liked": "Liked by me"}
 
+likes = Likewise(os.environ.get("LIKEWISE_URL", "http://127.0.0.1:8080").split(","), retry_for=2)
 posts: dict[str, str] = {}  # Titles by id, the oldest post first.
-clicks: dict[str, set[tuple[str, str]]] = {}  # The post and `seen` of each saved click, by user.
+clicks: dict[str, set[tuple[str, int]]] = {}  # The post and `seen` of each saved click, by user.
 
 
-def likewise(method: str, *path: str, body: object = None, **query: str) -> Any:
-    """Sends a request that is safe to repeat, because the node may ask for a retry."""
-    url = f"{LIKEWISE}/v1/{'/'.join(quote(part, safe='') for part in path)}?{urlencode(query)}"
-    data = json.dumps(body).encode() if body else None
-    request = Request(url, data, {"Content-Type": "application/json"}, method=method)
-    deadline = time.monotonic() + 3
-    while True:
-        try:
-            with urlopen(request, timeout=5) as response:
-                return json.load(response)
-        except HTTPError as error:
-            delay = error.headers["Retry-After"]
-            if not delay or time.monotonic() + int(delay) > deadline:
-                raise
-            time.sleep(int(delay))
-
-
-def click(me: str, post: str, seen: str, liked: bool) -> None:
+def click(me: str, post: str, seen: int, liked: bool) -> None:
     """Likes or unlikes. `seen` makes a duplicate harmless, even after an unlike or a clear."""
-    method = "PUT" if liked else "DELETE"
-    like = likewise(method, "posts", post, "likes", me, seen=seen)
-    saved = clicks.setdefault(me, set())
-    # A clear makes the version jump, and the `seen` of older pages void. A new click still counts.
-    was_cleared = like["liked"] != liked and like["version"] > int(seen) + 100
-    if was_cleared and (post, seen) not in saved:
-        likewise(method, "posts", post, "likes", me, seen=str(like["version"]))
-    saved.add((post, seen))
+    write = likes.like if liked else likes.unlike
+    write(post, me, seen=seen, replay=(post, seen) in clicks.get(me, ()))
+    clicks.setdefault(me, set()).add((post, seen))
 
 
 def act(me: str, form: dict[str, str]) -> None:
@@ -61,26 +38,26 @@ def act(me: str, form: dict[str, str]) -> None:
             # Never reuse an id: Likewise refuses likes for deleted posts.
             posts[str(uuid.uuid4())] = title
         case {"do": "like" | "unlike" as action, "post": post, "seen": seen} if post in posts:
-            click(me, post, seen, liked=action == "like")
+            click(me, post, int(seen), liked=action == "like")
         case {"do": "delete", "post": post} if post in posts:
             # The likes go first. If that fails, the post is still there for another attempt.
-            likewise("DELETE", "posts", post)
+            likes.delete_post(post)
             posts.pop(post, None)
         case {"do": "erase"}:
-            likewise("DELETE", "users", me)
+            likes.erase_user(me)
             clicks.pop(me, None)
 
 
 def select(page: str, me: str) -> list[str]:
     """Returns the ids of the posts on a page."""
     if page == "/trending":
-        return [post["post"] for post in likewise("GET", "top", since="24h", limit="50")["posts"]]
+        return [post["post"] for post in likes.top(since="24h", page_size=50).page().items]
     if page == "/liked":
-        return [like["post"] for like in likewise("GET", "users", me, "likes")["likes"]]
+        return [like["post"] for like in likes.liked(me).page().items]
     return list(reversed(posts))[:50]
 
 
-def liked_by(post: dict[str, Any]) -> str:
+def liked_by(post: FeedPost) -> str:
     """Returns a text such as "liked by Carl, Bob and 40 others"."""
     names = (["you"] if post["liked"] else []) + post["among"]["users"][:2]
     others = post["likes"] - len(names)
@@ -99,10 +76,10 @@ def render(me: str, ids: list[str]) -> str:
 <form method="post"><input name="title" required>
 <button name="do" value="publish">publish</button></form>"""
     # One request for the whole page. `among` takes up to 5,000 users.
-    query = {"posts": list(titles), "user": me, "among": list(clicks.keys() - {me})[:5000]}
+    friends = list(clicks.keys() - {me})[:5000]
     try:
-        feed = likewise("POST", "query", body=query, consistency="local")["posts"]
-    except OSError:
+        feed = likes.query(titles, user=me, among=friends)
+    except LikewiseError:
         html += "<p>Likes are unavailable at the moment.</p>"
         return html + "".join(f"<h2>{escape(title)}</h2>" for title in titles.values())
     for post in feed:
@@ -125,7 +102,7 @@ class Blog(BaseHTTPRequestHandler):
         me = dict(parse_qsl(url.query)).get("me", "guest")
         try:
             html = render(me, select(url.path, me))
-        except OSError as error:
+        except (LikewiseError, ValueError) as error:
             return self.fail(error)
         self.send_response(200)
         self.send_header("Content-Type", "text/html; charset=utf-8")
@@ -137,16 +114,17 @@ class Blog(BaseHTTPRequestHandler):
         form = dict(parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
         try:
             act(me, form)
-        except OSError as error:
+        except (LikewiseError, ValueError) as error:
             return self.fail(error)
         self.send_response(303)
         self.send_header("Location", "/" if form.get("do") == "erase" else self.path)
         self.end_headers()
 
-    def fail(self, error: OSError) -> None:
-        if isinstance(error, HTTPError) and error.code < 500:
-            problem = json.load(error)
-            return self.send_error(error.code, problem["title"], problem["detail"])
+    def fail(self, error: LikewiseError | ValueError) -> None:
+        if isinstance(error, ValueError):
+            return self.send_error(400, explain=str(error))
+        if isinstance(error, Refused):
+            return self.send_error(error.status, error.title, error.detail)
         self.send_error(503, "Likes are unavailable", "Reload to try again. No like counts twice.")
 
 
