@@ -1,5 +1,6 @@
 """Clicks, with and without `seen`, and bulk writes."""
 
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from itertools import product
 
@@ -47,6 +48,7 @@ class Writes(Case):
             self.other.erase_user(user)
             self.other.reopen_user(user)
 
+        resets: list[Callable[[str], object]]
         resets = [self.other.clear_post, self.other.clear_user, reopen_post, reopen_user]
         for number, (reset, seen) in enumerate(product(resets, [None, 0])):
             with self.subTest(reset=reset.__name__, seen=seen):
