@@ -9,6 +9,7 @@ import { KINDS, lag, nameOf, standing } from "./member.js";
 import { poll } from "./poll.js";
 import { draw } from "./ring.js";
 import { open } from "./stream.js";
+import { pageOf } from "./subject.js";
 import { tiles } from "./tiles.js";
 import { top } from "./top.js";
 
@@ -168,7 +169,7 @@ byId("copy").addEventListener("click", async ({ target }) => {
 const field = byId("post");
 byId("open").addEventListener("submit", (event) => {
   event.preventDefault();
-  location.href = `post.html?post=${encodeURIComponent(field.value)}`;
+  location.href = pageOf("post", field.value);
 });
 
 /* Events. */
@@ -216,8 +217,23 @@ function begin({ members }) {
       polling.now();
     },
   });
-  top();
-  feed();
+  top({ onPosts: metrics.setPosts, onScope: feed() });
+}
+
+/* The order of the panels. */
+
+/** Puts the likes first on a single node, which has no cluster to watch. Moves elements, so that the tab key follows. */
+function arrange({ members, shards = [] }) {
+  const layout = members.length === 1 && shards.length < 2 ? "single" : "cluster";
+  if (byId("main").dataset.layout === layout) return;
+  byId("main").dataset.layout = layout;
+  if (layout === "single") {
+    byId("notices").after(byId("likes"));
+    byId("members").after(byId("events"));
+  } else {
+    byId("members").after(byId("likes"));
+    byId("latest").after(byId("events"));
+  }
 }
 
 /* Polling. */
@@ -226,6 +242,7 @@ const polling = poll(
   async () => {
     const [cluster, page] = await Promise.all([get("v1/cluster"), text("metrics")]);
     metrics.update(page, cluster.members[0].shard);
+    arrange(cluster);
     showVerdict(cluster);
     showFacts(cluster);
     showMembers(cluster);

@@ -1,42 +1,113 @@
-// The latest likes on the dashboard, as they happen.
+// The latest likes on the dashboard: those that the node has, and then new ones as they happen.
 
+import { showAgo } from "./ago.js";
+import { get } from "./api.js";
 import { byId, h, list, say } from "./dom.js";
+import { sentence } from "./format.js";
+import { chip, selects } from "./kinds.js";
+import { poll, sparing } from "./poll.js";
 import { open } from "./stream.js";
-import { pageOf } from "./subject.js";
+import { pageOf, query } from "./subject.js";
 
 /** Likes in the feed. The rows stay where they are, and only their texts move. */
-const ROWS = 8;
+const ROWS = 12;
 
 /** Milliseconds between two updates, so that a busy feed can be read. */
 const INTERVAL = 500;
 
-/** Starts the feed. */
-export function feed() {
-  const likes = [];
-  let isStale = false;
+/** Milliseconds between two requests for what the stream has left out. */
+const REFRESH_INTERVAL = 5_000;
 
-  const show = () => {
-    isStale = false;
-    byId("quiet").hidden = likes.length > 0;
-    list(byId("feed"), likes.map((like, row) => ({ ...like, row })), {
-      key: ({ row }) => String(row),
-      make: () => h("li", {}, h("a", { class: "id" }, h("bdi")), " likes ", h("a", { class: "id" }, h("bdi"))),
-      fill(row, { user, post }) {
-        [["user", user], ["post", post]].forEach(([type, id], index) => {
-          const link = row.children[index];
-          link.href = pageOf(type, id);
-          say(link.firstChild, id);
-        });
-      },
-    });
-  };
-  open("v1/events", {
+/** Starts the feed. Returns `narrow({prefix, kind})`, which selects its likes. The prefix is empty or ends in "/". */
+export function feed() {
+  let scope = { prefix: "", kind: new URLSearchParams(location.search).get("kind") || "*" };
+  /** @type {any[]} */
+  let likes = [];
+  /** Changes since the running request was sent, whose answer may be older. @type {any[] | null} */
+  let late = null;
+  let isStale = true;
+  let isScheduled = false;
+  /** The changes of the stream that no count has accounted for yet. */
+  let received = 0;
+
+  function apply(change) {
+    likes = likes.filter((like) => ["post", "user", "kind"].some((field) => like[field] !== change[field]));
+    if (change.liked) likes = [change, ...likes].slice(0, 2 * ROWS);
+  }
+
+  async function refresh() {
+    while (isStale) {
+      const asked = scope;
+      [isStale, late] = [false, []];
+      // The spare likes replace those that are unliked.
+      const page = await get(`v1/likes${query({ ...asked, limit: 2 * ROWS })}`);
+      if (asked !== scope) continue;
+      likes = page.likes.map((like) => ({ kind: asked.kind, ...like }));
+      late.forEach(apply);
+      late = null;
+      say(byId("quiet"), "New likes appear here.");
+      break;
+    }
+    show(likes);
+  }
+  const polling = poll(sparing(refresh), {
+    interval: REFRESH_INTERVAL,
+    onLost({ message, isTemporary }) {
+      [isStale, late] = [isTemporary, null];
+      say(byId("quiet"), sentence(message));
+    },
+  });
+
+  open("v1/events?kind=*", {
     onEvent(type, data) {
-      if (type !== "change" || !data.liked) return;
-      likes.unshift(data);
-      likes.splice(ROWS);
-      if (!isStale) setTimeout(show, INTERVAL);
-      isStale = true;
+      const change = { kind: "like", ...data };
+      if (type === "gap") isStale = true;
+      if (type === "gap" || !change.post.startsWith(scope.prefix) || !selects(scope.kind, change.kind)) return;
+      if (type === "count") {
+        // Neither a clear nor a burst of changes has an event for each like.
+        if (!(data.changes <= received)) isStale = true;
+        received = Math.max(0, received - (data.changes ?? 0));
+        return;
+      }
+      received += 1;
+      late?.push(change);
+      apply(change);
+      if (isScheduled) return;
+      isScheduled = true;
+      setTimeout(() => {
+        isScheduled = false;
+        show(likes);
+      }, INTERVAL);
+    },
+    // Likes may have arrived between the answer and the start of the stream.
+    onState(state) {
+      if (state === "live") isStale = true;
+    },
+  });
+
+  return (/** @type {typeof scope} */ next) => {
+    if (next.prefix === scope.prefix && next.kind === scope.kind) return;
+    [scope, likes, isStale] = [next, [], true];
+    byId("feed-title").replaceChildren(...(next.prefix ? ["Likes received by ", h("bdi", { text: next.prefix })] : ["Latest likes"]));
+    polling.now();
+  };
+}
+
+/** @param {{ user: string, post: string, kind: string, at?: string }[]} likes */
+function show(likes) {
+  byId("quiet").hidden = likes.length > 0;
+  const link = () => h("a", { class: "id" }, h("bdi"));
+  list(byId("feed"), likes.slice(0, ROWS).map((like, row) => ({ ...like, row })), {
+    key: ({ row }) => String(row),
+    make: () => h("li", {}, h("span", {}, link(), " ", h("span"), " ", link()), h("time")),
+    fill(row, { user, post, kind, at }) {
+      const [who, verb, what] = row.firstChild.children;
+      for (const [anchor, type, id] of [[who, "user", user], [what, "post", post]]) {
+        anchor.href = pageOf(type, id);
+        say(anchor.firstChild, id);
+      }
+      verb.replaceChildren(kind === "like" ? "likes" : chip(kind));
+      showAgo(row.lastChild, at);
     },
   });
 }

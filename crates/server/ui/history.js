@@ -5,15 +5,17 @@ import { byId, find, h, list, mark, say, svg } from "./dom.js";
 import { count, counted } from "./format.js";
 
 const dateAndTime = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
-const date = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeZone: "UTC" });
 const hour = (moment) => dateAndTime.format(moment);
-const day = (moment) => `${date.format(moment)} UTC`;
 
-/** The steps of each period. Days and weeks begin at midnight in UTC. */
+/** The time zone of days and weeks: the browser's, or "" for UTC if the node does not know that one. */
+let zone = dateAndTime.resolvedOptions().timeZone ?? "";
+const day = (moment) => `${moment.toLocaleDateString(undefined, { dateStyle: "medium", timeZone: zone || "UTC" })}${zone ? "" : " UTC"}`;
+
+/** The steps of each period. */
 const STEPS = {
   "24h": { step: "1h", unit: "hour", name: hour },
   "30d": { step: "1d", unit: "day", name: day },
-  "52w": { step: "7d", unit: "week", name: day },
+  "52w": { step: "1w", unit: "week", name: day },
 };
 
 /** The height of the plot, and of its smallest bar. */
@@ -26,10 +28,19 @@ const BAR_MIN = 2;
  */
 export function history({ request, total, onChange }) {
   const period = choice(find("period"), onChange);
+  async function ask(since) {
+    try {
+      return await request({ since, step: STEPS[since].step, tz: zone });
+    } catch (error) {
+      if (error.type !== "/problems/invalid-parameter" || !zone) throw error;
+      zone = "";
+      return ask(since);
+    }
+  }
   return {
     async load() {
       const all = total();
-      const { value, answer } = await period.ask((since) => request({ since, step: STEPS[since].step }));
+      const { value, answer } = await period.ask(ask);
       const { unit, name } = STEPS[value];
       const steps = answer.steps.map(({ at, likes }) => ({ name: name(new Date(at)), likes }));
       say(byId("history-words"), words(steps, unit, all));

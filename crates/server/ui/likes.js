@@ -1,7 +1,10 @@
-// A list of likes, the newest first, with how long ago each was given. The pages of posts and users share it.
+// A list of likes, with the kind of each and how long ago it was given. The pages of posts and users share it.
 
-import { byId, find, h, list, mark, say } from "./dom.js";
-import { count, counted, dayAndTime, sentence } from "./format.js";
+import { showAgo } from "./ago.js";
+import { choice } from "./choice.js";
+import { byId, find, h, list, say } from "./dom.js";
+import { count, counted, sentence } from "./format.js";
+import { chip, isSeveral } from "./kinds.js";
 import { pageOf } from "./subject.js";
 
 /** Likes in the list at first, and how many more are added at a time. */
@@ -13,34 +16,29 @@ const LIKES_MAX = 300;
 /** Milliseconds between two updates of the ages. */
 const INTERVAL = 10_000;
 
-const relative = new Intl.RelativeTimeFormat("en");
-
-/** How long ago a moment was, in its largest unit: "just now", "5 minutes ago". */
-function ago(moment) {
-  const seconds = (Date.now() - Date.parse(moment)) / 1000;
-  /** @type {[number, Intl.RelativeTimeFormatUnit][]} */
-  const units = [[31_557_600, "year"], [2_629_800, "month"], [86_400, "day"], [3_600, "hour"], [60, "minute"]];
-  for (const [size, unit] of units) {
-    if (Math.abs(seconds) >= size) return relative.format(-Math.trunc(seconds / size), unit);
-  }
-  return "just now";
-}
-
 /**
  * Controls the list. New likes wait behind a button, so that the list does not move while the visitor reads it.
  *
- * `type` says what it names and links to: "user" or "post". `request(limit)` returns the newest likes from the API. Returns `{load(), change(like), total(n)}`: `load` requests the list, `change` applies a like or
- * unlike from an event, or one of the visitor, which shows at once, and `total` sets the number of all likes.
+ * `type` says what it names and links to: "user" or "post". `request({kind, order, limit})` returns likes from the API,
+ * and `selector()` says of which kinds. Returns `{load(), restart(), change(like), total(n)}`: `load` requests the list
+ * and returns whether the node permits that, `restart` does so for another selection, `change` applies a like or unlike
+ * from an event, or one of the visitor, which shows at once, and `total` sets the number of all likes, or null.
  */
-export function likes({ type, request }) {
-  /** By id: when the like was given, which is "" if unknown, and whether an event brought it. */
+export function likes({ type, selector, request }) {
+  const order = choice(find("order"), restart);
+  /** By kind and id: both, when the like was given, which is "" if unknown, and whether an event brought it. */
   let items = new Map();
   /** The same for the likes in the list. */
   let shown = new Map();
   let limit = PAGE;
   let hasMore = false;
+  let isLoaded = false;
   /** @type {number | null} */
   let all = null;
+  /** Why the node refuses the list. */
+  let refusal = "";
+  /** Whether the likes in the list are those of an earlier selection. */
+  let isOutdated = false;
   let isScheduled = false;
   /** Whether the visitor has caused the scheduled change. */
   let isOwn = false;
@@ -50,50 +48,83 @@ export function likes({ type, request }) {
    */
   let late = null;
 
+  /** @returns {[string, object]} */
+  function entry(like, kind, isNew) {
+    // Kinds have no control characters.
+    return [`${kind}\n${like[type]}`, { id: like[type], kind, at: like.at ?? "", isNew }];
+  }
+
   function apply(change) {
-    const id = change[type];
-    items.delete(id);
-    if (change.liked) items = new Map([[id, { at: change.at ?? "", isNew: true }], ...items]);
+    const added = entry(change, change.kind ?? "like", true);
+    items.delete(added[0]);
+    if (!change.liked) return;
+    if (order.value() === "newest") items = new Map([added, ...items]);
+    // Otherwise there may be unknown likes between the end of the list and this one.
+    else if (!hasMore) items.set(...added);
   }
 
   async function load() {
     const changes = [];
     late = changes;
+    const kind = selector();
+    let page = { likes: /** @type {any[]} */ ([]), next: null };
+    let problem = "";
     try {
-      const page = await request(limit);
-      // A newer request replaces this one.
-      if (late !== changes) return;
-      items = new Map(page.likes.map((like) => [like[type], { at: like.at ?? "", isNew: false }]));
-      hasMore = Boolean(page.next);
-      changes.forEach(apply);
-    } finally {
-      if (late === changes) late = null;
+      page = await request({ kind, order: order.value(), limit });
+    } catch (error) {
+      if (error.isTemporary) {
+        if (late === changes) late = null;
+        throw error;
+      }
+      problem = sentence(error.message);
     }
-    show();
+    // A newer request replaces this one.
+    if (late !== changes) return !problem;
+    [late, refusal, isLoaded] = [null, problem, true];
+    items = new Map(page.likes.map((like) => entry(like, like.kind ?? (isSeveral(kind) ? "like" : kind), false)));
+    hasMore = Boolean(page.next);
+    changes.forEach(apply);
+    show(isOutdated);
+    isOutdated = false;
+    return !problem;
+  }
+
+  /** Loads the list because the visitor has asked for another one. */
+  function reload() {
+    isOutdated = true;
+    load().catch((error) => say(byId("likes-note"), sentence(error.message)));
+  }
+
+  function restart() {
+    limit = PAGE;
+    reload();
   }
 
   /** Updates the page. New likes get into the list if `isAsked`, or if it has none. */
   function show(isAsked = false) {
+    const isNewest = order.value() === "newest";
     // Times have the same format, so they are sorted as text. Those of the same second stay in the order of their arrival.
-    const sorted = [...items].sort(([, a], [, b]) => b.at.localeCompare(a.at));
+    const sorted = [...items].sort(([, a], [, b]) => (isNewest ? -1 : 1) * a.at.localeCompare(b.at));
     hasMore ||= sorted.length > limit;
     items = new Map(sorted.slice(0, limit));
-    const fresh = [...items.keys()].filter((id) => !shown.has(id)).length;
+    const fresh = [...items.keys()].filter((key) => !shown.has(key)).length;
     if (isAsked || shown.size === 0 || fresh === 0) shown = items;
-    say(byId("fresh"), shown === items ? "" : `Show ${counted(fresh, `new ${type === "user" ? "like" : "post"}`)}`);
+    say(byId("fresh"), shown === items ? "" : `Show ${counted(fresh, "new like")}`);
+    find("likes").classList.toggle("only-likes", [...shown.values()].every(({ kind }) => kind === "like"));
     list(find("likes"), [...shown], {
-      key: ([id]) => id,
-      make: ([id, { isNew }]) => h("li", { class: isNew ? "new" : null, "data-id": id },
-        h("a", { class: "id", href: pageOf(type, id), title: id }, h("bdi", { text: id })), h("time")),
-      fill(element, [, { at }]) {
-        mark(element.lastChild, { datetime: at || null, title: at ? dayAndTime(at) : null });
-        say(element.lastChild, at ? ago(at) : "time unknown");
+      key: ([key]) => key,
+      make: ([, { id, kind, isNew }]) => h("li", { class: isNew ? "new" : null, "data-id": id, "data-kind": kind },
+        h("a", { class: "id", href: pageOf(type, id), title: id }, h("bdi", { text: id })), chip(kind), h("time")),
+      fill(element, [, { id, at }]) {
+        element.firstChild.href = pageOf(type, id);
+        showAgo(element.lastChild, at);
       },
     });
-    byId("empty").hidden = all !== 0 || items.size > 0;
+    byId("empty").hidden = !isLoaded || Boolean(all || refusal) || items.size > 0;
     byId("more").hidden = !hasMore || limit >= LIKES_MAX;
     const isPart = shown.size > 0 && all !== null && all > shown.size;
-    say(byId("likes-note"), isPart ? `Newest ${count(shown.size)} of ${counted(all, type)}` : "");
+    const part = isPart ? `${isNewest ? "Newest" : "Oldest"} ${count(shown.size)} of ${counted(all, "like")}` : "";
+    say(byId("likes-note"), refusal || part);
   }
 
   /** Shows changes that arrive together at once. */
@@ -111,7 +142,7 @@ export function likes({ type, request }) {
   byId("fresh").addEventListener("click", () => show(true));
   byId("more").addEventListener("click", () => {
     limit += PAGE;
-    load().then(() => show(true)).catch((error) => say(byId("likes-note"), sentence(error.message)));
+    reload();
   });
   setInterval(() => {
     if (!document.hidden) show();
@@ -119,6 +150,7 @@ export function likes({ type, request }) {
 
   return {
     load,
+    restart,
     change(like, isOwn = false) {
       late?.push(like);
       apply(like);

@@ -1,27 +1,22 @@
-// What a page is about: a post or a user, and a kind of like. The address of the page names them.
+// What a page is about: a post or a user. The address of the page names it.
 
-import { byId, find, say } from "./dom.js";
+import { byId, find } from "./dom.js";
 
-const parameters = new URLSearchParams(location.search);
-const kind = parameters.get("kind");
+const parameter = (name) => new URLSearchParams(location.search).get(name) ?? "";
 
-/** The query string of a request, or of a link to another page, for the same kind of like. */
-export function query(more = {}) {
-  const all = new URLSearchParams({ ...(kind && { kind }), ...more }).toString();
-  return all && `?${all}`;
-}
+/** A query string, without empty parameters. */
+export const query = (all) => `?${new URLSearchParams(Object.entries(all).filter(([, value]) => value !== ""))}`;
 
-/** The address of the page of a post or user; `type` is "post" or "user". */
-export const pageOf = (type, id) => `${type}.html${query({ [type]: id })}`;
+/** The address of the page of a post or user, for the same kinds as this page; `type` is "post" or "user". */
+export const pageOf = (type, id) => `${type}.html${query({ [type]: id, kind: parameter("kind") })}`;
 
 /** Returns the id of the post or user that the address names, and shows it in the titles of the page. */
 export function subject(type) {
-  const id = parameters.get(type) ?? "";
+  const id = parameter(type);
   byId("title").textContent = id || `No ${type} selected`;
   if (id) document.title = `${id} · Likewise`;
   // Without an id there is nothing to load.
-  const parts = document.querySelectorAll(".counter, .panel ~ .panel");
+  const parts = document.querySelectorAll(".counter, .give, .panel ~ .panel");
   for (const part of [find("connection"), ...parts]) part.toggleAttribute("hidden", !id);
-  say(byId("whose"), id && kind ? `Kind: ${kind}` : "");
   return id;
 }

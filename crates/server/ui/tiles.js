@@ -14,14 +14,13 @@ const isWrite = ({ route, method }) => WRITES.includes(route) && method !== "GET
 const isRead = ({ route, method }) => READS.includes(route) && (method === "GET" || method === "POST");
 const DURATIONS = "likewise_http_request_duration_seconds";
 
-/** One sample of the metrics. All but `likes`, `posts` and the memory are counters, which start at 0 when the node starts. */
+/** One sample of the metrics. All but `likes` and the memory are counters, which start at 0 when the node starts. */
 function sample(text) {
   const metrics = parse(text);
   return {
     at: performance.now() / 1000,
     started: sum(metrics, "likewise_start_time_seconds"),
     likes: sum(metrics, "likewise_likes") ?? 0,
-    posts: sum(metrics, "likewise_posts") ?? 0,
     memory: sum(metrics, "likewise_memory_used_bytes") ?? null,
     capacity: sum(metrics, "likewise_memory_capacity_bytes"),
     isFull: sum(metrics, "likewise_memory_full") === 1,
@@ -34,8 +33,8 @@ function sample(text) {
 }
 
 /**
- * Creates the tiles in `place`. Returns `{update(text, shard)}`, which takes the text of /metrics, and the shard of the
- * node if there are several.
+ * Creates the tiles in `place`. Returns `update(text, shard)`, which takes the text of /metrics, and the shard of the
+ * node if there are several; and `setPosts(n)`, because the metrics count a post once for each kind.
  */
 export function tiles(place) {
   const show = plot();
@@ -80,15 +79,25 @@ export function tiles(place) {
 
   /** @type {ReturnType<typeof sample> | null} */
   let before = null;
+  /** @type {number | null} */
+  let posts = null;
+  let ownShard = "";
+  // The number of posts is that of all shards.
+  const aboutLikes = () => (ownShard ? `in shard ${ownShard}` : posts === null ? "\u00a0" : `on ${counted(posts, "post")}`);
   return {
+    setPosts(n) {
+      posts = n;
+      say(find("posts", place), aboutLikes());
+    },
     update(text, shard) {
       const now = sample(text);
+      ownShard = shard;
       // After a gap or a restart there is no earlier sample to compare with.
       const earlier = before && now.at - before.at < GAP_MAX && now.started === before.started ? before : null;
       const rateOf = (name) => (earlier ? (now[name] - earlier[name]) / (now.at - earlier.at) : null);
       /** @returns {[string, string]} */
       const shown = (n, format, unit) => (n === null ? ["–", ""] : [format(n), unit]);
-      likes.show([now.likes], [count(now.likes), ""], `${shard ? `shard ${shard}:` : "on"} ${counted(now.posts, "post")}`);
+      likes.show([now.likes], [count(now.likes), ""], aboutLikes());
       for (const [tile, name, format, unit, total] of /** @type {const} */ ([
         [written, "written", rate, "/s", count],
         [replicated, "replicated", rate, "/s", count],

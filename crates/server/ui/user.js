@@ -1,9 +1,10 @@
-// The page of a user: how many posts the user likes, and which.
+// The page of a user: how many likes the user has given, and to which posts.
 
 import { get, segment } from "./api.js";
 import { connection } from "./connection.js";
 import { byId, find, say } from "./dom.js";
 import { count } from "./format.js";
+import { isSeveral, kindMenu, remember } from "./kinds.js";
 import { likes } from "./likes.js";
 import { poll } from "./poll.js";
 import { removal } from "./removal.js";
@@ -15,14 +16,48 @@ const INTERVAL = 5_000;
 const user = subject("user");
 const path = `v1/users/${segment(user)}`;
 const connected = connection({ badge: find("connection"), place: byId("notices"), retry: () => polling?.now() });
-const liked = likes({ type: "post", request: (limit) => get(`${path}/likes${query({ limit })}`) });
+const menu = kindMenu(find("kind"), restart);
+/** @type {HTMLInputElement} */
+const field = find("prefix");
+let prefix = new URLSearchParams(location.search).get("prefix") ?? "";
+field.value = prefix;
+
+const liked = likes({
+  type: "post",
+  selector: menu.value,
+  async request(parameters) {
+    const page = await get(`${path}/likes${query({ ...parameters, prefix })}`);
+    menu.offer(page.likes.flatMap(({ kind }) => kind ?? []));
+    return page;
+  },
+});
+
+async function loadCount() {
+  const kind = menu.value();
+  const current = await get(`${path}${query({ kind })}`);
+  if (kind !== menu.value()) return;
+  say(find("count"), count(current.likes));
+  say(byId("unit"), `${isSeveral(kind) ? "like" : "liked post"}${current.likes === 1 ? "" : "s"}`);
+  // The count is that of all posts.
+  liked.total(prefix ? null : current.likes);
+  say(byId("empty"), prefix ? "This user likes no post that begins like this." : "This user likes no posts.");
+}
 
 async function load() {
-  const [current] = await Promise.all([get(`${path}${query()}`), liked.load()]);
-  say(find("count"), count(current.likes));
-  say(byId("unit"), current.likes === 1 ? "liked post" : "liked posts");
-  liked.total(current.likes);
+  await Promise.all([loadCount(), liked.load()]);
 }
+
+function restart() {
+  liked.restart();
+  loadCount().catch((error) => connected.lost(error));
+}
+
+byId("narrow").addEventListener("submit", (event) => {
+  event.preventDefault();
+  prefix = field.value;
+  remember("prefix", prefix);
+  restart();
+});
 
 const polling = user ? poll(load, {
   interval: INTERVAL,

@@ -41,6 +41,7 @@ macro_rules! assets {
 
 // Sorted.
 assets! {
+    "ago.js"
     "api.js"
     "base.css"
     "button.css"
@@ -48,6 +49,7 @@ assets! {
     "button.js"
     "choice.js"
     "connection.js"
+    "counter.js"
     "dashboard.css"
     "dashboard.js"
     "details.js"
@@ -58,11 +60,14 @@ assets! {
     "history.js"
     "icon.svg"
     "index.html"
+    "kinds.css"
+    "kinds.js"
     "like-button.js"
     "likes.css"
     "likes.js"
     "member.js"
     "metrics.js"
+    "own.js"
     "playground.css"
     "playground.html"
     "playground.js"

@@ -145,7 +145,8 @@ fn the_dashboard_groups_members_by_shard() {
             browser.open(&site.page(""));
             wait_until_equal(browser);
             browser.wait_for_text(&at("verdict"), "both nodes of shard a are in sync");
-            browser.wait_for_text(&at("posts"), "shard a: 1 post");
+            browser.wait_for_text(&at("posts"), "in shard a");
+            browser.wait_for_text(&at("total"), "1 like on 1 post");
             let names = "return [...document.querySelectorAll('[data-test=members] tbody th > :first-child')]
                              .map((name) => name.textContent);";
             let names = browser.script(names, vec![]).unwrap();

@@ -16,6 +16,7 @@ mod accessibility;
 mod dashboard;
 mod post;
 mod user;
+mod kinds;
 mod playground;
 mod lab;
 mod relay;

@@ -115,7 +115,7 @@ fn a_post_page_lists_the_newest_likes_first() {
         // The stream does not send so many changes at once.
         let crowd: Vec<String> = (0..CROWD).map(|number| format!("crowd-{number:03}")).collect();
         like_earlier(&site.nodes[0].url, crowd.iter().map(|user| ("hello", user.as_str(), 0)));
-        browser.wait_for_text("#likes-note", &format!("of {} users", PAGE + 7 + CROWD));
+        browser.wait_for_text("#likes-note", &format!("of {} likes", PAGE + 7 + CROWD));
         show_new(browser);
         wait_for_ids(browser, 2 * PAGE, "crowd-");
     });

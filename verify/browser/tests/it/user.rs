@@ -45,7 +45,7 @@ fn a_user_page_lists_what_the_user_likes() {
 
         like_earlier(&site.nodes[0].url, [("newer", USER, 0)]);
         browser.wait_for_number(&at("count"), 3);
-        browser.wait_for_text("#fresh", "show 1 new post");
+        browser.wait_for_text("#fresh", "show 1 new like");
         browser.click("#fresh");
         wait_for_posts(browser, &["newer", POST, "older"]);
         accessibility::check(browser, "the page of a user");

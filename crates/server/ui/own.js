@@ -1,0 +1,96 @@
+// The likes of one user on one post: their versions, and the writes that build on them.
+
+import { Problem, del, post as send, put, segment } from "./api.js";
+import { groupOf } from "./kinds.js";
+import { query } from "./subject.js";
+
+/** How often a write is sent if there is no answer. The waits double, starting with one second. */
+const ATTEMPTS_MAX = 4;
+
+/** A version that is further ahead of a write comes from a clear or a reopening, and not from the user's clicks. */
+const CLICKS_AHEAD_MAX = 100;
+
+/**
+ * Returns the post as a feed has it, with the user's like of each kind.
+ * @type {(post: string, user: string) => Promise<{ version: number, kinds?: Record<string, any> }>}
+ */
+export const likesOf = async (post, user) =>
+  (await send("v1/query?consistency=local", { posts: [post], user, kind: "*" })).posts[0];
+
+/**
+ * @param {string} post
+ * @param {string} user
+ */
+export function ownLikes(post, user) {
+  /** The newest known version of each kind. Odd means liked. @type {Map<string, number>} */
+  let versions = new Map();
+  /** The version of all other kinds; null until the node has answered. @type {number | null} */
+  let base = null;
+  /** Versions that have arrived since the latest request was sent, whose answer may be older. */
+  let late = new Map();
+
+  /** The even version that ends the latest round of a group, from which any choice wins. @param {string} group */
+  const roundEnd = (group) =>
+    Math.max(0, ...[...versions].map(([kind, version]) => (groupOf(kind) === group ? version + (version % 2) : 0)));
+
+  /** @param {string} kind */
+  function likes(kind) {
+    const version = versions.get(kind) ?? 0;
+    const group = groupOf(kind);
+    // The answer to a switch does not mention the previous choice.
+    return version % 2 === 1 && (!group || roundEnd(group) === version + 1);
+  }
+
+  /** Applies a version unless a newer one is known: answers and events may arrive out of order. */
+  function update({ kind = "like", version }) {
+    for (const known of [versions, late]) known.set(kind, Math.max(version, known.get(kind) ?? 0));
+  }
+
+  async function load() {
+    const since = new Map();
+    late = since;
+    const { version, kinds = {} } = await likesOf(post, user);
+    base ??= version;
+    if (late !== since) return;
+    base = version;
+    versions = new Map(Object.entries(kinds).map(([kind, like]) => [kind, like.version]));
+    for (const [kind, newer] of since) update({ kind, version: newer });
+  }
+
+  /**
+   * Saves a like or unlike, and returns the node's answer.
+   * @param {string} kind
+   * @param {boolean} liked
+   * @param {(problem: Problem) => void} onRetry
+   */
+  async function write(kind, liked, onRetry) {
+    if (base === null) await load();
+    const group = groupOf(kind);
+    const seen = Math.max(versions.get(kind) ?? base ?? 0, liked && group ? roundEnd(group) : 0);
+    const path = `v1/posts/${segment(post)}/likes/${segment(user)}`;
+    const save = (seen) => retry(() => (liked ? put : del)(`${path}${query({ kind, seen })}`), onRetry);
+    let saved = await save(seen);
+    // A clear has made the version void, but the click still stands.
+    if (saved.liked !== liked && saved.version > seen + CLICKS_AHEAD_MAX) saved = await save(saved.version);
+    update(saved);
+    return saved;
+  }
+
+  return { user, likes, update, load, write };
+}
+
+/**
+ * Repeats a write. All attempts have the same `seen`, which makes that safe.
+ * @type {(write: () => Promise<any>, onRetry: (problem: Problem) => void) => Promise<any>}
+ */
+async function retry(write, onRetry) {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await write();
+    } catch (error) {
+      if (!(error instanceof Problem) || !error.isTemporary || attempt === ATTEMPTS_MAX) throw error;
+      onRetry(error);
+      await new Promise((resolve) => setTimeout(resolve, 500 * 2 ** attempt));
+    }
+  }
+}
