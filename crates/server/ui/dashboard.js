@@ -22,6 +22,9 @@ const EVENTS_MAX = 100;
 /** Milliseconds between two updates of a number in the sentence, which screen readers announce. */
 const SENTENCE_INTERVAL = 5_000;
 
+/** Milliseconds that the panels of a single node wait for the likes. A node with many likes takes longer for the first total. */
+const LOADING_MAX = 2_000;
+
 const metrics = tiles(byId("tiles"));
 const connected = connection({
   badge: find("connection"),
@@ -218,6 +221,7 @@ function begin({ members }) {
     },
   });
   top({ onPosts: metrics.setPosts, onScope: feed() });
+  setTimeout(() => document.querySelectorAll(".loading").forEach((part) => part.classList.remove("loading")), LOADING_MAX);
 }
 
 /* The order of the panels. */

@@ -9,8 +9,8 @@ import { poll, sparing } from "./poll.js";
 import { open } from "./stream.js";
 import { pageOf, query } from "./subject.js";
 
-/** Likes in the feed. The rows stay where they are, and only their texts move. */
-const ROWS = 12;
+/** Likes in the feed, of which a cluster and a phone show 12. The rows stay where they are, and only their texts move. */
+const ROWS = 18;
 
 /** Milliseconds between two updates, so that a busy feed can be read. */
 const INTERVAL = 500;
@@ -95,6 +95,7 @@ export function feed() {
 
 /** @param {{ user: string, post: string, kind: string, at?: string }[]} likes */
 function show(likes) {
+  byId("feed").classList.remove("loading");
   byId("quiet").hidden = likes.length > 0;
   const link = () => h("a", { class: "id" }, h("bdi"));
   list(byId("feed"), likes.slice(0, ROWS).map((like, row) => ({ ...like, row })), {

@@ -36,6 +36,7 @@ export function top({ onPosts, onScope }) {
     onPosts(total?.posts ?? null);
     menu.offer(ranked(total?.kinds).map(([kind]) => kind));
     if (isAll()) showTotal(total);
+    byId("total").classList.remove("loading");
   };
   poll(sparing(async () => setAll(await get("v1/total?kind=*"))), { interval: INTERVAL, onLost: () => setAll(null) });
 
@@ -91,6 +92,7 @@ function showTotal(total, prefix = "") {
 }
 
 function show(posts) {
+  find("top").classList.remove("loading");
   const most = Math.max(...posts.map(({ likes }) => likes), 1);
   list(find("top"), posts, {
     key: ({ post }) => post,

@@ -132,6 +132,7 @@ fn a_post_page_lists_kinds_in_both_orders() {
         wait_for_list(browser, &["bob vote:up", "carl vote:up", "dora vote:down", "bob 🎉"]);
         select(browser, "vote:");
         browser.wait_for_number(&at("count"), 3);
+        wait_for_list(browser, &["bob vote:up", "carl vote:up", "dora vote:down"]);
         like(&site.nodes[0].url, "ann%2F1", "fay?kind=other");
         like(&site.nodes[0].url, "ann%2F1", "fay?kind=vote:down");
         browser.wait_for_text("#history-words", "1 like since");
