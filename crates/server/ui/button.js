@@ -14,7 +14,10 @@ const module = new URL("../like-button.js", import.meta.url).href;
 byId("snippet").textContent = `<script type="module"
   src="${module}"></script>
 
-<like-button post="my-post" user="ann"></like-button>`;
+<like-button post="my-post" user="ann"></like-button>
+
+<like-reactions post="my-post" user="ann"
+  kinds="👍 ❤️ 🎉"></like-reactions>`;
 byId("styles").textContent = `like-button {
   --like-color: #8a5300;
   --like-radius: 8px;
@@ -43,9 +46,9 @@ for (const name of ["like-change", "like-error", "like-login"]) {
     const line = document.createElement("li");
     const strong = document.createElement("strong");
     strong.textContent = name;
-    const { user, liked, likes, source, message } = /** @type {CustomEvent} */ (event).detail;
+    const { user, kind, liked, likes, source, message } = /** @type {CustomEvent} */ (event).detail;
     const post = event.target instanceof Element ? event.target.getAttribute("post") : null;
-    const parts = { post, user: user ?? "none", liked, likes, source, message };
+    const parts = { post, user: user ?? "none", kind: kind ?? undefined, liked, likes, source, message };
     const known = Object.entries(parts).filter(([, value]) => value !== undefined);
     line.append(strong, ` ${known.map(([key, value]) => `${key}: ${value}`).join(", ")}`);
     if (log.firstElementChild?.className === "muted") log.replaceChildren();

@@ -39,7 +39,7 @@ fn walk(folder: &Path, files: &mut Vec<PathBuf>) {
         let path = entry.expect("an entry can be read").path();
         let name = path.file_name().and_then(|name| name.to_str()).expect("names are UTF-8");
         if path.is_dir() {
-            if !matches!(name, "target" | ".git" | "likewise-data") {
+            if !matches!(name, "target" | "node_modules" | ".git" | "likewise-data") {
                 walk(&path, files);
             }
         } else {

@@ -1,4 +1,4 @@
-//! The web pages: the files of the folder `ui`, compiled into the binary as they are.
+//! The web pages: the files of the folder `ui`, compiled into the binary as they are, and the script of the [`elements`].
 //!
 //! Nodes and the playground of `likewise demo` serve them. The files refer to each other by relative paths only, so
 //! they also work behind a proxy that adds a path prefix. This module does not depend on the node.
@@ -15,6 +15,8 @@ use axum::response::Response;
 use sha2::{Digest, Sha256};
 
 use crate::http::response::has_tag;
+
+pub(crate) mod elements;
 
 /// The content security policy: pages load files from their own node only, have no inline scripts or styles, and can't
 /// be framed by other sites. Forms can't be submitted without a script, so that a token never ends up in a URL.
@@ -62,7 +64,6 @@ assets! {
     "index.html"
     "kinds.css"
     "kinds.js"
-    "like-button.js"
     "likes.css"
     "likes.js"
     "member.js"
@@ -96,7 +97,7 @@ static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
             digest[..16].iter().fold(String::from("\""), |tag, byte| format!("{tag}{byte:02x}"));
         Asset { name, text, tag: tag + "\"" }
     };
-    TEXTS.iter().map(asset).collect()
+    TEXTS.iter().chain([&(elements::FILE, elements::script())]).map(asset).collect()
 });
 
 /// The media type of a file, by its extension.
@@ -151,7 +152,7 @@ mod tests {
     const PAGE_BYTES_MAX: usize = 100_000;
 
     /// The size of all files, which are part of every binary, in bytes.
-    const BYTES_MAX: usize = 200_000;
+    const BYTES_MAX: usize = 240_000;
 
     /// The page and all files that it loads, directly or through other files; links to other pages don't count.
     fn loads(page: &str) -> BTreeSet<&'static str> {
@@ -184,7 +185,7 @@ mod tests {
     #[test]
     fn every_page_is_small_including_the_files_that_it_loads() {
         let size = |is_counted: &dyn Fn(&str) -> bool| -> usize {
-            TEXTS.iter().filter(|(name, _)| is_counted(name)).map(|(_, text)| text.len()).sum()
+            ASSETS.iter().filter(|asset| is_counted(asset.name)).map(|asset| asset.text.len()).sum()
         };
         let dashboard = loads(INDEX);
         for name in ["base.css", "dashboard.js", "member.js", "api.js", "icon.svg"] {
@@ -203,7 +204,7 @@ mod tests {
     #[test]
     fn no_file_refers_to_another_host_or_has_inline_code_or_style() {
         let mut offences = Vec::new();
-        for (name, text) in TEXTS {
+        for Asset { name, text, .. } in ASSETS.iter() {
             // An XML namespace, which browsers don't load.
             let text = text.replace("http://www.w3.org/2000/svg", "");
             for mark in [

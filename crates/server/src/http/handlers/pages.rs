@@ -5,13 +5,10 @@ use axum::http::header::{ACCESS_CONTROL_ALLOW_ORIGIN, LOCATION};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri};
 use axum::response::Response;
 
-use crate::http::assets::{self, INDEX};
+use crate::http::assets::{self, INDEX, elements};
 use crate::http::request::parameter::{Form, IF_NONE_MATCH, Parameter, parameters, segment};
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
-
-/// The only file for pages of other origins.
-const LIKE_BUTTON: &str = "like-button.js";
 
 /// Lets cross-origin isolated pages load the file.
 static RESOURCE_POLICY: HeaderName = HeaderName::from_static("cross-origin-resource-policy");
@@ -62,12 +59,12 @@ pub(crate) async fn file(uri: Uri, headers: HeaderMap) -> Result<Response, ApiEr
     get, path = "/like-button.js", operation_id = "getLikeButton", tag = "pages",
     params(ToLoad),
     responses(
-        (status = 200, description = "A module that defines the element `like-button`", body = String, content_type = "text/javascript"),
+        (status = 200, description = "A module that defines the elements `like-button` and `like-reactions`", body = String, content_type = "text/javascript"),
         (status = 304, description = "Not modified"),
     ),
 )]
 pub(crate) async fn like_button(uri: Uri, headers: HeaderMap) -> Result<Response, ApiError> {
-    let mut response = asset(LIKE_BUTTON, &uri, &headers)?;
+    let mut response = asset(elements::FILE, &uri, &headers)?;
     let headers = response.headers_mut();
     // Browsers require CORS for cross-origin modules.
     headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));

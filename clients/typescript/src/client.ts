@@ -1,0 +1,208 @@
+// The client: a method for each route of likes, posts and users.
+
+import type * as api from "./api.js";
+import type { Id } from "./api.js";
+import { Connection, type LikewiseError, segment } from "./embedded/connection.js";
+import { streamEvents } from "./embedded/events.js";
+import { endOfRound, groupOf, isCleared } from "./embedded/kind.js";
+import { readExport } from "./export.js";
+import type * as options from "./options.js";
+import { Pages } from "./pages.js";
+
+type Query = options.Abortable & { kind?: string; consistency?: api.Consistency };
+
+/** A client of a Likewise cluster. Every request is retried, at the next URL if there are several. */
+export class Likewise {
+  readonly #connection: Connection;
+
+  /** @param urls a node or a load balancer, or several nodes of one cluster */
+  constructor(urls: string | URL | readonly (string | URL)[], settings: options.ClientOptions = {}) {
+    const bases = [urls].flat().map(baseOf);
+    if (!bases.length) throw new TypeError("the list of URLs is empty; name at least one node");
+    for (const name of ["timeout", "attempts"] as const) {
+      const value = settings[name] ?? 1;
+      if (!Number.isInteger(value) || value < 1 || value >= 2 ** 31) {
+        throw new RangeError(`invalid ${name} ${value}; use an integer from 1 to ${2 ** 31 - 1}`);
+      }
+    }
+    this.#connection = new Connection(bases, settings);
+  }
+
+  /** Likes a post. A kind such as `vote:up` replaces the user's other choice in its group. */
+  like(post: Id, user: Id, options: options.WriteOptions = {}): Promise<api.Written> {
+    return this.#write(post, user, true, options);
+  }
+
+  unlike(post: Id, user: Id, options: options.WriteOptions = {}): Promise<api.Written> {
+    return this.#write(post, user, false, options);
+  }
+
+  /** Writes many likes in one request. Lines need their own `seen` to be safe against late duplicates. */
+  write(lines: readonly api.BulkLine[], options: options.Abortable = {}): Promise<api.BulkWritten> {
+    return this.#request("POST", "v1/likes", options, lines);
+  }
+
+  /** Whether a user likes a post. With a group as `kind`, `choice` says which kind. */
+  async state(post: Id, user: Id, options: options.ReadOptions = {}): Promise<api.Like> {
+    return this.#request("GET", likePath(post, user), options);
+  }
+
+  async count(post: Id, options: options.ReadOptions = {}): Promise<api.Count> {
+    return this.#request("GET", postPath(post), localIfAll(options));
+  }
+
+  /** The counts of up to 1,000 posts, in the order of `posts`. */
+  async query(posts: readonly Id[], options: options.QueryOptions = {}): Promise<api.FeedPost[]> {
+    const { user, kind, newest, among, ...rest } = localIfAll(options);
+    // Voters don't answer `among` and `newest`.
+    if (among || newest) rest.consistency ??= "local";
+    return (await this.#request<api.Feed>("POST", "v1/query", rest, { posts, user, kind, newest, among })).posts;
+  }
+
+  /** The users who like a post, the newest like first. */
+  likers(post: Id, options: options.ListOptions = {}): Pages<api.Liker> {
+    return this.#list(`${postPath(post)}/likes`, "likes", { ...localIfAll(options), order: options.order ?? "newest" });
+  }
+
+  /** The posts that a user likes, the newest like first. */
+  liked(user: Id, options: options.ListOptions & options.ScopeOptions = {}): Pages<api.LikedPost> {
+    return this.#list(`${userPath(user)}/likes`, "likes", options);
+  }
+
+  /** The likes that the posts of a scope have received, the newest first. */
+  received(options: options.ListOptions & options.ScopeOptions = {}): Pages<api.ReceivedLike> {
+    return this.#list("v1/likes", "likes", options);
+  }
+
+  /** The posts with the most likes. */
+  top(options: options.TopOptions = {}): Pages<api.TopPost> {
+    return this.#list("v1/top", "posts", options);
+  }
+
+  /** The likes and the liked posts of a scope, such as an author's karma. */
+  total(options: options.ScopeOptions = {}): Promise<api.Total> {
+    return this.#request("GET", "v1/total", options);
+  }
+
+  async history(post: Id, options: options.HistoryOptions = {}): Promise<api.HistoryStep[]> {
+    return (await this.#request<{ steps: api.HistoryStep[] }>("GET", `${postPath(post)}/history`, options)).steps;
+  }
+
+  /** How many likes a user has given. */
+  async user(user: Id, options: options.KindOptions = {}): Promise<api.User> {
+    return this.#request("GET", userPath(user), options);
+  }
+
+  /**
+   * Streams changes and counts, until the loop is left or `signal` aborts. Once connected, the stream reconnects and
+   * resumes without limit. It throws if a node refuses it, or if it can't connect at all.
+   */
+  async *events(options: options.StreamOptions = {}): AsyncGenerator<api.StreamEvent, void, undefined> {
+    const { posts, after, signal, onError, ...parameters } = options;
+    if (posts?.length === 0) throw new TypeError("`posts` is empty; name a post, or leave it out to stream all posts");
+    let wasOpen = false;
+    const onBreak = (error: LikewiseError | undefined, failures: number) => {
+      if (!error) return;
+      if (!error.isTemporary || (!wasOpen && failures >= this.#connection.attempts)) throw error;
+      onError?.(error);
+    };
+    const query = { post: posts, ...parameters };
+    for await (const event of streamEvents(this.#connection, { query, after, signal, onBreak })) {
+      wasOpen = true;
+      yield event;
+    }
+  }
+
+  /** All likes and unlikes, as lines for `write`. An export that breaks off can't resume, and throws. */
+  export(options: options.Abortable = {}): AsyncGenerator<api.BulkLine, void, undefined> {
+    return readExport(this.#connection, options.signal);
+  }
+
+  /** Calls any other JSON route, such as `request("GET", "v1/cluster")`. The request may be sent repeatedly. */
+  async request<T>(method: string, path: string, options: options.RequestOptions = {}): Promise<T> {
+    if (!path.startsWith("v1/")) throw new TypeError(`invalid path ${JSON.stringify(path)}; start it with "v1/"`);
+    return this.#connection.request({ ...options, method, path });
+  }
+
+  /** Creates an anonymous user and its token, on a node with `--anonymous`. */
+  createVisitor(options: options.Abortable = {}): Promise<api.Visitor> {
+    return this.#request("POST", "v1/visitors", options);
+  }
+
+  /** Removes a post's likes of one kind or group. */
+  async clearPost(post: Id, options: options.ReadOptions = {}): Promise<api.Removed> {
+    return this.#request("DELETE", `${postPath(post)}/likes`, options);
+  }
+
+  /** Removes all likes of a post, and refuses new ones. */
+  async deletePost(post: Id, options: options.ConsistencyOptions = {}): Promise<api.Changed> {
+    return this.#request("DELETE", postPath(post), options);
+  }
+
+  async reopenPost(post: Id, options: options.ConsistencyOptions = {}): Promise<api.Changed> {
+    return this.#request("PUT", postPath(post), options);
+  }
+
+  /** Removes all likes of a user. */
+  async clearUser(user: Id, options: options.ConsistencyOptions = {}): Promise<api.Removed> {
+    return this.#request("DELETE", `${userPath(user)}/likes`, options);
+  }
+
+  /** Removes the likes and the id of a user, and refuses new likes. */
+  async eraseUser(user: Id, options: options.ConsistencyOptions = {}): Promise<api.Changed & api.Removed> {
+    return this.#request("DELETE", userPath(user), options);
+  }
+
+  async reopenUser(user: Id, options: options.ConsistencyOptions = {}): Promise<api.Changed> {
+    return this.#request("PUT", userPath(user), options);
+  }
+
+  async #write(post: Id, user: Id, liked: boolean, options: options.WriteOptions): Promise<api.Written> {
+    const { seen: given, replay, ...parameters } = options;
+    if (replay && given === undefined) throw new TypeError("`replay` needs `seen`; store the version with the write");
+    const send = (seen: number) =>
+      this.#request<api.Written>(liked ? "PUT" : "DELETE", likePath(post, user), { ...parameters, seen });
+    let seen = given ?? (await this.state(post, user, parameters)).version;
+    // The given version may be that of the previous choice, which only a later round is sure to beat.
+    if (liked && given !== undefined && groupOf(parameters.kind ?? "")) seen = endOfRound(given);
+    const written = await send(seen);
+    const isVoid = written.liked !== liked && isCleared(written.version, seen);
+    return isVoid && !replay ? send(written.version) : written;
+  }
+
+  #list<Item>(path: string, field: "likes" | "posts", parameters: Query & { order?: string }): Pages<Item> {
+    return new Pages(async (cursor) => {
+      type Body = { [name in typeof field]?: Item[] } & { next?: string | null };
+      const body = await this.#request<Body>("GET", path, { ...parameters, cursor });
+      return { items: body[field] ?? [], next: body.next ?? null };
+    });
+  }
+
+  #request<T>(method: string, path: string, parameters: Query & { seen?: number; cursor?: string }, body?: unknown) {
+    const { signal, ...query } = parameters;
+    return this.#connection.request<T>({ method, path, query, body, signal });
+  }
+}
+
+const postPath = (post: Id) => `v1/posts/${segment(post)}`;
+const userPath = (user: Id) => `v1/users/${segment(user)}`;
+const likePath = (post: Id, user: Id) => `${postPath(post)}/likes/${segment(user)}`;
+
+/** Voters don't answer for all kinds, so such a read must not fall back to the node's default consistency. */
+function localIfAll<Given extends Query>(given: Given): Given {
+  return given.kind === "*" ? { ...given, consistency: given.consistency ?? "local" } : given;
+}
+
+function baseOf(url: string | URL): string {
+  const problem = `invalid URL ${JSON.stringify(url)}; use one such as "http://127.0.0.1:8080"`;
+  let base: URL;
+  try {
+    // In a browser, the URL may be relative to the page.
+    base = new URL(url, globalThis.document?.baseURI);
+  } catch (cause) {
+    throw new TypeError(problem, { cause });
+  }
+  if (!["http:", "https:"].includes(base.protocol)) throw new TypeError(problem);
+  if (base.username || base.password) throw new TypeError(`the URL of ${base.host} has a user or password; use \`token\``);
+  return base.origin + base.pathname.replace(/\/*$/, "/");
+}

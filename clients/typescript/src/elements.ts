@@ -1,0 +1,55 @@
+// The entry point `likewise/elements`: defines <like-button> and <like-reactions>. On a server it does nothing.
+
+import type { Problem } from "./api.js";
+import { LikeButton } from "./embedded/button.js";
+import { defineElements } from "./embedded/element.js";
+import { LikeReactions } from "./embedded/reactions.js";
+
+export { LikeButton, LikeReactions };
+
+/** The attributes of both elements. */
+export interface LikeAttributes {
+  post?: string | number;
+  user?: string | number;
+  anonymous?: boolean;
+  base?: string;
+  label?: string;
+  "label-count"?: string;
+  "label-error"?: string;
+  "label-login"?: string;
+}
+
+export interface LikeButtonAttributes extends LikeAttributes {
+  kind?: string;
+}
+
+export interface LikeReactionsAttributes extends LikeAttributes {
+  /** Separated by spaces. */
+  kinds: string;
+  picker?: boolean;
+  "label-add"?: string;
+}
+
+export interface LikeDetail {
+  post: string;
+  user: string | null;
+  /** Null for a button without the attribute `kind`. */
+  kind: string | null;
+  liked: boolean;
+  likes: number | undefined;
+}
+
+declare global {
+  interface HTMLElementTagNameMap {
+    "like-button": LikeButton;
+    "like-reactions": LikeReactions;
+  }
+
+  interface GlobalEventHandlersEventMap {
+    "like-change": CustomEvent<LikeDetail & { source: "here" | "elsewhere" }>;
+    "like-error": CustomEvent<LikeDetail & { status: number; problem: Problem | null; message: string }>;
+    "like-login": CustomEvent<LikeDetail>;
+  }
+}
+
+defineElements({ "like-button": LikeButton, "like-reactions": LikeReactions });

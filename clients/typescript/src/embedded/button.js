@@ -1,0 +1,87 @@
+// <like-button post="…" user="…">: a button and a count for one kind.
+import { LikeElement, formatCount, make, makeIcon } from "./element.js";
+
+export const HEART = "M12 20.3 4.2 12.5a4.9 4.9 0 0 1 7-6.9l.8.8.8-.8a4.9 4.9 0 0 1 7 6.9Z";
+
+const BUTTON_STYLE = `
+button { display: grid; place-items: center;
+  inline-size: var(--like-size, 2.5em); block-size: var(--like-size, 2.5em); border-radius: var(--like-radius, 50%);
+  border: 1px solid var(--like-border, transparent); background: var(--like-background, none) }
+button:hover { background: color-mix(in srgb, currentcolor 12%, transparent) }
+[aria-pressed=true] { color: var(--like-color, #e0245e) }
+svg, ::slotted(*) { inline-size: 50% }
+svg { fill: none; stroke: currentcolor; stroke-width: 2 }
+[aria-pressed=true] svg { fill: currentcolor }
+[part=count] { min-inline-size: 1.5ch }
+[part=count]:empty { display: none }
+@media (prefers-reduced-motion: no-preference) {
+  :host([state=saving]) [aria-pressed=true] svg { animation: pop .3s }
+  @keyframes pop { 40% { scale: 1.3 } }
+}
+@media (forced-colors: active) {
+  button { border-color: ButtonText }
+  [aria-pressed=true] { color: Highlight; border-color: Highlight }
+}`;
+
+export class LikeButton extends LikeElement {
+  /** @override */
+  static observedAttributes = [...LikeElement.observedAttributes, "kind"];
+
+  #button = make("button", { part: "button", type: "button" });
+  #count = make("span", { part: "count", role: "img" });
+
+  constructor() {
+    super(BUTTON_STYLE);
+    this.shadowRoot?.prepend(this.#button, this.#count);
+    this.#button.appendChild(make("slot", { name: "icon" })).append(makeIcon(HEART));
+    this.#button.onclick = (event) => {
+      // The button may be inside a link.
+      event.preventDefault();
+      this.toggle();
+    };
+    this.onState = (/** @type {string} */ state) => this.setAttribute("state", state);
+  }
+
+  /** Whether the button is pressed. */
+  get liked() {
+    return this.choiceOf(this.#kind)?.chosen === this.#kind;
+  }
+
+  /** The count, or undefined until it is known. */
+  get likes() {
+    return this.choiceOf(this.#kind)?.likes(this.#kind);
+  }
+
+  /**
+   * Likes or unlikes, like a click.
+   * @param {boolean} [liked]
+   */
+  toggle(liked = !this.liked) {
+    this.choose(this.#kind, liked);
+  }
+
+  /** @protected @override */
+  namedKinds() {
+    return [this.#kind];
+  }
+
+  /** @protected @override */
+  describe() {
+    return (this.getAttribute("label-count") ?? "Likes: {n}").replace("{n}", formatCount(this, this.likes, "standard"));
+  }
+
+  /** @protected @override */
+  render() {
+    this.toggleAttribute("liked", this.liked);
+    this.#button.disabled = !this.choiceOf(this.#kind);
+    this.#button.setAttribute("aria-label", this.getAttribute("label") ?? "Like");
+    this.#button.setAttribute("aria-pressed", String(this.liked));
+    this.#button.title = this.loginHint();
+    this.#count.textContent = formatCount(this, this.likes, "compact");
+    this.#count.title = this.describe();
+  }
+
+  get #kind() {
+    return this.getAttribute("kind") || "like";
+  }
+}

@@ -1,0 +1,266 @@
+// Requests to a cluster: tokens, time limits, retries and failover. Runs in browsers and in Node.js.
+/** @import { Problem, Token } from "../api.js" */
+
+const ATTEMPTS = 6;
+const TIMEOUT_MS = 10_000;
+/** The shortest and the longest wait between attempts, before jitter. */
+const RETRY_MS_MIN = 300;
+const RETRY_MS_MAX = 8000;
+/** A request fails at once if the node asks for a longer wait. */
+const RETRY_AFTER_MS_MAX = 30_000;
+
+/**
+ * @typedef {object} Request
+ * @property {string} method
+ * @property {string} path relative to the node's URL
+ * @property {Record<string, unknown>} [query] an array repeats its parameter; null and undefined are left out
+ * @property {unknown} [body] sent as JSON
+ * @property {Record<string, string>} [headers]
+ * @property {boolean} [keepalive] completes the request even if the user leaves the page
+ * @property {AbortSignal} [signal]
+ */
+
+/** A request that a node refused or did not answer. */
+export class LikewiseError extends Error {
+  /**
+   * @param {string} message
+   * @param {{ status?: number, problem?: Problem | null, retryAfter?: number, cause?: unknown }} [details]
+   */
+  constructor(message, { status = 0, problem = null, retryAfter = 0, cause } = {}) {
+    super(message, cause === undefined ? {} : { cause });
+    this.name = "LikewiseError";
+    /** The HTTP status, or 0 without a response. */
+    this.status = status;
+    /** The node's problem document. */
+    this.problem = problem;
+    /** The problem's stable name, such as `post-deleted`. */
+    this.type = problem?.type?.replace("/problems/", "");
+    /** The wait that the node asked for, in milliseconds. */
+    this.retryAfter = retryAfter;
+    /** Whether the same request may succeed later. */
+    this.isTemporary = [0, 408, 429].includes(status) || status >= 500;
+  }
+}
+
+/** The nodes of a cluster. Requests go to one node until it fails, so that a client reads its own writes. */
+export class Connection {
+  #urls;
+  #token;
+  #current = 0;
+
+  /**
+   * @param {string[]} urls absolute, each with a slash at the end
+   * @param {{ token?: Token, timeout?: number, attempts?: number }} [options]
+   */
+  constructor(urls, { token, timeout = TIMEOUT_MS, attempts = Math.max(ATTEMPTS, urls.length) } = {}) {
+    this.#urls = urls;
+    this.#token = token;
+    this.timeout = timeout;
+    this.attempts = attempts;
+  }
+
+  /**
+   * Sends a request with retries, and returns the JSON of the response.
+   * @template T
+   * @param {Request} request
+   * @returns {Promise<T>}
+   */
+  request(request) {
+    return this.retry(() => this.attempt(request), request.signal);
+  }
+
+  /**
+   * Calls `attempt` until it succeeds, fails permanently, or has used all attempts.
+   * @template T
+   * @param {() => Promise<T>} attempt
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<T>}
+   */
+  async retry(attempt, signal) {
+    for (let failures = 1; ; failures++) {
+      try {
+        return await attempt();
+      } catch (error) {
+        signal?.throwIfAborted();
+        if (!(error instanceof LikewiseError && error.isTemporary)) throw error;
+        if (failures >= this.attempts || error.retryAfter > RETRY_AFTER_MS_MAX) throw error;
+        const wait = this.backoff(failures, error, RETRY_MS_MIN, RETRY_MS_MAX);
+        await pause(wait, signal);
+      }
+    }
+  }
+
+  /**
+   * The wait after a failure. It doubles with each round through the nodes, and has jitter, so that a node that comes
+   * back is not overloaded. A node that has not failed yet is tried at once.
+   * @param {number} failures
+   * @param {LikewiseError | undefined} error
+   * @param {number} least
+   * @param {number} most
+   */
+  backoff(failures, error, least, most) {
+    if (failures < this.#urls.length && error && error.status !== 429) return 0;
+    const doublings = Math.max(0, failures - this.#urls.length);
+    return Math.min(most, Math.max(least, error?.retryAfter ?? 0) * 2 ** doublings) * (1 + Math.random() / 2);
+  }
+
+  /**
+   * Sends a request once, and returns the JSON of the response.
+   * @template T
+   * @param {Request} request
+   * @returns {Promise<T>}
+   */
+  async attempt(request) {
+    const deadline = new Deadline(request.signal);
+    deadline.start(this.timeout);
+    try {
+      const { response, failed } = await this.send(request, deadline.signal);
+      return await response.json().catch((cause) => Promise.reject(failed(cause)));
+    } finally {
+      deadline.release();
+    }
+  }
+
+  /**
+   * Sends a request once, and returns a successful response. If the body then breaks off, the caller passes the cause to
+   * `failed`, which moves on to the next node and returns the error.
+   * @param {Request} request
+   * @param {AbortSignal} signal
+   */
+  async send(request, signal) {
+    const { method, path, query, body, keepalive } = request;
+    const headers = new Headers(request.headers);
+    const token = await resolveToken(this.#token, signal);
+    if (token) headers.set("Authorization", `Bearer ${token}`);
+    if (body !== undefined) headers.set("Content-Type", "application/json");
+    const node = this.#current;
+    const url = new URL(path + queryString(query), this.#urls[node]);
+    // Of several requests that fail at one node, each moves on to the same next node.
+    const failOver = () => {
+      if (this.#current === node && !request.signal?.aborted) this.#current = (node + 1) % this.#urls.length;
+    };
+    const failed = (/** @type {unknown} */ cause) => {
+      failOver();
+      return new LikewiseError(`no answer from ${url.origin}: ${reasonOf(cause)}; check the URL and the node`, { cause });
+    };
+    /** @type {RequestInit} */
+    const options = { method, headers, body: JSON.stringify(body), keepalive, signal, cache: "no-store" };
+    const response = await fetch(url, options).catch((cause) => Promise.reject(failed(cause)));
+    if (response.ok) return { response, failed };
+    const error = await errorOf(response);
+    // A rate limit is no reason to spread the load over the other nodes.
+    if (error.isTemporary && error.status !== 429) failOver();
+    throw error;
+  }
+}
+
+/** A signal that aborts with its parent, or after a time. Safari has `AbortSignal.any` only since version 17.4. */
+export class Deadline {
+  #controller = new AbortController();
+  #parent;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer;
+  #follow = () => this.#controller.abort(this.#parent?.reason);
+  signal = this.#controller.signal;
+
+  /** @param {AbortSignal} [parent] */
+  constructor(parent) {
+    this.#parent = parent;
+    if (parent?.aborted) this.#follow();
+    parent?.addEventListener("abort", this.#follow);
+  }
+
+  /** @param {number} milliseconds */
+  start(milliseconds) {
+    this.stop();
+    this.#timer = setTimeout(() => this.abort(new Error(`timeout after ${milliseconds} ms`)), milliseconds);
+  }
+
+  stop() {
+    clearTimeout(this.#timer);
+  }
+
+  /** @param {unknown} [reason] */
+  abort(reason) {
+    this.#controller.abort(reason);
+  }
+
+  release() {
+    this.stop();
+    this.#parent?.removeEventListener("abort", this.#follow);
+  }
+}
+
+/**
+ * Waits for a time, or until `signal` aborts.
+ * @param {number} milliseconds
+ * @param {AbortSignal} [signal]
+ */
+export async function pause(milliseconds, signal) {
+  if (signal?.aborted) return;
+  const deadline = new Deadline(signal);
+  deadline.start(milliseconds);
+  await new Promise((done) => deadline.signal.addEventListener("abort", done));
+  deadline.release();
+}
+
+/**
+ * An id as a segment of a path. A URL drops the segments `.` and `..`, which would turn the request into another one.
+ * @param {string | number} id
+ */
+export function segment(id) {
+  const isId = typeof id === "string" ? !["", ".", ".."].includes(id) : Number.isSafeInteger(id);
+  if (!isId) throw new TypeError(`invalid id ${JSON.stringify(id)}; use an integer, or a string other than "", "." and ".."`);
+  return encodeURIComponent(id);
+}
+
+/** @param {Record<string, unknown>} [query] */
+export function queryString(query = {}) {
+  const parameters = new URLSearchParams();
+  for (const [name, values] of Object.entries(query)) {
+    for (const value of [values ?? []].flat()) {
+      parameters.append(name, value instanceof Date ? value.toISOString() : String(value));
+    }
+  }
+  // The node refuses a kind that starts with "+", the form's spelling of a space.
+  const text = parameters.toString().replaceAll("+", "%20");
+  return text && `?${text}`;
+}
+
+/**
+ * Calls a token function, within the time limit of the request. Its errors are temporary.
+ * @param {Token} source
+ * @param {AbortSignal} signal
+ * @returns {Promise<string | null | undefined>}
+ */
+function resolveToken(source, signal) {
+  if (typeof source !== "function") return Promise.resolve(source);
+  return new Promise((done, failed) => {
+    const fail = (/** @type {unknown} */ cause) => failed(new LikewiseError(`no token: ${reasonOf(cause)}`, { cause }));
+    if (signal.aborted) fail(signal.reason);
+    signal.addEventListener("abort", () => fail(signal.reason));
+    Promise.resolve().then(source).then(done, fail);
+  });
+}
+
+/** @param {Response} response */
+async function errorOf(response) {
+  const { status, headers } = response;
+  // A proxy's error has another body.
+  const body = await response.json().catch(() => null);
+  const problem = typeof body?.type === "string" ? body : null;
+  // Seconds, or a date.
+  const after = headers.get("Retry-After") ?? "";
+  const retryAfter = /^\d+$/.test(after) ? 1000 * Number(after) : Math.max(0, Date.parse(after) - Date.now() || 0);
+  return new LikewiseError(problem?.detail ?? `status ${status}`, { status, problem, retryAfter });
+}
+
+/**
+ * The innermost message: Node.js reports every network error as "fetch failed", with a cause.
+ * @param {unknown} error
+ * @returns {string}
+ */
+function reasonOf(error) {
+  if (!(error instanceof Error)) return String(error);
+  return (error.cause ? reasonOf(error.cause) : "") || error.message;
+}

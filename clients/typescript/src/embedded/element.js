@@ -1,0 +1,319 @@
+// What <like-button> and <like-reactions> share: attributes, tokens, messages and events.
+/** @import { Token } from "../api.js" */
+/** @import { Notice } from "./choice.js" */
+import { Choice } from "./choice.js";
+import { LikewiseError } from "./connection.js";
+import { groupOf } from "./kind.js";
+import { joinFeed, leaveFeed, onVisitorChange, scheduleFeeds } from "./schedule.js";
+import { Session } from "./session.js";
+import { onStorage, visitorEvents } from "./visitor.js";
+
+const SHARED_STYLE = `
+:host { display: inline-flex; flex-wrap: wrap; align-items: center; gap: var(--like-gap, .25em); vertical-align: middle }
+:host([hidden]), [hidden], [part=message]:empty { display: none !important }
+button { all: unset; box-sizing: border-box; cursor: pointer }
+button:focus-visible { outline: 2px solid; outline-offset: 1px }
+button:disabled { opacity: .5; cursor: default }
+[part=count] { font-variant-numeric: tabular-nums }
+[part=message] { font-size: .875em }
+[role=status] { position: absolute; inline-size: 1px; block-size: 1px; overflow: hidden; clip-path: inset(50%) }`;
+
+/** A server has no HTMLElement, and must still be able to import the classes. */
+const BaseElement = globalThis.HTMLElement ?? /** @type {typeof HTMLElement} */ (/** @type {unknown} */ (Object));
+
+/** @type {Set<LikeElement>} */
+const connectedElements = new Set();
+/** @type {Map<string, CSSStyleSheet>} */
+const sheets = new Map();
+let defaultBase = "/";
+/** @type {Token} */
+let defaultToken = null;
+
+export class LikeElement extends BaseElement {
+  static observedAttributes = ["post", "user", "anonymous", "base", "label", "label-count", "label-error", "label-login"];
+
+  /** The node for all elements without the attribute `base`. */
+  static get base() {
+    return defaultBase;
+  }
+  static set base(url) {
+    defaultBase = typeof document === "undefined" ? url : folderOf(url);
+    for (const element of connectedElements) element.#attach();
+  }
+
+  /** The token for all elements. It is sent only to the node in `base`. */
+  static get token() {
+    return defaultToken;
+  }
+  static set token(token) {
+    defaultToken = token;
+    if (connectedElements.size) scheduleFeeds();
+  }
+
+  /** @type {Token} */
+  #token = null;
+  /** @type {Choice[]} */
+  #choices = [];
+  /** The attributes that the choices were made for. */
+  #key = "";
+  #status = make("span", { role: "status" });
+  #message = make("span", { part: "message", role: "alert" });
+  #onVisitor = () => {
+    for (const choice of this.#choices) choice.followUser();
+    this.render();
+  };
+
+  /** @param {string} style */
+  constructor(style) {
+    super();
+    const root = this.attachShadow({ mode: "open", delegatesFocus: true });
+    root.adoptedStyleSheets = [sheetOf(SHARED_STYLE), sheetOf(style)];
+    root.append(this.#status, this.#message);
+  }
+
+  /** The element's own token. */
+  get token() {
+    return this.#token;
+  }
+  set token(token) {
+    this.#token = token;
+    scheduleFeeds();
+  }
+
+  connectedCallback() {
+    connectedElements.add(this);
+    visitorEvents.addEventListener("change", this.#onVisitor);
+    this.#attach();
+  }
+
+  disconnectedCallback() {
+    connectedElements.delete(this);
+    visitorEvents.removeEventListener("change", this.#onVisitor);
+    this.#choices.forEach(leaveFeed);
+  }
+
+  attributeChangedCallback() {
+    if (connectedElements.has(this)) this.#attach();
+  }
+
+  /**
+   * The kinds that the attributes name.
+   * @protected
+   * @returns {string[]}
+   */
+  namedKinds() {
+    return [];
+  }
+
+  /**
+   * Brings the shadow tree up to date.
+   * @protected
+   */
+  render() {}
+
+  /**
+   * What screen readers announce once a click on a kind is saved.
+   * @protected
+   * @param {string} kind
+   */
+  describe(kind) {
+    return kind;
+  }
+
+  /**
+   * Called when a click starts to be saved, when that ends, and when the element gets another post or user.
+   * @protected
+   * @type {(state: "idle" | "saving" | "error") => void}
+   */
+  onState = () => {};
+
+  /**
+   * @protected
+   * @param {string} kind
+   */
+  choiceOf(kind) {
+    return this.#choices.find((choice) => choice.kinds.includes(kind));
+  }
+
+  /**
+   * Does what a click on a kind does.
+   * @protected
+   * @param {string} kind
+   * @param {boolean} liked
+   */
+  choose(kind, liked) {
+    const choice = this.choiceOf(kind);
+    this.#message.textContent = "";
+    if (choice?.session.mayWrite) {
+      this.onState("saving");
+      void choice.set(kind, liked);
+    } else if (choice && this.#dispatch("login", choice, kind)) {
+      this.#message.textContent = this.loginHint();
+    }
+  }
+
+  /**
+   * The request to log in, or nothing if a click would be saved.
+   * @protected
+   */
+  loginHint() {
+    const mustLogIn = this.#choices[0]?.session.mayWrite === false;
+    return mustLogIn ? (this.getAttribute("label-login") ?? "Log in to like this") : "";
+  }
+
+  /** Applies the attributes. A write in progress still completes, for its own user. */
+  #attach() {
+    const post = this.getAttribute("post");
+    const base = folderOf(this.getAttribute("base") ?? defaultBase);
+    // React 18 writes `anonymous={false}` as "false".
+    const isAnonymous = (this.getAttribute("anonymous") ?? "false") !== "false";
+    const pageToken = () => this.token ?? (base === folderOf(defaultBase) ? defaultToken : null);
+    const session = new Session(base, this.getAttribute("user") || null, isAnonymous, pageToken);
+    const kinds = this.namedKinds();
+    const key = JSON.stringify([session.key, post, kinds]);
+    if (key !== this.#key) {
+      this.#key = key;
+      this.#choices.forEach(leaveFeed);
+      this.#choices = post ? byGroup(kinds).map((group) => this.#newChoice(session, post, group)) : [];
+      this.#message.textContent = "";
+      this.onState("idle");
+    }
+    this.#choices.forEach(joinFeed);
+    this.#onVisitor();
+  }
+
+  /**
+   * @param {Session} session
+   * @param {string} post
+   * @param {[string, ...string[]]} kinds
+   */
+  #newChoice(session, post, kinds) {
+    /** @type {Choice} */
+    const choice = new Choice(session, post, kinds, (notice) => {
+      if (this.#choices.includes(choice)) this.#onNotice(choice, notice);
+    });
+    return choice;
+  }
+
+  /**
+   * @param {Choice} choice
+   * @param {Notice} notice
+   */
+  #onNotice(choice, notice) {
+    this.render();
+    if (notice.type === "change") this.#dispatch("change", choice, notice.kind, { source: notice.source });
+    if (notice.type === "saved") {
+      this.onState("idle");
+      this.#status.textContent = this.describe(notice.kind);
+    }
+    if (notice.type === "error") {
+      const { error } = notice;
+      const { status, problem } = error instanceof LikewiseError ? error : { status: 0, problem: null };
+      this.onState("error");
+      this.#message.textContent = this.getAttribute("label-error") ?? "Not saved. Try again.";
+      this.#dispatch("error", choice, notice.kind, { status, problem, message: error.message });
+    }
+  }
+
+  /**
+   * Returns false if a listener has prevented the default.
+   * @param {string} name
+   * @param {Choice} choice
+   * @param {string} kind
+   * @param {object} [more]
+   */
+  #dispatch(name, choice, kind, more) {
+    const isNamed = this.getAttribute("kind") || this.getAttribute("kinds");
+    const state = { liked: choice.chosen === kind, likes: choice.likes(kind) };
+    const detail = { post: choice.post, user: choice.session.user, kind: isNamed ? kind : null, ...state, ...more };
+    return this.dispatchEvent(new CustomEvent(`like-${name}`, { detail, bubbles: true, composed: true, cancelable: true }));
+  }
+}
+
+/**
+ * Defines custom elements, unless this is a server, or the page has loaded them from another node.
+ * @param {Record<string, CustomElementConstructor>} classes
+ */
+export function defineElements(classes) {
+  if (typeof customElements === "undefined") return;
+  document.addEventListener("visibilitychange", scheduleFeeds);
+  addEventListener("storage", onStorage);
+  visitorEvents.addEventListener("change", onVisitorChange);
+  for (const [name, element] of Object.entries(classes)) {
+    if (!customElements.get(name)) customElements.define(name, element);
+  }
+}
+
+/**
+ * @template {keyof HTMLElementTagNameMap} Name
+ * @param {Name} name
+ * @param {Record<string, string>} attributes
+ */
+export function make(name, attributes) {
+  const element = document.createElement(name);
+  for (const [key, value] of Object.entries(attributes)) element.setAttribute(key, value);
+  return element;
+}
+
+/**
+ * An icon of 24 by 24 units. Not from markup, which a page with Trusted Types would refuse.
+ * @param {string} outline the data of its path
+ */
+export function makeIcon(outline) {
+  const namespace = "http://www.w3.org/2000/svg";
+  const icon = document.createElementNS(namespace, "svg");
+  icon.setAttribute("viewBox", "0 0 24 24");
+  icon.setAttribute("aria-hidden", "true");
+  icon.appendChild(document.createElementNS(namespace, "path")).setAttribute("d", outline);
+  return icon;
+}
+
+/**
+ * A count in the language of an element, or nothing if the count is unknown.
+ * @param {Element} element
+ * @param {number | undefined} count
+ * @param {"standard" | "compact"} notation
+ */
+export function formatCount(element, count, notation) {
+  // Pages also write "en_US", or an invalid tag.
+  const language = element.closest("[lang]")?.getAttribute("lang")?.replaceAll("_", "-") || undefined;
+  try {
+    return count?.toLocaleString(language, { notation }) ?? "";
+  } catch {
+    return count?.toLocaleString(undefined, { notation }) ?? "";
+  }
+}
+
+/**
+ * Puts the kinds of each exclusive group together.
+ * @param {string[]} kinds
+ */
+function byGroup(kinds) {
+  /** @type {Map<string, [string, ...string[]]>} */
+  const groups = new Map();
+  for (const kind of kinds) {
+    const name = groupOf(kind) ?? kind;
+    const others = groups.get(name);
+    groups.set(name, others ? [...others, kind] : [kind]);
+  }
+  return [...groups.values()];
+}
+
+/**
+ * A normalized base URL, so that different spellings compare equal.
+ * @param {string} url
+ */
+function folderOf(url) {
+  return new URL(url, document.baseURI).href.replace(/\/*$/, "/");
+}
+
+/** @param {string} style */
+function sheetOf(style) {
+  let sheet = sheets.get(style);
+  if (!sheet) {
+    sheet = new CSSStyleSheet();
+    sheet.replaceSync(style);
+    sheets.set(style, sheet);
+  }
+  return sheet;
+}

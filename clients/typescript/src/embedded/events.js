@@ -1,0 +1,94 @@
+// Server-Sent Events over fetch, because EventSource can't send a token.
+/** @import { StreamEvent } from "../api.js" */
+/** @import { Connection } from "./connection.js" */
+import { Deadline, LikewiseError, pause } from "./connection.js";
+import { readRecords } from "./records.js";
+
+/** The shortest and the longest wait before reconnecting, before jitter. */
+const RECONNECT_MS_MIN = 500;
+const RECONNECT_MS_MAX = 20_000;
+
+/**
+ * The events of `GET /v1/events`, until `signal` aborts. After each connection the stream reconnects, and resumes after
+ * the last event.
+ * @param {Connection} connection
+ * @param {object} options
+ * @param {Record<string, unknown>} options.query
+ * @param {string} [options.after] the id of the last event of an earlier stream
+ * @param {AbortSignal} [options.signal]
+ * @param {(error: LikewiseError | undefined, failures: number) => void} options.onBreak called when a connection has
+ *   ended or failed; ends the stream by throwing
+ * @returns {AsyncGenerator<StreamEvent, void, undefined>}
+ */
+export async function* streamEvents(connection, { query, after, signal, onBreak }) {
+  const position = { id: after };
+  let failures = 0;
+  while (!signal?.aborted) {
+    let error;
+    try {
+      for await (const event of readEvents(connection, query, position, signal)) {
+        if (event.type !== "open") failures = 0;
+        yield event;
+      }
+    } catch (thrown) {
+      if (!(thrown instanceof LikewiseError)) throw thrown;
+      error = thrown;
+    }
+    if (signal?.aborted) return;
+    onBreak(error, ++failures);
+    await pause(connection.backoff(failures, error, RECONNECT_MS_MIN, RECONNECT_MS_MAX), signal);
+  }
+}
+
+/**
+ * The events of one connection.
+ * @param {Connection} connection
+ * @param {Record<string, unknown>} query
+ * @param {{ id?: string }} position is moved along, also by the node's heartbeats
+ * @param {AbortSignal} [signal]
+ * @returns {AsyncGenerator<StreamEvent, void, undefined>}
+ */
+async function* readEvents(connection, query, position, signal) {
+  const deadline = new Deadline(signal);
+  try {
+    deadline.start(connection.timeout);
+    const headers = position.id ? { "Last-Event-ID": position.id } : undefined;
+    const request = { method: "GET", path: "v1/events", query, headers, signal };
+    const { response, failed } = await connection.send(request, deadline.signal);
+    deadline.stop();
+    const isStream = response.headers.get("Content-Type")?.startsWith("text/event-stream");
+    if (!isStream || !response.body) throw failed("the response is not an event stream");
+    yield { type: "open", id: position.id };
+    for await (const block of readRecords(response.body, /\r?\n\r?\n/, deadline, failed)) {
+      const event = parseEvent(block, position, failed);
+      if (event) yield event;
+    }
+  } finally {
+    // Closes the connection also after an error, and when the consumer leaves its loop.
+    deadline.abort();
+    deadline.release();
+  }
+}
+
+/**
+ * Returns undefined for comments, and for types of events that a later node may add.
+ * @param {string} block the lines of an event
+ * @param {{ id?: string }} position
+ * @param {(cause: unknown) => LikewiseError} failed
+ * @returns {StreamEvent | undefined}
+ */
+function parseEvent(block, position, failed) {
+  const lines = block.split(/\r?\n/);
+  const field = (/** @type {string} */ name) =>
+    lines.find((line) => line.startsWith(`${name}:`))?.slice(name.length + 1).trimStart();
+  const type = field("event");
+  let event;
+  try {
+    if (type === "count" || type === "change") event = { type, kind: "like", ...JSON.parse(field("data") ?? "") };
+    if (type === "gap") event = { type, ...JSON.parse(field("data") ?? "") };
+  } catch (cause) {
+    throw failed(cause);
+  }
+  position.id = field("id") ?? position.id;
+  return event && { ...event, id: position.id };
+}

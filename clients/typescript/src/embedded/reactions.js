@@ -1,0 +1,222 @@
+// <like-reactions post="…" user="…" kinds="👍 ❤️ 🎉">: a toolbar with a toggle button and a count for each kind.
+import { HEART } from "./button.js";
+import { LikeElement, formatCount, make, makeIcon } from "./element.js";
+import { groupOf, plainKind } from "./kind.js";
+
+/** Kinds of one element. Further ones are left out. */
+const KINDS_MAX = 100;
+
+const SMILEY = "M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18ZM8.5 14.3a4.3 4.3 0 0 0 7 0M9 9.5v.5m6-.5v.5";
+
+/** The icons and names of kinds that are words. */
+const WORDS = new Map([
+  ["like", { icon: HEART, label: "Like" }],
+  ["vote:up", { icon: "m12 4 8 9h-5v7H9v-7H4Z", label: "Upvote" }],
+  ["vote:down", { icon: "m12 20 8-9h-5V4H9v7H4Z", label: "Downvote" }],
+]);
+
+const REACTIONS_STYLE = `
+:host { gap: .25em .75em; max-inline-size: 100%; --accent: var(--like-color, #2f7de1) }
+[role=toolbar] { display: flex; flex-wrap: wrap; gap: var(--like-gap, .375em); min-inline-size: 0 }
+button { display: inline-flex; align-items: center; justify-content: center; gap: .375em; max-inline-size: 100%;
+  min-block-size: max(24px, var(--like-size, 2em)); padding-inline: .625em; line-height: 1.25; white-space: nowrap;
+  border: 1px solid var(--like-border, color-mix(in srgb, currentcolor 25%, transparent));
+  border-radius: var(--like-radius, 2em); background: var(--like-background, none); user-select: none }
+button:enabled:hover, [aria-expanded=true] { background: color-mix(in srgb, currentcolor 10%, transparent) }
+[aria-pressed=true] { border-color: var(--accent); box-shadow: inset 0 0 0 1px var(--accent);
+  background: color-mix(in srgb, var(--accent) 16%, transparent) }
+button[aria-pressed=true]:hover { background: color-mix(in srgb, var(--accent) 26%, transparent) }
+[part=add] { padding: 0; min-inline-size: max(24px, var(--like-size, 2em)) }
+[part=icon] { display: block; overflow: hidden; text-overflow: ellipsis }
+svg, ::slotted(svg), ::slotted(img) { display: block; block-size: 1.25em; inline-size: auto }
+svg { fill: none; stroke: currentcolor; stroke-width: 1.75; stroke-linejoin: round; stroke-linecap: round }
+[aria-pressed=true] svg { fill: var(--accent); stroke: var(--accent) }
+[part=count] { min-inline-size: 1ch; font-size: .875em }
+@media (forced-colors: active) {
+  button { border-color: ButtonText }
+  [aria-pressed=true] { border: 3px solid Highlight }
+}`;
+
+/** @typedef {{ button: HTMLButtonElement, slot: HTMLSlotElement, count: HTMLElement }} Reaction */
+
+export class LikeReactions extends LikeElement {
+  /** @override */
+  static observedAttributes = [...LikeElement.observedAttributes, "kinds", "picker", "label-add"];
+
+  #toolbar = make("div", { part: "toolbar", role: "toolbar" });
+  #add = make("button", { part: "add", type: "button" });
+  /** @type {Map<string, Reaction>} */
+  #reactions = new Map();
+  /** Whether the picker shows the kinds without likes. */
+  #isPicking = false;
+  /**
+   * The toolbar's only tab stop. Arrow keys reach the other buttons.
+   * @type {HTMLButtonElement | undefined}
+   */
+  #tabStop;
+
+  constructor() {
+    super(REACTIONS_STYLE);
+    this.shadowRoot?.prepend(this.#toolbar);
+    this.#add.append(makeIcon(SMILEY));
+    this.#toolbar.append(this.#add);
+    // The element may be inside a link.
+    this.#toolbar.onclick = (event) => event.preventDefault();
+    this.#toolbar.onkeydown = (event) => this.#onKey(event);
+    this.#toolbar.addEventListener("focusin", ({ target }) => {
+      if (target instanceof HTMLButtonElement) this.#tabStop = target;
+      this.#updateTabStop();
+    });
+    this.#add.onclick = () => this.#setPicking(!this.#isPicking);
+    const labels = { subtree: true, childList: true, attributeFilter: ["slot", "aria-label", "alt"] };
+    new MutationObserver(() => this.render()).observe(this, labels);
+  }
+
+  /** The kinds whose buttons are pressed. */
+  get chosen() {
+    return this.namedKinds().filter((kind) => this.#isChosen(kind));
+  }
+
+  /**
+   * The count of each kind, or undefined until it is known.
+   * @returns {Record<string, number | undefined>}
+   */
+  get counts() {
+    return Object.fromEntries(this.namedKinds().map((kind) => [kind, this.#likes(kind)]));
+  }
+
+  /**
+   * Likes or unlikes a kind, like a click.
+   * @param {string} kind one of the attribute `kinds`
+   * @param {boolean} [liked]
+   */
+  toggle(kind, liked = !this.#isChosen(kind)) {
+    const kinds = this.namedKinds();
+    if (!kinds.includes(kind)) throw new RangeError(`unknown kind ${JSON.stringify(kind)}; use one of: ${kinds.join(" ")}`);
+    this.choose(kind, liked);
+  }
+
+  /** @protected @override */
+  namedKinds() {
+    const kinds = this.getAttribute("kinds")?.match(/[^ \t\n\f\r]+/g) ?? [];
+    return [...new Map(kinds.map((kind) => [plainKind(kind), kind])).values()].slice(0, KINDS_MAX);
+  }
+
+  /**
+   * @protected
+   * @override
+   * @param {string} kind
+   */
+  describe(kind) {
+    const label = this.#labelOf(kind);
+    const n = formatCount(this, this.#likes(kind), "standard");
+    const template = this.getAttribute("label-count") ?? "{label}: {n}";
+    return n ? template.replace(/\{label\}|\{n\}/g, (field) => (field === "{n}" ? n : label)) : label;
+  }
+
+  /** @protected @override */
+  render() {
+    const focused = this.shadowRoot?.activeElement;
+    const hasPicker = (this.getAttribute("picker") ?? "false") !== "false";
+    this.#updateButtons();
+    this.#toolbar.setAttribute("aria-label", this.getAttribute("label") ?? "Reactions");
+    this.#add.hidden = !hasPicker;
+    this.#add.disabled = !this.getAttribute("post");
+    this.#add.title = this.getAttribute("label-add") ?? "Add a reaction";
+    this.#add.setAttribute("aria-label", this.#add.title);
+    this.#add.setAttribute("aria-expanded", String(this.#isPicking));
+    for (const [kind, { button, count }] of this.#reactions) {
+      const isChosen = this.#isChosen(kind);
+      const likes = this.#likes(kind);
+      button.disabled = !this.choiceOf(kind);
+      button.hidden = hasPicker && !this.#isPicking && !isChosen && !likes;
+      button.title = this.loginHint() || this.describe(kind);
+      button.setAttribute("part", isChosen ? "button chosen" : "button");
+      button.setAttribute("aria-pressed", String(isChosen));
+      button.setAttribute("aria-label", this.describe(kind));
+      count.textContent = formatCount(this, likes, "compact");
+    }
+    if (focused instanceof HTMLButtonElement && focused.hidden) this.#add.focus();
+    this.#updateTabStop();
+  }
+
+  /** Makes new buttons if the attribute `kinds` has changed. */
+  #updateButtons() {
+    const kinds = this.namedKinds();
+    if (kinds.join(" ") === [...this.#reactions.keys()].join(" ")) return;
+    for (const { button } of this.#reactions.values()) button.remove();
+    this.#reactions = new Map(kinds.map((kind) => [kind, this.#newReaction(kind)]));
+    for (const { button } of this.#reactions.values()) this.#toolbar.append(button);
+  }
+
+  /**
+   * @param {string} kind
+   * @returns {Reaction}
+   */
+  #newReaction(kind) {
+    const button = make("button", { type: "button", "data-kind": kind });
+    const slot = button.appendChild(make("slot", { part: "icon", name: kind }));
+    const count = button.appendChild(make("span", { part: "count" }));
+    const word = WORDS.get(kind);
+    slot.append(word ? makeIcon(word.icon) : withoutGroup(kind));
+    button.onclick = () => {
+      this.toggle(kind);
+      this.#setPicking(false);
+    };
+    return { button, slot, count };
+  }
+
+  /** @param {boolean} isPicking */
+  #setPicking(isPicking) {
+    this.#isPicking = isPicking;
+    this.render();
+  }
+
+  #visibleButtons() {
+    return [...this.#toolbar.querySelectorAll("button")].filter((button) => !button.hidden);
+  }
+
+  #updateTabStop() {
+    const buttons = this.#visibleButtons();
+    const stop = buttons.find((button) => button === this.#tabStop) ?? buttons[0];
+    for (const button of buttons) button.tabIndex = button === stop ? 0 : -1;
+  }
+
+  /** @param {KeyboardEvent} event */
+  #onKey(event) {
+    if (event.altKey || event.ctrlKey || event.metaKey) return;
+    if (event.key === "Escape" && this.#isPicking) {
+      event.preventDefault();
+      this.#add.focus();
+      return this.#setPicking(false);
+    }
+    const buttons = this.#visibleButtons();
+    const at = buttons.findIndex((button) => button === this.shadowRoot?.activeElement);
+    const right = getComputedStyle(this).direction === "rtl" ? -1 : 1;
+    const to = { ArrowRight: at + right, ArrowLeft: at - right, Home: 0, End: -1 }[event.key];
+    if (to === undefined) return;
+    event.preventDefault();
+    buttons.at(to % buttons.length)?.focus();
+  }
+
+  /** @param {string} kind */
+  #labelOf(kind) {
+    const icon = this.#reactions.get(kind)?.slot.assignedElements()[0];
+    return icon?.getAttribute("aria-label") || icon?.getAttribute("alt") || WORDS.get(kind)?.label || withoutGroup(kind);
+  }
+
+  /** @param {string} kind */
+  #isChosen(kind) {
+    return this.choiceOf(kind)?.chosen === kind;
+  }
+
+  /** @param {string} kind */
+  #likes(kind) {
+    return this.choiceOf(kind)?.likes(kind);
+  }
+}
+
+/** @param {string} kind */
+function withoutGroup(kind) {
+  return kind.slice(groupOf(kind)?.length);
+}

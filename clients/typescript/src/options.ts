@@ -1,0 +1,92 @@
+// The options of the client and of its methods.
+
+import type { Consistency, Id, Time, Token } from "./api.js";
+import type { LikewiseError } from "./embedded/connection.js";
+
+export interface ClientOptions {
+  token?: Token;
+  /** Milliseconds for one attempt; 10,000 by default. */
+  timeout?: number;
+  /** Attempts for one request; by default 6, or one for each URL if that is more. */
+  attempts?: number;
+}
+
+export interface Abortable {
+  signal?: AbortSignal;
+}
+
+export interface RequestOptions extends Abortable {
+  query?: Record<string, string | number | boolean | Date | undefined>;
+  /** Sent as JSON. */
+  body?: unknown;
+}
+
+export interface KindOptions extends Abortable {
+  /** `like` by default. Reads also take `*` for all kinds, and a group such as `vote:`. */
+  kind?: string;
+}
+
+export interface ConsistencyOptions extends Abortable {
+  /** The node's setting by default. */
+  consistency?: Consistency;
+}
+
+export interface ReadOptions extends KindOptions, ConsistencyOptions {}
+
+export interface WriteOptions extends KindOptions, ConsistencyOptions {
+  /** The version that the user saw. Without it, the client reads the version first. */
+  seen?: number;
+  /** For a write that may be old, such as one from a queue: a clear since `seen` leaves it void. */
+  replay?: boolean;
+}
+
+export interface QueryOptions extends ReadOptions {
+  /** Adds `liked` and `version`. */
+  user?: Id;
+  /** Adds this many of the newest likes, from 1 to 100. */
+  newest?: number;
+  /** Adds which of these users like the post. */
+  among?: Id[];
+}
+
+export interface ListOptions extends KindOptions {
+  order?: "newest" | "oldest";
+  /** Inclusive. */
+  since?: Time;
+  /** Exclusive. */
+  until?: Time;
+  /** Items on a page, up to 1,000. */
+  limit?: number;
+}
+
+export interface ScopeOptions extends KindOptions {
+  /** Only posts whose ids begin with this. For `total` and `received`, it must end in `/`. */
+  prefix?: string;
+}
+
+export interface TopOptions extends ScopeOptions {
+  since?: Time;
+  /** Posts on a page. */
+  limit?: number;
+}
+
+export interface HistoryOptions extends KindOptions {
+  since?: Time;
+  /** Such as "1h", "1d" or "1w". */
+  step?: string;
+  /** A time zone such as "Europe/Berlin", for local days, and weeks from Monday. */
+  tz?: string;
+}
+
+export interface StreamOptions extends KindOptions {
+  /** Up to 100 posts; all posts by default. */
+  posts?: Id[];
+  /** Adds `liked` and `version` to the counts. */
+  user?: Id;
+  /** False for counts only. */
+  changes?: boolean;
+  /** The `id` of the last event of an earlier stream. */
+  after?: string;
+  /** Called for each connection that fails, before the stream reconnects. */
+  onError?: (error: LikewiseError) => void;
+}

@@ -1,0 +1,102 @@
+// The static blog of docs/blog.md: public counts and anonymous visitors, without a back end.
+
+import { deepEqual, equal, notEqual } from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { type TestContext, test } from "node:test";
+
+import { Likewise, type Visitor } from "likewise";
+import type { Page } from "playwright-core";
+
+import { click, documentOf, open, screenshots, serveSite, shows } from "./browser.js";
+import { eventually, serve, startNode, startProxy } from "./nodes.js";
+
+const FLAGS = ["--public", "counts", "--anonymous", "--cors-origins", "*"];
+const BLOG = `<h1>My blog</h1><p>A static page.</p>
+  <p><like-button post="blog/hello" anonymous></like-button></p>
+  <p><like-reactions post="blog/hello" kinds="👍 ❤️ 🎉" anonymous></like-reactions></p>`;
+
+async function start(t: TestContext, body = BLOG) {
+  const node = await startNode(t, ...FLAGS);
+  const proxy = await startProxy(t, node.url);
+  return { node, proxy, site: await serveSite(t, proxy.url, body) };
+}
+
+function stored(page: Page): Promise<Visitor[]> {
+  return page.evaluate(() => Object.values(localStorage).map((text) => JSON.parse(text)));
+}
+
+async function waitForLikes(url: string, likes: number) {
+  await eventually(async () => equal((await new Likewise(url).count("blog/hello", { kind: "*" })).likes, likes));
+}
+
+test("the command and the two tags of the recipe are enough", async (t) => {
+  const recipe = readFileSync(`${process.env.DOCS}/blog.md`, "utf8");
+  const block = (language: string) => recipe.split(`\`\`\`${language}\n`)[1].split("```")[0];
+  let tags = "";
+  const site = await serve(t, (_, response) => response.end(documentOf(`<h1>Hello, world</h1>${tags}`)));
+  const [, , ...flags] = block("sh").replace("https://blog.example", site).trim().split(/[\s\\]+/);
+  const node = await startNode(t, ...flags);
+  tags = block("html").replace("https://likes.example", node.url);
+  const [page, stranger] = [await open(t, site), await open(t, site)];
+  await click(page, "like-button", "Like");
+  await stranger.getByRole("img", { name: "Likes: 1" }).waitFor();
+  await page.reload();
+  await shows(page, "like-button", "[Like]");
+  await shows(stranger, "like-button", "Like");
+});
+
+test("a reader becomes a visitor at the first click, and stays one", async (t) => {
+  const { node, proxy, site } = await start(t);
+  const [page, stranger] = [await open(t, site), await open(t, site)];
+  const tab = await page.context().newPage();
+  await tab.goto(site);
+  await shows(page, "like-reactions", "👍: 0 ❤️: 0 🎉: 0");
+  deepEqual(await stored(page), []);
+  await page.evaluate(() => {
+    document.querySelector("like-button")?.toggle();
+    document.querySelector("like-reactions")?.toggle("🎉");
+  });
+  await waitForLikes(node.url, 2);
+  for (const own of [page, tab]) await shows(own, "body", "[Like] 👍: 0 ❤️: 0 [🎉: 1]");
+  await shows(stranger, "body", "Like 👍: 0 ❤️: 0 🎉: 1");
+  equal(proxy.requests.filter((line) => line === "POST /v1/visitors").length, 1);
+  await click(stranger, "like-reactions", "🎉");
+  await page.reload();
+  await shows(page, "body", "[Like] 👍: 0 ❤️: 0 [🎉: 2]");
+  await screenshots(page, "blog");
+  await click(page, "like-button", "Like");
+  await waitForLikes(node.url, 2);
+});
+
+test("a visitor is replaced once the node has another secret", async (t) => {
+  const { node, proxy, site } = await start(t);
+  const page = await open(t, site);
+  await click(page, "like-reactions", "👍");
+  await waitForLikes(node.url, 1);
+  const [before] = await stored(page);
+  proxy.target = (await startNode(t, ...FLAGS)).url;
+  await click(page, "like-reactions", "🎉");
+  await waitForLikes(proxy.target, 1);
+  await shows(page, "like-reactions", "👍: 0 ❤️: 0 [🎉: 1]");
+  notEqual((await stored(page))[0].user, before.user);
+});
+
+test("a click rolls back if the node gives no visitor", async (t) => {
+  const { proxy, site } = await start(t);
+  Object.assign(proxy, { faulty: /visitors/, faults: [404] });
+  const page = await open(t, site);
+  await click(page, "like-reactions", "👍");
+  await page.getByText("Not saved. Try again.").waitFor();
+  await shows(page, "like-reactions", "👍: 0 ❤️: 0 🎉: 0");
+});
+
+test("a user without a token sees the public counts, and their own like once the token is set", async (t) => {
+  const { node, site } = await start(t, '<like-reactions post="blog/hello" kinds="👍 🎉"></like-reactions>');
+  const { user, token } = await new Likewise(node.url).createVisitor();
+  await new Likewise(node.url, { token }).like("blog/hello", user, { kind: "👍" });
+  const page = await open(t, site);
+  await page.locator("like-reactions").evaluate((element, user) => element.setAttribute("user", user), user);
+  await shows(page, "like-reactions", "👍: 1 🎉: 0");
+  await page.locator("like-reactions").evaluate((element, token) => void Object.assign(element, { token }), token);
+  await shows(page, "like-reactions", "[👍: 1] 🎉: 0");
+});

@@ -1,0 +1,68 @@
+// Pages in Chromium.
+
+import { deepEqual } from "node:assert/strict";
+import { join } from "node:path";
+import { type TestContext, after } from "node:test";
+
+import { type Browser, type Page, chromium } from "playwright-core";
+
+import { eventually, serve } from "./nodes.js";
+
+let browser: Promise<Browser> | undefined;
+after(async () => (await browser)?.close());
+
+/** Opens a page in a profile of its own. The test fails if the page logs an error other than a failed request. */
+export async function open(t: TestContext, url: string): Promise<Page> {
+  browser ??= chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium" });
+  const context = await (await browser).newContext({ viewport: { width: 640, height: 480 }, reducedMotion: "reduce" });
+  const errors: string[] = [];
+  context.on("weberror", (error) => errors.push(String(error.error().stack)));
+  context.on("console", (message) => {
+    if (["error", "warning"].includes(message.type()) && !/^Failed to load resource/.test(message.text())) {
+      errors.push(message.text());
+    }
+  });
+  t.after(async () => {
+    await context.close();
+    deepEqual(errors, []);
+  });
+  const page = await context.newPage();
+  await page.goto(url);
+  return page;
+}
+
+/** Serves a page of another origin that loads the node's script, under the policy of docs/button.md. */
+export function serveSite(t: TestContext, node: string, body: string): Promise<string> {
+  const { origin } = new URL(node);
+  const policy = `default-src 'none'; script-src ${origin}; connect-src ${origin}; require-trusted-types-for 'script'`;
+  const html = documentOf(`<script type="module" src="${node}/like-button.js"></script>${body}`);
+  return serve(t, (_, response) => {
+    response.writeHead(200, { "Content-Type": "text/html", "Content-Security-Policy": policy }).end(html);
+  });
+}
+
+export function documentOf(body: string): string {
+  const head = '<meta charset="utf-8"><meta name="color-scheme" content="light dark"><title>Test</title>';
+  return `<!doctype html><html lang="en"><head>${head}</head><body>${body}</body></html>`;
+}
+
+/** Waits until the visible buttons of an element have these names, in brackets if they are pressed. */
+export function shows(page: Page, selector: string, expected: string): Promise<void> {
+  const describe = (buttons: Element[]) =>
+    buttons.map(({ ariaLabel, ariaPressed }) => (ariaPressed === "true" ? `[${ariaLabel}]` : ariaLabel)).join(" ");
+  return eventually(async () => deepEqual(await page.locator(`${selector} button:visible`).evaluateAll(describe), expected));
+}
+
+export function click(page: Page, selector: string, name: string): Promise<void> {
+  return page.locator(selector).getByRole("button", { name }).click();
+}
+
+/** Saves the page in both themes, if SCREENSHOTS names a folder. */
+export async function screenshots(page: Page, name: string): Promise<void> {
+  const folder = process.env.SCREENSHOTS;
+  if (!folder) return;
+  for (const colorScheme of ["dark", "light"] as const) {
+    await page.emulateMedia({ colorScheme });
+    await page.screenshot({ path: join(folder, `${name}-${colorScheme}.png`) });
+  }
+}

@@ -1,0 +1,178 @@
+// The client against real nodes.
+
+import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+
+import { Likewise, type StreamEvent } from "likewise";
+
+import { collect, eventually, startNode, startProxy } from "./nodes.js";
+
+async function start(t: TestContext, ...flags: string[]) {
+  const node = await startNode(t, ...flags);
+  const proxy = await startProxy(t, node.url);
+  return { node, proxy, direct: new Likewise(node.url), likes: new Likewise(proxy.url) };
+}
+
+/** Skips to the next event of a type. */
+async function next<Type extends StreamEvent["type"]>(events: AsyncIterator<StreamEvent>, type: Type) {
+  for (;;) {
+    const { value, done } = await events.next();
+    ok(!done, `the stream has ended before a ${type}`);
+    if (value.type === type) return value as Extract<StreamEvent, { type: Type }>;
+  }
+}
+
+test("ids and kinds arrive as they are", async (t) => {
+  const { likes } = await start(t);
+  const [post, user] = ["a/b?c#d%20 ü", "<ann&+>"];
+  for (const kind of ["like", "+1", " spaced ", "👩‍👩‍👧", ":blob@host:", "__proto__"]) {
+    equal((await likes.like(post, user, { kind })).likes, 1, kind);
+    ok(Object.hasOwn((await likes.count(post, { kind: "*" })).kinds ?? {}, kind), kind);
+    equal((await likes.unlike(post, user, { kind })).liked, false, kind);
+  }
+  await likes.like(42, 7);
+  deepEqual(await likes.query([42], { user: 7 }), [{ post: "42", likes: 1, liked: true, version: 1 }]);
+});
+
+test("bad input is refused before it is sent", async (t) => {
+  const { likes, proxy } = await start(t);
+  for (const id of ["", ".", "..", 1.5, undefined as unknown as string]) await rejects(likes.unlike("p", id), /invalid id/);
+  await rejects(likes.like("p", "ann", { replay: true }), /needs `seen`/);
+  await rejects(likes.events({ posts: [] }).next(), /is empty/);
+  await rejects(likes.request("GET", "//127.0.0.1:1/"), /invalid path/);
+  throws(() => new Likewise("localhost:8080"), /invalid URL "localhost:8080"/);
+  throws(() => new Likewise([]), /at least one/);
+  throws(() => new Likewise(proxy.url, { attempts: 0 }), /invalid attempts 0/);
+  deepEqual(proxy.requests, []);
+});
+
+test("retries repeat `seen`, and a late duplicate changes nothing", async (t) => {
+  const { likes, proxy } = await start(t);
+  Object.assign(proxy, { faulty: /^PUT/, faults: ["lose", 503] });
+  equal((await likes.like("p", "ann")).version, 1);
+  deepEqual(proxy.requests.slice(1), Array(3).fill("PUT /v1/posts/p/likes/ann?seen=0"));
+  await likes.unlike("p", "ann", { seen: 1 });
+  equal((await likes.like("p", "ann", { seen: 0 })).liked, false);
+});
+
+test("a click counts after a clear, and a replay does not", async (t) => {
+  const { likes } = await start(t);
+  for (const kind of ["like", "vote:up"]) {
+    await likes.clearUser("ann");
+    equal((await likes.like("p", "ann", { kind, seen: 0, replay: true })).liked, false);
+    equal((await likes.like("p", "ann", { kind, seen: 0 })).liked, true);
+  }
+  equal((await likes.clearPost("p", { kind: "vote:" })).removed, 1);
+  equal((await likes.like("p", "ann", { kind: "vote:down", seen: 0 })).liked, true);
+});
+
+test("a vote replaces the other one, in both directions", async (t) => {
+  const { likes } = await start(t);
+  let seen = 0;
+  for (const [turn, kind] of ["up", "down", "up", "down", "up", "down"].map((choice) => `vote:${choice}`).entries()) {
+    seen = (await likes.like("p", "ann", turn < 4 ? { kind, seen } : { kind })).version;
+    deepEqual((await likes.count("p", { kind: "vote:" })).kinds, { [kind]: 1 });
+    equal((await likes.state("p", "ann", { kind: "vote:" })).choice, kind);
+  }
+  const { version } = await likes.state("p", "ann", { kind: "vote:" });
+  await likes.unlike("p", "ann", { kind: "vote:down", seen: version });
+  equal((await likes.count("p", { kind: "vote:" })).likes, 0);
+});
+
+test("a refusal is not retried, and other failures a limited number of times", async (t) => {
+  const { likes, proxy } = await start(t);
+  await likes.deletePost("p");
+  await rejects(likes.like("p", "ann", { seen: 0 }), { name: "LikewiseError", status: 410, type: "post-deleted" });
+  equal(proxy.requests.length, 2);
+  ok((await likes.reopenPost("p")).changed);
+  proxy.faults = [503, 503, 503];
+  await rejects(new Likewise(proxy.url, { attempts: 2 }).count("p"), { status: 503, isTemporary: true });
+  equal(proxy.faults.length, 1);
+  proxy.faults = ["hang"];
+  await rejects(likes.count("p", { signal: AbortSignal.timeout(50) }), { name: "TimeoutError" });
+});
+
+test("a rate limit is waited for", async (t) => {
+  const { likes, proxy } = await start(t, "--rate-limit", "1", "--rate-limit-burst", "1");
+  equal((await likes.like("p", "ann")).likes, 1);
+  ok(proxy.requests.length <= 3, proxy.requests.join());
+});
+
+test("requests and streams fail over, and stay with the node that answers", async (t) => {
+  const first = await startNode(t, "--name", "a", "--cluster", "127.0.0.1:0");
+  const cluster = await new Likewise(first.url).request<{ members: { address: string }[] }>("GET", "v1/cluster");
+  const second = await startNode(t, "--name", "b", "--cluster", "127.0.0.1:0", "--join", cluster.members[0].address);
+  const silent = await startProxy(t, first.url);
+  silent.faults = ["hang"];
+  const likes = new Likewise([silent.url, first.url, second.url], { timeout: 1000 });
+  await likes.like("p", "ann");
+  await eventually(async () => equal((await new Likewise(second.url).count("p")).likes, 1));
+  const events = likes.events({ posts: ["p"] });
+  t.after(() => events.return());
+  equal((await next(events, "count")).likes, 1);
+  await first.kill();
+  match((await next(events, "gap")).reason, /another node/);
+  equal((await next(events, "count")).likes, 1);
+  equal((await likes.like("p", "bob")).likes, 2);
+  equal((await next(events, "change")).user, "bob");
+  equal(silent.requests.length, 1);
+  await rejects(new Likewise(first.url, { attempts: 2 }).events().next(), /no answer from .*ECONNREFUSED/);
+});
+
+test("a stream resumes without losing or repeating a change", async (t) => {
+  const { likes, direct, proxy } = await start(t);
+  const stop = new AbortController();
+  const events = likes.events({ posts: ["p"], kind: "*", signal: stop.signal });
+  await next(events, "count");
+  await direct.like("p", "ann");
+  const change = await next(events, "change");
+  deepEqual([change.user, change.kind], ["ann", "like"]);
+  proxy.cutStreams();
+  await direct.like("p", "bob", { kind: "🎉" });
+  await next(events, "open");
+  equal((await next(events, "change")).kind, "🎉");
+  stop.abort();
+  deepEqual(await collect(events), []);
+  const later = likes.events({ posts: ["p"], kind: "*", after: change.id });
+  equal((await next(later, "change")).user, "bob");
+  await later.return();
+  await eventually(async () => match(await (await fetch(`${proxy.target}/metrics`)).text(), /^likewise_change_streams\{.*changes.*\} 0$/m));
+  await rejects(likes.events({ changes: false }).next(), { status: 400 });
+});
+
+test("lists have all pages, and reads know kinds, scopes and times", async (t) => {
+  const { likes } = await start(t);
+  const day = (number: number) => new Date(Date.UTC(2020, 0, number, 12));
+  const lines = [1, 2, 3, 4, 5].map((n) => ({ post: `ann/${n % 3}`, user: `u${n}`, kind: "👍", at: day(n) }));
+  equal((await likes.write([...lines, { post: "bob/1", user: "u1", at: day(6) }])).accepted, 6);
+  const users = async (list: AsyncIterable<{ user: string }>) => (await collect(list)).map(({ user }) => user).join(" ");
+  const all = { kind: "*", limit: 1 };
+  equal(await users(likes.received({ ...all, prefix: "ann/" })), "u5 u4 u3 u2 u1");
+  equal(await users(likes.received({ ...all, order: "oldest", since: day(2), until: day(4) })), "u2 u3");
+  equal(await users(likes.likers("ann/1", all)), "u4 u1");
+  const list = likes.liked("u1", all);
+  deepEqual((await list.page((await list.page()).next)).items, [{ post: "ann/1", kind: "👍", at: "2020-01-01T12:00:00Z" }]);
+  deepEqual((await collect(likes.top(all))).map((post) => post.likes), [2, 2, 1, 1]);
+  const total = await likes.total({ prefix: "ann/", kind: "*" });
+  deepEqual([total.likes, total.posts, total.kinds], [5, 3, { "👍": 5 }]);
+  equal((await likes.user("u1", { kind: "*" })).likes, 2);
+  const [post] = await likes.query(["ann/1"], { kind: "*", user: "u1", newest: 1, among: ["u4", "u5"] });
+  const { liked, newest, among } = post.kinds?.["👍"] ?? {};
+  deepEqual([liked, newest?.[0].user, among?.users], [true, "u4", ["u4"]]);
+  await likes.like("now", "u1");
+  const steps = await likes.history("now", { since: "14d", step: "1w", tz: "Europe/Berlin" });
+  equal(steps.at(-1)?.likes, 1);
+  equal((await collect(likes.export())).length, 7);
+  equal((await likes.eraseUser("u1")).removed, 3);
+  ok((await likes.reopenUser("u1")).changed);
+});
+
+test("a visitor's token likes as that visitor only", async (t) => {
+  const { node, likes } = await start(t, "--public", "counts", "--anonymous");
+  const { user, token } = await likes.createVisitor();
+  const visitor = new Likewise(node.url, { token: async () => token });
+  await visitor.like("p", user);
+  await rejects(visitor.like("p", "ann"), { status: 403 });
+  await rejects(likes.like("p", user), { status: 401 });
+  equal((await likes.count("p")).likes, 1);
+});

@@ -1,0 +1,228 @@
+// The elements as a node serves them: on a page of another origin, behind a path prefix.
+
+import { deepEqual, equal } from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+
+import { Likewise } from "likewise";
+import type { LikeButton, LikeReactions } from "likewise/elements";
+import type { Page } from "playwright-core";
+
+import { click, documentOf, open, screenshots, serveSite, shows } from "./browser.js";
+import { eventually, serve, startNode, startProxy } from "./nodes.js";
+
+const KINDS = ["👍", "👎", "😄", "🎉", "❤️", "🚀"];
+const VOTES = '<like-reactions id="a" post="p" user="ann" kinds="vote:up vote:down"></like-reactions>';
+
+async function start(t: TestContext, body: string, ...flags: string[]) {
+  const node = await startNode(t, "--cors-origins", "*", ...flags);
+  const proxy = await startProxy(t, node.url);
+  const site = await serveSite(t, proxy.url, body);
+  return { likes: new Likewise(node.url), proxy, visit: () => open(t, site) };
+}
+
+/** Returns a function that waits for these events since its last call. */
+async function recordEvents(page: Page) {
+  const events = await page.evaluateHandle(() => {
+    const events: string[] = [];
+    document.addEventListener("like-change", ({ detail }) => events.push(`${detail.kind} ${detail.liked} ${detail.source}`));
+    document.addEventListener("like-error", ({ detail }) => events.push(`${detail.kind} error ${detail.status}`));
+    document.addEventListener("like-login", ({ detail }) => events.push(`${detail.kind} login`));
+    return events;
+  });
+  return (...expected: string[]) =>
+    eventually(async () => deepEqual(await events.jsonValue(), expected)).then(() => events.evaluate((all) => all.splice(0)));
+}
+
+for (const name of ["like-reactions", "like-button"]) {
+  test(`20 posts with 6 kinds in <${name}> take one query and one stream`, async (t) => {
+    const posts = Array.from({ length: 20 }, (_, post) => post);
+    const elements = (post: number) =>
+      name === "like-button"
+        ? KINDS.map((kind) => `<like-button post="${post}" user="u1" kind="${kind}"></like-button>`).join("")
+        : `<like-reactions post="${post}" user="u1" kinds="${KINDS.join(" ")}"></like-reactions>`;
+    const { likes, proxy, visit } = await start(t, posts.map((post) => `<p>${elements(post)}</p>`).join(""));
+    const countOf = (post: number, place: number) => (post + place) % 4;
+    const lines = posts.flatMap((post) =>
+      KINDS.flatMap((kind, place) => Array.from({ length: countOf(post, place) }, (_, n) => ({ post, kind, user: `u${n}` }))),
+    );
+    await likes.write(lines);
+    const page = await visit();
+    const expected = posts.flatMap((post) => KINDS.map((_, place) => countOf(post, place)));
+    await eventually(async () => deepEqual(await page.locator("[part=count]").allTextContents(), expected.map(String)));
+    t.diagnostic(`all counts after ${Math.round(await page.evaluate(() => performance.now()))} ms`);
+    equal(await page.locator("[aria-pressed=true]").count(), expected.filter((count) => count >= 2).length);
+    await screenshots(page, name);
+    await likes.like(0, "bob", { kind: "👍" });
+    await eventually(async () => equal(await page.locator("[part=count]").first().textContent(), "1"));
+    const requests = proxy.requests.map((request) => request.split("?")[0]).sort();
+    deepEqual(requests, ["GET /like-button.js", "GET /v1/events", "POST /v1/query"]);
+  });
+}
+
+test("a vote switches at once, with one write, and follows other devices", async (t) => {
+  const { likes, proxy, visit } = await start(t, VOTES);
+  await likes.like("p", "ann", { kind: "vote:up" });
+  const page = await visit();
+  const events = await recordEvents(page);
+  await shows(page, "#a", "[Upvote: 1] Downvote: 0");
+  const atOnce = await page.locator("#a").evaluate((votes: LikeReactions) => {
+    votes.toggle("vote:down");
+    return [votes.chosen, votes.counts];
+  });
+  deepEqual(atOnce, [["vote:down"], { "vote:up": 0, "vote:down": 1 }]);
+  await events("vote:up false here", "vote:down true here");
+  deepEqual(proxy.requests.filter((line) => line.includes("/likes/")), ["PUT /v1/posts/p/likes/ann?kind=vote%3Adown&seen=2"]);
+  await likes.like("p", "ann", { kind: "vote:up" });
+  await shows(page, "#a", "[Upvote: 1] Downvote: 0");
+  await events("vote:down false elsewhere", "vote:up true elsewhere");
+  await likes.clearPost("p", { kind: "vote:" });
+  await shows(page, "#a", "Upvote: 0 Downvote: 0");
+  await click(page, "#a", "Downvote");
+  await events("vote:up false elsewhere", "vote:down true here");
+});
+
+test("the last click wins, also if responses are lost and no event arrives", async (t) => {
+  const { likes, proxy, visit } = await start(t, VOTES);
+  Object.assign(proxy, { faulty: /events/, faults: ["hang"] });
+  const page = await visit();
+  await shows(page, "#a", "Upvote: 0 Downvote: 0");
+  await eventually(() => deepEqual(proxy.faults, []));
+  const rounds = [
+    { clicks: "up down", faults: ["lose", "lose"], choice: "vote:down" },
+    { clicks: "up up", faults: [503], choice: undefined },
+    { clicks: "down up down up", faults: [], choice: "vote:up" },
+    { clicks: "down down", faults: [503], choice: undefined },
+  ];
+  for (const { clicks, faults, choice } of rounds) {
+    Object.assign(proxy, { faulty: /^(PUT|DELETE)/, faults });
+    await page.locator("#a").evaluate((votes: LikeReactions, clicks) => {
+      const status = votes.shadowRoot?.querySelector("[role=status]");
+      status?.replaceChildren();
+      for (const kind of clicks.split(" ")) votes.toggle(`vote:${kind}`);
+    }, clicks);
+    await page.locator("#a [role=status]:not(:empty)").waitFor({ state: "attached" });
+    // Each write arrives once more, in the wrong order.
+    for (const [method, path] of proxy.requests.map((line) => line.split(" ")).reverse()) {
+      if (["PUT", "DELETE"].includes(method)) await fetch(proxy.target + path, { method });
+    }
+    equal((await likes.state("p", "ann", { kind: "vote:" })).choice, choice, clicks);
+    deepEqual(await page.locator("#a").evaluate((votes: LikeReactions) => votes.chosen), choice ? [choice] : []);
+  }
+});
+
+test("separate buttons for the kinds of a group release each other", async (t) => {
+  const button = (kind: string) => `<like-button id="${kind}" post="p" user="ann" kind="vote:${kind}" label="${kind}"></like-button>`;
+  const page = await (await start(t, button("up") + button("down"))).visit();
+  await click(page, "#up", "up");
+  await page.locator("#up[liked][state=idle]").waitFor();
+  await click(page, "#down", "down");
+  await page.locator("#down[liked][state=idle]").waitFor();
+  await shows(page, "like-button", "up [down]");
+});
+
+test("a count that falls to 0 while the stream is broken is corrected", async (t) => {
+  const { likes, proxy, visit } = await start(t, '<like-reactions id="a" post="p" user="ann" kinds="👍 🎉"></like-reactions>');
+  await likes.write([{ post: "p", user: "ann", kind: "👍" }, { post: "p", user: "bob", kind: "🎉" }]);
+  const page = await visit();
+  await shows(page, "#a", "[👍: 1] 🎉: 1");
+  await likes.like("p", "carl", { kind: "🎉" });
+  await shows(page, "#a", "[👍: 1] 🎉: 2");
+  proxy.cutStreams();
+  await likes.unlike("p", "ann", { kind: "👍" });
+  await shows(page, "#a", "👍: 0 🎉: 2");
+});
+
+test("the keyboard reaches all reactions, also in the picker", async (t) => {
+  const icon = '<b slot="+1" aria-label="Agree">✓</b>';
+  const element = `<like-reactions id="a" post="p" user="ann" kinds="🎉 +1 <i>x" picker>${icon}</like-reactions>`;
+  const { likes, visit } = await start(t, `${element}<like-reactions id="b" post="p" kinds="🎉"></like-reactions>`);
+  await likes.like("p", "bob", { kind: "🎉" });
+  const page = await visit();
+  const events = await recordEvents(page);
+  const press = async (keys: string) => {
+    for (const key of keys.split(" ")) await page.keyboard.press(key);
+  };
+  await shows(page, "#a", "Add a reaction 🎉: 1");
+  await press("Tab Enter");
+  await shows(page, "#a", "Add a reaction 🎉: 1 Agree: 0 <i>x: 0");
+  await screenshots(page, "picker");
+  await press("End ArrowLeft Space");
+  await shows(page, "#a", "Add a reaction 🎉: 1 [Agree: 1]");
+  await events("+1 true here");
+  const toolbar = page.getByRole("toolbar", { name: "Reactions" });
+  equal(await toolbar.getByRole("button", { name: "Agree: 1", pressed: true }).count(), 1);
+  equal(await page.locator("#a").getByRole("status").textContent(), "Agree: 1");
+  // The button disappears, and hands the focus to the picker.
+  await press("Space Enter Escape");
+  await shows(page, "#a", "Add a reaction 🎉: 1");
+  await events("+1 false here");
+  await press("Tab Enter");
+  await events("🎉 login");
+  equal(await page.locator("#b").getByRole("alert").textContent(), "Log in to like this");
+});
+
+test("an emoji is the listed one despite U+FE0F, and an unlisted kind rolls back", async (t) => {
+  const element = '<like-reactions id="a" post="p" user="ann" kinds="\u2764 👍\uFE0F 🎉"></like-reactions>';
+  const { likes, visit } = await start(t, element, "--kinds", "\u2764\uFE0F,👍");
+  await likes.write([{ post: "p", user: "bob", kind: "\u2764\uFE0F" }, { post: "p", user: "ann", kind: "👍" }]);
+  const page = await visit();
+  const events = await recordEvents(page);
+  await shows(page, "#a", "\u2764: 1 [👍\uFE0F: 1] 🎉: 0");
+  await click(page, "#a", "\u2764");
+  await events("\u2764 true here");
+  await click(page, "#a", "🎉");
+  await events("🎉 error 400");
+  await shows(page, "#a", "[\u2764: 2] [👍\uFE0F: 1] 🎉: 0");
+});
+
+test("without a list of kinds, the two spellings of an emoji are two kinds", async (t) => {
+  const { likes, visit } = await start(t, '<like-reactions id="a" post="p" user="ann" kinds="\u2764\uFE0F 🎉"></like-reactions>');
+  await likes.write([{ post: "p", user: "bob", kind: "\u2764\uFE0F" }, ...["ann", "carl"].map((user) => ({ post: "p", user, kind: "\u2764" }))]);
+  await shows(await visit(), "#a", "\u2764\uFE0F: 1 🎉: 0");
+});
+
+test("a copy of the script works alone, and sends the page's token only to the default node", async (t) => {
+  const { proxy } = await start(t, "");
+  const other = await startProxy(t, proxy.target);
+  const script = await (await fetch(`${proxy.url}/like-button.js`)).text();
+  const html = documentOf(`<script type="module">
+      import { LikeButton } from "/vendor/copy.js";
+      Object.assign(LikeButton, { base: "${proxy.url}", token: "secret" });
+    </script>
+    <like-button id="a" post="p" user="ann"></like-button>
+    <like-button id="b" post="p" user="bob" base="${other.url}"></like-button>`);
+  const site = await serve(t, ({ url }, response) => {
+    const isScript = url === "/vendor/copy.js";
+    response.writeHead(200, { "Content-Type": isScript ? "text/javascript" : "text/html" }).end(isScript ? script : html);
+  });
+  const page = await open(t, site);
+  const tokenOf = async (selector: string) => {
+    const write = page.waitForRequest((request) => request.method() === "PUT");
+    await click(page, selector, "Like");
+    return (await write).headers().authorization;
+  };
+  deepEqual([await tokenOf("#a"), await tokenOf("#b")], ["Bearer secret", undefined]);
+  await eventually(async () => equal(await page.locator("#a").evaluate((button: LikeButton) => button.likes), 2));
+});
+
+test("an element that is removed and put back has missed nothing", async (t) => {
+  const { likes, visit } = await start(t, `${VOTES}<like-reactions id="b" post="p" user="ann" kinds="vote:up"></like-reactions>`);
+  const page = await visit();
+  await likes.like("p", "bob", { kind: "vote:up" });
+  await shows(page, "#a", "Upvote: 1 Downvote: 0");
+  const removed = await page.locator("#a").evaluateHandle((element) => (element.remove(), element));
+  await likes.like("p", "ann", { kind: "vote:up" });
+  await shows(page, "#b", "[Upvote: 2]");
+  await removed.evaluate((element) => document.body.append(element));
+  await shows(page, "#a", "[Upvote: 2] Downvote: 0");
+});
+
+test("450 posts get their counts although no stream answers", async (t) => {
+  const posts = Array.from({ length: 450 }, (_, post) => post);
+  const { likes, proxy, visit } = await start(t, posts.map((post) => `<like-button post="${post}"></like-button>`).join(""));
+  await likes.write(posts.map((post) => ({ post, user: "ann" })));
+  Object.assign(proxy, { faulty: /events/, faults: Array(100).fill("hang") });
+  const page = await visit();
+  await eventually(async () => deepEqual(await page.locator("[part=count]").allTextContents(), posts.map(() => "1")));
+  t.diagnostic(`all counts after ${Math.round(await page.evaluate(() => performance.now()))} ms`);
+});

@@ -1,0 +1,109 @@
+// Real nodes, and servers on loopback, for the time of one test.
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { type RequestListener, createServer, request } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import { setTimeout } from "node:timers/promises";
+
+const WAIT_MS = 20_000;
+
+/** Calls `check` until it stops throwing. */
+export async function eventually<T>(check: () => T | Promise<T>): Promise<T> {
+  for (const end = Date.now() + WAIT_MS; ; await setTimeout(20)) {
+    try {
+      return await check();
+    } catch (error) {
+      if (Date.now() > end) throw error;
+    }
+  }
+}
+
+export async function collect<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
+  const all = [];
+  for await (const item of items) all.push(item);
+  return all;
+}
+
+export interface Node {
+  url: string;
+  kill(): Promise<unknown>;
+}
+
+/** Starts a node with a data folder of its own, and waits until it is ready. */
+export async function startNode(t: TestContext, ...flags: string[]): Promise<Node> {
+  const binary = process.env.LIKEWISE_BINARY;
+  if (!binary) throw new Error("LIKEWISE_BINARY is not set; set it to the path of `likewise`");
+  const folder = mkdtempSync(join(tmpdir(), "likewise-"));
+  const child = spawn(binary, ["serve", "--http", "127.0.0.1:0", ...flags], { cwd: folder });
+  const exited = once(child, "exit");
+  const kill = () => (child.kill("SIGKILL"), exited);
+  t.after(() => kill().then(() => rmSync(folder, { recursive: true })));
+  let log = "";
+  for (const output of [child.stdout, child.stderr]) output.on("data", (text) => (log += text));
+  const url = await eventually(async () => {
+    if (child.exitCode !== null) return undefined;
+    const url = /http:\/\/127\.0\.0\.1:\d+/.exec(log)?.[0];
+    if (!url || !(await fetch(`${url}/readyz`)).ok) throw new Error(`the node is not ready: ${log}`);
+    return url;
+  });
+  if (!url) throw new Error(`the node has exited: ${log}`);
+  return { url, kill };
+}
+
+/** Starts an HTTP server, and returns its URL. */
+export async function serve(t: TestContext, listener: RequestListener): Promise<string> {
+  const server = createServer(listener).listen(0, "127.0.0.1");
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
+  await once(server, "listening");
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** What a proxy does to a request: answer with a status, forward it and lose the response, or never answer. */
+export type Fault = number | "lose" | "hang";
+
+export interface Proxy {
+  /** Has a path prefix. */
+  url: string;
+  /** The node that gets the requests. */
+  target: string;
+  /** Methods and paths, without the prefix and without CORS preflights. */
+  requests: string[];
+  /** The faults for the next requests that match `faulty`. */
+  faults: Fault[];
+  faulty: RegExp;
+  /** Ends all event streams. */
+  cutStreams(): void;
+}
+
+export async function startProxy(t: TestContext, target: string): Promise<Proxy> {
+  const streams = new Set<{ destroy(): void }>();
+  const url = await serve(t, (incoming, outgoing) => {
+    const { method, headers } = incoming;
+    const path = incoming.url?.replace(/^\/likes\//, "/");
+    const line = `${method} ${path}`;
+    if (method !== "OPTIONS") proxy.requests.push(line);
+    const fault = method !== "OPTIONS" && proxy.faulty.test(line) ? proxy.faults.shift() : undefined;
+    if (fault === "hang") return;
+    if (typeof fault === "number") return void outgoing.writeHead(fault, { "Access-Control-Allow-Origin": "*" }).end();
+    const forwarded = request(proxy.target + path, { method, headers }, (response) => {
+      if (fault === "lose") return void outgoing.destroy();
+      if (path?.startsWith("/v1/events")) streams.add(outgoing);
+      response.on("error", () => outgoing.destroy());
+      response.pipe(outgoing.writeHead(response.statusCode ?? 502, response.headers));
+    });
+    forwarded.on("error", () => outgoing.destroy());
+    outgoing.on("close", () => forwarded.destroy());
+    incoming.pipe(forwarded);
+  });
+  const cutStreams = () => streams.forEach((stream) => stream.destroy());
+  const proxy: Proxy = { url: `${url}/likes`, target, requests: [], faults: [], faulty: /./, cutStreams };
+  return proxy;
+}

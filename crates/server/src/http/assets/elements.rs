@@ -1,0 +1,129 @@
+//! The script that defines `<like-button>` and `<like-reactions>`: the modules of the TypeScript package, joined.
+//!
+//! One file needs one request and no further route for other origins, and a site can keep a copy of it. Joining the
+//! modules here keeps Node.js out of the build. The folder `elements` is a link into `clients/typescript`, which
+//! `cargo package` follows.
+
+use std::sync::LazyLock;
+
+/// The name of the script.
+pub(crate) const FILE: &str = "like-button.js";
+
+macro_rules! modules {
+    ($($name:literal)*) => {
+        /// The names and texts of the modules.
+        const MODULES: &[(&str, &str)] =
+            &[$(($name, include_str!(concat!("../../../elements/", $name)))),*];
+    };
+}
+
+// Each module follows those that it imports.
+modules! {
+    "kind.js"
+    "connection.js"
+    "records.js"
+    "events.js"
+    "visitor.js"
+    "session.js"
+    "tally.js"
+    "choice.js"
+    "feed.js"
+    "schedule.js"
+    "element.js"
+    "button.js"
+    "reactions.js"
+    "like-button.js"
+}
+
+const HEADER: &str = concat!(
+    "// <like-button> and <like-reactions> of Likewise ",
+    env!("CARGO_PKG_VERSION"),
+    ". License: MIT OR Apache-2.0. Source: clients/typescript.\n"
+);
+
+/// The text of the script.
+pub(super) fn script() -> &'static str {
+    static SCRIPT: LazyLock<String> = LazyLock::new(|| {
+        let mut script = HEADER.to_owned();
+        for line in MODULES.iter().flat_map(|(_, text)| text.lines()).filter_map(joined) {
+            script.push_str(line);
+            script.push('\n');
+        }
+        script
+    });
+    &SCRIPT
+}
+
+/// What is left of a line in the script. Only `export { … }` still exports. Comments go, because with the types in them
+/// they are a third of the modules.
+fn joined(line: &str) -> Option<&str> {
+    let code = line.trim_start();
+    let is_comment = ["//", "/**", "* ", "*/"].iter().any(|start| code.starts_with(start));
+    if is_comment || code == "*" || line.starts_with("import ") {
+        return None;
+    }
+    if line.starts_with("export {") {
+        return Some(line);
+    }
+    Some(line.strip_prefix("export ").unwrap_or(line))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+    use std::path::Path;
+
+    use super::*;
+
+    #[test]
+    fn the_table_lists_exactly_the_modules_of_the_folder() {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("elements");
+        let names = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name());
+        let files: BTreeSet<String> = names.map(|name| name.into_string().unwrap()).collect();
+        let table: BTreeSet<String> = MODULES.iter().map(|(name, _)| (*name).to_owned()).collect();
+        assert_eq!(files, table, "add the module to the table in src/http/assets/elements.rs");
+    }
+
+    #[test]
+    fn an_import_takes_one_line_and_names_an_earlier_module() {
+        for (place, (name, text)) in MODULES.iter().enumerate() {
+            for line in text.lines().filter(|line| line.starts_with("import ")) {
+                let is_from = |(from, _): &(&str, &str)| line.ends_with(&format!("\"./{from}\";"));
+                assert!(MODULES[..place].iter().any(is_from), "{name}: {line}");
+                assert!(line.starts_with("import { ") && !line.contains(" as "), "{name}: {line}");
+            }
+        }
+    }
+
+    #[test]
+    fn no_code_is_dropped_with_a_comment() {
+        for (name, text) in MODULES {
+            for line in text.lines().filter(|line| joined(line).is_none()) {
+                let after = line.split_once("*/").map_or("", |(_, after)| after);
+                assert!(after.is_empty(), "{name}: put the comment on its own line: {line}");
+            }
+        }
+    }
+
+    /// Of two functions with one name, the script would have only the later one.
+    #[test]
+    fn top_level_names_are_unique() {
+        let keywords =
+            ["const ", "let ", "class ", "function ", "async function ", "async function* "];
+        let mut names = BTreeSet::new();
+        for line in script().lines() {
+            let Some(rest) = keywords.iter().find_map(|word| line.strip_prefix(word)) else {
+                continue;
+            };
+            let name = rest.split([' ', '(']).next().unwrap();
+            assert!(names.insert(name), "two modules define {name}");
+        }
+        assert!(names.contains("LikeButton") && names.contains("streamEvents"), "{names:?}");
+    }
+
+    #[test]
+    fn the_script_exports_only_the_elements() {
+        let exports = Vec::from_iter(script().lines().filter(|line| line.starts_with("export")));
+        assert_eq!(exports, ["export { LikeButton, LikeReactions };"]);
+    }
+}
