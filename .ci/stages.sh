@@ -5,15 +5,15 @@
 # are selected by their target. `cargo test` and `cargo test --workspace` share features: see verify/harness/Cargo.toml.
 
 # In the order in which they run: first those that need the least compiling.
-change=(hooks dependencies lint test smoke examples clusters drills pages verify counts simulator searches)
-release=(manifests proxies clients redis-clients http2-clients benchmarks update package image kubernetes sweep)
+change=(hooks dependencies lint test smoke examples clients clusters drills pages verify counts simulator searches)
+release=(manifests proxies generated-clients redis-clients http2-clients benchmarks update package image kubernetes sweep)
 # These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
 computing=(counts simulator searches sweep)
 
 # Compiles for a stage while earlier ones run.
 build_ahead() {
     case $1 in
-        smoke | examples | clusters | drills) use_optimized_binary ;;
+        smoke | examples | clients | clusters | drills) use_optimized_binary ;;
         pages) use_optimized_binary && .ci/lab ;;
         update | kubernetes) .ci/previous-release ;;
     esac
@@ -72,6 +72,8 @@ stage_smoke() { .ci/smoke; }
 
 stage_examples() { use_optimized_binary; .ci/examples; }
 
+stage_clients() { use_optimized_binary; .ci/clients; }
+
 stage_clusters() {
     install_for_nodes
     use_optimized_binary
@@ -94,7 +96,7 @@ stage_update() {
 
 stage_pages() {
     install_for_nodes
-    from_debian chromium chromedriver:chromium-driver :fonts-dejavu-core
+    from_debian chromium chromedriver:chromium-driver :fonts-dejavu-core :fonts-noto-color-emoji
     use_optimized_binary
     .ci/lab
     test_workspace --test pages
@@ -140,7 +142,7 @@ stage_sweep() {
 
 stage_manifests() { .ci/manifests; }
 stage_proxies() { use_release_binary; .ci/proxies; }
-stage_clients() { use_release_binary; .ci/clients; }
+stage_generated_clients() { use_release_binary; .ci/generated-clients; }
 stage_redis_clients() { use_release_binary; .ci/redis-clients; }
 stage_http2_clients() { use_release_binary; .ci/http2-clients; }
 stage_package() { .ci/package; }

@@ -30,8 +30,8 @@ jobs:
         include:
           - stages: hooks dependencies lint manifests
           - stages: test verify simulator searches sweep
-          - stages: smoke examples clusters drills pages counts
-          - stages: proxies clients redis-clients http2-clients benchmarks package image
+          - stages: smoke examples clients clusters drills pages counts
+          - stages: proxies generated-clients redis-clients http2-clients benchmarks package image
           - stages: update
     steps:
       - uses: actions/checkout@v4
