@@ -15,7 +15,7 @@ const ROWS = 18;
 /** Milliseconds between two updates, so that a busy feed can be read. */
 const INTERVAL = 500;
 
-/** Milliseconds between two requests for what the stream has left out. */
+/** Milliseconds between two requests for the list. The stream leaves out bursts, clears and erasures. */
 const REFRESH_INTERVAL = 5_000;
 
 /** Starts the feed. Returns `narrow({prefix, kind})`, which selects its likes. The prefix is empty or ends in "/". */
@@ -25,10 +25,7 @@ export function feed() {
   let likes = [];
   /** Changes since the running request was sent, whose answer may be older. @type {any[] | null} */
   let late = null;
-  let isStale = true;
   let isScheduled = false;
-  /** The changes of the stream that no count has accounted for yet. */
-  let received = 0;
 
   function apply(change) {
     likes = likes.filter((like) => ["post", "user", "kind"].some((field) => like[field] !== change[field]));
@@ -36,40 +33,32 @@ export function feed() {
   }
 
   async function refresh() {
-    while (isStale) {
-      const asked = scope;
-      [isStale, late] = [false, []];
+    let asked, page;
+    // The user may have selected other likes meanwhile.
+    do {
+      [asked, late] = [scope, []];
       // The spare likes replace those that are unliked.
-      const page = await get(`v1/likes${query({ ...asked, limit: 2 * ROWS })}`);
-      if (asked !== scope) continue;
-      likes = page.likes.map((like) => ({ kind: asked.kind, ...like }));
-      late.forEach(apply);
-      late = null;
-      say(byId("quiet"), "New likes appear here.");
-      break;
-    }
+      page = await get(`v1/likes${query({ ...asked, limit: 2 * ROWS })}`);
+    } while (asked !== scope);
+    likes = page.likes.map((like) => ({ kind: scope.kind, ...like }));
+    late.forEach(apply);
+    late = null;
+    say(byId("quiet"), "New likes appear here.");
     show(likes);
   }
   const polling = poll(sparing(refresh), {
     interval: REFRESH_INTERVAL,
-    onLost({ message, isTemporary }) {
-      [isStale, late] = [isTemporary, null];
+    onLost({ message }) {
+      late = null;
       say(byId("quiet"), sentence(message));
+      show(likes);
     },
   });
 
   open("v1/events?kind=*", {
     onEvent(type, data) {
       const change = { kind: "like", ...data };
-      if (type === "gap") isStale = true;
-      if (type === "gap" || !change.post.startsWith(scope.prefix) || !selects(scope.kind, change.kind)) return;
-      if (type === "count") {
-        // Neither a clear nor a burst of changes has an event for each like.
-        if (!(data.changes <= received)) isStale = true;
-        received = Math.max(0, received - (data.changes ?? 0));
-        return;
-      }
-      received += 1;
+      if (type !== "change" || !change.post.startsWith(scope.prefix) || !selects(scope.kind, change.kind)) return;
       late?.push(change);
       apply(change);
       if (isScheduled) return;
@@ -79,15 +68,11 @@ export function feed() {
         show(likes);
       }, INTERVAL);
     },
-    // Likes may have arrived between the answer and the start of the stream.
-    onState(state) {
-      if (state === "live") isStale = true;
-    },
   });
 
   return (/** @type {typeof scope} */ next) => {
     if (next.prefix === scope.prefix && next.kind === scope.kind) return;
-    [scope, likes, isStale] = [next, [], true];
+    [scope, likes] = [next, []];
     byId("feed-title").replaceChildren(...(next.prefix ? ["Likes received by ", h("bdi", { text: next.prefix })] : ["Latest likes"]));
     polling.now();
   };

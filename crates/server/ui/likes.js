@@ -60,7 +60,7 @@ export function likes({ type, selector, request }) {
     if (!change.liked) return;
     if (order.value() === "newest") items = new Map([added, ...items]);
     // Otherwise there may be unknown likes between the end of the list and this one.
-    else if (!hasMore) items.set(...added);
+    else if (!hasMore) items = new Map([...items, added]);
   }
 
   async function load() {
@@ -76,7 +76,7 @@ export function likes({ type, selector, request }) {
         if (late === changes) late = null;
         throw error;
       }
-      problem = sentence(error.message);
+      problem = [401, 403].includes(error.status) ? "This node doesn’t show you these likes." : sentence(error.message);
     }
     // A newer request replaces this one.
     if (late !== changes) return !problem;

@@ -193,6 +193,8 @@ fn a_post_can_be_liked_by_keyboard() {
             browser.click(&at("like"));
             wait_for_pressed(browser, true);
             browser.wait_for_text(&at("likes"), "ann");
+            // The plot moves the list when it appears.
+            browser.wait_for_text("#history-words", "1 like since");
             accessibility::check(browser, "the page of a post");
             screenshots::take(browser, "post");
         },
