@@ -226,3 +226,14 @@ test("450 posts get their counts although no stream answers", async (t) => {
   await eventually(async () => deepEqual(await page.locator("[part=count]").allTextContents(), posts.map(() => "1")));
   t.diagnostic(`all counts after ${Math.round(await page.evaluate(() => performance.now()))} ms`);
 });
+
+test("counts stay right if the posts have more kinds than a stream counts", async (t) => {
+  const posts = ["a", "b", "c", "d", "e", "f", "g"];
+  const element = (post: string) => `<like-reactions id="${post}" post="${post}" kinds="👍 🎉"></like-reactions>`;
+  const { likes, proxy, visit } = await start(t, posts.map(element).join(""));
+  const kinds = Array.from({ length: 150 }, (_, number) => `other-${number}`);
+  await likes.write(posts.flatMap((post) => [...kinds, "👍"].map((kind) => ({ post, user: "ann", kind }))));
+  const page = await visit();
+  await eventually(() => equal(proxy.requests.filter((line) => line.startsWith("POST")).length, 2));
+  await shows(page, "body", posts.map(() => "👍: 1 🎉: 0").join(" "));
+});

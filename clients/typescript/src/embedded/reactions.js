@@ -28,6 +28,7 @@ button:enabled:hover, [aria-expanded=true] { background: color-mix(in srgb, curr
 button[aria-pressed=true]:hover { background: color-mix(in srgb, var(--accent) 26%, transparent) }
 [part=add] { padding: 0; min-inline-size: max(24px, var(--like-size, 2em)) }
 [part=icon] { display: block; overflow: hidden; text-overflow: ellipsis }
+.emoji { font-family: "Apple Color Emoji", "Segoe UI Emoji", "Noto Color Emoji", sans-serif }
 svg, ::slotted(svg), ::slotted(img) { display: block; block-size: 1.25em; inline-size: auto }
 svg { fill: none; stroke: currentcolor; stroke-width: 1.75; stroke-linejoin: round; stroke-linecap: round }
 [aria-pressed=true] svg { fill: var(--accent); stroke: var(--accent) }
@@ -98,6 +99,7 @@ export class LikeReactions extends LikeElement {
 
   /** @protected @override */
   namedKinds() {
+    /** @type {string[]} */
     const kinds = this.getAttribute("kinds")?.match(/[^ \t\n\f\r]+/g) ?? [];
     return [...new Map(kinds.map((kind) => [plainKind(kind), kind])).values()].slice(0, KINDS_MAX);
   }
@@ -158,7 +160,7 @@ export class LikeReactions extends LikeElement {
     const slot = button.appendChild(make("slot", { part: "icon", name: kind }));
     const count = button.appendChild(make("span", { part: "count" }));
     const word = WORDS.get(kind);
-    slot.append(word ? makeIcon(word.icon) : withoutGroup(kind));
+    slot.append(word ? makeIcon(word.icon) : makeText(withoutGroup(kind)));
     button.onclick = () => {
       this.toggle(kind);
       this.#setPicking(false);
@@ -219,4 +221,15 @@ export class LikeReactions extends LikeElement {
 /** @param {string} kind */
 function withoutGroup(kind) {
   return kind.slice(groupOf(kind)?.length);
+}
+
+/**
+ * Emoji get a font of their own, because the page's font may have black outlines for some of them.
+ * @param {string} text
+ */
+function makeText(text) {
+  const isEmoji = /^\p{Extended_Pictographic}/u.test(text) && !/[\p{L}\p{N}]/u.test(text);
+  const span = make("span", isEmoji ? { class: "emoji" } : {});
+  span.textContent = text;
+  return span;
 }
