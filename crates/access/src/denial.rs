@@ -2,6 +2,7 @@
 //!
 //! No variant contains any part of a token, because denials are sent to clients and may be logged.
 
+use crate::anonymous::USER_PREFIX;
 use crate::jwks::ALGORITHMS;
 use crate::jwt::LEEWAY;
 use crate::permission::Permission;
@@ -55,20 +56,58 @@ pub enum Denial {
         "the JWT has a missing or invalid claim; it needs exp, a number, and the user, a string or an integer, in sub or the claim of --jwt-user-claim"
     )]
     Claims,
+    /// The user of the JWT looks like an anonymous visitor.
+    #[error(
+        "the user of the JWT begins with {USER_PREFIX:?}, which is reserved for anonymous visitors; get a JWT with another user"
+    )]
+    ReservedUser,
+    /// No secret of this node has signed the token of an anonymous visitor.
+    #[error(
+        "invalid anonymous token; the secret may have been replaced, so get a new token from POST /v1/visitors"
+    )]
+    AnonymousSignature,
     /// The token lacks the permission that the route requires.
     #[error("the token lacks the permission {:?}; use a token that has it", .0.as_str())]
     Permission(Permission),
-    /// The JWT belongs to another user.
-    #[error("the JWT does not belong to user {user:?}; use it only for the likes of its own user")]
+    /// The token of a visitor belongs to another user.
+    #[error(
+        "the token does not belong to user {user:?}; use it only for the likes of its own user"
+    )]
     User {
         /// The user of the like.
         user: String,
+    },
+    /// A request without a token asks for more than counts.
+    #[error(
+        "without a token, this node shows only counts; send a token, or ask without users: a query without `user`, `among` and `newest`, or a stream with changes=false"
+    )]
+    NotPublic,
+    /// An anonymous visitor asks for the likes of other users, which are not public.
+    #[error(
+        "anonymous visitors can't see the likes of other users; ask for counts or your own likes, and for a stream with changes=false"
+    )]
+    OthersHidden,
+    /// A visitor asks for other users' likes of a private kind.
+    #[error(
+        "kind {kinds:?} selects private likes, whose users are hidden; ask for counts, your own likes or a kind that is not private, and for a stream with changes=false"
+    )]
+    Private {
+        /// The selected kinds.
+        kinds: String,
+    },
+    /// A visitor likes a post that has none of the prefixes.
+    #[error(
+        "visitors can't like post {post:?}; check its id, or ask the operator to add its prefix to --visitor-prefixes"
+    )]
+    Post {
+        /// The post.
+        post: String,
     },
 }
 
 impl Denial {
     /// All values of [`Self::reason`], so that each metric starts at zero.
-    pub const REASONS: [&'static str; 14] = [
+    pub const REASONS: [&'static str; 16] = [
         "missing",
         "malformed",
         "unknown",
@@ -83,25 +122,29 @@ impl Denial {
         "claims",
         "right",
         "user",
+        "private",
+        "post",
     ];
 
     /// The `reason` label of the metric.
     pub const fn reason(&self) -> &'static str {
         match self {
-            Self::Missing => "missing",
+            Self::Missing | Self::NotPublic => "missing",
             Self::Malformed => "malformed",
             Self::Unknown => "unknown",
             Self::JwtMalformed => "jwt",
             Self::Key => "key",
             Self::KeysUnavailable => "keys-unavailable",
-            Self::Signature => "signature",
+            Self::Signature | Self::AnonymousSignature => "signature",
             Self::Expired => "expired",
             Self::NotYetValid => "not-yet-valid",
             Self::Issuer => "issuer",
             Self::Audience => "audience",
-            Self::Claims => "claims",
+            Self::Claims | Self::ReservedUser => "claims",
             Self::Permission(_) => "right",
             Self::User { .. } => "user",
+            Self::OthersHidden | Self::Private { .. } => "private",
+            Self::Post { .. } => "post",
         }
     }
 }

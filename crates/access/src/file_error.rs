@@ -1,11 +1,11 @@
-//! Errors in the tokens file and the JWKS file. Messages never quote the file: a mistake may have
+//! Errors in the files of access control. Messages never quote the file: a mistake may have
 //! put a secret anywhere in it.
 
 use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// An invalid tokens file or JWKS file.
+/// An invalid file of access control.
 #[derive(Debug)]
 pub struct AccessFileError {
     /// The expected kind of file.
@@ -25,6 +25,8 @@ pub(crate) enum FileKind {
     JwksUrl,
     /// `--jwks-ca-file`
     JwksCa,
+    /// `--anonymous-secret-file`, or the same file in the data folder
+    AnonymousSecret,
 }
 
 #[derive(Debug)]
@@ -46,6 +48,7 @@ impl FileKind {
             Self::Jwks => "JWKS file",
             Self::JwksUrl => "JWKS",
             Self::JwksCa => "CA file",
+            Self::AnonymousSecret => "secret file of anonymous visitors",
         }
     }
 
@@ -63,6 +66,9 @@ impl FileKind {
             }
             Self::JwksCa => {
                 "check the path in --jwks-ca-file, and that the node's user may read the file"
+            }
+            Self::AnonymousSecret => {
+                "check the path in --anonymous-secret-file, and that the node's user may read the file"
             }
         }
     }

@@ -1,18 +1,21 @@
-//! Access control: tokens from a file, and JWTs that identify a user.
+//! Access control: tokens from a file, JWTs that identify a user, and visitors without an account.
 //!
 //! ```text
 //! Authorization: Bearer TOKEN ──> in the tokens file?       ──> its permission: read, like, write or admin
 //!                                 JWT signed by a JWKS key? ──> its user: reads posts, writes their own likes
-//!                                 neither                   ──> 401
+//!                                 anonymous token?          ──> the same, but sees other users only if they are public
+//!                                 none of these             ──> 401
+//! no token                    ──> --public?                 ──> reads posts
 //! ```
 //!
 //! In reading order: [`permission`] (permissions), [`tokens`], [`jwt`] with [`jwks`], [`jwks_url`], [`provider`] and
-//! [`signature`], [`denial`] and [`file_error`] (the errors), [`reload`] (changed files). Without a tokens file and
-//! the keys of an issuer, all routes are public and tokens are not checked.
+//! [`signature`], [`anonymous`], [`visitors`] (what they see) with [`kinds`], [`denial`] and [`file_error`] (the errors),
+//! [`reload`] (changed files). On an [open](AccessSettings::is_open) node, all routes are public and tokens are not checked.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use crate::anonymous::Secrets;
 use crate::denial::Denial;
 use crate::file_error::{AccessFileError, FileKind};
 use crate::jwks::Keys;
@@ -22,6 +25,7 @@ use crate::permission::Caller;
 use crate::provider::Provider;
 use crate::reload::{Reloaded, Reloader};
 use crate::tokens::Tokens;
+use crate::visitors::VisitorRules;
 
 pub mod permission;
 pub mod tokens;
@@ -30,6 +34,9 @@ pub mod jwks_url;
 mod provider;
 pub mod signature;
 pub mod jwt;
+pub mod anonymous;
+pub mod visitors;
+pub mod kinds;
 pub mod denial;
 pub mod file_error;
 pub mod reload;
@@ -47,23 +54,38 @@ pub struct AccessSettings {
     pub jwks_ca_file: Option<PathBuf>,
     /// What the claims of JWTs must be.
     pub claims: ClaimRules,
+    /// Whether anyone can become an anonymous visitor.
+    pub anonymous: bool,
+    /// The file with the secrets of their tokens. Without it, the node must call [`Access::set_anonymous_secrets`].
+    pub anonymous_secret_file: Option<PathBuf>,
+    /// What visitors may see and like.
+    pub visitors: VisitorRules,
 }
 
 impl AccessSettings {
     /// Whether access control is off.
     #[must_use]
     pub const fn is_open(&self) -> bool {
-        self.tokens_file.is_none() && self.jwks_file.is_none() && self.jwks_url.is_none()
+        !self.has_credentials() && !self.anonymous && self.visitors.public.is_none()
+    }
+
+    /// Whether the node accepts tokens from a file or JWTs.
+    #[must_use]
+    pub const fn has_credentials(&self) -> bool {
+        self.tokens_file.is_some() || self.jwks_file.is_some() || self.jwks_url.is_some()
     }
 }
 
 /// Checks tokens and JWTs. Reloads its files when they change.
 #[derive(Clone, Default)]
 pub struct Access {
+    is_on: bool,
     tokens: Option<Reloaded<Tokens>>,
     jwts: Option<Reloaded<Verifier>>,
     /// Updates `jwts`, if the keys come from a URL.
     provider: Option<Arc<Provider>>,
+    anonymous: Option<Reloaded<Secrets>>,
+    visitors: VisitorRules,
 }
 
 impl Access {
@@ -75,7 +97,8 @@ impl Access {
         settings: &AccessSettings,
         reloader: &mut Reloader,
     ) -> Result<Self, AccessFileError> {
-        let mut access = Self::default();
+        let visitors = settings.visitors.clone();
+        let mut access = Self { is_on: !settings.is_open(), visitors, ..Self::default() };
         if let Some(file) = settings.tokens_file.clone() {
             let files = vec![file.clone()];
             let load = move || Tokens::parse(&file, &read(FileKind::Tokens, &file)?);
@@ -109,13 +132,42 @@ impl Access {
             access.jwts = Some(provider.verifier.clone());
             access.provider = Some(provider);
         }
+        if let Some(file) = settings.anonymous_secret_file.clone() {
+            let files = vec![file.clone()];
+            let load = move || Secrets::read(&file);
+            access.anonymous =
+                Some(reloader.add("the secrets of anonymous visitors", files, load)?);
+        }
         Ok(access)
+    }
+
+    /// Accepts anonymous visitors, with secrets that never change.
+    pub fn set_anonymous_secrets(&mut self, secrets: Secrets) {
+        self.anonymous = Some(Reloaded::new(secrets));
+    }
+
+    /// The secrets of anonymous tokens. `None` if the node has no anonymous visitors.
+    #[must_use]
+    pub fn anonymous_secrets(&self) -> Option<Arc<Secrets>> {
+        self.anonymous.as_ref().map(Reloaded::now)
+    }
+
+    /// What visitors may see and like.
+    #[must_use]
+    pub const fn visitors(&self) -> &VisitorRules {
+        &self.visitors
+    }
+
+    /// Whether there can be visitors without an account, whom only their address tells apart.
+    #[must_use]
+    pub const fn needs_addresses(&self) -> bool {
+        self.anonymous.is_some() || self.visitors.public.is_some()
     }
 
     /// Whether access control is off.
     #[must_use]
     pub const fn is_open(&self) -> bool {
-        self.tokens.is_none() && self.jwts.is_none()
+        !self.is_on
     }
 
     /// Returns the caller with this token.
@@ -149,7 +201,15 @@ impl Access {
     fn check(&self, token: &str) -> Result<Caller, Denial> {
         let tokens = self.tokens.as_ref().map(Reloaded::now);
         let jwts = self.jwts.as_ref().map(Reloaded::now);
-        caller(tokens.as_deref(), jwts.as_deref(), token)
+        match (caller(tokens.as_deref(), jwts.as_deref(), token), &self.anonymous) {
+            (Ok(Caller::User(user)), Some(_)) if user.starts_with(anonymous::USER_PREFIX) => {
+                Err(Denial::ReservedUser)
+            }
+            (Err(Denial::Unknown), Some(secrets)) if token.starts_with(anonymous::TOKEN_PREFIX) => {
+                secrets.now().user(token).map(Caller::Anonymous)
+            }
+            (caller, _) => caller,
+        }
     }
 }
 

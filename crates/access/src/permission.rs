@@ -16,9 +16,10 @@ pub enum Permission {
 /// The permission that a route requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequiredPermission {
-    /// None: the route is for monitoring, or documents the API.
+    /// None: the route is for monitoring, documents the API, or creates a visitor.
     Public,
-    /// [`Permission::Read`], or any JWT: what the visitors of a page may see of its posts.
+    /// [`Permission::Read`], or any visitor: what the visitors of a page may see of its posts. The handler must state
+    /// its [`Disclosure`](crate::visitors::Disclosure).
     ReadPosts,
     /// [`Permission::Read`], or a JWT of the user whom it is about. The handler must check the user with
     /// [`Caller::may_read_user`].
@@ -51,6 +52,10 @@ pub enum Caller {
     },
     /// The user of a JWT.
     User(String),
+    /// The user of an [anonymous](crate::anonymous) token, who has the permissions of a JWT.
+    Anonymous(String),
+    /// A client without a token, on a node with `--public`.
+    Public,
 }
 
 impl Permission {
@@ -102,8 +107,17 @@ impl Caller {
             (Self::Token { permission, .. }, required) => {
                 Some(*permission) >= required.permission()
             }
-            (Self::User(_), ReadPosts | ReadAsUser | WriteAsUser | ClearAsUser) => true,
-            (Self::User(_), Read | Export | Write | Admin) => false,
+            (_, ReadPosts) => true,
+            (_, ReadAsUser | WriteAsUser | ClearAsUser) => self.user().is_some(),
+            (_, Read | Export | Write | Admin) => false,
+        }
+    }
+
+    /// The user that the token belongs to, if any.
+    pub fn user(&self) -> Option<&str> {
+        match self {
+            Self::User(user) | Self::Anonymous(user) => Some(user),
+            Self::Token { .. } | Self::Public => None,
         }
     }
 
@@ -113,6 +127,8 @@ impl Caller {
             Self::Token { name, .. } if name.is_empty() => "(unnamed)",
             Self::Token { name, .. } => name,
             Self::User(_) => "(JWT)",
+            Self::Anonymous(_) => "(anonymous)",
+            Self::Public => "(none)",
         }
     }
 
@@ -120,7 +136,7 @@ impl Caller {
     pub fn may_read_user(&self, user: &str) -> bool {
         match self {
             Self::Token { .. } => true,
-            Self::User(subject) => subject == user,
+            _ => self.user() == Some(user),
         }
     }
 
@@ -128,7 +144,7 @@ impl Caller {
     pub fn may_like_as(&self, user: &str) -> bool {
         match self {
             Self::Token { permission, .. } => *permission >= Permission::Like,
-            Self::User(subject) => subject == user,
+            _ => self.user() == Some(user),
         }
     }
 }
@@ -151,6 +167,8 @@ mod tests {
             (token(Permission::Write), &[Admin]),
             (token(Permission::Admin), &[]),
             (Caller::User("ann".to_owned()), &[Read, Export, Write, Admin]),
+            (Caller::Anonymous("anon:a".to_owned()), &[Read, Export, Write, Admin]),
+            (Caller::Public, &all[2..]),
         ] {
             let denied: Vec<_> = all.into_iter().filter(|&it| !caller.has(it)).collect();
             assert_eq!(denied, expected, "{caller:?}");

@@ -5,6 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::Path;
 use std::time::Duration;
 
+use likewise_access::AccessSettings;
 use likewise_journal::recovery::Recovery;
 use likewise_state::state::Totals;
 
@@ -20,8 +21,8 @@ pub struct Banner<'a> {
     pub redis: Option<SocketAddr>,
     /// Whether clients use TLS.
     pub tls: bool,
-    /// Whether clients need a token.
-    pub needs_token: bool,
+    /// What clients can do without a token, and which tokens there are.
+    pub access: &'a AccessSettings,
     /// The address for other nodes, if it is in a cluster.
     pub cluster: Option<SocketAddr>,
     /// The data folder, or `None` for a node in memory.
@@ -77,14 +78,11 @@ impl fmt::Display for Banner<'_> {
             (Some(folder), None) => writeln!(f, "  data     {}", folder.display())?,
             (None, _) => writeln!(f, "  data     in memory: lost when the node stops")?,
         }
+        self.public(f)?;
         for warning in self.warnings {
             writeln!(f, "  WARNING  {warning}")?;
         }
-        let token = match self.needs_token {
-            true => r#"-H "Authorization: Bearer $LIKEWISE_TOKEN" "#,
-            false => "",
-        };
-        writeln!(f, "  try      curl -X PUT {token}{url}/v1/posts/hello/likes/you")?;
+        writeln!(f, "  try      curl {}", self.example(&url))?;
         writeln!(f, "  open     {url}/ui/")?;
         writeln!(f, "  ready in {} ms", self.took.as_millis())
     }
@@ -104,7 +102,7 @@ impl<'a> Banner<'a> {
             address: server.http_address(),
             redis: server.redis_address(),
             tls: config.edge.tls.is_some(),
-            needs_token: !config.access.is_open(),
+            access: &config.access,
             cluster: server.cluster_address(),
             data: config.data.as_deref(),
             recovery: server.recovery(),
@@ -133,6 +131,35 @@ impl Banner<'_> {
             milliseconds = self.took.as_millis() as u64,
             "ready"
         );
+    }
+
+    /// The line about what anyone can do on a node with access control, if anything.
+    fn public(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let reads = self.access.visitors.public.map(|level| format!("read {}", level.as_str()));
+        let likes = self.access.anonymous.then(|| "like anonymously".to_owned());
+        let allowed: Vec<String> = reads.into_iter().chain(likes).collect();
+        if allowed.is_empty() {
+            return Ok(());
+        }
+        let rest = match self.access.tokens_file {
+            Some(_) => "",
+            None => "; to import, delete or back up, set --tokens-file",
+        };
+        writeln!(f, "  public   anyone can {}{rest}", allowed.join(" and "))
+    }
+
+    /// The arguments of a `curl` command that works on this node.
+    fn example(&self, url: &str) -> String {
+        let like = format!("{url}/v1/posts/hello/likes/you");
+        if self.access.is_open() {
+            format!("-X PUT {like}")
+        } else if self.access.has_credentials() {
+            format!(r#"-X PUT -H "Authorization: Bearer $LIKEWISE_TOKEN" {like}"#)
+        } else if self.access.anonymous {
+            format!("-X POST {url}/v1/visitors")
+        } else {
+            format!("{url}/v1/posts/hello")
+        }
     }
 
     fn recovered(&self, recovery: &Recovery, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -170,7 +197,7 @@ mod tests {
             address: "0.0.0.0:80".parse().unwrap(),
             redis: None,
             tls: false,
-            needs_token: false,
+            access: &AccessSettings::default(),
             cluster: None,
             data: None,
             recovery: None,

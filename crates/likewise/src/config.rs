@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use likewise_access::AccessSettings;
+use likewise_access::kinds::KindList;
 use likewise_journal::journal::Durability;
 use likewise_journal::limits::NODE_BYTES_MAX;
 use likewise_node::cluster::handshake::Versions;
@@ -28,6 +29,7 @@ pub mod error;
 mod home;
 mod size;
 mod access;
+mod visitors;
 mod budgets;
 pub mod edge;
 mod cluster;
@@ -79,13 +81,15 @@ pub struct Config {
     pub own_shard: Option<OwnShard>,
     /// The default consistency of requests.
     pub consistency: Consistency,
-    /// The files for access control.
+    /// The settings of access control.
     pub access: AccessSettings,
+    /// The kinds that clients may write.
+    pub kinds: KindList,
     /// The maximum number of client connections.
     pub connections_max: usize,
     /// The bytes for unfinished requests and unread responses.
     pub buffer_bytes_max: usize,
-    /// What one user of a JWT may use.
+    /// What one visitor may use.
     pub visitor: VisitorLimits,
     /// How long a client connection may be idle.
     pub idle_timeout: Duration,
@@ -147,6 +151,7 @@ impl Config {
         let buffer_bytes_max = budgets::buffer_bytes_max(&settings, memory_max)?;
         let visitor = budgets::visitor(&settings)?;
         let access = access::access(&settings)?;
+        let kinds = visitors::kinds(&settings)?;
         let traces = tracing::traces(&settings)?;
         let expect_nodes = cluster::expect_nodes(&settings)?;
         let in_memory = settings.in_memory.expect(set);
@@ -174,6 +179,7 @@ impl Config {
             expect_nodes,
             cluster_name: name("cluster-name", settings.cluster_name.expect(set))?,
             access,
+            kinds,
             connections_max: connections_max as usize,
             buffer_bytes_max,
             visitor,

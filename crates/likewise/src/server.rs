@@ -45,6 +45,7 @@ use crate::server::error::StartError;
 
 pub mod error;
 mod advertise;
+mod anonymous_secret;
 mod early_timer;
 pub mod shard_file;
 
@@ -84,7 +85,7 @@ impl Server {
         let address = listener.local_addr().map_err(bind(config.http))?;
         let redis = config.redis.map(|address| listen(address).map_err(bind(address)));
         let redis = redis.transpose()?;
-        let access = Access::load(&config.access, &mut reloader).map_err(StartError::Access)?;
+        let mut access = Access::load(&config.access, &mut reloader).map_err(StartError::Access)?;
         let secret = secret(&config)?;
         warn_of_open_cluster(&config, &secret);
         let bound = match &config.cluster {
@@ -107,6 +108,7 @@ impl Server {
             let checked = shard_file::check(folder, config.own_shard.as_ref(), &state);
             checked.map_err(StartError::Shards)?;
         }
+        anonymous_secret::provide(&mut access, &config, &secret)?;
         let me = me(&config, recovery.as_ref(), address)?;
         let voting = voting(&config, recovery.as_ref(), &me)?;
         let (node, thread) =
@@ -135,6 +137,7 @@ impl Server {
             consistency: config.consistency,
             limits: config.serve_limits(),
             access,
+            kinds: config.kinds.clone(),
             tls,
             stale_files: reloader.stale(),
         };

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use axum::http::HeaderValue;
 use likewise_access::Access;
+use likewise_access::kinds::KindList;
 use likewise_access::reload::Reloaded;
 use likewise_node::cluster::Cluster;
 use likewise_node::node::Node;
@@ -26,6 +27,8 @@ pub struct ApiConfig {
     pub limits: ServeLimits,
     /// Checks tokens.
     pub access: Access,
+    /// The kinds that clients may write.
+    pub kinds: KindList,
     /// TLS settings with the current certificate.
     pub tls: Option<Reloaded<ServerConfig>>,
     /// How many files could not be reloaded after their last change.
@@ -43,6 +46,7 @@ pub struct Shared {
     pub(crate) consistency: Consistency,
     pub(crate) tls: Option<Reloaded<ServerConfig>>,
     pub(crate) access: Access,
+    pub(crate) kinds: KindList,
     pub(crate) limits: ServeLimits,
     pub(crate) metrics: Metrics,
     pub(crate) node_header: HeaderValue,
@@ -64,7 +68,7 @@ impl Api {
     /// The API of a node of `cluster`.
     #[must_use]
     pub fn new(cluster: Cluster, config: ApiConfig) -> Self {
-        let ApiConfig { consistency, limits, access, tls, stale_files } = config;
+        let ApiConfig { consistency, limits, access, kinds, tls, stale_files } = config;
         let node = cluster.node().clone();
         // A name may contain characters that a header can't.
         let name = utf8_percent_encode(node.name(), CONTROLS).to_string();
@@ -82,6 +86,7 @@ impl Api {
             consistency,
             tls,
             access,
+            kinds,
             limits,
         }))
     }

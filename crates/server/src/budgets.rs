@@ -1,11 +1,12 @@
 //! Budgets, which keep one client from using up what all clients need. Both ports share them.
 //!
-//! A *visitor* is the user of a JWT. Anyone can become one, so visitors get only a part of the node:
+//! A *visitor* is the user of a JWT, or all clients of one address that have an anonymous token or none. Anyone can become
+//! one, so visitors get only a part of the node:
 //!
 //! | module | bounds |
 //! |---|---|
 //! | [`pool`] | what clients hold at a time: bytes of bodies and unread responses, requests, streams |
-//! | [`visitor`], with [`bucket`] | what one visitor uses over time: changes, and the node's working time |
+//! | [`visitor`], with [`bucket`] | what one visitor uses over time: changes, the node's working time, anonymous ids |
 //! | [`kinds`] | the kinds that one visitor adds to a post |
 //!
 //! [`accounts`] finds the budgets of a visitor. Each node counts separately, and forgets the counts when it stops.
@@ -15,9 +16,10 @@ use std::time::Duration;
 
 use likewise_access::permission::Caller;
 
-use crate::budgets::accounts::Accounts;
+use crate::budgets::accounts::{Accounts, Owner};
 use crate::budgets::pool::{Lease, Pools, Resource};
 use crate::budgets::visitor::Visitor;
+use crate::client_key::ClientKey;
 use crate::limits::ServeLimits;
 use crate::metrics::budgets::BudgetMetrics;
 
@@ -40,6 +42,8 @@ pub struct VisitorLimits {
     pub requests_max: u32,
     /// Open streams of changes, and as many streams of counts. Any more get a 429.
     pub streams_max: u32,
+    /// New anonymous ids for one address in a day, or at once. Any more get a 429.
+    pub anonymous_per_day: u32,
 }
 
 impl Default for VisitorLimits {
@@ -51,6 +55,7 @@ impl Default for VisitorLimits {
             kinds_max: 100,
             requests_max: 256,
             streams_max: 32,
+            anonymous_per_day: 50,
         }
     }
 }
@@ -78,9 +83,27 @@ impl Budgets {
     }
 
     /// The visitor that a caller is. `None` for a token, which the operator trusts.
-    pub(crate) fn visitor(&self, caller: &Caller) -> Option<Visitor> {
-        let Caller::User(user) = caller else { return None };
-        Some(Visitor { budgets: self.clone(), account: self.0.accounts.of(user) })
+    pub(crate) fn visitor(&self, caller: &Caller, client: ClientKey) -> Option<Visitor> {
+        match caller {
+            Caller::Token { .. } => None,
+            Caller::User(user) => Some(self.visitor_of(Owner::User(user))),
+            // With an account for each anonymous id, a client could collect ids and add up their budgets.
+            Caller::Anonymous(_) | Caller::Public => Some(self.visitor_at(client)),
+        }
+    }
+
+    /// The visitor that all clients of an address are who have no account.
+    pub(crate) fn visitor_at(&self, client: ClientKey) -> Visitor {
+        self.visitor_of(Owner::Address(client))
+    }
+
+    /// The visitor that all Redis clients are until they authenticate.
+    pub(crate) fn unauthenticated(&self) -> Visitor {
+        self.visitor_of(Owner::Unauthenticated)
+    }
+
+    fn visitor_of(&self, owner: Owner<'_>) -> Visitor {
+        Visitor { budgets: self.clone(), account: self.0.accounts.of(owner) }
     }
 
     /// Takes an amount of a resource, for a visitor or for another client.
@@ -108,7 +131,7 @@ pub(crate) enum Exceeded {
     #[error("the node is at its limit of {max} {resource}; retry in a second, or use another node")]
     Pool { resource: Resource, max: usize },
     #[error(
-        "the node is at its limit of {max} {resource} for all users with JWTs; retry in a second, or use another node"
+        "the node is at its limit of {max} {resource} for all visitors; retry in a second, or use another node"
     )]
     ShareOfVisitors { resource: Resource, max: usize },
     #[error(
@@ -131,12 +154,17 @@ pub(crate) enum Exceeded {
          operator to raise --visitor-kinds-max"
     )]
     Kinds { max: u32 },
+    #[error(
+        "one address can create {max} anonymous visitors a day; keep the token that you have, retry in {seconds} s, or \
+         ask the operator to raise --anonymous-per-day"
+    )]
+    AnonymousIds { max: u32, seconds: u32 },
 }
 
 impl Exceeded {
     /// All values of the metric's label `budget`, so that each starts at zero.
-    pub(crate) const BUDGETS: [&str; 7] =
-        ["bytes", "requests", "connections", "streams", "changes", "work", "kinds"];
+    pub(crate) const BUDGETS: [&str; 8] =
+        ["bytes", "requests", "connections", "streams", "changes", "work", "kinds", "anonymous"];
 
     const fn budget(self) -> &'static str {
         match self {
@@ -153,6 +181,7 @@ impl Exceeded {
             Self::Changes { .. } => "changes",
             Self::Work { .. } => "work",
             Self::Kinds { .. } => "kinds",
+            Self::AnonymousIds { .. } => "anonymous",
         }
     }
 }

@@ -42,7 +42,7 @@ pub async fn serve(
     shutdown: impl Future<Output = ()>,
 ) {
     handlers::events::serve(&api);
-    let middleware = Middleware::new(config);
+    let middleware = Middleware::new(config, &api);
     let router = router(&api, &middleware);
     tokio::select! {
         () = transport::accept(listener, router, &api, &middleware, shutdown) => {}

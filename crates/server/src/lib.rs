@@ -10,6 +10,8 @@ pub mod listener;
 pub mod tls;
 pub mod limits;
 pub mod budgets;
+mod client_key;
+mod permit;
 mod audit;
 pub mod metrics;
 pub mod consistency;

@@ -42,7 +42,7 @@ pub struct ServeLimits {
     pub buffer_bytes_max: usize,
     /// The memory limit of the node. A small one lowers the limits for queued replies of the Redis port.
     pub memory_max: u64,
-    /// What one user of a JWT may use.
+    /// What one visitor may use.
     pub visitor: VisitorLimits,
     /// How long a TLS handshake may take. Then the connection is closed.
     pub handshake_time: Duration,

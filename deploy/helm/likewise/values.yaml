@@ -53,6 +53,8 @@ voters: auto
 #     rate-limit: 100
 #     trusted-proxies: [10.0.0.0/8]
 #     cors-origins: ["https://example.org"]
+#     public: counts
+#     anonymous: true
 #     trace-endpoint: http://collector.observability:4318
 # `expect-nodes` defaults to `replicas`, but at most 3, and `memory-max` to a share of `resources.limits.memory`.
 settings:
@@ -70,7 +72,7 @@ cluster:
   existingSecret: ""
   secretKey: cluster.key
 
-# Access control. Without any of these, clients can do everything without a token.
+# Access control. Without any of these, `settings.public` and `settings.anonymous`, clients can do everything without a token.
 auth:
   # A Secret with the lines that `likewise token` prints for the tokens file, under the key `tokensKey`.
   tokensSecret: ""

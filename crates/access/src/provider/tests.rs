@@ -35,7 +35,7 @@ impl Fixture {
             Keys::parse(Path::new("URL"), served.lock().as_bytes())
         }));
         let jwts = Some(provider.verifier.clone());
-        let access = Access { tokens: None, jwts, provider: Some(provider.clone()) };
+        let access = Access { jwts, provider: Some(provider.clone()), ..Access::default() };
         Self { response, fetches, provider, access, stale: Gauge::default() }
     }
 

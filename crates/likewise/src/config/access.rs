@@ -9,13 +9,18 @@ use likewise_access::jwt::ClaimRules;
 
 use crate::config::error::{ConfigError, invalid};
 use crate::config::settings::Settings;
+use crate::config::visitors;
 
 /// The files for access control. They are read when the node starts.
 pub(super) fn access(settings: &Settings) -> Result<AccessSettings, ConfigError> {
-    let Settings { tokens_file, jwks_file, jwks_url, jwks_ca_file, .. } = settings;
-    for (setting, file) in
-        [("tokens-file", tokens_file), ("jwks-file", jwks_file), ("jwks-ca-file", jwks_ca_file)]
-    {
+    let Settings { tokens_file, jwks_file, jwks_url, jwks_ca_file, anonymous_secret_file, .. } =
+        settings;
+    for (setting, file) in [
+        ("tokens-file", tokens_file),
+        ("jwks-file", jwks_file),
+        ("jwks-ca-file", jwks_ca_file),
+        ("anonymous-secret-file", anonymous_secret_file),
+    ] {
         if file.as_deref() == Some(Path::new("")) {
             return Err(invalid(setting, "", "set a file, or unset it"));
         }
@@ -35,13 +40,18 @@ pub(super) fn access(settings: &Settings) -> Result<AccessSettings, ConfigError>
     {
         return Err(invalid("jwks-ca-file", file.display(), "set jwks-url to an https:// URL too"));
     }
-    Ok(AccessSettings {
+    let access = AccessSettings {
         tokens_file: tokens_file.clone(),
         jwks_file: jwks_file.clone(),
         jwks_url: jwks_url.as_deref().map(JwksUrl::new),
         jwks_ca_file: jwks_ca_file.clone(),
         claims: claim_rules(settings)?,
-    })
+        anonymous: settings.anonymous == Some(true),
+        anonymous_secret_file: anonymous_secret_file.clone(),
+        visitors: visitors::rules(settings)?,
+    };
+    visitors::check(settings, &access)?;
+    Ok(access)
 }
 
 fn claim_rules(settings: &Settings) -> Result<ClaimRules, ConfigError> {
@@ -99,7 +109,7 @@ pub(super) fn open_access(http: SocketAddr, access: &AccessSettings) -> Option<S
     (!is_near && access.is_open()).then(|| {
         format!(
             "{http} needs no token, so anyone who reaches it can change all likes and stop this node; set tokens-file, \
-             jwks-file or jwks-url, or restrict access to trusted machines"
+             jwks-file, jwks-url or public, or restrict access to trusted machines"
         )
     })
 }

@@ -46,6 +46,7 @@ pub(super) fn visitor(settings: &Settings) -> Result<VisitorLimits, ConfigError>
         kinds_max: count("visitor-kinds-max", settings.visitor_kinds_max)?,
         requests_max: count("visitor-requests-max", settings.visitor_requests_max)?,
         streams_max: count("visitor-streams-max", settings.visitor_streams_max)?,
+        anonymous_per_day: count("anonymous-per-day", settings.anonymous_per_day)?,
     })
 }
 

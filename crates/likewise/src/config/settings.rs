@@ -118,8 +118,8 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_CONSISTENCY", value_name = "LEVEL")]
     pub consistency: Option<String>,
 
-    /// File with client tokens, one per line; `likewise token` creates one. Without this, --jwks-file and --jwks-url,
-    /// clients can do everything without a token
+    /// File with client tokens, one per line; `likewise token` creates one. Without this, --jwks-file, --jwks-url,
+    /// --public and --anonymous, clients can do everything without a token
     #[arg(long, env = "LIKEWISE_TOKENS_FILE", value_name = "FILE")]
     pub tokens_file: Option<PathBuf>,
 
@@ -153,23 +153,62 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_JWT_USER_CLAIM", value_name = "NAME")]
     pub jwt_user_claim: Option<String>,
 
-    /// Likes and unlikes that one user of a JWT can send to this node in a day, or at once
+    /// What clients without a token can read: the counts of posts (counts), or also who likes them (likers). Everything
+    /// else then needs a token
+    #[arg(long, env = "LIKEWISE_PUBLIC", value_name = "WHAT")]
+    pub public: Option<String>,
+
+    /// Let anyone get a user id and a token from POST /v1/visitors, to like without an account. Turns access control on
+    #[arg(
+        long,
+        env = "LIKEWISE_ANONYMOUS",
+        value_name = "BOOL",
+        value_parser = BoolishValueParser::new(),
+        num_args = 0..=1,
+        require_equals = true,
+        default_missing_value = "true"
+    )]
+    pub anonymous: Option<bool>,
+
+    /// File with the secret that signs these tokens; `likewise keygen` creates one. Unless set, the secret comes from
+    /// --cluster-key-file, or on a single node from the data folder
+    #[arg(long, env = "LIKEWISE_ANONYMOUS_SECRET_FILE", value_name = "FILE")]
+    pub anonymous_secret_file: Option<PathBuf>,
+
+    /// Anonymous visitors that one client address (for IPv6, one /64 network) can create on this node in a day, or at once
+    #[arg(long, env = "LIKEWISE_ANONYMOUS_PER_DAY", value_name = "COUNT")]
+    pub anonymous_per_day: Option<u32>,
+
+    /// Prefix of the posts that visitors can like, such as blog/; all posts unless set. Can be repeated
+    #[arg(long, env = "LIKEWISE_VISITOR_PREFIXES", value_name = "PREFIX", value_delimiter = ',')]
+    pub visitor_prefixes: Option<Vec<String>>,
+
+    /// Kind of which visitors see only counts and their own likes; also a group such as `vote:`, or * for all. Can be
+    /// repeated
+    #[arg(long, env = "LIKEWISE_PRIVATE_KINDS", value_name = "KIND", value_delimiter = ',')]
+    pub private_kinds: Option<Vec<String>>,
+
+    /// Kind that clients can write, or a group such as `vote:` with all its choices; all kinds unless set. Can be repeated
+    #[arg(long, env = "LIKEWISE_KINDS", value_name = "KIND", value_delimiter = ',')]
+    pub kinds: Option<Vec<String>>,
+
+    /// Likes and unlikes that one visitor can send to this node in a day, or at once
     #[arg(long, env = "LIKEWISE_VISITOR_CHANGES_PER_DAY", value_name = "COUNT")]
     pub visitor_changes_per_day: Option<u32>,
 
-    /// Time of this node that the lists, queries and streams of one user of a JWT can take in a minute, or at once
+    /// Time of this node that the lists, queries and streams of one visitor can take in a minute, or at once
     #[arg(long, env = "LIKEWISE_VISITOR_WORK_PER_MINUTE", value_name = "TIME")]
     pub visitor_work_per_minute: Option<String>,
 
-    /// Kinds that one user of a JWT can add to a post
+    /// Kinds that one visitor can add to a post
     #[arg(long, env = "LIKEWISE_VISITOR_KINDS_MAX", value_name = "COUNT")]
     pub visitor_kinds_max: Option<u32>,
 
-    /// Requests in progress of one user of a JWT, and as many Redis connections
+    /// Requests in progress of one visitor, and as many Redis connections
     #[arg(long, env = "LIKEWISE_VISITOR_REQUESTS_MAX", value_name = "COUNT")]
     pub visitor_requests_max: Option<u32>,
 
-    /// Streams of changes of one user of a JWT, and as many streams of counts
+    /// Streams of changes of one visitor, and as many streams of counts
     #[arg(long, env = "LIKEWISE_VISITOR_STREAMS_MAX", value_name = "COUNT")]
     pub visitor_streams_max: Option<u32>,
 
@@ -248,11 +287,12 @@ pub struct Settings {
 }
 
 /// The headings of the help, each with its first setting.
-pub(crate) const HEADINGS: [(&str, &str); 7] = [
+pub(crate) const HEADINGS: [(&str, &str); 8] = [
     ("name", "Node"),
     ("cluster-name", "Cluster"),
     ("voters", "Consistency"),
     ("tokens-file", "Access control"),
+    ("public", "Public pages"),
     ("visitor-changes-per-day", "Budgets of visitors"),
     ("connections-max", "HTTP"),
     ("log-format", "Logs and traces"),
@@ -292,6 +332,13 @@ impl Settings {
             jwt_audience: None,
             jwt_audience_claim: None,
             jwt_user_claim: None,
+            public: None,
+            anonymous: Some(false),
+            anonymous_secret_file: None,
+            anonymous_per_day: Some(visitor.anonymous_per_day),
+            visitor_prefixes: None,
+            private_kinds: None,
+            kinds: None,
             visitor_changes_per_day: Some(visitor.changes_per_day),
             visitor_work_per_minute: Some(
                 humantime::format_duration(visitor.work_per_minute).to_string(),

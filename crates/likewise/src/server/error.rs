@@ -75,6 +75,17 @@ pub enum StartError {
     /// A file with access rules is invalid.
     #[error(transparent)]
     Access(AccessFileError),
+    /// The secret of anonymous visitors can't be created in the data folder.
+    #[error(
+        "can't create {file}: {source}; check the permissions and free space of the data folder, or set \
+         --anonymous-secret-file"
+    )]
+    AnonymousSecret {
+        /// The file.
+        file: PathBuf,
+        /// The error of the system.
+        source: std::io::Error,
+    },
     /// The handler for SIGHUP can't be installed.
     #[error("can't install a handler for SIGHUP: {0}; start the node as an ordinary process")]
     Signal(#[source] std::io::Error),

@@ -124,7 +124,8 @@ fn jwt_keys_are_reloaded() {
     let (code, error) = ended(&node, &["like", "p", "bob"], &variable);
     assert_eq!(code, 1);
     assert!(
-        error.contains("the JWT does not belong to user \"bob\"") && error.contains("(status 403)"),
+        error.contains("the token does not belong to user \"bob\"")
+            && error.contains("(status 403)"),
         "{error}"
     );
     assert!(!error.contains(&ann), "{error}");

@@ -31,6 +31,7 @@ pub(crate) struct Tag(pub(crate) [u8; TAG_BYTES]);
 pub struct Secret {
     cluster: Tag,
     digests: DigestKey,
+    anonymous: Option<[u8; 32]>,
     first: Keys,
     others: Vec<Keys>,
     is_secret: bool,
@@ -60,9 +61,12 @@ impl Secret {
     pub(crate) fn from_keys(cluster_name: &str, file: &KeyFile) -> Self {
         let mut digests = [0; 16];
         derive(cluster_name, &file.digests, b"likewise digests", &mut digests);
+        let mut anonymous = [0; 32];
+        derive(cluster_name, &file.digests, b"likewise anonymous visitors", &mut anonymous);
         Self {
             cluster: cluster_tag(cluster_name),
             digests: DigestKey::new(digests),
+            anonymous: Some(anonymous),
             first: Keys::new(cluster_name, &file.first),
             others: file.others.iter().map(|key| Keys::new(cluster_name, key)).collect(),
             is_secret: true,
@@ -75,6 +79,7 @@ impl Secret {
         Self {
             cluster: cluster_tag(cluster_name),
             digests: DigestKey::of_cluster(cluster_name),
+            anonymous: None,
             first: Keys::new(cluster_name, b"no secret"),
             others: Vec::new(),
             is_secret: false,
@@ -91,6 +96,13 @@ impl Secret {
     #[must_use]
     pub fn digest_key(&self) -> DigestKey {
         self.digests
+    }
+
+    /// The key that signs the tokens of anonymous visitors; `None` without a secret. It does not change when the other
+    /// keys are rotated, because the visitors would lose their ids.
+    #[must_use]
+    pub const fn anonymous_key(&self) -> Option<&[u8; 32]> {
+        self.anonymous.as_ref()
     }
 
     /// Identifies the cluster on the wire.

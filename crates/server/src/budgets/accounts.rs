@@ -10,8 +10,9 @@ use tokio::time::Instant;
 
 use crate::budgets::bucket::Bucket;
 use crate::budgets::pool::Resource;
+use crate::client_key::ClientKey;
 
-/// The period of the budget of changes.
+/// The period of the budgets of changes and of anonymous ids.
 pub(super) const DAY: Duration = Duration::from_hours(24);
 
 /// The period of the budget of work.
@@ -24,11 +25,20 @@ const SPREAD_PERIOD: Duration = Duration::from_millis(40);
 /// runs whenever as many accounts were added, so idle accounts take at most 5 MB.
 pub(super) const IDLE_MAX: usize = 8_192;
 
+/// Whom an account belongs to.
+#[derive(Hash)]
+pub(super) enum Owner<'a> {
+    User(&'a str),
+    Address(ClientKey),
+    Unauthenticated,
+}
+
 /// What one visitor has used.
 pub(super) struct Account {
     /// The amount of each resource in leases.
     pub(super) held: Mutex<[usize; Resource::ALL.len()]>,
     pub(super) changes: Bucket,
+    pub(super) anonymous_ids: Bucket,
     pub(super) work: Bucket,
     /// The same work over moments. It only delays, and refuses nothing.
     pub(super) spread: Bucket,
@@ -52,8 +62,8 @@ struct Table {
 }
 
 impl Accounts {
-    pub(super) fn of(&self, user: &str) -> Arc<Account> {
-        let key = self.hasher.hash_one(user);
+    pub(super) fn of(&self, owner: Owner<'_>) -> Arc<Account> {
+        let key = self.hasher.hash_one(owner);
         let mut table = self.table.lock();
         if table.accounts.len() >= table.kept + IDLE_MAX {
             table.sweep();
@@ -86,6 +96,7 @@ impl Account {
         Self {
             held: Mutex::default(),
             changes: Bucket::new(DAY),
+            anonymous_ids: Bucket::new(DAY),
             work: Bucket::new(MINUTE),
             spread: Bucket::new(SPREAD_PERIOD),
             turn: tokio::sync::Mutex::default(),
@@ -95,6 +106,6 @@ impl Account {
 
     /// From when on the account is as good as new.
     fn full_at(&self) -> Instant {
-        self.changes.full_at().max(self.work.full_at())
+        self.changes.full_at().max(self.anonymous_ids.full_at()).max(self.work.full_at())
     }
 }

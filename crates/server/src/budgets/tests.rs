@@ -17,7 +17,7 @@ fn budgets() -> Budgets {
 }
 
 fn visitor(budgets: &Budgets, user: impl ToString) -> Visitor {
-    budgets.visitor(&Caller::User(user.to_string())).unwrap()
+    budgets.visitor_of(Owner::User(&user.to_string()))
 }
 
 async fn read(visitor: &Visitor, millis: u64) -> Result<(), Exceeded> {

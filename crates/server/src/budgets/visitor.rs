@@ -1,4 +1,4 @@
-//! The budgets of one visitor over time: changes, and work.
+//! The budgets of one visitor over time: changes, anonymous ids, and work.
 //!
 //! Work is the node's time. Most requests cost about as much as their bytes, so their work is computed, and is the same
 //! on a busy node. Reads that depend on the number of likes are timed instead, which includes blocking threads and
@@ -39,7 +39,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 /// The most that a failed read is charged. It has probably waited for a node that is down.
 const FAILURE_WORK_MAX: Duration = Duration::from_millis(10);
 
-/// The user of a JWT. Cheap to clone.
+/// The user of a JWT, or the address of clients without an account. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Visitor {
     pub(super) budgets: Budgets,
@@ -53,6 +53,14 @@ impl Visitor {
         let amount = DAY / max * u32::try_from(changes).unwrap_or(u32::MAX);
         let exceeded = |debt: Duration| Exceeded::Changes { max, seconds: seconds(debt.min(DAY)) };
         let taken = self.account.changes.take(amount, Duration::ZERO);
+        taken.map(|_| ()).map_err(|debt| self.budgets.refuse(exceeded(debt)))
+    }
+
+    /// Takes a new anonymous id from the budget of an address.
+    pub(crate) fn take_anonymous_id(&self) -> Result<(), Exceeded> {
+        let max = self.budgets.0.limits.anonymous_per_day;
+        let exceeded = |debt| Exceeded::AnonymousIds { max, seconds: seconds(debt) };
+        let taken = self.account.anonymous_ids.take(DAY / max, Duration::ZERO);
         taken.map(|_| ()).map_err(|debt| self.budgets.refuse(exceeded(debt)))
     }
 

@@ -59,7 +59,7 @@ impl Authenticator {
             .and_then(|token| caller(Some(&self.tokens), Some(&self.jwts), token));
         match known {
             Ok(Caller::Token { name, .. }) => Ok(name),
-            Ok(Caller::User(user)) => Ok(user),
+            Ok(visitor) => Ok(visitor.user().unwrap_or_default().to_owned()),
             Err(denial) => Err(format!("{denial} {denial:?}")),
         }
     }

@@ -119,7 +119,7 @@ pub fn parameters(uri: &Uri) -> Result<Vec<Parameter>, String> {
         Ok(vec![
             Parameter::Segment(parameters.post()?.as_str().to_owned()),
             Parameter::Segment(parameters.user()?.as_str().to_owned()),
-            Parameter::Kind(parameters.kind()?.as_str().to_owned()),
+            Parameter::Kind(parameters.kind_to_write()?.as_str().to_owned()),
             Parameter::Seen(parameters.seen()?.map(|seen| seen.value())),
             Parameter::Limit(parameters.limit(1)?),
             Parameter::After(cursor.transpose()?),

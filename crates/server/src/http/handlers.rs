@@ -19,6 +19,7 @@ pub mod top;
 pub mod scopes;
 pub mod feed;
 pub mod users;
+mod visitors;
 pub mod deletion;
 pub mod erasure;
 pub mod events;
@@ -55,12 +56,13 @@ routes! {
     "/v1/users/{user}/likes", Sheds:
         GET ReadAsUser => users::likes,
         DELETE ClearAsUser => erasure::clear;
+    "/v1/visitors", Sheds: POST Public => visitors::create;
     "/v1/events", Sheds: GET ReadPosts => events::of_posts;
     "/v1/query", Sheds: POST ReadPosts => feed::query;
     "/v1/likes", Sheds:
         POST WriteAsUser => bulk::write,
         GET Read => scopes::likes;
-    "/v1/total", Sheds: GET Read => scopes::total;
+    "/v1/total", Sheds: GET ReadPosts => scopes::total;
     "/v1/export", Sheds: GET Export => export::export;
     "/v1/backup", Sheds: GET Admin => backup::read;
     "/v1/restore", Sheds: POST Admin => restore::write;

@@ -64,8 +64,9 @@ pub(crate) struct Middleware {
 }
 
 impl Middleware {
-    pub(crate) fn new(config: &MiddlewareConfig) -> Self {
-        let needs_address = config.rate.is_some() || config.access_log;
+    pub(crate) fn new(config: &MiddlewareConfig, api: &Api) -> Self {
+        let needs_address =
+            config.rate.is_some() || config.access_log || api.access.needs_addresses();
         let proxies = || Arc::new(TrustedProxies(config.trusted_proxies.clone()));
         Self {
             cors: config.cors.clone().map(Cors::new),

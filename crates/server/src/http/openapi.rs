@@ -25,7 +25,7 @@ use crate::http::response::error::{ApiError, PROBLEM_JSON, ProblemDocument};
             (RFC 9457) with a stable type, except for malformed HTTP (400) and request heads over 16 KiB or \
             100 headers (431). If the node has a rate limit, responses carry RateLimit-Policy and RateLimit, except \
             those for operators, and requests beyond the limit get a 429 with Retry-After. If the node has a tokens \
-            file or the keys of a JWT issuer, each operation requires a permission: `read`, `like`, `write` or `admin`. \
+            file, the keys of a JWT issuer, `--public` or `--anonymous`, each operation requires a permission: `read`, `like`, `write` or `admin`. \
             Each includes those before it, but `like` can't export. Otherwise all operations are public.",
     ),
     servers((url = "/")),
@@ -62,8 +62,9 @@ impl Modify for Routes {
     fn modify(&self, document: &mut utoipa::openapi::OpenApi) {
         document.merge(Operations::openapi());
         let scheme = HttpBuilder::new().scheme(HttpAuthScheme::Bearer).description(Some(
-            "A token from the node's tokens file, or a JWT of an issuer that the node accepts. A JWT grants `read` for \
-             named posts, and `read` and `like` for the likes of the user in its `sub`.",
+            "A token from the node's tokens file, a JWT of an issuer that the node accepts, or a token from \
+             `POST /v1/visitors`. The last two grant `read` for named posts, and `read` and `like` for the likes of \
+             their user. On a node with `--public`, the counts or the likers of named posts need no token.",
         ));
         let scheme = SecurityScheme::Http(scheme.build());
         document.components.get_or_insert_default().add_security_scheme(SCHEME, scheme);

@@ -1,8 +1,9 @@
-//! Parses requests: the parameters in the URI, and the body.
+//! Parses requests: the parameters in the URI, the body, and what the sender may ask for.
 
 pub(crate) mod parameter;
 pub(crate) mod parameters;
 pub(crate) mod page;
+pub(crate) mod requester;
 pub(crate) mod cursor;
 pub(crate) mod id;
 pub(crate) mod body;

@@ -50,6 +50,17 @@ pub(crate) enum Acl {
     Admin,
 }
 
+/// What a command that reads a post reveals about users.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Reveals {
+    /// Nothing.
+    Counts,
+    /// The likes of the members that follow the key.
+    Members,
+    /// The likes of any user.
+    Likers,
+}
+
 /// A group of commands in the documentation of Redis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Group {
@@ -203,6 +214,16 @@ impl Command {
             _ if self.keys == NO_KEYS => Group::Connection,
             _ if self.name.starts_with('z') => Group::SortedSet,
             _ => Group::Set,
+        }
+    }
+
+    /// What the command reveals. A new command is hidden from visitors, like a list, until it is named here.
+    pub(crate) const fn reveals(&self) -> Reveals {
+        match self.run {
+            Run::Scard | Run::Zcard | Run::Zcount => Reveals::Counts,
+            Run::Type | Run::Exists | Run::Ttl | Run::Pttl => Reveals::Counts,
+            Run::Sismember | Run::Smismember | Run::Zscore | Run::Zmscore => Reveals::Members,
+            _ => Reveals::Likers,
         }
     }
 

@@ -5,6 +5,9 @@ use std::time::Instant;
 
 use likewise_access::denial::Denial;
 use likewise_access::permission::{Caller, RequiredPermission};
+use likewise_access::visitors::Disclosure;
+use likewise_state::id::{Kind, Like};
+use likewise_state::length::Action;
 use rand::SeedableRng;
 use rand::rngs::SmallRng;
 
@@ -12,10 +15,11 @@ use crate::api::Api;
 use crate::budgets::Exceeded;
 use crate::budgets::pool::{Lease, Resource};
 use crate::budgets::visitor::{Visitor, in_turn};
+use crate::permit::Refused;
 use crate::redis::commands::short_reads::PendingReads;
 use crate::redis::commands::transaction::{Queue, Transaction};
 use crate::redis::commands::writes::Pending;
-use crate::redis::commands::{Acl, Command, Run, unsupported};
+use crate::redis::commands::{Acl, Command, Reveals, Run, unsupported};
 use crate::redis::connected::Connected;
 use crate::redis::limits::TOKEN_TIME;
 use crate::redis::lists::List;
@@ -51,7 +55,7 @@ struct Login {
     token: String,
     caller: Caller,
     checked: Instant,
-    /// For a JWT: the budgets of its user, and this connection in them.
+    /// For a visitor: its budgets, and this connection in them.
     visitor: Option<(Visitor, Lease)>,
 }
 
@@ -98,9 +102,7 @@ impl Session {
     pub(crate) fn lease(&self, bytes: usize) -> Result<Lease, Exceeded> {
         let budgets = &self.api.budgets;
         if self.must_authenticate() {
-            // All such clients share the part of one visitor. No user has the empty id.
-            let anonymous = budgets.visitor(&Caller::User(String::new()));
-            return budgets.lease(Resource::Bytes, anonymous.as_ref(), bytes);
+            return budgets.lease(Resource::Bytes, Some(&budgets.unauthenticated()), bytes);
         }
         budgets.lease(Resource::Bytes, self.visitor(), bytes)
     }
@@ -244,6 +246,9 @@ impl Session {
         if !command.must_not_fail() || self.must_authenticate() {
             self.check_permission(command.acl)?;
         }
+        if command.acl == Acl::Read {
+            self.check_disclosure(command, arguments)?;
+        }
         if !matches!(command.acl, Acl::NoAuth | Acl::Auth) {
             self.check_joined()?;
         }
@@ -279,13 +284,31 @@ impl Session {
         }
     }
 
-    /// Returns an error unless the client may write likes of this user.
-    pub(crate) fn may_like_as(&self, user: &str) -> Result<(), CommandError> {
-        match &self.login {
-            Some(login) if !login.caller.may_like_as(user) => {
-                Err(self.denied("NOPERM", &Denial::User { user: user.to_owned() }))
+    /// Returns an error if a read would reveal likes that the client must not see.
+    fn check_disclosure(
+        &self,
+        command: &Command,
+        arguments: Arguments<'_>,
+    ) -> Result<(), CommandError> {
+        let Some(caller) = self.logged_in_as() else { return Ok(()) };
+        let is_member = |user: &&str| arguments.from(2).all(|member| member == user.as_bytes());
+        let disclosure = match command.reveals() {
+            Reveals::Counts => Disclosure::Counts,
+            Reveals::Members => {
+                caller.user().filter(is_member).map_or(Disclosure::Likers, Disclosure::User)
             }
-            _ => Ok(()),
+            Reveals::Likers => Disclosure::Likers,
+        };
+        let checked = self.api.access.visitors().check_read(caller, Kind::LIKE.into(), disclosure);
+        checked.map_err(|denial| self.denied("NOPERM", &denial))
+    }
+
+    /// Returns an error unless the client may write this like.
+    pub(crate) fn permit(&self, like: Like<'_>, action: Action) -> Result<(), CommandError> {
+        match self.api.permit(self.logged_in_as(), like, action, None) {
+            Ok(_) => Ok(()),
+            Err(Refused::Denied(denial)) => Err(self.denied("NOPERM", &denial)),
+            Err(Refused::Unlisted(unlisted)) => Err(format!("ERR {unlisted}").into()),
         }
     }
 
@@ -326,7 +349,7 @@ impl Session {
         let visitor = if let Some(login) = self.login.take_if(|login| login.caller == caller) {
             // A renewed JWT needs no second connection.
             login.visitor
-        } else if let Some(visitor) = budgets.visitor(&caller) {
+        } else if let Some(visitor) = budgets.visitor(&caller, self.client.address.ip().into()) {
             let connection = budgets.lease(Resource::RedisConnections, Some(&visitor), 1)?;
             Some((visitor, connection))
         } else {

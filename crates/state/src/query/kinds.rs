@@ -20,7 +20,7 @@ use crate::state::State;
 pub const FEED_BYTES_MAX: usize = 3 << 20;
 
 /// The bytes of a kind or a user in an answer, besides the name.
-const ITEM_BYTES: usize = 24;
+pub const ITEM_BYTES: usize = 24;
 
 /// The counts and the digest of some kinds of a post.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]

@@ -29,6 +29,12 @@ settings:
   jwt-audience: [likes, shop]
   jwt-audience-claim: client_id
   jwt-user-claim: uid
+  public: counts
+  anonymous: true
+  anonymous-per-day: 10
+  visitor-prefixes: [blog/, shop/]
+  private-kinds: ["vote:"]
+  kinds: [like, "🎉", "vote:"]
   memory-max: 900MiB
   buffers-max: 128MiB
   visitor-changes-per-day: 20000

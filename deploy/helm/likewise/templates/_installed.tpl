@@ -15,7 +15,7 @@
 {{/* The variables to record for the next upgrade. Overrides count only for the protections. */}}
 {{- define "likewise.record" -}}
 {{- $overrides := include "likewise.overrides" . | fromYaml }}
-{{- $protections := pick $overrides "LIKEWISE_TOKENS_FILE" "LIKEWISE_JWKS_FILE" "LIKEWISE_JWKS_URL" "LIKEWISE_TLS_KEY_FILE" }}
+{{- $protections := pick $overrides "LIKEWISE_TOKENS_FILE" "LIKEWISE_JWKS_FILE" "LIKEWISE_JWKS_URL" "LIKEWISE_PUBLIC" "LIKEWISE_TLS_KEY_FILE" }}
 {{- merge (include "likewise.settings" . | fromYaml) $protections | toYaml }}
 {{- end }}
 
@@ -33,7 +33,7 @@ conflicts with no other manager. If Helm dropped a field that it owns, Kubernete
 
 {{/* The protections that a set of variables turns on, as YAML. */}}
 {{- define "likewise.protections" -}}
-authentication: {{ or .LIKEWISE_TOKENS_FILE .LIKEWISE_JWKS_FILE .LIKEWISE_JWKS_URL | empty | not }}
+authentication: {{ or .LIKEWISE_TOKENS_FILE .LIKEWISE_JWKS_FILE .LIKEWISE_JWKS_URL .LIKEWISE_PUBLIC (eq (toString .LIKEWISE_ANONYMOUS) "true") | empty | not }}
 TLS: {{ .LIKEWISE_TLS_KEY_FILE | empty | not }}
 {{- end }}
 

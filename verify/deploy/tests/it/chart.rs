@@ -64,6 +64,8 @@ fn the_chart_has_exactly_the_settings_of_the_program() {
     // It has `auth.jwksSecret` instead.
     possible.remove("jwks-url");
     possible.remove("jwks-ca-file");
+    // Its anonymous tokens are signed with the cluster key.
+    possible.remove("anonymous-secret-file");
     assert_eq!(
         keys(&complete["settings"]),
         possible,

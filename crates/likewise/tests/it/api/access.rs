@@ -11,6 +11,8 @@ use sha2::{Digest, Sha256};
 
 use super::client::{Answer, Served};
 
+mod without_account;
+
 /// The permission that each method of each route requires, independent of the table in the server. "-" is none. "like"
 /// also allows the user whose like it is.
 const REQUIRED: &[(&str, &str, &str)] = &[
@@ -31,6 +33,9 @@ const REQUIRED: &[(&str, &str, &str)] = &[
     ("GET", "/v1/posts/{post}", "read"),
     ("POST", "/v1/query", "read"),
     ("POST", "/v1/likes", "like"),
+    ("GET", "/v1/likes", "read"),
+    ("GET", "/v1/total", "read"),
+    ("POST", "/v1/visitors", "-"),
     ("GET", "/v1/export", "read"),
     ("GET", "/v1/backup", "admin"),
     ("POST", "/v1/restore", "admin"),
@@ -58,8 +63,15 @@ const REQUIRED: &[(&str, &str, &str)] = &[
 ];
 
 /// What a JWT can't read although a token with `read` can: it is about all posts or the cluster.
-const HIDDEN_FROM_USERS: &[&str] =
-    &["/v1/export", "/v1/top", "/v1/events", "/v1/cluster", "/v1/cluster/events"];
+const HIDDEN_FROM_USERS: &[&str] = &[
+    "/v1/export",
+    "/v1/top",
+    "/v1/total",
+    "/v1/likes",
+    "/v1/events",
+    "/v1/cluster",
+    "/v1/cluster/events",
+];
 
 /// What a JWT reads only of its own user.
 const READ_BY_OWNER: &[&str] = &["/v1/users/{user}", "/v1/users/{user}/likes"];
@@ -77,6 +89,10 @@ pub(crate) fn line(permission: &str, token: &str) -> String {
 
 /// A node with access control: a token for each permission, and the keys of an issuer.
 fn with_access_control(folder: &Path) -> Served {
+    with_settings(folder, Settings::default())
+}
+
+fn with_settings(folder: &Path, more: Settings) -> Served {
     let (tokens, keys) = (folder.join("tokens"), folder.join("jwks.json"));
     let lines =
         ["read", "like", "write", "admin"].map(|permission| line(permission, &token(permission)));
@@ -90,7 +106,7 @@ fn with_access_control(folder: &Path) -> Served {
         jwks_file: Some(keys),
         jwt_issuer: Some("https://issuer.example".to_owned()),
         jwt_audience: Some(vec!["likewise".to_owned()]),
-        ..Settings::default()
+        ..more
     };
     Served::start_with(Config::new(settings).unwrap())
 }
@@ -164,16 +180,26 @@ fn expected(required: &str, outcome: &str, writes_own: bool) -> u16 {
 }
 
 fn request(served: &Served, method: &str, template: &str, credentials: Option<&str>) -> Answer {
+    request_about(served, method, template, "ann", credentials)
+}
+
+fn request_about(
+    served: &Served,
+    method: &str,
+    template: &str,
+    user: &str,
+    credentials: Option<&str>,
+) -> Answer {
     let path = template
         .replace("{slug}", "forbidden")
         .replace("{file}", "base.css")
-        .replace("{user}", "ann")
+        .replace("{user}", user)
         .replace(['{', '}'], "");
     let path = if path == "/likes" { "/likes?post=p".to_owned() } else { path };
     let body = match path.as_str() {
-        "/like" | "/v1/likes" => r#"{"post":"p","user":"ann"}"#,
-        "/v1/query" => r#"{"posts":["p"]}"#,
-        _ => "",
+        "/like" | "/v1/likes" if method == "POST" => json!({"post": "p", "user": user}).to_string(),
+        "/v1/query" => json!({"posts": ["p"]}).to_string(),
+        _ => String::new(),
     };
     let mut headers = vec![("content-type", "application/json")];
     headers.extend(credentials.map(|credentials| ("authorization", credentials)));
@@ -200,7 +226,7 @@ fn every_method_of_every_route_requires_its_permission() {
             let expected = match outcome {
                 "like" if *template == "/v1/export" => 403,
                 "ann" | "bob" if is_of_all_users => 403,
-                "ann" | "bob" if HIDDEN_FROM_USERS.contains(template) => 403,
+                "ann" | "bob" if *method == "GET" && HIDDEN_FROM_USERS.contains(template) => 403,
                 "bob" if *required == "read" && READ_BY_OWNER.contains(template) => 403,
                 _ => expected(required, outcome, *template == "/v1/likes"),
             };
@@ -222,7 +248,7 @@ fn every_method_of_every_route_requires_its_permission() {
         }
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
-    assert_eq!(requests, 40 * 25);
+    assert_eq!(requests, 43 * 25);
 }
 
 /// Checks that a denial follows RFC 9457 and RFC 6750, says what to do, and does not contain the token.
@@ -282,7 +308,7 @@ fn a_user_can_write_only_their_own_lines_of_a_bulk_request() {
     assert_eq!((&own["accepted"], &own["rejected"]), (&json!(2), &json!(1)));
     assert_eq!(own["errors"][0]["line"], 2);
     let detail = own["errors"][0]["detail"].as_str().unwrap();
-    assert!(detail.starts_with("the JWT does not belong to user \"bob\"; "), "{detail}");
+    assert!(detail.starts_with("the token does not belong to user \"bob\"; "), "{detail}");
     let nobodys = write(&format!("Bearer {}", signed(&claims("p"))));
     nobodys.problem(400, "nothing-accepted");
     let reader = format!("Bearer {}", token("read"));
@@ -352,7 +378,7 @@ fn denials_are_counted_by_reason() {
         metrics.text().lines().filter_map(of_reason).collect::<Vec<_>>()
     };
     let before = denied();
-    assert_eq!(before.len(), 14, "{before:?}");
+    assert_eq!(before.len(), 16, "{before:?}");
     assert!(before.iter().all(|(_, count)| *count == 0), "{before:?}");
     for (_, credentials, outcome) in callers() {
         let answer =
@@ -365,9 +391,10 @@ fn denials_are_counted_by_reason() {
         let counted = denied().into_iter().find(|(outcome, _)| outcome == reason);
         assert_eq!(counted.is_some_and(|(_, count)| count > 0), answer.status > 400, "{outcome}");
     }
-    // That reason needs an identity provider: see `access/jwks_url.rs`.
-    let uncounted: Vec<_> = denied().into_iter().filter(|(_, count)| *count == 0).collect();
-    assert_eq!(uncounted, [("keys-unavailable".to_owned(), 0)]);
+    // These reasons need other settings: see `access/jwks_url.rs` and `public.rs`.
+    let uncounted = denied().into_iter().filter(|(_, count)| *count == 0);
+    let uncounted: BTreeSet<String> = uncounted.map(|(reason, _)| reason).collect();
+    assert_eq!(Vec::from_iter(uncounted), ["keys-unavailable", "post", "private"]);
 }
 
 #[test]

@@ -159,6 +159,10 @@ fn an_undocumented_method_is_405_with_allow() {
             }
             let headers = [("content-type", "application/json")];
             let answer = client.request(method, &path, &headers, b"");
+            if (method, template.as_str()) == ("POST", "/v1/visitors") {
+                assert!(answer.problem(404, "not-found").contains("set --anonymous"));
+                continue;
+            }
             if operations.get(described).is_some() {
                 assert!(![404, 405].contains(&answer.status), "{method} {path} is documented");
                 continue;

@@ -27,9 +27,9 @@ use crate::http::handlers::bulk::visitor::UncheckedLines;
 use crate::http::limits::{
     CHUNK_BYTES_MAX, CHUNKS_IN_FLIGHT_MAX, LINE_BYTES_MAX, LINE_ERROR_BYTES_MAX, LINE_ERRORS_MAX,
 };
-use crate::http::middleware::access::Requester;
 use crate::http::request::body::BulkBody;
 use crate::http::request::parameter::{Form, Parameter, parameters, query};
+use crate::http::request::requester::Requester;
 use crate::http::response::bulk::{BulkAnswer, LineError};
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
@@ -57,7 +57,7 @@ parameters!(ToWrite: ANEW);
 /// Repeating the request is safe if each line has `seen`. A line without it means "like now" or "unlike now": repeated
 /// after an unlike, it likes the post again.
 ///
-/// With a JWT, lines for any user other than its `sub` are rejected, and a future `at` becomes now. Each line counts
+/// With the token of a visitor, lines for any other user are rejected, and a future `at` becomes now. Each line counts
 /// towards the user's budget of changes; beyond it, the request ends with `over-budget` (429).
 #[utoipa::path(
     post, path = "/v1/likes", operation_id = "writeLikes", tag = "likes",
@@ -182,8 +182,8 @@ impl<'a> Bulk<'a> {
             return self.unchecked.push(line);
         }
         let pushed = parse(line.bytes).and_then(|write| {
-            let like = self.permitted_like(&write)?;
-            self.push(line.number, like, &write, write.at());
+            let (like, source) = permit(self.requester, line.number, &write)?;
+            self.push(like, source, write.at());
             Ok(())
         });
         if let Err(detail) = pushed {
@@ -191,20 +191,12 @@ impl<'a> Bulk<'a> {
         }
     }
 
-    fn push(&mut self, line: u64, like: Like<'_>, write: &WriteLine<'_>, at: Option<Time>) {
-        let source = Source { line, action: write.action(), seen: write.seen() };
+    fn push(&mut self, like: Like<'_>, source: Source, at: Option<Time>) {
         match self.anew.zip(source.seen) {
             Some((anew, seen)) => self.writes.push_anew(anew, like, source.action, seen, at),
             None => self.writes.push(like, source.action, source.seen, at),
         }
         self.sources.push(source);
-    }
-
-    /// The like of a line, if the requester may write it.
-    fn permitted_like<'l>(&self, write: &'l WriteLine<'_>) -> Result<Like<'l>, String> {
-        let like = write.like()?;
-        self.requester.may_like_as(like.user).map_err(|error| error.to_string())?;
-        Ok(like)
     }
 
     fn chunk_is_full(&self) -> bool {
@@ -272,6 +264,18 @@ impl<'a> Bulk<'a> {
 fn parse(line: Option<&[u8]>) -> Result<WriteLine<'_>, String> {
     let too_long = || format!("the line is longer than {LINE_BYTES_MAX} bytes; shorten it");
     WriteLine::parse(line.ok_or_else(too_long)?)
+}
+
+/// The write of a line, if the requester may do it.
+fn permit<'a>(
+    requester: &'a Requester,
+    line: u64,
+    write: &'a WriteLine<'_>,
+) -> Result<(Like<'a>, Source), String> {
+    let action = write.action();
+    let permitted = requester.permit(write.like()?, action, write.seen());
+    let (like, seen) = permitted.map_err(|error| error.to_string())?;
+    Ok((like, Source { line, action, seen }))
 }
 
 /// The results of the lines so far.

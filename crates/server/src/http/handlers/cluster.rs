@@ -13,9 +13,9 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::Api;
-use crate::http::middleware::access::Requester;
 use crate::http::request::parameter::{Form, Parameter, parameters, segment};
 use crate::http::request::parameters::Parameters;
+use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
 

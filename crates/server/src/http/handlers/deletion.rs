@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
+use likewise_access::visitors::Disclosure;
 use likewise_replica::query::posts::Count;
 use likewise_replica::write::{Writes, Written};
 use likewise_state::floor::{Floor, FloorChange};
@@ -13,6 +14,7 @@ use crate::api::Api;
 use crate::http::quorum::{QuorumOptions, Retry};
 use crate::http::request::body::NoBody;
 use crate::http::request::parameter::{CONSISTENCY, KIND, POST, TIMEOUT, parameters};
+use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
 
@@ -30,12 +32,13 @@ parameters!(ToChange: POST, CONSISTENCY, TIMEOUT);
 )]
 pub(crate) async fn clear(
     State(api): State<Api>,
+    requester: Requester,
     uri: Uri,
     _: NoBody,
 ) -> Result<Response, ApiError> {
     let parameters = ToClear::parse(&uri)?;
     let post = parameters.post()?;
-    let kind = parameters.kind_or_group()?;
+    let kind = parameters.kind_or_group(&requester, Disclosure::Counts)?;
     if let Some(group) = kind.group().filter(|_| kind.is_choice()) {
         let (choice, group) = (kind.as_str(), group.as_str());
         let problem = format!(

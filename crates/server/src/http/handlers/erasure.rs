@@ -11,9 +11,9 @@ use utoipa::ToSchema;
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::handlers::deletion::change;
-use crate::http::middleware::access::Requester;
 use crate::http::request::body::NoBody;
 use crate::http::request::parameter::{CONSISTENCY, TIMEOUT, USER, parameters};
+use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
 

@@ -26,9 +26,9 @@ use crate::http::handlers::events::id::EventId;
 use crate::http::handlers::events::merged::MergedStream;
 use crate::http::handlers::events::round::{Counts, Round};
 use crate::http::limits::{EVENT_HEARTBEAT, ROUND, STREAM_TIME_MAX};
-use crate::http::middleware::access::Requester;
 use crate::http::request::parameter::{Form, KINDS, POST, Parameter, header, parameters, query};
 use crate::http::request::parameters::Parameters;
+use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::sse::{self, EventSender};
 use crate::metrics::open::OpenGuard;
@@ -126,13 +126,14 @@ parameters!(ToStreamPosts: POSTS, KINDS, VIEWER, CHANGES, AFTER, LAST_ID);
 )]
 pub(crate) async fn of_post(
     State(api): State<Api>,
+    requester: Requester,
     visitor: Option<Visitor>,
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let parameters = ToStreamPost::parse(&uri)?;
     let post = parameters.text(&POST).unwrap_or_default().into();
-    let filter = Filter::of(&parameters, &[post], &api)?;
+    let filter = Filter::of(&parameters, &[post], &api, &requester)?;
     let after = after(&api, &parameters, &headers)?;
     open(api, visitor, filter, after).await
 }
@@ -159,7 +160,7 @@ pub(crate) async fn of_posts(
     if parameters.list.is_empty() {
         requester.may_read_all()?;
     }
-    let filter = Filter::of(&parameters, &parameters.list, &api)?;
+    let filter = Filter::of(&parameters, &parameters.list, &api, &requester)?;
     let after = after(&api, &parameters, &headers)?;
     open(api, visitor, filter, after).await
 }
@@ -318,7 +319,7 @@ impl Stream {
                 round.write_events(subscription.cursor());
             }
         }
-        round.into_text()
+        self.filter.hide_private(round.into_text())
     }
 
     /// A comment that keeps the connection alive. It carries an id, so that a client that

@@ -7,6 +7,7 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
+use likewise_access::visitors::Disclosure;
 use likewise_replica::query::feed::{Feed, FeedItem};
 use likewise_replica::query::kinds::{FEED_BYTES_MAX, FeedKinds};
 use likewise_replica::quorum::request::Operation;
@@ -27,9 +28,12 @@ use crate::http::quorum::only_local;
 use crate::http::request::body::{check_json, object, read};
 use crate::http::request::id::Id;
 use crate::http::request::parameter::{CONSISTENCY_OF_POSTS, KIND, TIMEOUT, parameters};
+use crate::http::request::requester::Requester;
 use crate::http::response::error::{ApiError, ProblemDocument};
 use crate::http::response::{json, non_default};
 use crate::timestamp::At;
+
+mod private;
 
 /// A query for the likes of many posts.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -77,6 +81,7 @@ parameters!(ToQuery: KIND.about("The kind of like if the body has none, `like` b
 )]
 pub(crate) async fn query(
     State(api): State<Api>,
+    requester: Requester,
     visitor: Option<Visitor>,
     uri: Uri,
     headers: HeaderMap,
@@ -87,20 +92,16 @@ pub(crate) async fn query(
     let visitor = visitor.as_ref();
     let body = read(body, &api, visitor).await?;
     let query: Query<'_> = object(&body).map_err(ApiError::Body)?;
-    if query.posts.len() > QUERY_POSTS_MAX {
-        return Err(ApiError::TooManyPosts(query.posts.len()));
-    }
-    if query.newest > QUERY_NEWEST_MAX {
-        let detail = format!(
-            "`newest` is {}; ask for at most {QUERY_NEWEST_MAX}, and list the likes of a post for more",
-            query.newest
-        );
-        return Err(ApiError::Body(detail));
-    }
+    check_limits(&query)?;
+    let has_names = query.among.is_some() || query.newest > 0;
+    let disclosure = if has_names { Disclosure::LikersByKind } else { Disclosure::Counts };
     let kinds = match &query.kind {
-        Some(text) => Kinds::new(text)?,
-        None => parameters.kinds()?,
+        Some(text) => requester.read(Kinds::new(text)?, disclosure)?,
+        None => parameters.kinds(&requester, disclosure)?,
     };
+    if let Some(user) = &query.user {
+        requester.read(kinds, Disclosure::User(&user.0))?;
+    }
     let posts = query.posts.iter().map(|post| PostId::new(&post.0));
     let feed = Feed {
         posts: posts.collect::<Result<_, _>>()?,
@@ -109,11 +110,11 @@ pub(crate) async fn query(
         among: query.among.as_deref().map(among).transpose()?,
         names_max: AMONG_NAMES_MAX,
     };
-    let has_names = feed.among.is_some() || query.newest > 0;
-    let posts = match parameters.quorum_timeout(api.consistency)? {
+    let mut posts = match parameters.quorum_timeout(api.consistency)? {
         None => {
-            let is_costly = has_names || feed.posts.len() > CHEAP_QUERY_POSTS_MAX;
-            in_turn(visitor.filter(|_| is_costly), look_up(&api, feed)).await?
+            let is_costly =
+                has_names || kinds.one().is_none() || feed.posts.len() > CHEAP_QUERY_POSTS_MAX;
+            in_turn(visitor.filter(|_| is_costly), look_up(&api, &feed)).await?
         }
         Some(_) if has_names => {
             let field = if feed.among.is_some() { "among" } else { "newest" };
@@ -130,7 +131,24 @@ pub(crate) async fn query(
             agree_on_all(&api, &feed, timeout).await?
         }
     };
+    if has_names && !requester.sees(kinds, Disclosure::Likers) {
+        private::hide_users(&mut posts, &feed, &requester)?;
+    }
     Ok(json(&FeedAnswer { kind: non_default(kinds), posts }))
+}
+
+fn check_limits(query: &Query<'_>) -> Result<(), ApiError> {
+    if query.posts.len() > QUERY_POSTS_MAX {
+        return Err(ApiError::TooManyPosts(query.posts.len()));
+    }
+    if query.newest > QUERY_NEWEST_MAX {
+        let detail = format!(
+            "`newest` is {}; ask for at most {QUERY_NEWEST_MAX}, and list the likes of a post for more",
+            query.newest
+        );
+        return Err(ApiError::Body(detail));
+    }
+    Ok(())
 }
 
 /// Asks the voters for all posts concurrently.
@@ -172,23 +190,27 @@ fn among<'a>(among: &'a [Id<'_>]) -> Result<Vec<UserId<'a>>, ApiError> {
 
 async fn look_up<'a>(
     api: &Api,
-    feed: Feed<'a, FeedKinds<'a>>,
+    feed: &Feed<'a, FeedKinds<'a>>,
 ) -> Result<Vec<FeedPost<'a>>, ApiError> {
     let Some(kind) = feed.kind.kinds.one().filter(|_| feed.kind.newest == 0) else {
-        let items = api.node.read_feed(&feed).await?;
-        let post = |(&post, kinds): (_, Option<_>)| Some(FeedPost::of_kinds(post, kinds?, &feed));
-        return feed.posts.iter().zip(items).map(post).collect::<Option<_>>().ok_or_else(|| {
-            let megabytes = FEED_BYTES_MAX >> 20;
-            ApiError::Body(format!("the kinds and users in the answer exceed {megabytes} MiB; name fewer posts, or lower `newest`"))
-        });
+        let items = api.node.read_feed(feed).await?;
+        let post = |(&post, kinds): (_, Option<_>)| Some(FeedPost::of_kinds(post, kinds?, feed));
+        return feed.posts.iter().zip(items).map(post).collect::<Option<_>>().ok_or_else(too_large);
     };
-    let Feed { posts, user, among, names_max, .. } = feed;
+    let Feed { posts, user, among, names_max, .. } = feed.clone();
     let feed = Feed { posts, kind, user, among, names_max };
     let items = api.node.read_feed(&feed).await?;
     let posts = feed.posts.iter().zip(items).map(|(&post, FeedItem { likes, length, among })| {
         FeedPost { among: among.map(AmongAnswer::new), ..FeedPost::new(post, likes, length) }
     });
     Ok(posts.collect())
+}
+
+fn too_large() -> ApiError {
+    let megabytes = FEED_BYTES_MAX >> 20;
+    ApiError::Body(format!(
+        "the kinds and users in the answer exceed {megabytes} MiB; name fewer posts, or lower `newest`"
+    ))
 }
 
 impl<'a> FeedPost<'a> {
@@ -275,10 +297,10 @@ pub struct FeedKind {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(maximum = 9_007_199_254_740_991i64)]
     pub version: Option<u64>,
-    /// Who of the users in `among` does. Absent if the request has no `among`.
+    /// Who of the users in `among` does. Absent if the request has no `among`, or the kind is private to the caller.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub among: Option<AmongAnswer>,
-    /// The newest likes, if the request asks for them.
+    /// The newest likes, if the request asks for them and the kind is not private to the caller.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub newest: Option<Vec<LikeOfPost>>,
 }

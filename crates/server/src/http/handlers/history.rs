@@ -7,6 +7,7 @@ use axum::http::Uri;
 use axum::response::Response;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use likewise_access::visitors::Disclosure;
 use likewise_node::node::RequestError;
 use likewise_replica::query::kinds::Steps;
 use likewise_replica::query::posts::History;
@@ -19,6 +20,7 @@ use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::limits::HISTORY_STEPS_MAX;
 use crate::http::request::parameter::{Form, KINDS, POST, Parameter, SINCE, parameters, query};
+use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
 use crate::timestamp::{At, now};
@@ -55,12 +57,13 @@ parameters!(ToRead: POST, START, STEP, KINDS, ZONE);
 )]
 pub(crate) async fn read(
     State(api): State<Api>,
+    requester: Requester,
     visitor: Option<Visitor>,
     uri: Uri,
 ) -> Result<Response, ApiError> {
     let parameters = ToRead::parse(&uri)?;
     let post = parameters.post()?;
-    let kinds = parameters.kinds()?;
+    let kinds = parameters.kinds(&requester, Disclosure::Counts)?;
     let step = seconds_of_step(parameters.text(&STEP).unwrap_or("1d"))?;
     let zone = parameters.text(&ZONE).map(zone).transpose()?;
     let end = Time::new(now().max(1)).expect("it is not 0");

@@ -5,6 +5,7 @@ use std::time::Duration;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
+use likewise_access::visitors::Disclosure;
 use likewise_replica::query::kinds::PageOfPost;
 use likewise_replica::query::posts::{Likers, NewestLikers};
 use likewise_replica::query::work_of_sets;
@@ -21,6 +22,7 @@ use crate::http::request::page::{self, LIKED_SINCE, ListOf, UNTIL, listed_kind};
 use crate::http::request::parameter::{
     CONSISTENCY_OF_POSTS, CURSOR, KINDS, LIMIT, POST, Parameter, TIMEOUT, parameters,
 };
+use crate::http::request::requester::Requester;
 use crate::http::response::error::{ApiError, ProblemDocument};
 use crate::http::response::json;
 use crate::timestamp::At;
@@ -48,11 +50,12 @@ parameters!(ToList: POST, ORDER, LIMIT, CURSOR, KINDS, CONSISTENCY_OF_POSTS, TIM
 )]
 pub(crate) async fn list(
     State(api): State<Api>,
+    requester: Requester,
     visitor: Option<Visitor>,
     uri: Uri,
 ) -> Result<Response, ApiError> {
     let parameters = ToList::parse(&uri)?;
-    let (post, kinds) = (parameters.post()?, parameters.kinds()?);
+    let (post, kinds) = (parameters.post()?, parameters.kinds(&requester, Disclosure::Likers)?);
     let page = parameters.page(ListOf::Post, kinds)?;
     let has_details = page.order != Order::ById || kinds.one().is_none();
     let mut likes = match (parameters.quorum_timeout(api.consistency)?, kinds.one()) {

@@ -3,9 +3,10 @@
 use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
+use likewise_access::visitors::Disclosure;
 use likewise_replica::query::feed::Feed;
 use likewise_replica::query::kinds::FeedKinds;
-use likewise_replica::query::posts::ValueOf;
+use likewise_replica::query::posts::{IsLiked, ValueOf};
 use likewise_replica::quorum::request::{Agreed, Operation};
 use likewise_replica::write::{Writes, Written};
 use likewise_state::id::Like;
@@ -17,13 +18,13 @@ use utoipa::ToSchema;
 use crate::api::Api;
 use crate::budgets::kinds::CheckedKinds;
 use crate::budgets::visitor::Visitor;
-use crate::http::middleware::access::Requester;
 use crate::http::quorum::{QuorumOptions, Retry};
 use crate::http::request::body::NoBody;
 use crate::http::request::cursor;
 use crate::http::request::parameter::{
     CONSISTENCY, IF_NONE_MATCH, KIND, LIKER, POST, Parameter, SEEN, TIMEOUT, parameters,
 };
+use crate::http::request::requester::Requester;
 use crate::http::response::error::{ApiError, ProblemDocument};
 use crate::http::response::{json, non_default, tagged_json};
 use crate::timestamp::At;
@@ -93,50 +94,61 @@ async fn write(
     let like = parameters.like()?;
     let seen = parameters.seen()?;
     if let Some(options) = parameters.quorum_options(api.consistency)? {
-        let _checked = permit(api, requester, visitor, like).await?;
+        let Permitted { like, seen, _kinds } =
+            permit(api, requester, visitor, like, action, seen).await?;
         let retry = if seen.is_some() { Retry::Unchanged } else { Retry::ReadFirst };
         let done = api.write_with(Writes::one(like, action, seen), Some(options), retry).await?;
         api.metrics.count_operation(action, None);
         return Ok(json(&written_answer(like, done[0]?.value)));
     }
-    let written = write_one(api, requester, visitor, like, action, seen).await?;
-    Ok(json(&answer(like, &written)))
+    Ok(json(&write_one(api, requester, visitor, like, action, seen).await?))
 }
 
-/// Checks the permission for one write, and the budgets of a visitor. Keep the result until the like is written.
+/// A write that has passed all checks. Keep it until the like is written.
+struct Permitted<'a> {
+    like: Like<'a>,
+    seen: Option<CausalLength>,
+    _kinds: Option<CheckedKinds<'a>>,
+}
+
+/// Checks the permission for one write, and the budgets of a visitor.
 async fn permit<'a>(
     api: &Api,
-    requester: &Requester,
+    requester: &'a Requester,
     visitor: Option<&'a Visitor>,
-    like: Like<'_>,
-) -> Result<Option<CheckedKinds<'a>>, ApiError> {
-    requester.may_like_as(like.user)?;
-    let Some(visitor) = visitor else { return Ok(None) };
+    asked: Like<'a>,
+    action: Action,
+    seen: Option<CausalLength>,
+) -> Result<Permitted<'a>, ApiError> {
+    let (mut like, mut seen) = requester.permit(asked, action, seen)?;
+    // The like to remove may be from before the operator listed another spelling of its emoji.
+    if action == Action::Unlike && like.kind != asked.kind && api.node.read(&IsLiked(asked)).await?
+    {
+        like = asked;
+        seen = None;
+    }
+    let Some(visitor) = visitor else { return Ok(Permitted { like, seen, _kinds: None }) };
     visitor.take_changes(1)?;
     let checked = visitor.check_kinds(&api.node, &[like]).await?;
     checked.verdicts[0]?;
-    Ok(Some(checked))
+    Ok(Permitted { like, seen, _kinds: Some(checked) })
 }
 
 /// Performs one write on this node, if its requester may. All routes that write a single like use it.
-pub(crate) async fn write_one(
+pub(crate) async fn write_one<'a>(
     api: &Api,
-    requester: &Requester,
-    visitor: Option<&Visitor>,
-    like: Like<'_>,
+    requester: &'a Requester,
+    visitor: Option<&'a Visitor>,
+    like: Like<'a>,
     action: Action,
     seen: Option<CausalLength>,
-) -> Result<Written, ApiError> {
-    let _checked = permit(api, requester, visitor, like).await?;
-    let written = api.write(Writes::one(like, action, seen)).await?[0]?;
-    api.metrics.count_operation(action, Some(written.changed));
-    Ok(written)
-}
-
-/// The response body of a local write.
-pub(crate) fn answer<'a>(like: Like<'a>, written: &Written) -> WrittenAnswer<'a> {
-    let (changed, likes) = (Some(written.changed), Some(written.likes));
-    WrittenAnswer { changed, likes, ..written_answer(like, written.value) }
+) -> Result<WrittenAnswer<'a>, ApiError> {
+    let Permitted { like, seen, _kinds } =
+        permit(api, requester, visitor, like, action, seen).await?;
+    let Written { value, changed, likes, .. } =
+        api.write(Writes::one(like, action, seen)).await?[0]?;
+    api.metrics.count_operation(action, Some(changed));
+    Ok(WrittenAnswer { changed: Some(changed), likes: Some(likes), ..written_answer(like, value) })
 }
 
 /// The response body of a write that left a like at this value, with nothing else.
@@ -178,15 +190,14 @@ fn value_of(api: &Api, like: Like<'_>, agreed: &Agreed) -> Value {
 )]
 pub(crate) async fn read(
     State(api): State<Api>,
+    requester: Requester,
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let parameters = ToRead::parse(&uri)?;
-    let like = Like {
-        post: parameters.post()?,
-        kind: parameters.kind_or_group()?,
-        user: parameters.user()?,
-    };
+    let (post, user) = (parameters.post()?, parameters.user()?);
+    let kind = parameters.kind_or_group(&requester, Disclosure::User(user.as_str()))?;
+    let like = Like { post, kind, user };
     let seen = parameters.seen()?.unwrap_or_default();
     let voters = parameters.quorum_options(api.consistency)?;
     if like.kind.is_group() {

@@ -9,6 +9,7 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri};
 use axum::response::Response;
+use likewise_access::visitors::Disclosure;
 use likewise_replica::query::posts::{Count, Likers};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::Action;
@@ -17,13 +18,13 @@ use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
-use crate::http::handlers::likes::{WrittenAnswer, answer, write_one};
+use crate::http::handlers::likes::{WrittenAnswer, write_one};
 use crate::http::handlers::pages;
 use crate::http::limits::{DETAIL_PAGE, DETAIL_USERS_MAX};
-use crate::http::middleware::access::Requester;
 use crate::http::request::body::{object, read};
 use crate::http::request::parameter::{Form, KIND, POST, Parameter, Place, parameters, query};
 use crate::http::request::parameters::Parameters;
+use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default, prefers, text, varying};
 
@@ -71,10 +72,10 @@ pub(crate) async fn like(
     let body = read(body, &api, visitor.as_ref()).await?;
     let ids: ClassicLike<'_> = object(&body).map_err(ApiError::Body)?;
     let (post, user) = (PostId::new(&ids.post)?, UserId::new(&ids.user)?);
-    let like = Like { post, kind: parameters.kind()?, user };
+    let like = Like { post, kind: parameters.kind_to_write()?, user };
     let written = write_one(&api, &requester, visitor.as_ref(), like, Action::Like, None).await?;
     Ok(varying(match wants_json(&headers) {
-        true => json(&answer(like, &written)),
+        true => json(&written),
         false => text(format!("Successfully wrote to {}", api.node.name())),
     }))
 }
@@ -90,6 +91,7 @@ pub(crate) async fn like(
 )]
 pub(crate) async fn likes(
     State(api): State<Api>,
+    requester: Requester,
     visitor: Option<Visitor>,
     uri: Uri,
     headers: HeaderMap,
@@ -98,8 +100,10 @@ pub(crate) async fn likes(
     let post = parameters.text(&POST).ok_or_else(|| {
         POST_ID.error("is missing: bad request required post query parameter; add ?post=ID")
     })?;
-    let (post, kind) = (PostId::new(post)?, parameters.kind()?);
+    let post = PostId::new(post)?;
     let is_detailed = parameters.text(&DETAIL).is_some_and(|text| text != "false" && text != "0");
+    let disclosure = if is_detailed { Disclosure::Likers } else { Disclosure::Counts };
+    let kind = Kind::new(parameters.kind_or_group(&requester, disclosure)?.as_str())?;
     let mut users = match is_detailed {
         true => Some(in_turn(visitor.as_ref(), first_users(&api, post, kind)).await?),
         false => None,

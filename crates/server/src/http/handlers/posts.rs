@@ -6,17 +6,21 @@ use axum::extract::State;
 use axum::http::header::CACHE_CONTROL;
 use axum::http::{HeaderMap, HeaderValue, Uri};
 use axum::response::Response;
+use likewise_access::visitors::Disclosure;
 use likewise_replica::query::kinds::SummaryOfKinds;
 use likewise_replica::query::posts::{Reactions, Summary};
 use likewise_replica::quorum::request::Operation;
-use likewise_state::id::Kind;
+use likewise_state::id::{Kind, Kinds};
 use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
 
 use crate::api::Api;
+use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::request::parameter::{
     CONSISTENCY_OF_POSTS, IF_NONE_MATCH, KIND, KINDS, POST, TIMEOUT, parameters,
 };
+use crate::http::request::requester::Requester;
 use crate::http::response::error::{ApiError, ProblemDocument};
 use crate::http::response::{json, non_default, tagged_json};
 
@@ -27,7 +31,7 @@ parameters!(ToCountKinds: POST, KIND.about("Count only this kind or group; all k
 ///
 /// A post without likes has the count 0. Two nodes return the same ETag exactly if they have the same likes of the
 /// post. With consistency `linearizable`, count and ETag are those of a majority of the voters. That is not offered
-/// for `kind=*`.
+/// for `kind=*`. If some users are hidden from the caller, the ETag depends only on the counts.
 #[utoipa::path(
     get, path = "/v1/posts/{post}", operation_id = "getPost", tag = "posts",
     params(ToCount),
@@ -40,12 +44,14 @@ parameters!(ToCountKinds: POST, KIND.about("Count only this kind or group; all k
 )]
 pub(crate) async fn read(
     State(api): State<Api>,
+    requester: Requester,
+    visitor: Option<Visitor>,
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let parameters = ToCount::parse(&uri)?;
     let post = parameters.post()?;
-    let kinds = parameters.kinds()?;
+    let kinds = parameters.kinds(&requester, Disclosure::Counts)?;
     let (likes, shown, digest) = match (kinds.one(), parameters.quorum_timeout(api.consistency)?) {
         (Some(kind), None) => {
             let (likes, digest) = api.node.read(&Summary { post, kind }).await?;
@@ -56,19 +62,33 @@ pub(crate) async fn read(
             (agreed.likes, None, agreed.digest)
         }
         (None, timeout) => {
-            let (all, digest) = match timeout {
-                None => api.node.read(&SummaryOfKinds(post, kinds)).await?,
-                Some(timeout) => api.agree_on_group(post, kinds, None, timeout).await?,
+            let read = async {
+                match timeout {
+                    None => Ok(api.node.read(&SummaryOfKinds(post, kinds)).await?),
+                    Some(timeout) => api.agree_on_group(post, kinds, None, timeout).await,
+                }
             };
+            let (all, digest) = in_turn(visitor.as_ref(), read).await?;
             (all.likes, Some(all.kinds.into_iter().map(|it| (it.kind, it.likes)).collect()), digest)
         }
     };
-    let tag = format!("W/\"{}\"", api.node.state().tag(digest));
     let answer = PostAnswer { post: post.as_str(), kind: non_default(kinds), likes, kinds: shown };
-    let mut response = tagged_json(&headers, &tag, &answer);
+    // The digest covers the users of all kinds. Without a secret cluster key, a client could test guesses against its tag.
+    let tag = match requester.sees(Kinds::ALL, Disclosure::Likers) {
+        true => api.node.state().tag(digest),
+        false => tag_of_counts(&answer),
+    };
+    let mut response = tagged_json(&headers, &format!("W/\"{tag}\""), &answer);
     // It names no user, so caches may store it if they ask each time whether it is current.
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
     Ok(response)
+}
+
+/// A tag that tells no more than the answer does.
+fn tag_of_counts(answer: &PostAnswer<'_>) -> String {
+    let hash =
+        Sha256::digest(serde_json::to_vec(answer).expect("response types serialize to JSON"));
+    format!("{:032x}", u128::from_be_bytes(*hash.first_chunk().expect("it has 32 bytes")))
 }
 
 /// Counts the likes of a post by kind, as known to this node.
@@ -77,12 +97,18 @@ pub(crate) async fn read(
     params(ToCountKinds),
     responses((status = 200, description = "The counts", body = ReactionsAnswer<'static>)),
 )]
-pub(crate) async fn reactions(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+pub(crate) async fn reactions(
+    State(api): State<Api>,
+    requester: Requester,
+    visitor: Option<Visitor>,
+    uri: Uri,
+) -> Result<Response, ApiError> {
     let parameters = ToCountKinds::parse(&uri)?;
     let post = parameters.post()?;
-    let mut kinds = api.node.read(&Reactions(post)).await?;
+    let only = parameters.kinds(&requester, Disclosure::Counts)?;
+    let read = async { api.node.read(&Reactions(post)).await.map_err(ApiError::from) };
+    let mut kinds = in_turn(visitor.as_ref(), read).await?;
     if parameters.text(&KIND).is_some() {
-        let only = parameters.kinds()?;
         kinds.retain(|(kind, _)| Kind::new(kind).is_ok_and(|kind| only.contains(kind)));
     }
     Ok(json(&ReactionsAnswer { post: post.as_str(), kinds: kinds.into_iter().collect() }))

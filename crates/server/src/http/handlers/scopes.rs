@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
+use likewise_access::visitors::Disclosure;
 use likewise_replica::query::kinds::PageOfScope;
 use likewise_state::page::Listed;
 use likewise_state::scope::{Scope, Total};
@@ -12,9 +13,11 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::Api;
+use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::request::page::{self, LIKED_SINCE, ListOf, ORDER, UNTIL, listed_kind};
 use crate::http::request::parameter::{CURSOR, KINDS, LIMIT, PREFIX, Parameter, parameters};
 use crate::http::request::parameters::Parameters;
+use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
 use crate::timestamp::At;
@@ -26,15 +29,26 @@ parameters!(ToCount: SCOPE, KINDS);
 parameters!(ToList: SCOPE, KINDS, ORDER, LIKED_SINCE, UNTIL, LIMIT.about("Likes per page, 100 by default"), CURSOR);
 
 /// Counts the likes of all posts with a prefix, as known to this node.
+///
+/// Visitors can ask for any prefix, but not for the total of all posts.
 #[utoipa::path(
     get, path = "/v1/total", operation_id = "getTotal", tag = "posts",
     params(ToCount),
     responses((status = 200, description = "The total", body = TotalAnswer<'static>)),
 )]
-pub(crate) async fn total(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+pub(crate) async fn total(
+    State(api): State<Api>,
+    requester: Requester,
+    visitor: Option<Visitor>,
+    uri: Uri,
+) -> Result<Response, ApiError> {
     let parameters = ToCount::parse(&uri)?;
-    let scope = scope(&parameters)?;
-    let Total { posts, kinds } = api.node.read_all(&scope).await?;
+    let scope = scope(&parameters, &requester, Disclosure::Counts)?;
+    if scope.prefix.is_empty() {
+        requester.may_read_all()?;
+    }
+    let read = async { api.node.read_all(&scope).await.map_err(ApiError::from) };
+    let Total { posts, kinds } = in_turn(visitor.as_ref(), read).await?;
     Ok(json(&TotalAnswer {
         prefix: scope.prefix,
         kind: non_default(scope.kinds),
@@ -50,9 +64,13 @@ pub(crate) async fn total(State(api): State<Api>, uri: Uri) -> Result<Response, 
     params(ToList),
     responses((status = 200, description = "A page of likes", body = ReceivedAnswer)),
 )]
-pub(crate) async fn likes(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+pub(crate) async fn likes(
+    State(api): State<Api>,
+    requester: Requester,
+    uri: Uri,
+) -> Result<Response, ApiError> {
     let parameters = ToList::parse(&uri)?;
-    let scope = scope(&parameters)?;
+    let scope = scope(&parameters, &requester, Disclosure::Likers)?;
     let query =
         PageOfScope { scope, user: None, page: parameters.page(ListOf::Scope, scope.kinds)? };
     let mut likes = api.node.read_all(&query).await?;
@@ -66,13 +84,17 @@ pub(crate) async fn likes(State(api): State<Api>, uri: Uri) -> Result<Response, 
     Ok(json(&ReceivedAnswer { likes: likes.into_iter().map(like).collect(), next }))
 }
 
-fn scope<'a, const N: usize>(parameters: &'a Parameters<'_, N>) -> Result<Scope<'a>, ApiError> {
+fn scope<'a, const N: usize>(
+    parameters: &'a Parameters<'_, N>,
+    requester: &'a Requester,
+    disclosure: Disclosure<'_>,
+) -> Result<Scope<'a>, ApiError> {
     let prefix = parameters.text(&SCOPE).unwrap_or_default();
     if !prefix.is_empty() && !prefix.ends_with('/') {
         let valid = "a prefix that ends in \"/\", such as ann/ for the posts ann/1 and ann/2";
         return Err(SCOPE.invalid(prefix, valid));
     }
-    Ok(Scope { prefix, kinds: parameters.kinds()? })
+    Ok(Scope { prefix, kinds: parameters.kinds(requester, disclosure)? })
 }
 
 /// What the posts with a prefix add up to.

@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
+use likewise_access::visitors::Disclosure;
 use likewise_node::node::RequestError;
 use likewise_replica::query::all::Top;
 use likewise_replica::query::until::Until;
@@ -16,6 +17,7 @@ use crate::api::Api;
 use crate::http::limits::TOP_DEFAULT;
 use crate::http::request::cursor;
 use crate::http::request::parameter::{CURSOR, KINDS, LIMIT, PREFIX, SINCE, parameters};
+use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
 use crate::timestamp::now;
@@ -31,9 +33,14 @@ parameters!(ToRank: LIMIT.about("Number of posts, 10 by default"), SINCE, PREFIX
     params(ToRank),
     responses((status = 200, description = "The posts with exact counts", body = TopAnswer<'static>)),
 )]
-pub(crate) async fn list(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+pub(crate) async fn list(
+    State(api): State<Api>,
+    requester: Requester,
+    uri: Uri,
+) -> Result<Response, ApiError> {
     let parameters = ToRank::parse(&uri)?;
-    let (kinds, limit) = (parameters.kinds()?, parameters.limit(TOP_DEFAULT)?);
+    let (kinds, limit) =
+        (parameters.kinds(&requester, Disclosure::Counts)?, parameters.limit(TOP_DEFAULT)?);
     let since = parameters.time(&SINCE)?.and_then(|since| Time::new(since.max(1)));
     let last = parameters.text(&CURSOR).map(|it| cursor::read(it, true, [true])).transpose()?;
     let ranking = Ranking {

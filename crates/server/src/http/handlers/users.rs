@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
+use likewise_access::visitors::Disclosure;
 use likewise_replica::query::all::{LikedPosts, LikesOfUser};
 use likewise_replica::query::kinds::{CountOfUser, PageOfScope};
 use likewise_state::id::{Kind, UserId};
@@ -13,10 +14,10 @@ use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
-use crate::http::middleware::access::Requester;
 use crate::http::request::page::{self, LIKED_SINCE, ListOf, ORDER, UNTIL, listed_kind};
 use crate::http::request::parameter::{CURSOR, KINDS, LIMIT, PREFIX, USER, parameters};
 use crate::http::request::parameters::Parameters;
+use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
 use crate::timestamp::At;
@@ -38,8 +39,7 @@ pub(crate) async fn read(
 ) -> Result<Response, ApiError> {
     let parameters = ToCount::parse(&uri)?;
     let user = parameters.user()?;
-    let scope = scope(&parameters)?;
-    requester.may_read_user(user)?;
+    let scope = scope(&parameters, &requester, user)?;
     let read = async {
         Ok::<_, ApiError>(match plain(scope) {
             Some(kind) => api.node.read_all(&LikesOfUser { user, kind }).await?,
@@ -75,8 +75,7 @@ pub(crate) async fn likes(
 ) -> Result<Response, ApiError> {
     let parameters = ToList::parse(&uri)?;
     let user = parameters.user()?;
-    let scope = scope(&parameters)?;
-    requester.may_read_user(user)?;
+    let scope = scope(&parameters, &requester, user)?;
     let page = parameters.page(ListOf::User, scope.kinds)?;
     let mut likes = in_turn(visitor.as_ref(), read_likes(&api, user, scope, &page)).await?;
     let next = page::cut(&mut likes, &page);
@@ -103,8 +102,15 @@ async fn read_likes(
     Ok(likes.into_iter().map(|(post, at)| Listed { post, at, ..Listed::default() }).collect())
 }
 
-fn scope<'a, const N: usize>(parameters: &'a Parameters<'_, N>) -> Result<Scope<'a>, ApiError> {
-    Ok(Scope { prefix: parameters.text(&PREFIX).unwrap_or_default(), kinds: parameters.kinds()? })
+/// What to read of a user, if the requester may.
+fn scope<'a, const N: usize>(
+    parameters: &'a Parameters<'_, N>,
+    requester: &'a Requester,
+    user: UserId<'_>,
+) -> Result<Scope<'a>, ApiError> {
+    requester.may_read_user(user)?;
+    let kinds = parameters.kinds(requester, Disclosure::User(user.as_str()))?;
+    Ok(Scope { prefix: parameters.text(&PREFIX).unwrap_or_default(), kinds })
 }
 
 /// The kind of a scope that a query of release 0.2.0 can ask for. Other shards may still run that release.

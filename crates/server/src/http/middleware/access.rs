@@ -1,20 +1,18 @@
 //! Access control: checks the token of each request before its handler runs.
 //!
 //! ```text
-//! request ──> token ──> caller ──> required permission ──> handler: may the caller write as this user?
+//! request ──> token ──> caller ──> required permission ──> handler: asks its `Requester`
 //!               └─> 401                  └─> 403                └─> 403
 //! ```
 //!
 //! Without access control this middleware is not installed, so it costs nothing.
 
-use axum::extract::{FromRequestParts, Request, State};
-use axum::http::request::Parts;
+use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue};
 use axum::middleware::Next;
 use axum::response::Response;
 use likewise_access::denial::Denial;
-use likewise_access::permission::{Caller, Permission, RequiredPermission};
-use likewise_state::id::UserId;
+use likewise_access::permission::{Caller, RequiredPermission};
 
 use crate::api::Api;
 use crate::http::middleware::bearer;
@@ -47,77 +45,29 @@ impl PermissionCheck {
     }
 
     async fn authorize(&self, headers: &HeaderMap) -> Result<Caller, Denial> {
-        let caller = self.api.access.wait_for_caller(bearer::token(headers)?).await?;
-        match self.required.permission() {
-            Some(permission) if !caller.has(self.required) => Err(Denial::Permission(permission)),
-            _ => Ok(caller),
-        }
+        let access = &self.api.access;
+        let caller = match bearer::token(headers) {
+            // An invalid token is never treated as no token: its client must learn that it needs a new one.
+            Err(Denial::Missing) if access.visitors().public.is_some() => Caller::Public,
+            token => access.wait_for_caller(token?).await?,
+        };
+        require(&caller, self.required)?;
+        Ok(caller)
     }
 }
 
-/// The caller of a request whose permission depends on its parameters. Every handler that writes a like, or reads the
-/// likes of a user, checks the user here first. `None` without access control.
-pub(crate) struct Requester(Option<(Caller, Api)>);
-
-impl Requester {
-    /// Returns an error unless the caller may write likes of this user.
-    pub(crate) fn may_like_as(&self, user: UserId<'_>) -> Result<(), ApiError> {
-        self.check_user(Caller::may_like_as, user)
-    }
-
-    /// Returns an error unless the caller may see what this user likes.
-    pub(crate) fn may_read_user(&self, user: UserId<'_>) -> Result<(), ApiError> {
-        self.check_user(Caller::may_read_user, user)
-    }
-
-    /// Returns an error unless the caller may see the likes of all posts.
-    pub(crate) fn may_read_all(&self) -> Result<(), ApiError> {
-        let denial = || Denial::Permission(Permission::Read);
-        self.check(|caller| caller.has(RequiredPermission::Read), denial)
-    }
-
-    /// Whether the caller may write likes of all users, and delete posts.
-    pub(crate) fn may_write(&self) -> bool {
-        self.0.as_ref().is_none_or(|(caller, _)| caller.has(RequiredPermission::Write))
-    }
-
-    fn check_user(
-        &self,
-        is_permitted: fn(&Caller, &str) -> bool,
-        user: UserId<'_>,
-    ) -> Result<(), ApiError> {
-        let user = user.as_str();
-        self.check(|caller| is_permitted(caller, user), || Denial::User { user: user.to_owned() })
-    }
-
-    fn check(
-        &self,
-        is_permitted: impl FnOnce(&Caller) -> bool,
-        denial: impl FnOnce() -> Denial,
-    ) -> Result<(), ApiError> {
-        match &self.0 {
-            Some((caller, api)) if !is_permitted(caller) => Err(api.denied(denial())),
-            _ => Ok(()),
-        }
-    }
-}
-
-impl FromRequestParts<Api> for Requester {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, ApiError> {
-        if api.access.is_open() {
-            return Ok(Self(None));
-        }
-        // [`PermissionCheck::run`] inserts the caller. Without it, the request must fail.
-        let caller = parts.extensions.remove().ok_or_else(|| api.denied(Denial::Missing))?;
-        Ok(Self(Some((caller, api.clone()))))
+/// Returns an error unless the caller has a permission. Without a token, the remedy is to send one.
+pub(crate) fn require(caller: &Caller, required: RequiredPermission) -> Result<(), Denial> {
+    match required.permission().filter(|_| !caller.has(required)) {
+        None => Ok(()),
+        Some(_) if *caller == Caller::Public => Err(Denial::Missing),
+        Some(permission) => Err(Denial::Permission(permission)),
     }
 }
 
 impl Api {
     /// The error for a denied request, which is counted.
-    fn denied(&self, denial: Denial) -> ApiError {
+    pub(crate) fn denied(&self, denial: Denial) -> ApiError {
         self.metrics.count_denied(denial.reason());
         ApiError::Denied(denial)
     }
@@ -128,11 +78,14 @@ pub(crate) fn challenge(denial: &Denial) -> HeaderValue {
     const REALM: &str = "Bearer realm=\"likewise\"";
     let text = match denial {
         // A request without a token gets no error code (RFC 6750, section 3.1).
-        Denial::Missing => REALM.to_owned(),
+        Denial::Missing | Denial::NotPublic => REALM.to_owned(),
         Denial::Permission(permission) => {
             format!("{REALM}, error=\"insufficient_scope\", scope=\"{}\"", permission.as_str())
         }
-        Denial::User { .. } => format!("{REALM}, error=\"insufficient_scope\""),
+        Denial::User { .. }
+        | Denial::OthersHidden
+        | Denial::Private { .. }
+        | Denial::Post { .. } => format!("{REALM}, error=\"insufficient_scope\""),
         _ => format!("{REALM}, error=\"invalid_token\""),
     };
     HeaderValue::try_from(text).expect("the text is printable ASCII")

@@ -12,6 +12,7 @@ use http_body_util::BodyExt;
 use crate::api::Api;
 use crate::budgets::pool::{Lease, Resource, SMALL_BYTES_MAX};
 use crate::budgets::visitor::Visitor;
+use crate::http::middleware::client_address::client_key;
 use crate::http::response::error::ApiError;
 
 /// Runs after the permission check. If the caller is a visitor, adds the [`Visitor`] to the request and the response.
@@ -20,7 +21,8 @@ pub(crate) async fn admit(
     mut request: Request,
     next: Next,
 ) -> Result<Response, ApiError> {
-    let visitor = request.extensions().get().and_then(|caller| api.budgets.visitor(caller));
+    let caller = request.extensions().get();
+    let visitor = caller.and_then(|caller| api.budgets.visitor(caller, client_key(&request)));
     let Some(visitor) = visitor else { return Ok(next.run(request).await) };
     visitor.check_bytes()?;
     let _lease = api.budgets.lease(Resource::Requests, Some(&visitor), 1)?;

@@ -4,12 +4,15 @@
 //! so the client's address is the right-most entry that is not a trusted proxy. Clients can forge
 //! everything to the left of it.
 //!
-//! Requests have a [`ClientAddress`] only if the rate limit or the access log is on.
+//! Requests have a [`ClientAddress`] only if the rate limit, the access log, `--public` or `--anonymous` needs it.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
+use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName};
 use ipnet::IpNet;
+
+use crate::client_key::ClientKey;
 
 static X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
@@ -41,6 +44,12 @@ impl TrustedProxies {
     fn trusts(&self, address: IpAddr) -> bool {
         self.0.iter().any(|network| network.contains(&address))
     }
+}
+
+/// The client that a request counts for. Requests without an address count as one client.
+pub(crate) fn client_key(request: &Request) -> ClientKey {
+    let address = request.extensions().get::<ClientAddress>();
+    address.map_or(IpAddr::V6(Ipv6Addr::UNSPECIFIED), |address| address.0).into()
 }
 
 /// Parses an address or a network.

@@ -8,7 +8,6 @@
 //! `RateLimit` says how many are left (`r`), and after how many seconds (`t`) the bucket is full
 //! again. If none is left, `t` is the time until the next request is allowed, like `Retry-After`.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +23,8 @@ use governor::{Quota, RateLimiter};
 use parking_lot::RwLock;
 use prometheus_client::metrics::counter::Counter;
 
-use crate::http::middleware::client_address::ClientAddress;
+use crate::client_key::ClientKey;
+use crate::http::middleware::client_address::client_key;
 use crate::http::response::error::ApiError;
 use crate::timestamp::seconds;
 
@@ -44,36 +44,6 @@ pub struct Rate {
     pub per_second: u32,
     /// The number of requests that may arrive at once.
     pub burst: u32,
-}
-
-/// The client that a request counts for.
-///
-/// By default this is derived from the address. An outer layer can identify clients differently by
-/// inserting a key into the extensions of the request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum ClientKey {
-    /// An IPv4 address.
-    Address(Ipv4Addr),
-    /// A /64 network of IPv6, which is what a single subscriber gets.
-    Network(u64),
-}
-
-impl From<IpAddr> for ClientKey {
-    fn from(address: IpAddr) -> Self {
-        match address.to_canonical() {
-            IpAddr::V4(address) => Self::Address(address),
-            IpAddr::V6(address) => Self::Network((address.to_bits() >> 64) as u64),
-        }
-    }
-}
-
-impl ClientKey {
-    fn of(request: &Request) -> Self {
-        let extensions = request.extensions();
-        let address = || extensions.get::<ClientAddress>().map(|address| Self::from(address.0));
-        let unknown = Self::from(IpAddr::V6(Ipv6Addr::UNSPECIFIED));
-        extensions.get::<Self>().copied().or_else(address).unwrap_or(unknown)
-    }
 }
 
 type Buckets<C> =
@@ -173,7 +143,7 @@ pub(crate) async fn limit(
     request: Request,
     next: Next,
 ) -> Response {
-    let verdict = rates.check(ClientKey::of(&request));
+    let verdict = rates.check(client_key(&request));
     let mut response = match verdict {
         Verdict::Allowed { .. } => next.run(request).await,
         Verdict::Limited { next_in } => {

@@ -7,12 +7,14 @@ use std::borrow::Cow;
 use std::fmt::Display;
 
 use axum::http::Uri;
+use likewise_access::visitors::Disclosure;
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
 use percent_encoding::percent_decode_str;
 
 use crate::http::limits::PAGE_MAX;
 use crate::http::request::parameter::{Form, KIND, LIMIT, POST, Parameter, Place, SEEN, USER};
+use crate::http::request::requester::Requester;
 use crate::http::response::error::{ApiError, excerpt};
 use crate::timestamp::{At, now};
 
@@ -106,31 +108,32 @@ impl<'a, const N: usize> Parameters<'a, N> {
     }
 
     pub(crate) fn like(&self) -> Result<Like<'_>, ApiError> {
-        Ok(Like { post: self.post()?, kind: self.kind()?, user: self.user()? })
+        Ok(Like { post: self.post()?, kind: self.kind_to_write()?, user: self.user()? })
     }
 
-    /// The kind of like.
-    pub(crate) fn kind(&self) -> Result<Kind<'_>, ApiError> {
-        match self.text(&KIND) {
-            None => Ok(Kind::LIKE),
-            Some(text) => Ok(Kind::new(text)?),
-        }
+    /// The kind of a like that is yet to pass [`Requester::permit`].
+    pub(crate) fn kind_to_write(&self) -> Result<Kind<'_>, ApiError> {
+        Ok(self.text(&KIND).map_or(Ok(Kind::LIKE), Kind::new)?)
     }
 
-    /// The kind of like, or several.
-    pub(crate) fn kinds(&self) -> Result<Kinds<'_>, ApiError> {
-        match self.text(&KIND) {
-            None => Ok(Kind::LIKE.into()),
-            Some(text) => Ok(Kinds::new(text)?),
-        }
+    /// The kinds to read, if the requester may learn this much about them.
+    pub(crate) fn kinds<'s>(
+        &'s self,
+        requester: &'s Requester,
+        disclosure: Disclosure<'_>,
+    ) -> Result<Kinds<'s>, ApiError> {
+        let kinds = self.text(&KIND).map(Kinds::new).transpose()?;
+        requester.read(kinds.unwrap_or_else(|| Kind::LIKE.into()), disclosure)
     }
 
-    /// The kind of like, or a group.
-    pub(crate) fn kind_or_group(&self) -> Result<Kind<'_>, ApiError> {
-        match self.kinds()?.named() {
-            Some(kind) => Ok(kind),
-            None => self.kind(),
-        }
+    /// Like [`Self::kinds`], for a route that takes one kind or a group.
+    pub(crate) fn kind_or_group<'s>(
+        &'s self,
+        requester: &'s Requester,
+        disclosure: Disclosure<'_>,
+    ) -> Result<Kind<'s>, ApiError> {
+        let kind = self.text(&KIND).map_or(Ok(Kind::LIKE), Kind::new_or_group)?;
+        Ok(requester.read(kind.into(), disclosure)?.named().expect("it is still a kind or a group"))
     }
 
     /// The last version that the client has seen.
@@ -213,7 +216,7 @@ mod tests {
         let parse = |query: &str| {
             let uri = uri(&format!("/x?{query}"));
             let parameters = Parameters::parse(&uri, &[KIND, SEEN, LIMIT])?;
-            parameters.kind()?;
+            parameters.kind_to_write()?;
             parameters.seen()?;
             parameters.limit(1)?;
             Ok::<_, ApiError>(())

@@ -7,6 +7,7 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTIC
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use likewise_access::denial::Denial;
+use likewise_access::kinds::UnlistedKind;
 use likewise_backup::error::BackupError;
 use likewise_node::node::RequestError;
 use likewise_replica::membership::ForgetError;
@@ -34,6 +35,8 @@ pub(crate) enum ApiError {
     Id(#[from] IdError),
     #[error("{field} {value:?} is not valid UTF-8; encode the id as UTF-8, then percent-encode it")]
     IdEncoding { field: &'static str, value: String },
+    #[error(transparent)]
+    UnlistedKind(UnlistedKind),
     #[error("parameter {name:?} {problem}")]
     Parameter { name: &'static str, problem: String },
     #[error("{}", unknown_parameter(name, known))]
@@ -54,6 +57,8 @@ pub(crate) enum ApiError {
     SplitId(String),
     #[error("there is no page at {0:?}; start at /ui/")]
     NoPage(String),
+    #[error("this node has no anonymous visitors; ask the operator to set --anonymous")]
+    NoAnonymous,
     #[error("method {method} is not allowed for {path:?}; use one of those in the Allow header")]
     MethodNotAllowed { method: Method, path: String },
     #[error(
@@ -140,12 +145,15 @@ impl ApiError {
     pub(crate) fn problem(&self) -> &'static Problem {
         match self {
             Self::Id(_) | Self::IdEncoding { .. } => &problem::INVALID_ID,
+            Self::UnlistedKind(_) => &problem::UNLISTED_KIND,
             Self::Parameter { .. } => &problem::INVALID_PARAMETER,
             Self::UnknownParameter { .. } => &problem::UNKNOWN_PARAMETER,
             Self::Body(_) => &problem::INVALID_BODY,
             Self::NothingAccepted(_) => &problem::NOTHING_ACCEPTED,
             Self::TooManyPosts(_) => &problem::TOO_MANY_POSTS,
-            Self::NotFound(_) | Self::SplitId(_) | Self::NoPage(_) => &problem::NOT_FOUND,
+            Self::NotFound(_) | Self::SplitId(_) | Self::NoPage(_) | Self::NoAnonymous => {
+                &problem::NOT_FOUND
+            }
             Self::Precondition => &problem::PRECONDITION_FAILED,
             Self::MethodNotAllowed { .. } => &problem::METHOD_NOT_ALLOWED,
             Self::BodyTimeout { .. } | Self::BulkTooSlow { .. } => &problem::REQUEST_TIMEOUT,
@@ -156,7 +164,10 @@ impl ApiError {
             Self::RateLimited { .. } => &problem::RATE_LIMITED,
             Self::Budget(Exceeded::Kinds { .. }) => &problem::TOO_MANY_KINDS,
             Self::Budget(
-                Exceeded::ShareOfVisitor { .. } | Exceeded::Changes { .. } | Exceeded::Work { .. },
+                Exceeded::ShareOfVisitor { .. }
+                | Exceeded::Changes { .. }
+                | Exceeded::Work { .. }
+                | Exceeded::AnonymousIds { .. },
             ) => &problem::OVER_BUDGET,
             Self::TooMany { .. }
             | Self::Budget(Exceeded::Pool { .. } | Exceeded::ShareOfVisitors { .. }) => {
@@ -167,8 +178,14 @@ impl ApiError {
             Self::NotReady(_) => &problem::NOT_READY,
             Self::Forget { error: ForgetError::Unknown, .. } => &problem::NO_MEMBER,
             Self::Forget { error: ForgetError::Active, .. } => &problem::MEMBER_ACTIVE,
-            Self::Denied(Denial::Missing) => &problem::MISSING_TOKEN,
-            Self::Denied(Denial::Permission(_) | Denial::User { .. }) => &problem::FORBIDDEN,
+            Self::Denied(Denial::Missing | Denial::NotPublic) => &problem::MISSING_TOKEN,
+            Self::Denied(
+                Denial::Permission(_)
+                | Denial::User { .. }
+                | Denial::OthersHidden
+                | Denial::Private { .. }
+                | Denial::Post { .. },
+            ) => &problem::FORBIDDEN,
             Self::Denied(Denial::KeysUnavailable) => &problem::KEYS_UNAVAILABLE,
             Self::Denied(_) => &problem::INVALID_TOKEN,
             Self::Backup(_) => &problem::INVALID_BACKUP,
@@ -211,9 +228,11 @@ impl ApiError {
     pub(crate) fn seconds_to_retry(&self) -> Option<u32> {
         match self {
             Self::RateLimited { seconds }
-            | Self::Budget(Exceeded::Changes { seconds, .. } | Exceeded::Work { seconds, .. }) => {
-                Some(*seconds)
-            }
+            | Self::Budget(
+                Exceeded::Changes { seconds, .. }
+                | Exceeded::Work { seconds, .. }
+                | Exceeded::AnonymousIds { seconds, .. },
+            ) => Some(*seconds),
             Self::Partial { cause, .. } => cause.seconds_to_retry(),
             _ => self.problem().retry_after,
         }

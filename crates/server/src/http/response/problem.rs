@@ -37,6 +37,8 @@ macro_rules! problems {
 problems! {
     INVALID_ID = "invalid-id", BAD_REQUEST, "Invalid id or kind", None,
         "Post and user ids are 1 to 512 bytes of UTF-8. In a path they are percent-encoded. A kind is 1 to 255 bytes of UTF-8 without control characters. No like can have the kinds '*' and '@', 'like' in another case, or the name of a group such as 'vote:'.";
+    UNLISTED_KIND = "unlisted-kind", BAD_REQUEST, "The kind is not listed", None,
+        "The node runs with --kinds, and takes new likes only of the kinds and groups in that list. The detail shows them. Likes of other kinds can still be read and removed.";
     INVALID_PARAMETER = "invalid-parameter", BAD_REQUEST, "Invalid query parameter", None,
         "A query parameter is missing, repeated or has an invalid value. The detail names it.";
     UNKNOWN_PARAMETER = "unknown-parameter", BAD_REQUEST, "Unknown query parameter", None,
@@ -50,13 +52,13 @@ problems! {
     TOO_MANY_POSTS = "too-many-posts", BAD_REQUEST, "Too many posts in one query", None,
         "A query can name up to 1000 posts. Send the rest in another query.";
     MISSING_TOKEN = "missing-token", UNAUTHORIZED, "Missing token", None,
-        "This node requires a token. Send it in the header `Authorization: Bearer TOKEN`. Operators create tokens with `likewise token`, or accept the JWTs of an issuer. /openapi.json lists the permission that each route requires.";
+        "This request requires a token. With --public, only counts or the users who like a post need none. Send it in the header `Authorization: Bearer TOKEN`. Operators create tokens with `likewise token`, or accept the JWTs of an issuer. /openapi.json lists the permission that each route requires.";
     INVALID_TOKEN = "invalid-token", UNAUTHORIZED, "Invalid token", None,
-        "The node does not know this token, or it is a JWT that has expired, has an invalid signature, or has the wrong issuer or audience. The detail says which, and what to do.";
+        "The node does not know this token, or it is a JWT that has expired, has an invalid signature, or has the wrong issuer or audience, or an anonymous token whose secret was replaced. The detail says which, and what to do.";
     KEYS_UNAVAILABLE = "keys-unavailable", SERVICE_UNAVAILABLE, "The keys of the JWT issuer are unavailable", Some(2),
         "The node is fetching the keys of the JWT issuer, or can't reach it, so it can't verify this JWT yet. Retry with the same JWT. Operators find the cause in the node's log.";
     FORBIDDEN = "forbidden", FORBIDDEN, "Permission denied", None,
-        "The token is valid but lacks the permission that this request requires: read, like, write or admin. like is write without deleting and exporting. A JWT allows reading named posts, and reading and writing the likes of its own user; reads of all posts, such as /v1/top, need a token with read.";
+        "The token is valid but lacks the permission that this request requires: read, like, write or admin. like is write without deleting and exporting. A JWT allows reading named posts, and reading and writing the likes of its own user; reads of all posts, such as /v1/top, need a token with read. Visitors can't see the users of --private-kinds, or like posts outside --visitor-prefixes. Anonymous visitors see other users only with --public likers.";
     NOT_FOUND = "not-found", NOT_FOUND, "Not found", None,
         "There is nothing at this path. /openapi.json lists all routes. Ids in a path must not be empty, and a slash within an id must be written as %2F.";
     METHOD_NOT_ALLOWED = "method-not-allowed", METHOD_NOT_ALLOWED, "Method not allowed", None,
@@ -86,9 +88,9 @@ problems! {
     RATE_LIMITED = "rate-limited", TOO_MANY_REQUESTS, "Too many requests", Some(1),
         "The client exceeded its rate limit, and this request was not processed. Retry after the number of seconds in Retry-After. The RateLimit-Policy header says how many requests (q) are allowed in how many seconds (w), and RateLimit how many are left (r). A bulk request counts as one request.";
     OVER_BUDGET = "over-budget", TOO_MANY_REQUESTS, "The user has exceeded a budget", Some(1),
-        "The user of a JWT has budgets of changes, of the node's time, of bytes, of requests and of streams. The detail says which one this request exceeds, and which setting raises it. Retry after the number of seconds in Retry-After. Of a bulk write, the first lines may have been written.";
+        "A visitor has budgets of changes, of the node's time, of bytes, of requests, of streams and of new anonymous ids. Visitors without a JWT share the budgets of their address. The detail says which one this request exceeds, and which setting raises it. Retry after the number of seconds in Retry-After. Of a bulk write, the first lines may have been written.";
     TOO_MANY_KINDS = "too-many-kinds", CONFLICT, "The user has too many kinds on the post", None,
-        "The user of a JWT can add only a limited number of kinds to a post. Unliked kinds still count. Kinds that the post already has remain open to all users.";
+        "A visitor can add only a limited number of kinds to a post. Unliked kinds still count. Kinds that the post already has remain open to all users.";
     OVERLOADED = "overloaded", SERVICE_UNAVAILABLE, "The node is overloaded", Some(1),
         "The node has reached one of its limits, and this request was not processed. Retry after the number of seconds in Retry-After, or use another node.";
     READ_ONLY = "read-only", SERVICE_UNAVAILABLE, "The node is read-only", Some(5),

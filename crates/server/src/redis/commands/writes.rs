@@ -64,11 +64,11 @@ impl Session {
         arguments: Arguments<'_>,
     ) -> Result<Next, CommandError> {
         let post = post(arguments.at(1))?;
+        let action = if run == Run::Sadd { Action::Like } else { Action::Unlike };
         for argument in arguments.from(2) {
-            self.may_like_as(user(argument)?.as_str())?;
+            self.permit(Like { post, kind: Kind::LIKE, user: user(argument)? }, action)?;
         }
         self.take_changes(arguments.len() - 2)?;
-        let action = if run == Run::Sadd { Action::Like } else { Action::Unlike };
         self.pending.begin(action, Counted::Changed);
         for argument in arguments.from(2) {
             self.make_room().await;
@@ -82,8 +82,8 @@ impl Session {
     pub(crate) async fn zadd(&mut self, arguments: Arguments<'_>) -> Result<Next, CommandError> {
         let post = post(arguments.at(1))?;
         let TimedLikes { condition, counted, likes } = TimedLikes::parse(arguments)?;
-        for (user, _) in &likes {
-            self.may_like_as(user.as_str())?;
+        for &(user, _) in &likes {
+            self.permit(Like { post, kind: Kind::LIKE, user }, Action::Like)?;
         }
         self.take_changes(likes.len())?;
         self.pending.begin(Action::Like, counted);

@@ -35,7 +35,7 @@ fn unfinished_bodies_share_a_budget_and_small_requests_go_on() {
     let visitors = ["ann", "bob", "carl", "dora"].map(|user| hold(&node, user, "/v1/query", MIB));
     for path in ["/v1/query", "/like", "/v1/likes"] {
         assert_refused(&begin(&node, "ann", path, MIB).0, 429, "--buffers-max");
-        assert_refused(&begin(&node, "eve", path, MIB).0, 503, "all users with JWTs");
+        assert_refused(&begin(&node, "eve", path, MIB).0, 503, "all visitors");
     }
     let Caller { mut client, bearer } = connect(&node, "ann");
     let head = format!("POST /v1/query HTTP/1.1\r\nhost: test\r\nauthorization: {bearer}\r\n");

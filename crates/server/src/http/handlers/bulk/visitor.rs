@@ -5,7 +5,7 @@
 use axum::body::{Body, HttpBody};
 use likewise_state::id::Like;
 
-use super::Bulk;
+use super::{Bulk, permit};
 use crate::budgets::pool::SMALL_BYTES_MAX;
 use crate::budgets::visitor::{LINE_WORK, Visitor, at_latest_now};
 use crate::http::handlers::bulk::lines::NumberedLine;
@@ -53,22 +53,22 @@ impl Bulk<'_> {
         let mut writes = Vec::new();
         for (&(line, _), write) in lines.iter().zip(&parsed) {
             let write = write.as_ref().map_err(String::clone);
-            match write.and_then(|write| Ok((self.permitted_like(write)?, write))) {
-                Ok((like, write)) => {
+            match write.and_then(|write| Ok((permit(self.requester, line, write)?, write.at()))) {
+                Ok(((like, source), at)) => {
                     likes.push(like);
-                    writes.push((line, write));
+                    writes.push((source, at));
                 }
                 Err(detail) => self.tally.reject(line, detail),
             }
         }
         let checked = visitor.check_kinds(&self.api.node, &likes).await?;
-        for ((like, (line, write)), verdict) in likes.into_iter().zip(writes).zip(&checked.verdicts)
+        for ((like, (source, at)), verdict) in likes.into_iter().zip(writes).zip(&checked.verdicts)
         {
             if let Err(exceeded) = verdict {
-                self.tally.reject(line, exceeded.to_string());
+                self.tally.reject(source.line, exceeded.to_string());
                 continue;
             }
-            self.push(line, like, write, write.at().map(at_latest_now));
+            self.push(like, source, at.map(at_latest_now));
         }
         self.submit().await?;
         // If no line passed, nothing else would let other clients use this thread.

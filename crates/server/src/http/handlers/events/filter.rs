@@ -3,14 +3,17 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use likewise_access::visitors::Disclosure;
 use likewise_node::changes::slots::Slots;
 use likewise_replica::query::streams::{NextRound, Position};
 use likewise_state::id::{Kind, Kinds, PostId, UserId};
+use serde::Deserialize;
 
 use super::{CHANGES, POSTS, VIEWER};
 use crate::api::Api;
 use crate::http::limits::STREAM_POSTS_MAX;
 use crate::http::request::parameters::Parameters;
+use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 
 /// The filter of a stream.
@@ -24,6 +27,8 @@ pub(super) struct Filter {
     pub(super) user: Option<String>,
     /// Whether the stream has counts only.
     pub(super) counts_only: bool,
+    /// The client, if it must not see the changes of some of the kinds.
+    restricted: Option<Requester>,
 }
 
 impl Filter {
@@ -32,16 +37,25 @@ impl Filter {
         parameters: &Parameters<'_, N>,
         named: &[Cow<'_, str>],
         api: &Api,
+        requester: &Requester,
     ) -> Result<Self, ApiError> {
+        let counts_only = counts_only(parameters)?;
+        let disclosure = if counts_only { Disclosure::Counts } else { Disclosure::LikersByKind };
+        let kinds = parameters.kinds(requester, disclosure)?;
+        if let Some(user) = parameters.text(&VIEWER) {
+            requester.read(kinds, Disclosure::User(user))?;
+        }
+        let is_restricted = !counts_only && !requester.sees(kinds, Disclosure::Likers);
         let mut filter = Self {
             posts: None,
             slots: Slots::default(),
-            kinds: parameters.kinds()?.as_str().to_owned(),
+            kinds: kinds.as_str().to_owned(),
             user: match parameters.text(&VIEWER) {
                 None => None,
                 Some(text) => Some(UserId::new(text)?.as_str().to_owned()),
             },
-            counts_only: counts_only(parameters)?,
+            counts_only,
+            restricted: is_restricted.then(|| requester.clone()),
         };
         for post in named {
             filter.select(PostId::new(post)?, api);
@@ -69,6 +83,7 @@ impl Filter {
             kinds: query.kinds().as_str().to_owned(),
             user: query.user.map(|user| user.as_str().to_owned()),
             counts_only: matches!(query.after, Position::Counts(_)),
+            restricted: None,
         };
         query.posts.iter().for_each(|&post| filter.select(post, api));
         filter
@@ -84,6 +99,17 @@ impl Filter {
     pub(super) fn includes(&self, post: PostId<'_>, kind: Kind<'_>) -> bool {
         self.posts.as_ref().is_none_or(|posts| posts.contains_key(post.as_str()))
             && (self.kinds == kind.as_str() || self.selected().contains(kind))
+    }
+
+    /// Removes other users' changes of private kinds from the text of a round. It works on the text, because another shard
+    /// may have written the round, and knows nothing about the client.
+    pub(super) fn hide_private(&self, round: String) -> String {
+        let Some(requester) = &self.restricted else { return round };
+        let is_shown = |event: &&str| match event.strip_prefix("event: change\n") {
+            Some(fields) => may_see_change(requester, fields),
+            None => true,
+        };
+        round.split_inclusive("\n\n").filter(is_shown).collect()
     }
 
     /// Whether the filter may select changes in these slots.
@@ -109,6 +135,19 @@ impl Filter {
     pub(super) fn selected(&self) -> Kinds<'_> {
         Kinds::new(&self.kinds).expect("the kinds were validated before")
     }
+}
+
+/// Whether a client may see the `change` event with these fields. An event that can't be parsed is hidden.
+fn may_see_change(requester: &Requester, fields: &str) -> bool {
+    #[derive(Deserialize)]
+    struct Change {
+        kind: Option<String>,
+        user: String,
+    }
+    let data = fields.lines().find_map(|line| line.strip_prefix("data: ")).unwrap_or_default();
+    let Ok(Change { kind, user }) = serde_json::from_str(data) else { return false };
+    let kind = kind.as_deref().map_or(Ok(Kind::LIKE), Kind::new);
+    kind.is_ok_and(|kind| requester.sees(kind.into(), Disclosure::User(&user)))
 }
 
 /// Converts a kind or a group that was validated before.

@@ -173,7 +173,7 @@ impl MergedStream {
         let delay = match round {
             Ok(streams::Round { text, position, is_leaving }) => {
                 let number = usize::from(shard.0);
-                self.text += &self.id.pass_on(number, &text);
+                self.text += &self.id.pass_on(number, &self.filter.hide_private(text));
                 if let Position::Log { log, offset } = position {
                     self.id.0[number] = Some(Cursor { log, offset });
                 }

@@ -1,5 +1,7 @@
 //! Buckets with a clock that the tests advance.
 
+use std::net::IpAddr;
+
 use governor::clock::FakeRelativeClock;
 
 use super::*;

@@ -1,0 +1,104 @@
+//! What visitors may see of each other, and which posts they may like.
+//!
+//! A *visitor* is any caller without a token from the tokens file. Every read of posts states its [`Disclosure`], and
+//! [`VisitorRules::check_read`] alone decides on it, for both ports.
+//!
+//! | visitor | counts | own likes | likes of other users, unless the kind is private |
+//! |---|---|---|---|
+//! | with a JWT | yes | yes | yes |
+//! | anonymous | yes | yes | with `--public likers` |
+//! | without a token | with `--public` | has none | with `--public likers` |
+
+use likewise_state::id::{Kinds, PostId};
+
+use crate::denial::Denial;
+use crate::kinds::PrivateKinds;
+use crate::permission::Caller;
+
+/// What callers without a token may read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PublicReads {
+    /// How many users like a post.
+    Counts,
+    /// Also who they are.
+    Likers,
+}
+
+/// What the answer to a read reveals about users.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Disclosure<'a> {
+    /// Nothing.
+    Counts,
+    /// The likes of this user.
+    User(&'a str),
+    /// The likes of any user.
+    Likers,
+    /// The same, separately for each kind. The handler leaves out the kinds for which [`Self::Likers`] is denied.
+    LikersByKind,
+}
+
+/// The rules for visitors. By default a visitor needs a token, and has no further limits.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct VisitorRules {
+    /// What callers without a token may read, if anything.
+    pub public: Option<PublicReads>,
+    /// The kinds of which visitors see only counts and their own likes.
+    pub private: PrivateKinds,
+    /// The id of a post that a visitor likes must begin with one of these, unless there are none.
+    pub prefixes: Vec<String>,
+}
+
+impl PublicReads {
+    /// The name in the settings.
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Counts => "counts",
+            Self::Likers => "likers",
+        }
+    }
+
+    /// Finds a level by its name.
+    #[must_use]
+    pub fn from_name(name: &str) -> Option<Self> {
+        [Self::Counts, Self::Likers].into_iter().find(|level| level.as_str() == name)
+    }
+}
+
+impl VisitorRules {
+    /// Checks that a caller who may read posts may also learn this much about these kinds.
+    ///
+    /// # Errors
+    /// If the answer would reveal likes that the caller must not see.
+    pub fn check_read(
+        &self,
+        caller: &Caller,
+        kinds: Kinds<'_>,
+        disclosure: Disclosure<'_>,
+    ) -> Result<(), Denial> {
+        let are_likers_public = self.public == Some(PublicReads::Likers);
+        let is_private = match (caller, disclosure) {
+            (Caller::Token { .. }, _) | (_, Disclosure::Counts) => false,
+            (_, Disclosure::User(user)) if caller.user() == Some(user) => false,
+            (Caller::Public, _) if !are_likers_public => return Err(Denial::NotPublic),
+            // Anyone can get an anonymous token, so it must not reveal more about other users than no token does.
+            (Caller::Anonymous(_), _) if !are_likers_public => return Err(Denial::OthersHidden),
+            (_, Disclosure::LikersByKind) => self.private.has_all(kinds),
+            (_, Disclosure::User(_) | Disclosure::Likers) => self.private.has_any(kinds),
+        };
+        if is_private { Err(Denial::Private { kinds: kinds.as_str().to_owned() }) } else { Ok(()) }
+    }
+
+    /// Checks that a caller who may write likes may add one to this post.
+    ///
+    /// # Errors
+    /// If the caller is a visitor, and the post has none of the prefixes.
+    pub fn check_post(&self, caller: &Caller, post: PostId<'_>) -> Result<(), Denial> {
+        let is_prefix = |prefix: &String| post.as_str().starts_with(prefix);
+        let is_trusted = matches!(caller, Caller::Token { .. });
+        if is_trusted || self.prefixes.is_empty() || self.prefixes.iter().any(is_prefix) {
+            return Ok(());
+        }
+        Err(Denial::Post { post: post.as_str().to_owned() })
+    }
+}

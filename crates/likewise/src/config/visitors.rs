@@ -1,0 +1,77 @@
+//! Validates the settings for public pages: what visitors see and like, anonymous visitors, and the list of kinds.
+
+use likewise_access::AccessSettings;
+use likewise_access::kinds::{KindList, KindListError, PrivateKinds};
+use likewise_access::visitors::{PublicReads, VisitorRules};
+
+use crate::config::error::{ConfigError, invalid};
+use crate::config::settings::Settings;
+
+/// What visitors may see and like.
+pub(super) fn rules(settings: &Settings) -> Result<VisitorRules, ConfigError> {
+    let level = |value: &String| {
+        PublicReads::from_name(value)
+            .ok_or_else(|| invalid("public", value, "use counts or likers"))
+    };
+    Ok(VisitorRules {
+        public: settings.public.as_ref().map(level).transpose()?,
+        private: list("private-kinds", settings.private_kinds.as_deref(), PrivateKinds::new)?,
+        prefixes: prefixes(settings.visitor_prefixes.as_deref())?,
+    })
+}
+
+/// The kinds that clients may write.
+pub(super) fn kinds(settings: &Settings) -> Result<KindList, ConfigError> {
+    list("kinds", settings.kinds.as_deref(), KindList::new)
+}
+
+/// Refuses settings that would not give the protection that they promise.
+pub(super) fn check(settings: &Settings, access: &AccessSettings) -> Result<(), ConfigError> {
+    for (setting, entries) in [
+        ("private-kinds", &settings.private_kinds),
+        ("visitor-prefixes", &settings.visitor_prefixes),
+    ] {
+        if let Some(entries) = entries.as_ref().filter(|_| access.is_open()) {
+            let remedy = "this limits only visitors, and without access control every client can do everything; set \
+                          public, anonymous, jwks-file or jwks-url too";
+            return Err(invalid(setting, entries.join(","), remedy));
+        }
+    }
+    let lacks_shared_key = settings.cluster.is_some() && settings.cluster_key_file.is_none();
+    match &access.anonymous_secret_file {
+        Some(file) if !access.anonymous => {
+            Err(invalid("anonymous-secret-file", file.display(), "set anonymous too"))
+        }
+        None if access.anonymous && lacks_shared_key => {
+            let remedy = "all nodes need the same secret to sign the tokens: create one with `likewise keygen FILE`, \
+                          copy it to all nodes and set cluster-key-file or anonymous-secret-file";
+            Err(invalid("anonymous", true, remedy))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn list<T: Default>(
+    setting: &'static str,
+    entries: Option<&[String]>,
+    parse: fn(&[String]) -> Result<T, KindListError>,
+) -> Result<T, ConfigError> {
+    match entries {
+        None => Ok(T::default()),
+        Some([]) => Err(invalid(setting, "", "list the kinds, or unset it")),
+        Some(entries) => {
+            parse(entries).map_err(|error| invalid(setting, entries.join(","), &error.to_string()))
+        }
+    }
+}
+
+fn prefixes(entries: Option<&[String]>) -> Result<Vec<String>, ConfigError> {
+    let Some(entries) = entries else { return Ok(Vec::new()) };
+    let prefixes: Vec<String> = entries.iter().map(|entry| entry.trim().to_owned()).collect();
+    if prefixes.is_empty() || prefixes.iter().any(String::is_empty) {
+        let remedy =
+            "an empty prefix would allow all posts; list prefixes such as blog/, or unset it";
+        return Err(invalid("visitor-prefixes", entries.join(","), remedy));
+    }
+    Ok(prefixes)
+}

@@ -1,0 +1,65 @@
+//! The secret of anonymous tokens, on a node without `--anonymous-secret-file`.
+//!
+//! | node | secret |
+//! |---|---|
+//! | in a cluster | derived from the cluster key file, so that all nodes have the same one |
+//! | alone | in a file of the data folder, which the first start creates |
+//! | alone and in memory | random: a restart loses the likes of the visitors too |
+
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::Path;
+
+use likewise_access::Access;
+use likewise_access::anonymous::{self, Secrets};
+use likewise_node::cluster::secret::Secret;
+
+use crate::config::Config;
+use crate::server::error::StartError;
+
+const NAME: &str = "anonymous.key";
+
+/// Gives `access` its secret, if it needs one. The node must hold the lock of the data folder.
+pub(super) fn provide(
+    access: &mut Access,
+    config: &Config,
+    cluster_secret: &Secret,
+) -> Result<(), StartError> {
+    if !config.access.anonymous || config.access.anonymous_secret_file.is_some() {
+        return Ok(());
+    }
+    let secrets = if config.cluster.is_some() {
+        let key = cluster_secret.anonymous_key();
+        Secrets::new(key.expect("the configuration requires a key file or a secret file"))
+    } else if let Some(folder) = &config.data {
+        of_folder(folder)?
+    } else {
+        let mut secret = [0; 32];
+        getrandom::fill(&mut secret).map_err(StartError::Random)?;
+        Secrets::new(&secret)
+    };
+    access.set_anonymous_secrets(secrets);
+    Ok(())
+}
+
+fn of_folder(folder: &Path) -> Result<Secrets, StartError> {
+    let file = folder.join(NAME);
+    let failed = |source| StartError::AnonymousSecret { file: file.clone(), source };
+    if !file.try_exists().map_err(failed)? {
+        let text = anonymous::generate().map_err(StartError::Random)?;
+        create(folder, &text).map_err(failed)?;
+    }
+    Secrets::read(&file).map_err(StartError::Access)
+}
+
+/// Creates the file completely or not at all. It is durable before the first token is signed.
+fn create(folder: &Path, text: &str) -> io::Result<()> {
+    let unfinished = folder.join(format!("{NAME}.tmp"));
+    let mut file =
+        OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&unfinished)?;
+    file.write_all(text.as_bytes())?;
+    file.sync_all()?;
+    fs::rename(&unfinished, folder.join(NAME))?;
+    File::open(folder)?.sync_all()
+}

@@ -1,0 +1,42 @@
+//! Leaves the users of private kinds out of a feed of all kinds.
+
+use likewise_access::visitors::Disclosure;
+use likewise_replica::query::feed::Feed;
+use likewise_replica::query::kinds::{FEED_BYTES_MAX, FeedKinds, ITEM_BYTES};
+use likewise_state::id::{ID_BYTES_MAX, Kinds};
+
+use super::{FeedKind, FeedPost, too_large};
+use crate::http::request::requester::Requester;
+use crate::http::response::error::ApiError;
+
+/// Removes `newest` and `among` from the kinds whose users the requester must not see.
+///
+/// The hidden users have counted towards the size limit of the answer. A visitor could fill a query up to that limit, and
+/// learn from the error whether a user in `among` has voted. So this applies the limit again, with as many users of the
+/// longest ids as the counts allow.
+pub(super) fn hide_users(
+    posts: &mut [FeedPost<'_>],
+    feed: &Feed<'_, FeedKinds<'_>>,
+    requester: &Requester,
+) -> Result<(), ApiError> {
+    let among_max = feed.among.as_ref().map_or(0, |among| among.len().min(feed.names_max));
+    let mut bytes = 0;
+    for (name, kind) in posts.iter_mut().flat_map(|post| post.kinds.iter_mut().flatten()) {
+        bytes += name.len() + ITEM_BYTES;
+        if Kinds::new(name).is_ok_and(|kinds| requester.sees(kinds, Disclosure::Likers)) {
+            bytes += bytes_of_users(kind);
+            continue;
+        }
+        kind.newest = None;
+        kind.among = None;
+        let likes = usize::try_from(kind.likes).unwrap_or(usize::MAX);
+        bytes += (likes.min(feed.kind.newest) + likes.min(among_max)) * (ID_BYTES_MAX + ITEM_BYTES);
+    }
+    if bytes > FEED_BYTES_MAX { Err(too_large()) } else { Ok(()) }
+}
+
+fn bytes_of_users(kind: &FeedKind) -> usize {
+    let newest = kind.newest.iter().flatten().map(|like| &like.user);
+    let among = kind.among.iter().flat_map(|among| &among.users);
+    newest.chain(among).map(|user| user.len() + ITEM_BYTES).sum()
+}

@@ -1,0 +1,109 @@
+//! The checks that depend on the parameters of a request: its users, its kinds and its posts.
+//!
+//! A handler gets the kind of a request only together with its [`Disclosure`], from [`Requester::read`], or for a write
+//! from [`Requester::permit`]. So no route can skip `--public`, `--private-kinds` or `--kinds`.
+
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use likewise_access::denial::Denial;
+use likewise_access::permission::{Caller, RequiredPermission};
+use likewise_access::visitors::Disclosure;
+use likewise_state::id::{Kinds, Like, UserId};
+use likewise_state::length::{Action, CausalLength};
+
+use crate::api::Api;
+use crate::http::middleware::access::require;
+use crate::http::response::error::ApiError;
+use crate::permit::Refused;
+
+/// The sender of a request.
+#[derive(Clone)]
+pub(crate) struct Requester {
+    api: Api,
+    /// `None` without access control.
+    caller: Option<Caller>,
+}
+
+impl Requester {
+    /// Returns the kinds to read, in their listed spelling, if the caller may learn this much about them.
+    pub(crate) fn read<'a>(
+        &'a self,
+        kinds: Kinds<'a>,
+        disclosure: Disclosure<'_>,
+    ) -> Result<Kinds<'a>, ApiError> {
+        let kinds = kinds.one().map_or(kinds, |kind| self.api.kinds.spelling(kind).into());
+        self.check_read(kinds, disclosure).map_err(|denial| self.api.denied(denial))?;
+        Ok(kinds)
+    }
+
+    /// Whether the caller may learn this much about these kinds. For the parts of an answer that are left out if not.
+    pub(crate) fn sees(&self, kinds: Kinds<'_>, disclosure: Disclosure<'_>) -> bool {
+        self.check_read(kinds, disclosure).is_ok()
+    }
+
+    /// Returns the like to write, with the listed spelling of its kind, and its `seen`: see [`Api::permit`].
+    pub(crate) fn permit<'a>(
+        &'a self,
+        like: Like<'a>,
+        action: Action,
+        seen: Option<CausalLength>,
+    ) -> Result<(Like<'a>, Option<CausalLength>), ApiError> {
+        let like = Like { kind: self.api.kinds.spelling(like.kind), ..like };
+        match self.api.permit(self.caller.as_ref(), like, action, seen) {
+            Ok(seen) => Ok((like, seen)),
+            Err(Refused::Denied(denial)) => Err(self.api.denied(denial)),
+            Err(Refused::Unlisted(unlisted)) => Err(ApiError::UnlistedKind(unlisted)),
+        }
+    }
+
+    /// Returns an error unless the caller may remove likes of this user.
+    pub(crate) fn may_like_as(&self, user: UserId<'_>) -> Result<(), ApiError> {
+        self.check_user(Caller::may_like_as, user)
+    }
+
+    /// Returns an error unless the caller may see what this user likes.
+    pub(crate) fn may_read_user(&self, user: UserId<'_>) -> Result<(), ApiError> {
+        self.check_user(Caller::may_read_user, user)
+    }
+
+    /// Returns an error unless the caller may see the likes of all posts.
+    pub(crate) fn may_read_all(&self) -> Result<(), ApiError> {
+        let Some(caller) = &self.caller else { return Ok(()) };
+        require(caller, RequiredPermission::Read).map_err(|denial| self.api.denied(denial))
+    }
+
+    /// Whether the caller may write likes of all users, and delete posts.
+    pub(crate) fn may_write(&self) -> bool {
+        self.caller.as_ref().is_none_or(|caller| caller.has(RequiredPermission::Write))
+    }
+
+    fn check_read(&self, kinds: Kinds<'_>, disclosure: Disclosure<'_>) -> Result<(), Denial> {
+        let Some(caller) = &self.caller else { return Ok(()) };
+        self.api.access.visitors().check_read(caller, kinds, disclosure)
+    }
+
+    fn check_user(
+        &self,
+        is_permitted: fn(&Caller, &str) -> bool,
+        user: UserId<'_>,
+    ) -> Result<(), ApiError> {
+        let user = user.as_str();
+        if self.caller.as_ref().is_some_and(|caller| !is_permitted(caller, user)) {
+            return Err(self.api.denied(Denial::User { user: user.to_owned() }));
+        }
+        Ok(())
+    }
+}
+
+impl FromRequestParts<Api> for Requester {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, ApiError> {
+        if api.access.is_open() {
+            return Ok(Self { api: api.clone(), caller: None });
+        }
+        // The permission check inserts the caller. Without it, the request must fail.
+        let caller = parts.extensions.remove().ok_or_else(|| api.denied(Denial::Missing))?;
+        Ok(Self { api: api.clone(), caller: Some(caller) })
+    }
+}

@@ -1,0 +1,48 @@
+//! Whether a write may add a like. Both ports ask here, for every like that a client writes.
+
+use likewise_access::denial::Denial;
+use likewise_access::kinds::UnlistedKind;
+use likewise_access::permission::Caller;
+use likewise_state::id::Like;
+use likewise_state::length::{Action, CausalLength};
+
+use crate::api::Api;
+
+/// Why a client can't write a like.
+#[derive(Debug)]
+pub(crate) enum Refused {
+    Denied(Denial),
+    Unlisted(UnlistedKind),
+}
+
+impl Api {
+    /// Checks a write, and returns the `seen` to write it with. `caller` is `None` without access control.
+    ///
+    /// A user can always remove a like, even if its kind or its post takes no new ones. Such an unlike loses its `seen`,
+    /// with which it would leave an entry where there was no like. A retry is safe without it, because the like can't
+    /// come back.
+    pub(crate) fn permit(
+        &self,
+        caller: Option<&Caller>,
+        like: Like<'_>,
+        action: Action,
+        seen: Option<CausalLength>,
+    ) -> Result<Option<CausalLength>, Refused> {
+        let user = like.user.as_str();
+        if caller.is_some_and(|caller| !caller.may_like_as(user)) {
+            return Err(Refused::Denied(Denial::User { user: user.to_owned() }));
+        }
+        match self.may_add(caller, like) {
+            Ok(()) => Ok(seen),
+            Err(_) if action == Action::Unlike => Ok(None),
+            Err(refused) => Err(refused),
+        }
+    }
+
+    fn may_add(&self, caller: Option<&Caller>, like: Like<'_>) -> Result<(), Refused> {
+        if let Some(caller) = caller {
+            self.access.visitors().check_post(caller, like.post).map_err(Refused::Denied)?;
+        }
+        self.kinds.check(like.kind).map_err(Refused::Unlisted)
+    }
+}
