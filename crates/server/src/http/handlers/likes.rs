@@ -176,7 +176,7 @@ fn value_of(api: &Api, like: Like<'_>, agreed: &Agreed) -> Value {
 /// With `seen`, the response is at least as new as that version: clients see their own writes even on nodes that have
 /// not received them yet. With consistency `quorum` or `linearizable` this is always so, and `seen` is ignored.
 ///
-/// For a group, the response has the user's `choice`, and an even `version` that is the `seen` for any write in the group.
+/// For a group, the response has the user's `choice`, and an even `version` that is the `seen` to switch or to unlike it.
 /// It ignores `seen`, which does not tell the choice.
 #[utoipa::path(
     get, path = "/v1/posts/{post}/likes/{user}", operation_id = "getLike", tag = "likes",
