@@ -161,6 +161,9 @@ fn a_feed_shows_the_most_used_kinds_and_those_of_the_user_and_has_a_limit() {
     let (post, kinds) = (&feed["posts"][0], feed["posts"][0]["kinds"].as_object().unwrap());
     assert_eq!((&post["likes"], kinds.len()), (&json!(303), 201));
     assert!(kinds.contains_key("zz-popular") && kinds.contains_key("zz-own"));
+    let total = client.get("/v1/total?kind=*").json();
+    assert_eq!((&total["likes"], total["kinds"].as_object().unwrap().len()), (&json!(303), 200));
+    assert_eq!(total["kinds"]["zz-popular"], 2);
     let huge = query(&mut client, "", &json!({"posts": vec!["p"; 100], "kind": "*"}));
     assert!(huge.problem(400, "invalid-body").contains("fewer posts"));
 }

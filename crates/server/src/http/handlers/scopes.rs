@@ -1,5 +1,6 @@
 //! The posts whose ids begin with a prefix, such as those of an author: their total, and the likes that they received.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use axum::extract::State;
@@ -7,6 +8,7 @@ use axum::http::Uri;
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_replica::query::kinds::PageOfScope;
+use likewise_state::kinds::SHOWN_KINDS_MAX;
 use likewise_state::page::Listed;
 use likewise_state::scope::{Scope, Total};
 use serde::{Deserialize, Serialize};
@@ -54,8 +56,15 @@ pub(crate) async fn total(
         kind: non_default(scope.kinds),
         likes: kinds.values().sum(),
         posts,
-        kinds: scope.kinds.one().is_none().then_some(kinds),
+        kinds: scope.kinds.one().is_none().then(|| most_liked(kinds)),
     }))
+}
+
+/// Visitors can invent any number of kinds.
+fn most_liked(kinds: BTreeMap<String, u64>) -> BTreeMap<String, u64> {
+    let mut kinds = Vec::from_iter(kinds);
+    kinds.sort_by_key(|&(_, likes)| Reverse(likes));
+    kinds.into_iter().take(SHOWN_KINDS_MAX).collect()
 }
 
 /// Lists the likes that the posts with a prefix have received, as known to this node.
@@ -110,7 +119,7 @@ pub struct TotalAnswer<'a> {
     pub likes: u64,
     /// How many of the posts have likes.
     pub posts: u64,
-    /// The likes of each kind that has any. Only if the request asks for several kinds.
+    /// The count of each of the 200 kinds with the most likes. Only if the request asks for several kinds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kinds: Option<BTreeMap<String, u64>>,
 }
