@@ -65,6 +65,7 @@ impl State {
             end_key(&mut last_key, 0, scope.kinds.one().map_or(&last.kind, Kind::as_str));
             (last.at, move |key: &[u8]| *key <= *last_key)
         });
+        let has_one_kind = scope.kinds.one().is_some();
         self.sorted_posts(user, scope, |sorted| {
             let page = sorted.page(page.order == Order::Newest, &page.times, after, page.limit);
             let (mut likes, mut buffer) = (Vec::with_capacity(page.len()), Vec::new());
@@ -73,7 +74,7 @@ impl State {
                 likes.extend(group.iter().filter_map(|&(at, post)| {
                     let posts = &self.store.slots[post.slot()].read().posts;
                     let (post, kind) = posts.ids(&self.store.ids, post.number, &mut buffer)?;
-                    let kind = if scope.kinds.one().is_some() { "" } else { kind.as_str() };
+                    let kind = if has_one_kind { "" } else { kind.as_str() };
                     let (post, kind) = (post.as_str().to_owned(), kind.to_owned());
                     Some(Listed { post, user: String::new(), kind, at })
                 }));

@@ -14,6 +14,7 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
+use crate::algebra::id::Kind;
 use crate::algebra::value::Time;
 use crate::indexes::bounds::Bound;
 use crate::indexes::leaders::{Best, Board, BoardKey};
@@ -45,6 +46,8 @@ pub struct Ranking<'a> {
 struct Search<'a> {
     store: &'a Store,
     ranking: &'a Ranking<'a>,
+    /// The kind, unless several are added up.
+    kind: Option<Kind<'a>>,
     best: Best,
     buffer: Vec<u8>,
 }
@@ -82,6 +85,7 @@ impl State {
         let search = |len, board: &Board| Search {
             store: &self.store,
             ranking,
+            kind: ranking.scope.kinds.one(),
             best: Best::new(len, board),
             buffer: Vec::new(),
         };
@@ -152,7 +156,7 @@ impl Search<'_> {
     fn in_scope(mut self, scope: &[PostRef]) -> Best {
         for &post in scope {
             let posts = &self.store.slots[post.slot()].read().posts;
-            let number = match self.ranking.scope.kinds.one() {
+            let number = match self.kind {
                 Some(kind) => posts.find_kind(&self.store.ids, post.number, kind).number,
                 None => Some(post.number),
             };
@@ -174,7 +178,7 @@ impl Search<'_> {
             likers.for_each_time(times, |_| likes += 1);
             likes
         };
-        let likes = match (kinds.one(), name) {
+        let likes = match (self.kind, name) {
             // Most posts are skipped by their count, without reading their times or ids.
             (Some(_), _) if likers.count() < self.best.likes_min() || !name.is_of(kinds) => return,
             (Some(_), _) => count(likers),

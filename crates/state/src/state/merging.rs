@@ -99,8 +99,12 @@ impl State {
         let known = self.store.ids.users.find(&key);
         let Found { post, number, likers, floors } = writer.find(like.post, like.kind);
         let entry = known.and_then(|user| likers.get(user.number));
-        let rival = known.filter(|_| entry.is_none());
-        let rival = self.rival(writer.posts(), like, post, rival.map(|user| user.number));
+        let rival = match known {
+            Some(user) if entry.is_none() && !like.kind.is_like() => {
+                self.rival(writer.posts(), like, post, Some(user.number))
+            }
+            _ => None,
+        };
         let floors = Floors { user: user_floor, ..floors };
         let deleted = if is_write { floors.deleted() } else { None };
         mistake!("an entry under a floor is merged" => let floors = Floors::default());

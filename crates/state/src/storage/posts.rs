@@ -102,7 +102,10 @@ impl<'a> Name<'a> {
 
     #[inline]
     pub(crate) fn is_of(self, kinds: Kinds<'_>) -> bool {
-        self.kind().is_some_and(|kind| kinds.contains(kind))
+        match self {
+            Self::Post(..) => kinds == Kind::LIKE.into() || kinds == Kinds::ALL,
+            Self::Kind(..) => self.kind().is_some_and(|kind| kinds.contains(kind)),
+        }
     }
 }
 
