@@ -115,7 +115,7 @@ table! {
     39 => Ranking<'_>,
 }
 
-pub(crate) type Answered = Result<Option<Vec<u8>>, QueryError>;
+type Answered = Result<Option<Vec<u8>>, QueryError>;
 
 /// Why an encoded query, or an answer to one, is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 
 use likewise_state::codec::{DecodeCause, DecodeError};
-use likewise_state::state::State;
 
 use crate::forwarding::asking::Asking;
 use crate::forwarding::serving::Serving;
@@ -12,7 +11,7 @@ use crate::forwarding::{Question, Received, Reply, ShardStatus};
 use crate::member::{Direction, LinkId, NodeId, Peer};
 use crate::message::{Message, Numbered};
 use crate::output::Output;
-use crate::query::{self, Answered, QueryError};
+use crate::query::{self, QueryError};
 use crate::replica::Replica;
 use crate::shards::{OwnShard, Shard};
 use crate::write::RequestId;
@@ -22,14 +21,12 @@ pub(super) struct Forwarding {
     pub(super) asking: Asking,
     pub(super) serving: Serving,
     pub(super) own: OwnShard,
-    /// [`query::answer`]. Through this pointer, a program without shards, such as the lab, does not contain the queries.
-    answer: fn(&[u8], &State, bool) -> Answered,
 }
 
 impl Forwarding {
     pub(super) fn new(me: NodeId, own: OwnShard, open_max: usize) -> Self {
         let asking = Asking::new(me, own.list.clone(), open_max);
-        Self { asking, serving: Serving::default(), own, answer: query::answer }
+        Self { asking, serving: Serving::default(), own }
     }
 }
 
@@ -94,14 +91,13 @@ impl Replica {
         let state = self.replication.state.clone();
         let is_current = self.has_caught_up() && !self.is_behind();
         questions.iter().all(|(number, question)| {
-            let forwarding = self.forwarding.as_mut().expect("the caller has checked it");
-            let Forwarding { serving, answer, .. } = &mut **forwarding;
+            let serving = &mut self.forwarding.as_mut().expect("the caller has checked it").serving;
             if serving.is_leaving || !is_current {
                 serving.reply(link, *number, Reply::NotReady);
                 return true;
             }
             match Received::decode(question) {
-                Ok(Received::Read(query)) => match answer(query, &state, false) {
+                Ok(Received::Read(query)) => match query::answer(query, &state, false) {
                     Ok(Some(answer)) => serving.reply(link, *number, Reply::Read(answer)),
                     Ok(None) => {
                         let request = serving.begin(link, *number);
