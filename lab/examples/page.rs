@@ -8,13 +8,12 @@
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::fs;
-use std::io::Write;
+use std::num::NonZero;
 use std::path::{Path, PathBuf};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use flate2::Compression;
-use flate2::write::GzEncoder;
+use zopfli::{Format, Options};
 
 /// The text before the path of an imported script.
 const IMPORT: &str = " from \"";
@@ -27,9 +26,11 @@ fn main() -> Result<(), Box<dyn Error>> {
     let lab = Path::new(env!("CARGO_MANIFEST_DIR"));
     let ui = lab.join("../crates/server/ui");
 
-    let mut packed = GzEncoder::new(Vec::new(), Compression::best());
-    packed.write_all(&fs::read(module)?)?;
-    let module = STANDARD.encode(packed.finish()?);
+    // More iterations save only a kilobyte.
+    let options = Options { iteration_count: NonZero::<u64>::MIN, ..Options::default() };
+    let mut packed = Vec::new();
+    zopfli::compress(options, Format::Gzip, &*fs::read(module)?, &mut packed)?;
+    let module = STANDARD.encode(packed);
 
     let mut scripts = BTreeMap::new();
     collect(&lab.join("page/lab.js"), &mut scripts)?;
