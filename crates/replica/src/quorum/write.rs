@@ -202,7 +202,12 @@ impl Quorum {
             replication.write_target(like, value, trace);
         }
         // A write without `seen` has read from a majority that had no such floor, so it comes before the clear.
-        let answer = if is_change && seen.is_none() { length } else { value.length() };
+        let answer = match seen {
+            None if is_change => length,
+            // A switch with an outdated `seen` has lost, and may never have been the choice.
+            Some(_) if is_implied => held.length(),
+            _ => value.length(),
+        };
         self.send_write(request, answer, Some(target), entries, replication);
     }
 

@@ -88,7 +88,7 @@ fn one_write_switches_a_vote_at_every_consistency() {
         assert_eq!(choice(&mut client), json!(["vote:up", true, 2]));
         assert_eq!(client.put(&path("vote:down&seen=2")).json()["version"], 3);
         // Neither a late duplicate nor the unlike of another choice changes the vote.
-        client.put(&path("vote:up&seen=0")).json();
+        assert_eq!(client.put(&path("vote:up&seen=0")).json()["liked"], false);
         client.delete(&path("vote:up")).json();
         assert_eq!(choice(&mut client), json!(["vote:down", true, 4]));
         assert_eq!(client.get(&path("vote:up")).json()["version"], 2);
