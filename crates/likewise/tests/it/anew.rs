@@ -93,3 +93,18 @@ fn a_backup_undoes_one_deletion_and_no_other() {
     restore(&["--anew", "--user", "ann", "--post", "p"]);
     assert_eq!(years(url), [2021, 2022, 2025]);
 }
+
+#[test]
+fn a_backup_brings_back_kinds_that_are_no_longer_listed() {
+    let folder = tempfile::tempdir().unwrap();
+    let (data, backup) = (folder.path().join("data"), folder.path().join("backup"));
+    let (backup, mut node) = (backup.to_str().unwrap(), Node::start(&data, &[]));
+    output(&node.url, &["like", "p", "ann", "--kind", "old"]);
+    assert_eq!(run_with_input(&node.url, &["backup", backup], "").code, Some(0));
+    node.stop();
+    let node = Node::start(&data, &["--kinds", "like"]);
+    output(&node.url, &["delete", "p"]);
+    let restored = run_with_input(&node.url, &["restore", backup, "--anew", "--post", "p"], "");
+    assert_eq!(restored.code, Some(0), "{restored:?}");
+    assert_eq!(output(&node.url, &["users", "p", "--kind", "old"]), "ann\n");
+}

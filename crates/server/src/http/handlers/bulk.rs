@@ -182,7 +182,16 @@ impl<'a> Bulk<'a> {
             return self.unchecked.push(line);
         }
         let pushed = parse(line.bytes).and_then(|write| {
-            let (like, source) = permit(self.requester, line.number, &write)?;
+            // `likewise restore --anew` brings back what was there, whatever `--kinds` lists now.
+            let is_restore = matches!(self.anew, Some(Anew::Post | Anew::User));
+            let (like, source) = if is_restore && self.requester.may_write() {
+                (
+                    write.like()?,
+                    Source { line: line.number, action: write.action(), seen: write.seen() },
+                )
+            } else {
+                permit(self.requester, line.number, &write)?
+            };
             self.push(like, source, write.at());
             Ok(())
         });
