@@ -89,7 +89,7 @@ pub enum Denial {
     OthersHidden,
     /// A visitor asks for other users' likes of a private kind.
     #[error(
-        "kind {kinds:?} selects private likes, whose users are hidden; ask for counts, your own likes or a kind that is not private, and for a stream with changes=false"
+        "kind \"{kinds}\" selects private likes, whose users are hidden; ask for counts, your own likes or a kind that is not private. A stream needs changes=false, and no other user"
     )]
     Private {
         /// The selected kinds.

@@ -118,7 +118,7 @@ impl PrivateKinds {
     /// A list of kinds, groups and `*`.
     ///
     /// A choice makes its whole group private. The versions of the other choices follow from a user's choice, so they
-    /// would reveal it.
+    /// would reveal it. A name without a colon also stands for the group of that name, so a forgotten colon reveals nothing.
     ///
     /// # Errors
     /// If an entry is invalid.
@@ -128,6 +128,7 @@ impl PrivateKinds {
             let kinds = parse(entry)?;
             let name = kinds.named().map_or(kinds.as_str(), |kind| kind.or_group().as_str());
             names.insert(without_selectors(name));
+            names.extend(kinds.one().filter(|kind| kind.is_plain()).map(|_| format!("{name}:")));
         }
         Ok(Self { names })
     }
@@ -225,6 +226,7 @@ mod tests {
             assert!(!private.has_any(kinds(text)), "{text}");
         }
         assert!(private.has_any(Kinds::ALL) && !private.has_all(Kinds::ALL));
+        assert!(PrivateKinds::new(&entries("vote")).unwrap().has_all(kinds("vote:up")));
         let all = PrivateKinds::new(&entries("*")).unwrap();
         assert!(all.has_all(Kinds::ALL) && all.has_all(kinds("like")));
         assert!(!PrivateKinds::default().has_any(Kinds::ALL));
