@@ -19,7 +19,7 @@ use likewise_state::kinds::PostKinds;
 use crate::api::Api;
 use crate::consistency::Consistency;
 use crate::http::limits::{QUORUM_TIMEOUT_DEFAULT, QUORUM_TIMEOUT_MAX, QUORUM_TIMEOUT_MIN};
-use crate::http::request::parameter::{CONSISTENCY, KIND, Parameter, TIMEOUT};
+use crate::http::request::parameter::{CONSISTENCY, TIMEOUT};
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::http::response::problem::{self, Problem};
@@ -72,9 +72,10 @@ impl<const N: usize> Parameters<'_, N> {
     }
 }
 
-/// The error for a parameter that asks for more than voters agree on.
-pub(crate) fn only_local(parameter: &Parameter) -> ApiError {
-    parameter.error("is not offered with consistency linearizable; add consistency=local")
+/// The error for a read that asks for more than voters agree on.
+pub(crate) fn only_local(what: &str) -> ApiError {
+    CONSISTENCY
+        .error(format!("is linearizable, with which {what} is not offered; add consistency=local"))
 }
 
 fn timeout(text: &str) -> Result<Duration, ApiError> {
@@ -95,7 +96,7 @@ impl Api {
         user: Option<UserId<'_>>,
         timeout: Duration,
     ) -> Result<(PostKinds, Digest), ApiError> {
-        let group = kinds.named().ok_or_else(|| only_local(&KIND))?;
+        let group = kinds.named().ok_or_else(|| only_local("kind=*"))?;
         let agreed = self.agree(Operation::group(post, group, user), timeout).await?;
         Ok((agreed.kinds.expect("the read of a group returns its choices"), agreed.digest))
     }

@@ -157,7 +157,7 @@ async fn agree_on_all<'a>(
     feed: &Feed<'a, FeedKinds<'_>>,
     timeout: Duration,
 ) -> Result<Vec<FeedPost<'a>>, ApiError> {
-    let kind = feed.kind.kinds.named().ok_or_else(|| only_local(&KIND))?;
+    let kind = feed.kind.kinds.named().ok_or_else(|| only_local("kind=*"))?;
     let read = if kind.is_group() { Operation::group } else { Operation::count };
     let mut requests = JoinSet::new();
     for (index, &post) in feed.posts.iter().enumerate() {

@@ -64,8 +64,8 @@ pub(crate) async fn list(
             in_turn(visitor.as_ref(), agree(&api, post, kind, &page, timeout)).await?
         }
         // Voters agree on who likes a post, and not on the times.
-        (Some(_), Some(_)) => return Err(only_local(&ORDER)),
-        (Some(_), None) => return Err(only_local(&KINDS)),
+        (Some(_), Some(_)) => return Err(only_local("a list by time")),
+        (Some(_), None) => return Err(only_local("a list of several kinds")),
     };
     let next = page::cut(&mut likes, &page);
     let users = likes.iter().map(|like| like.user.clone()).collect();

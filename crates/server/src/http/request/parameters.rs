@@ -155,7 +155,7 @@ impl<'a, const N: usize> Parameters<'a, N> {
         if let Some(ago) = ago {
             return Ok(Some(now().saturating_sub(ago)));
         }
-        let valid = "how long ago, such as 24h or 30d, or a time such as 2026-03-01T08:15:00Z";
+        let valid = "how long ago, such as 24h or 30d, or a time between 1970 and 2106, such as 2026-03-01T08:15:00Z, with %2B for the plus sign of an offset";
         let At(time) = At::parse(text).map_err(|_| parameter.invalid(text, valid))?;
         Ok(Some(time.seconds()))
     }
