@@ -93,7 +93,9 @@ fn put_post(bytes: &mut Vec<u8>, post: &PostKey) {
 fn post_key(reader: &mut Reader<'_>) -> Result<PostKey, DecodeError> {
     let len = reader.varint()?;
     let post: PostId<'_> = reader.post(len)?;
-    let kind: Kind<'_> = reader.kind()?;
+    // The kinds that mark floors are valid only in entries.
+    let kind = Kind::new_or_group(reader.kind()?.as_str());
+    let kind = kind.map_err(|error| reader.error(DecodeCause::Id(error)))?;
     Ok(PostKey::new(post, kind))
 }
 

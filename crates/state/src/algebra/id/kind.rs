@@ -44,9 +44,6 @@ impl<'a> Kind<'a> {
                 Err(kind.reserved("stands for all kinds, and this request takes one; name it"))
             }
             kind @ Self::USER_FLOOR => Err(kind.reserved("marks erased users; use another name")),
-            kind if !kind.is_like() && text.eq_ignore_ascii_case("like") => {
-                Err(kind.reserved("would be counted apart from the default kind; write \"like\""))
-            }
             kind => Ok(kind),
         }
     }
@@ -55,6 +52,10 @@ impl<'a> Kind<'a> {
     pub(crate) fn of_entry(text: &'a str) -> Result<Self, IdError> {
         check_length("kind", text, KIND_BYTES_MAX)?;
         match text.chars().find(|character| character.is_control()) {
+            None if text != "like" && text.eq_ignore_ascii_case("like") => {
+                Err(Self(text)
+                    .reserved("would be counted apart from the default kind; write \"like\""))
+            }
             None => Ok(Self(text)),
             Some(character) => Err(IdError::KindCharacter { kind: text.to_owned(), character }),
         }
