@@ -108,6 +108,10 @@ fn connection_seeds() -> Vec<Vec<u8>> {
         "/v1/posts/p/likes?limit=2&cursor=75",
         "/v1/posts/p/reactions?kind=heart",
         "/v1/top?limit=3",
+        "/v1/top?kind=*&cursor=1-70",
+        "/v1/total?prefix=a/&kind=vote:",
+        "/v1/likes?kind=*&order=oldest&since=9d&until=1s&cursor=1-70.75.6b",
+        "/v1/posts/p/history?kind=*&since=99d&step=1w&tz=Europe/Berlin",
         "/likes?post=p&detail=1",
         "/v1/cluster",
         "/v1/export",
@@ -158,7 +162,9 @@ pub fn http_parameters(data: &[u8]) {
     match fuzz::parameters(&uri) {
         Ok(found) => assert!(found.iter().all(|parameter| match parameter {
             Parameter::Limit(limit) => (1..=1_000).contains(limit),
-            Parameter::Kind(kind) => (1..=32).contains(&kind.len()),
+            Parameter::Kind(kind) => {
+                (1..=255).contains(&kind.len()) && !kind.contains(char::is_control)
+            }
             Parameter::After(user) => user.as_ref().is_none_or(|user| !user.is_empty()),
             Parameter::QuorumTimeout(timeout) =>
                 timeout.is_none_or(|timeout| TIMEOUTS.contains(&timeout)),

@@ -141,7 +141,7 @@ pub(crate) fn some_likes(from: usize, count: usize) -> Delta {
     let mut delta = Delta::default();
     for n in from..from + count {
         let post = if n % 3 == 0 { "hot".to_owned() } else { format!("post-{}", n / 4) };
-        let kind = if n % 7 == 0 { "heart" } else { "like" };
+        let kind = ["heart", "vote:up", "like", "vote:down"].get(n % 7).unwrap_or(&"like");
         let user = format!("user-{}", n / 2);
         let length = CausalLength::new(1 + (n as u64 % 5) * n as u64).expect("the length is valid");
         delta.push(Like::new(&post, kind, &user).expect("the ids are valid"), length);
