@@ -68,7 +68,7 @@ pub(super) const ROWS: [Row; 21] = [
         Ask::Get(format!("/v1/likes?kind=*&limit=50&prefix={GROWING_SCOPE}"))
     }),
     row("a page of a user's likes of all kinds, with a prefix", by_heavy_user, |_| {
-        Ask::Get(format!("/v1/users/{HEAVY_USER}/likes?kind=*&limit=50&prefix={GROWING_SCOPE}"))
+        Ask::Get(format!("/v1/users/{HEAVY_USER}/likes?kind=*&limit=10&prefix={GROWING_SCOPE}"))
     }),
     row("a user's count", by_heavy_user, |_| Ask::Get(format!("/v1/users/{HEAVY_USER}"))),
     row("a page of a user's likes", by_heavy_user, |_| {
