@@ -180,7 +180,7 @@ pub const MISTAKES: &[Mistake] = &[
     Mistake { name: "a displaced choice stays", seed: 33, found_by: &[ONE_CHOICE] },
     Mistake {
         name: "the choice that arrives first wins",
-        seed: 33,
+        seed: 193,
         found_by: &["all nodes converge", "a switch leaves a choice"],
     },
     Mistake {
@@ -190,12 +190,12 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "voters compare a choice without its group",
-        seed: 420,
+        seed: 133,
         found_by: &["a choice is linearizable", "a switch leaves a choice"],
     },
     Mistake {
         name: "voters confirm a displaced choice without its winner",
-        seed: 560,
+        seed: 33,
         found_by: &["a switch leaves a choice"],
     },
     // Voters and coordinators.
