@@ -13,7 +13,7 @@ use crate::reads::by_time::TimedUser;
 use crate::reads::page::{Listed, Merger, Order, Page};
 use crate::state::State;
 use crate::storage::kinds::Selected;
-use crate::storage::likers::Likers;
+use crate::storage::posts::Posts;
 use crate::storage::slot::PostRef;
 use crate::store::By;
 
@@ -66,8 +66,9 @@ impl State {
         let user = user.and_then(|user| ids.find_user(user));
         self.store.read(post, kinds.named().unwrap_or(Kind::LIKE), |found, posts| {
             let entry = |it: Selected<'_>| user.and_then(|user| it.likers.get(user.number));
-            let mut all =
-                Vec::from_iter(posts.select(ids, found.post, kinds).map(|it| (it, entry(it))));
+            found.post.into_iter().for_each(|post| posts.prefetch_kinds(post));
+            let mut all = Vec::with_capacity(8);
+            all.extend(posts.select(ids, found.post, kinds).map(|it| (it, entry(it))));
             let likes = all.iter().map(|(it, _)| it.likers.count()).sum();
             all.retain(|(it, entry)| it.likers.count() > 0 || entry.is_some());
             if all.len() > SHOWN_KINDS_MAX {
@@ -109,15 +110,18 @@ impl State {
         order: Order,
         limit: usize,
     ) -> u64 {
+        if limit == 0 {
+            let others = |post, posts: &Posts| posts.other_kinds(post).count() as u64;
+            return self
+                .store
+                .read(post, Kind::LIKE, |it, posts| it.post.map_or(0, |it| 1 + others(it, posts)));
+        }
         let (slot, by) = (self.slot(post), By::of(order));
-        let work = |number, likers: Likers<'_>| match limit {
-            0 => 0,
-            _ => {
-                self.work_to_sort(PostRef::new(slot, number), likers, by)
-                    + likers.count().min(limit as u64) / 2
-            }
+        let work = |Selected { number, likers, .. }: Selected<'_>| {
+            let read = likers.count().min(limit as u64) / 2;
+            1 + self.work_to_sort(PostRef::new(slot, number), likers, by) + read
         };
-        self.store.select(post, kinds, |all| all.map(|it| 1 + work(it.number, it.likers)).sum())
+        self.store.select(post, kinds, |all| all.map(work).sum())
     }
 
     /// A page of the likes of a post. O(kinds of the post), plus the page.

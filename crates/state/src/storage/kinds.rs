@@ -7,6 +7,7 @@ use crate::algebra::value::Value;
 use crate::storage::ids::Ids;
 use crate::storage::likers::Likers;
 use crate::storage::posts::{Name, Posts};
+use crate::storage::prefetch::GROUP_LEN;
 use crate::storage::slot::PostRef;
 
 /// Looking for a user in so many kinds of a post is about as fast as reading the user's links.
@@ -44,6 +45,13 @@ impl Posts {
         };
         let numbers = first.into_iter().chain(others.into_iter().flatten());
         numbers.filter_map(|number| self.selected(number)).filter(move |it| kinds.contains(it.kind))
+    }
+
+    /// Prefetches the first other kinds of a post, which lie far apart.
+    pub(crate) fn prefetch_kinds(&self, post: u32) {
+        let kinds = self.other_kinds(post).take(GROUP_LEN);
+        kinds.clone().for_each(|number| self.table.records.prefetch_offset(number));
+        kinds.for_each(|number| self.prefetch(number));
     }
 
     /// A record, unless it was removed.

@@ -1,6 +1,5 @@
 //! `POST /v1/query`: the likes of many posts in one request, as a feed needs them.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use axum::body::Body;
@@ -34,6 +33,7 @@ use crate::http::response::{json, non_default};
 use crate::timestamp::At;
 
 mod private;
+mod by_name;
 
 /// A query for the likes of many posts.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -282,7 +282,9 @@ pub struct FeedPost<'a> {
     pub newest: Option<Vec<LikeOfPost>>,
     /// Only if the request asks for several kinds: the 200 with the most likes, and those that `user` has liked or unliked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub kinds: Option<BTreeMap<String, FeedKind>>,
+    #[serde(with = "by_name")]
+    #[schema(value_type = Option<BTreeMap<String, FeedKind>>)]
+    pub kinds: Option<Vec<(String, FeedKind)>>,
 }
 
 /// One kind of a post.
