@@ -21,6 +21,7 @@ use crate::client::token::{Token, TokenError};
 use crate::client::trust::Trust;
 
 pub mod answer;
+pub mod failover;
 mod retry_after;
 pub mod token;
 pub(crate) mod trust;

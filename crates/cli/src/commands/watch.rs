@@ -9,14 +9,12 @@ use serde_json::Value;
 use ureq::BodyReader;
 
 use crate::args::reads::WatchArgs;
+use crate::client::failover::Backoff;
 use crate::client::{Client, ClientError, counted, encoded};
 use crate::top::wording::sanitized;
 
-/// The first wait before reconnecting. Each further one is twice as long.
-const BACKOFF_MIN: Duration = Duration::from_secs(1);
-
-/// The longest wait before reconnecting.
-const BACKOFF_MAX: Duration = Duration::from_secs(10);
+/// The shortest time between two streams.
+const STREAM_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The longest line of a stream, in bytes. Nodes send shorter ones; a longer one closes the stream.
 const LINE_BYTES_MAX: u64 = 64 << 10;
@@ -30,8 +28,7 @@ pub(super) fn run(args: &WatchArgs) -> Result<(), ClientError> {
     loop {
         let begun = Instant::now();
         watch.read(stream)?;
-        // Reconnects at most once per second, also if the stream ends at once.
-        std::thread::sleep(BACKOFF_MIN.saturating_sub(begun.elapsed()));
+        std::thread::sleep(STREAM_INTERVAL.saturating_sub(begun.elapsed()));
         stream = reconnect(&client, &path, watch.id.as_deref())?;
     }
 }
@@ -51,18 +48,14 @@ fn reconnect(
     path: &str,
     id: Option<&str>,
 ) -> Result<BodyReader<'static>, ClientError> {
-    let mut backoff = BACKOFF_MIN;
+    let mut backoff = Backoff::default();
     loop {
         match client.events(path, id) {
             Err(ClientError::Unreachable { source, .. }) => {
-                let _ = writeln!(
-                    io::stderr(),
-                    "can't reach {} ({source}); retrying in {} s",
-                    client.url(),
-                    backoff.as_secs()
-                );
-                std::thread::sleep(backoff);
-                backoff = BACKOFF_MAX.min(backoff * 2);
+                let (url, wait) = (client.url(), backoff.next_wait());
+                let _ =
+                    writeln!(io::stderr(), "can't reach {url} ({source}); retrying in {wait:?}");
+                std::thread::sleep(wait);
             }
             result => return result,
         }
