@@ -4,11 +4,13 @@
 //! |---|---|
 //! | [`codec`] | versions of formats, and bounded decoding |
 //! | [`packed`], [`delta`] | changes, as they are written to disk and sent to peers |
+//! | [`removals`] | the likes that floors have removed, for the journal |
 //! | [`digest`] | a hash of a set of likes that is updated in constant time |
 //! | `wire` | ids and values in the queries between nodes |
 
 pub mod codec;
 pub mod packed;
 pub mod delta;
+pub mod removals;
 pub mod digest;
 mod wire;

@@ -52,7 +52,7 @@ pub mod image;
 mod mistake;
 
 pub use algebra::{entry, exclusive, floor, id, lattice, length, life, value};
-pub use encoding::{codec, delta, digest, packed};
+pub use encoding::{codec, delta, digest, packed, removals};
 #[cfg(mistakes)]
 pub use likewise_mistakes::mistake;
 pub use reads::{by_time, kinds, liked_posts, listing, page, posts, scope, top};

@@ -9,6 +9,7 @@
 //! | `choices` | exclusive kinds |
 //! | `deletion`, [`erasure`] | posts and users that are cleared or deleted |
 //! | [`sweep`] | the work that they leave, in steps |
+//! | `removals` | which likes they have removed, for the change feed |
 //! | [`entries`], [`entry_ref`] | reading entries, and references to them |
 //! | `older` | the deletions of earlier releases |
 
@@ -43,6 +44,7 @@ mod choices;
 mod deletion;
 pub mod erasure;
 pub mod sweep;
+mod removals;
 pub mod entries;
 pub mod entry_ref;
 mod older;
@@ -71,6 +73,7 @@ pub struct State {
     pub(crate) keys: Keys,
     pub(crate) store: Store,
     pub(crate) chores: Chores,
+    pending: removals::Pending,
     pub(crate) user_floors: RwLock<UserFloors>,
     pub(crate) seen_floors: SeenFloors,
     pub(crate) has_user_floors: AtomicBool,
@@ -143,6 +146,7 @@ impl State {
             keys,
             store: Store::new(keys.digest, keys.table),
             chores: Chores::default(),
+            pending: removals::Pending::default(),
             user_floors: RwLock::default(),
             seen_floors: SeenFloors::default(),
             has_user_floors: AtomicBool::new(false),
@@ -181,7 +185,13 @@ impl State {
     /// The value of a like. O(1).
     #[must_use]
     pub fn value(&self, like: Like<'_>) -> Value {
-        self.read_like(like, |likers, user| likers.get(user)).0
+        self.value_and_count(like).0
+    }
+
+    /// The value of a like and how many users like its post, by one lookup. O(1).
+    #[must_use]
+    pub fn value_and_count(&self, like: Like<'_>) -> (Value, u64) {
+        self.read_like(like, |likers, user| likers.get(user))
     }
 
     /// Reads the length or the value of a like, which is at least that of its floors, and the count of its post.
@@ -264,6 +274,12 @@ impl State {
     #[must_use]
     pub fn tag(&self, digest: Digest) -> String {
         digest.tag(&self.keys.digest)
+    }
+
+    /// A secret that all nodes of the cluster share, and that is as secret as the key of the cluster.
+    #[must_use]
+    pub fn derive_secret(&self, purpose: &str) -> [u8; 16] {
+        self.keys.digest.hash(b"secret", [purpose]).to_le_bytes()
     }
 
     /// The numbers of posts, likes and users. O(slots).

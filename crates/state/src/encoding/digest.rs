@@ -49,6 +49,20 @@ impl DigestKey {
         hasher.finish128().h1
     }
 
+    /// A keyed hash of some texts, which is unrelated to digests and to the hashes for another purpose.
+    pub(crate) fn hash<const N: usize>(&self, purpose: &[u8], texts: [&str; N]) -> u128 {
+        // No UTF-8 has this byte. The hash of an entry begins with two lengths, which never look like a purpose.
+        const END: u8 = 0xff;
+        let mut hasher = SipHasher24::new_with_key(&self.0);
+        hasher.write_u8(END);
+        hasher.write(purpose);
+        for text in texts {
+            hasher.write_u8(END);
+            hasher.write(text.as_bytes());
+        }
+        hasher.finish128().as_u128()
+    }
+
     /// A keyed hash of a post id. The slot of the post is this hash modulo the number of slots.
     pub(crate) fn slot(&self, post: &[u8]) -> u64 {
         let mut hasher = SipHasher13::new_with_key(&self.0);

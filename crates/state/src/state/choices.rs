@@ -60,7 +60,11 @@ impl State {
         if writer.posts().has_many_kinds(rival.post) {
             writer.remove_unused(rival.number);
         }
-        if rival.entry.liked() && floors.counts(rival.entry.length()) {
+        if !floors.counts(rival.entry.length()) {
+            // The erasure that would have noted it won't find it any more.
+            self.note_removed(Like { kind, ..like }, rival.entry);
+        } else if rival.entry.liked() {
+            mistake!("a displaced choice is not journaled" => return);
             let unliked = exclusive::value(kind, like.kind, value);
             on_change(Like { kind, ..like }.into(), unliked, EntryRef::displaced(target.at));
         }

@@ -131,15 +131,15 @@ impl State {
         let holder = writer.target(post, kind, [default, number]);
         let raise =
             |it| if is_of_post { Floors { post: to, ..it } } else { Floors { kind: to, ..it } };
-        let (mut cuts, mut buffer) =
-            (Vec::from_iter(writer.cut(&holder, raise(floors))), Vec::new());
+        let cut = writer.cut(&holder, raise(floors)).inspect(|cut| self.note_cut(post, kind, cut));
+        let (mut cuts, mut buffer) = (Vec::from_iter(cut), Vec::new());
         for &other in &others {
             let Some((_, kind)) = writer.posts().ids(&self.store.ids, other, &mut buffer) else {
                 continue;
             };
             let floors = raise(writer.posts().likers(other).floors());
             let target = writer.target(post, kind, [default, Some(other)]);
-            cuts.extend(writer.cut(&target, floors));
+            cuts.extend(writer.cut(&target, floors).inspect(|cut| self.note_cut(post, kind, cut)));
         }
         self.chores.add_deletion(cuts, others.iter().map(|&it| PostRef::new(holder.at.slot(), it)));
         drop(writer);

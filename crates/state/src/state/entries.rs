@@ -25,6 +25,17 @@ pub struct Position {
     after: Option<u32>,
 }
 
+/// Which entries are visited.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Visit {
+    /// All of them.
+    All,
+    /// The floors of posts.
+    Floors,
+    /// Each kind of a post that has likes, as its floor. That may be 0.
+    Kinds,
+}
+
 impl Position {
     /// The beginning of the same slot, which is valid in every process.
     #[must_use]
@@ -58,23 +69,23 @@ impl State {
             pseudonym.with_entry(None, |entry| visit(entry, floor.into()))?;
         }
         let first = Position { slot: slot as u16, ..Position::default() };
-        self.visit_slot(first, false, visit).map_break(|(_, stop)| stop)
+        self.visit_slot(first, Visit::All, visit).map_break(|(_, stop)| stop)
     }
 
     /// Calls `visit` for each entry from a position on, until it breaks. Returns the position after the last one, or `None`
-    /// at the end. Floors of users are left out, and with `only_floors` everything but floors. An entry that is there
+    /// at the end. Floors of users are left out. An entry that is there
     /// during the whole reading is on one page, because posts and users keep their numbers. O(entries).
     pub fn visit_entries(
         &self,
         from: Position,
-        only_floors: bool,
+        which: Visit,
         mut visit: impl FnMut(Entry<'_>, Value) -> ControlFlow<()>,
     ) -> Option<Position> {
         let later =
             (from.slot + 1..SLOTS as u16).map(|slot| Position { slot, ..Position::default() });
         let mut slots =
             std::iter::once(from).chain(later).filter(|it| usize::from(it.slot) < SLOTS);
-        let visited = slots.try_for_each(|first| self.visit_slot(first, only_floors, &mut visit));
+        let visited = slots.try_for_each(|first| self.visit_slot(first, which, &mut visit));
         visited.break_value().map(|(position, ())| position)
     }
 
@@ -82,10 +93,11 @@ impl State {
     fn visit_slot<B>(
         &self,
         from: Position,
-        only_floors: bool,
+        which: Visit,
         mut visit: impl FnMut(Entry<'_>, Value) -> ControlFlow<B>,
     ) -> ControlFlow<(Position, B)> {
         let (ids, slot) = (&self.store.ids, usize::from(from.slot));
+        let only_floors = which == Visit::Floors;
         if only_floors && self.store.slots[slot].read().totals.floors == 0 {
             return ControlFlow::Continue(());
         }
@@ -102,6 +114,12 @@ impl State {
                 let next = Position { post: number, after: Some(user), ..from };
                 visit(entry, value).map_break(|stop| (next, stop))
             };
+            if which == Visit::Kinds {
+                if after.is_none() && likers.count() > 0 {
+                    visit(KIND_FLOOR, Floor::Kind(post, kind).into(), likers.base().into())?;
+                }
+                continue;
+            }
             if !only_floors {
                 likers.try_for_each(
                     after.map_or(0, |it| it.saturating_add(1)),
@@ -131,7 +149,7 @@ impl State {
             pseudonym.with_entry(None, |entry| floors.push(entry, length));
         }
         let first = Position { slot: slot as u16, ..Position::default() };
-        let _: ControlFlow<(_, ())> = self.visit_slot(first, true, |entry, value| {
+        let _: ControlFlow<(_, ())> = self.visit_slot(first, Visit::Floors, |entry, value| {
             floors.push(entry, value);
             ControlFlow::Continue(())
         });
@@ -196,6 +214,17 @@ impl State {
         // With the id, other nodes find the user without comparing all of them.
         let user = floors.ids.get(&number).and_then(|id| UserId::new(id).ok());
         pseudonym.with_entry(user, |entry| delta.push(entry, floor));
+    }
+
+    /// Up to `max` floors of users, after the first `skipped`. They keep their order as long as the process runs.
+    #[must_use]
+    pub fn some_user_floors(&self, skipped: u32, max: usize) -> Delta {
+        let (floors, mut delta) = (self.user_floors.read(), Delta::default());
+        for (pseudonym, floor) in (skipped..floors.len() as u32).take(max).map(|it| floors.get(it))
+        {
+            pseudonym.with_entry(None, |entry| delta.push(entry, floor));
+        }
+        delta
     }
 
     /// References to the floors of all users.

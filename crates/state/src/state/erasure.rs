@@ -193,6 +193,7 @@ impl State {
     pub fn end_recovery(&self, snapshot: u64) {
         self.begin_snapshot(snapshot);
         self.settle();
+        self.pending.is_recovering.store(false, Ordering::Relaxed);
         let clean = &mut self.user_floors.write().clean;
         // No like waits for the journal, so the next snapshot is clean.
         for number in &mut clean.of_floors {

@@ -80,8 +80,14 @@ impl State {
     /// Several threads can do this at once. Call [`Self::settle`] after the last one.
     pub fn merge_deltas(&self, deltas: &[Delta]) -> usize {
         let entries = self.prefetch(deltas.iter().flat_map(Delta::entries));
-        let raised = entries.map(|(entry, value)| self.raise_entry(entry, value, |_, _, _| {}));
-        raised.filter(|raised| raised.changed()).count()
+        let changes = |&(entry, value): &(Entry<'_>, Value)| {
+            let is_changed = self.raise_entry(entry, value, |_, _, _| {}).changed();
+            if !is_changed && let Entry::Like(like) = entry {
+                self.note_if_void(like, value);
+            }
+            is_changed
+        };
+        entries.filter(changes).count()
     }
 
     fn raise_like<T: Into<Value>>(
@@ -172,6 +178,7 @@ impl State {
             if Some(after) <= before
                 || !(Floors { user: user_floor, ..floors }).counts(after.length())
             {
+                self.note_if_void(Like { post, kind, user: id }, after);
                 continue;
             }
             let target = target.get_or_insert_with(|| writer.target(post, kind, [default, number]));

@@ -16,7 +16,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use parking_lot::Mutex;
 
 use crate::algebra::floor::{Floors, is_closed};
-use crate::algebra::id::{Kind, PostId, UserId};
+use crate::algebra::id::{Kind, Like, PostId, UserId};
 use crate::algebra::length::CausalLength;
 use crate::mistake;
 use crate::state::State;
@@ -347,9 +347,11 @@ impl State {
         let Some(value) = value.filter(|value| !floors.counts(value.length())) else { return };
         let (ids, mut post, mut user) = (&self.store.ids, Vec::new(), Vec::new());
         let Some((post, kind)) = writer.posts().ids(ids, at.number, &mut post) else { return };
-        let id = ids.user(erasure.user, &mut user).map_or("", |user| user.as_str());
+        let user = ids.user(erasure.user, &mut user);
         let target = writer.target(post, kind, [None, Some(at.number)]);
-        writer.remove(&target, erasure.user, id.as_bytes(), value);
+        writer.remove(&target, erasure.user, user.map_or("", |it| it.as_str()).as_bytes(), value);
+        mistake!("the floor of a user leaves no removals" => let user = None);
+        user.into_iter().for_each(|user| self.note_removed(Like { post, kind, user }, value));
         erasure.likes.fetch_add(value.liked().into(), Ordering::Relaxed);
         self.remove_post(&mut writer, at);
     }

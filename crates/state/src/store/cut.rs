@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use crate::algebra::floor::Floors;
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
+use crate::storage::gaps::UserEntry;
 use crate::storage::likers::Taken;
 use crate::storage::slot::PostRef;
 use crate::store::Store;
@@ -12,7 +13,7 @@ use crate::store::Store;
 /// The entries that one kind of a post had before a floor was raised.
 pub(crate) struct Cut {
     pub(super) post: PostRef,
-    pub(super) floor: CausalLength,
+    pub(crate) floor: CausalLength,
     pub(super) taken: Taken,
 }
 
@@ -20,6 +21,13 @@ impl Cut {
     /// Whether an entry with this length stays in its post.
     pub(super) fn keeps(floor: CausalLength, length: CausalLength) -> bool {
         Floors { post: floor, ..Floors::default() }.counts(length)
+    }
+
+    /// The entries that were cut although their length is above the floor: those of reopened users.
+    pub(crate) fn above_floor(&self) -> Vec<UserEntry> {
+        self.taken
+            .likers()
+            .changed(|length| length > self.floor && !Self::keeps(self.floor, length))
     }
 
     pub(crate) fn len(&self) -> u64 {
