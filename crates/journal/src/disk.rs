@@ -12,7 +12,7 @@ pub mod read_only;
 pub mod memory;
 
 /// A folder of files. Clones refer to the same folder.
-pub trait Disk: Clone + Send + 'static {
+pub trait Disk: Clone + Send + Sync + 'static {
     /// An open file.
     type File: DiskFile;
 
@@ -34,6 +34,11 @@ pub trait Disk: Clone + Send + 'static {
     /// Returns once all files that were created, renamed and removed so far are durably so. After an error it is
     /// unknown which of them are.
     fn sync_folder(&self) -> io::Result<()>;
+
+    /// How many more bytes the files can have, if that is known.
+    fn free_bytes(&self) -> Option<u64> {
+        None
+    }
 }
 
 /// An open file.

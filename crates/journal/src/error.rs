@@ -145,9 +145,9 @@ pub enum JournalError {
         /// The largest size in bytes.
         bytes_max: usize,
     },
-    /// The node was shut down while it wrote a snapshot.
+    /// The node was shut down while it wrote a snapshot, or its journal took no more records.
     #[error(
-        "{file} was interrupted by the shutdown: the node writes it again after the next start"
+        "{file} was interrupted, because the journal has stopped: the node writes it again later"
     )]
     Interrupted {
         /// The file.

@@ -3,12 +3,12 @@
 //! ```text
 //! 0   magic          8 bytes
 //! 8   version        u32, like all numbers in little-endian order
-//! 12  zero           u32
+//! 12  time           u32, seconds since 1970 when a segment began; else 0
 //! 16  store id      16 bytes
 //! 32  number         u64, the one in the file's name
 //! 40  first          u64, depends on the kind of file
 //! 48  second         u64, depends on the kind of file
-//! 56  zero           u32
+//! 56  snapshot       u32, the newest snapshot at that time; else 0
 //! 60  checksum       u32, CRC32C of the first 60 bytes
 //! ```
 
@@ -36,6 +36,14 @@ pub(crate) struct Header {
     pub(crate) number: u64,
     pub(crate) first: u64,
     pub(crate) second: u64,
+    pub(crate) begun: Begun,
+}
+
+/// When a segment began, which is when the one before it was closed. Zeros in snapshots, and before version 4.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Begun {
+    pub(crate) time: u32,
+    pub(crate) snapshot: u32,
 }
 
 impl Header {
@@ -43,10 +51,12 @@ impl Header {
         let mut bytes = [0; HEADER_BYTES];
         bytes[..8].copy_from_slice(&kind.magic);
         bytes[8..12].copy_from_slice(&self.version.to_le_bytes());
+        bytes[12..16].copy_from_slice(&self.begun.time.to_le_bytes());
         bytes[16..32].copy_from_slice(&self.store.0);
         bytes[32..40].copy_from_slice(&self.number.to_le_bytes());
         bytes[40..48].copy_from_slice(&self.first.to_le_bytes());
         bytes[48..56].copy_from_slice(&self.second.to_le_bytes());
+        bytes[56..60].copy_from_slice(&self.begun.snapshot.to_le_bytes());
         let sum = crc32c::crc32c(&bytes[..60]);
         bytes[60..].copy_from_slice(&sum.to_le_bytes());
         bytes
@@ -92,7 +102,8 @@ impl Header {
                 return Err(corrupt(offset, Corruption::TooLarge(number)));
             }
         }
-        Ok(Self { version, store, number, first, second })
+        let begun = Begun { time: u32_at(bytes, 12), snapshot: u32_at(bytes, 56) };
+        Ok(Self { version, store, number, first, second, begun })
     }
 }
 

@@ -16,20 +16,26 @@ use std::time::Duration;
 
 use likewise_state::delta::Delta;
 use likewise_state::mistake;
+use likewise_state::removals::Removals;
 
 use crate::disk::{Disk, DiskFile};
 use crate::error::{JournalError, is_no_space};
-use crate::header::{HEADER_BYTES, Header};
+use crate::header::{Begun, HEADER_BYTES, Header};
 use crate::limits::{
     ERASE_WITHIN, GROUP_BYTES_MAX, RECORD_BYTES_MAX, SEGMENT_BYTES, SEGMENT_BYTES_MAX,
-    SEGMENT_BYTES_MIN, SNAPSHOT_JOURNAL_BYTES_MIN, SNAPSHOT_JOURNAL_SHARE, SNAPSHOTS_KEPT,
+    SEGMENT_BYTES_MIN, SNAPSHOT_JOURNAL_BYTES_MIN,
 };
 use crate::record::{Builder, Seed};
-use crate::segment::{self, SEGMENT, Spare, SpareJob};
-use crate::snapshot::{self, Snapshot, SnapshotJob};
+use crate::runs::Runs;
+use crate::segment::{self, SEGMENT, Segment, Spare, SpareJob};
+use crate::snapshot::Snapshot;
 use crate::stats::Stats;
 use crate::store::StoreId;
+use crate::tail::{Position, SharedExtent, Tail};
 use crate::voter_state;
+
+mod snapshots;
+mod retention;
 
 /// When a commit is acknowledged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -50,6 +56,10 @@ pub enum Durability {
 pub struct Options {
     /// The id of the store if it is created. An existing one keeps its id.
     pub new_store: StoreId,
+    /// A random number for this start. By default it is taken from `new_store`.
+    pub run: u64,
+    /// The time in seconds since 1970, until [`Journal::set_time`].
+    pub now: u32,
     /// The name of this node. An existing store must have the same name, except with `keeps_node`.
     pub node: String,
     /// Whether an existing store keeps its name if `node` differs. This is for names that were not configured, such
@@ -64,6 +74,8 @@ pub struct Options {
     /// The time until no file has the id of an erased user any more. The files that have it are replaced by three
     /// snapshots.
     pub erase_within: Duration,
+    /// How long a closed segment stays for [readers](crate::tail), at most half of `erase_within`.
+    pub keep_changes: Duration,
     /// The number of threads during recovery.
     pub threads: NonZeroUsize,
 }
@@ -74,12 +86,15 @@ impl Options {
     pub fn new(new_store: StoreId, node: impl Into<String>) -> Self {
         Self {
             new_store,
+            run: u128::from_le_bytes(new_store.0) as u64,
+            now: 0,
             node: node.into(),
             keeps_node: false,
             durability: Durability::default(),
             segment_bytes: SEGMENT_BYTES,
             snapshot_journal_bytes_min: SNAPSHOT_JOURNAL_BYTES_MIN,
             erase_within: ERASE_WITHIN,
+            keep_changes: Duration::ZERO,
             threads: NonZeroUsize::MIN,
         }
     }
@@ -101,9 +116,10 @@ pub struct Journal<D: Disk> {
     pub(crate) spares_made: u64,
     pub(crate) poison: Option<JournalError>,
     pub(crate) record: Builder,
-    /// At most [`SNAPSHOTS_KEPT`], the oldest first.
+    /// At most [`SNAPSHOTS_KEPT`](crate::limits::SNAPSHOTS_KEPT), the oldest first.
     pub(crate) snapshots: Vec<Snapshot>,
     pub(crate) snapshot_number: u64,
+    pub(crate) extent: SharedExtent,
     pub(crate) stats: Stats,
 }
 
@@ -131,7 +147,33 @@ impl<D: Disk> Journal<D> {
         &mut self,
         deltas: impl IntoIterator<Item = &'a Delta>,
     ) -> Result<(), JournalError> {
-        self.commit_if(deltas, |_, _| true).map(drop)
+        self.commit_with_removals(deltas, [])
+    }
+
+    /// The same with the removals that the deltas, or earlier ones, have caused.
+    ///
+    /// # Errors
+    /// Those of [`Journal::commit`].
+    pub fn commit_with_removals<'a>(
+        &mut self,
+        deltas: impl IntoIterator<Item = &'a Delta>,
+        removals: impl IntoIterator<Item = &'a Removals, IntoIter: Clone>,
+    ) -> Result<(), JournalError> {
+        let removals = removals.into_iter();
+        if removals.clone().any(|removals| removals.is_incomplete) {
+            self.forget_runs()?;
+        }
+        self.commit_if(deltas, removals, |_, _| true).map(drop)
+    }
+
+    /// Begins a run that follows no other, because readers would miss removals.
+    fn forget_runs(&mut self) -> Result<(), JournalError> {
+        self.check()?;
+        let id = self.extent.lock().runs.current().wrapping_add(1);
+        let runs = Runs::default().begin(&self.disk, self.store, id, self.sequence);
+        let runs = runs.map_err(|error| self.poison_with(error))?;
+        self.extent.lock().runs = runs;
+        Ok(())
     }
 
     /// Writes a delta as one record, if the segment has space for it. Otherwise returns false.
@@ -139,19 +181,20 @@ impl<D: Disk> Journal<D> {
     /// # Errors
     /// Those of [`Journal::commit`].
     pub(crate) fn commit_in_segment(&mut self, delta: &Delta) -> Result<bool, JournalError> {
-        self.commit_if([delta], |active, bytes| active.offset + bytes as u64 <= active.bytes)
+        self.commit_if([delta], [], |active, bytes| active.offset + bytes as u64 <= active.bytes)
     }
 
     fn commit_if<'a>(
         &mut self,
         deltas: impl IntoIterator<Item = &'a Delta>,
+        removals: impl IntoIterator<Item = &'a Removals>,
         condition: impl FnOnce(&Active<D::File>, usize) -> bool,
     ) -> Result<bool, JournalError> {
         self.check()?;
         let mut record = std::mem::take(&mut self.record);
-        record.fill(deltas);
-        let written = match record.entries() {
-            0 => Ok(true),
+        record.fill(deltas, removals);
+        let written = match record.is_empty() {
+            true => Ok(true),
             _ if condition(&self.active, record.size()) => self.append(&mut record).map(|()| true),
             _ => Ok(false),
         };
@@ -194,12 +237,23 @@ impl<D: Disk> Journal<D> {
         self.active.offset += size;
         self.sequence += 1;
         self.unsynced += 1;
+        self.extent.lock().end = self.end();
         self.stats.commits += 1;
         self.stats.committed_bytes += size;
         self.stats.journal_bytes += size;
         self.stats.entries += record.entries();
         mistake!("acknowledged before the sync" => return Ok(()));
         if self.options.durability == Durability::Always { self.sync() } else { Ok(()) }
+    }
+
+    pub(crate) const fn end(&self) -> Position {
+        Position { record: self.sequence, offset: self.active.offset as u32, skipped: 0 }
+    }
+
+    /// A reader of this journal.
+    #[must_use]
+    pub fn tail(&self) -> Tail<D> {
+        Tail { disk: self.disk.clone(), store: self.store, extent: self.extent.clone() }
     }
 
     /// Makes all commits durable.
@@ -269,6 +323,13 @@ impl<D: Disk> Journal<D> {
         SpareJob { disk: self.disk.clone(), name, bytes: usual.max(bytes_min) }
     }
 
+    fn allocate(&mut self, bytes_min: u64) -> Result<Spare<D::File>, JournalError> {
+        match self.new_spare(bytes_min).run() {
+            Err(error) if error.is_no_space() && self.make_room() => self.allocate(bytes_min),
+            allocated => allocated,
+        }
+    }
+
     /// Ends a segment of an earlier release. An earlier release could not read what this one writes, and should say so
     /// instead of calling the segment damaged. On a full disk the records go into the old segment, and are as safe.
     pub(crate) fn end_older_segment(&mut self) -> Result<(), JournalError> {
@@ -283,7 +344,7 @@ impl<D: Disk> Journal<D> {
         let bytes_min = HEADER_BYTES as u64 + record_bytes;
         let spare = match self.spare.take_if(|spare| spare.bytes >= bytes_min) {
             Some(spare) => spare,
-            None => self.new_spare(bytes_min).run().map_err(|error| self.poison_with(error))?,
+            None => self.allocate(bytes_min).map_err(|error| self.poison_with(error))?,
         };
         if let Err(error) = self.sync() {
             self.spare = Some(spare);
@@ -303,96 +364,17 @@ impl<D: Disk> Journal<D> {
         if let Err(error) = self.disk.sync_folder() {
             return Err(self.poison("sync the folder of", &name, error));
         }
-        begin(&mut file, self.store, number, self.sequence, bytes)
+        let snapshot = self.snapshots.last().map_or(0, |snapshot| snapshot.number);
+        let segment = Segment { number, first: self.sequence, bytes, closed: 0, snapshot };
+        begin(&mut file, self.store, segment, self.options.now)
             .map_err(|error| self.poison("begin", &name, error))?;
+        let mut extent = self.extent.lock();
+        extent.segments.back_mut().expect("it has the active segment").closed = self.options.now;
+        extent.segments.push_back(segment);
+        drop(extent);
         self.stats.segments += 1;
         let (version, offset) = (SEGMENT.version, HEADER_BYTES as u64);
         self.active = Active { file, version, number, bytes, offset };
-        Ok(())
-    }
-
-    /// Whether the journal has grown enough for a snapshot.
-    #[must_use]
-    pub fn snapshot_is_due(&self) -> bool {
-        let last = self.snapshots.last().map_or(0, |snapshot| snapshot.bytes);
-        self.poison.is_none()
-            && self.stats.journal_bytes
-                >= self.options.snapshot_journal_bytes_min.max(last / SNAPSHOT_JOURNAL_SHARE)
-    }
-
-    /// Ends the segment, and returns a job that writes a snapshot. Pass its result to [`Journal::snapshot_written`] or
-    /// [`Journal::snapshot_failed`] before the next snapshot.
-    ///
-    /// The snapshot replaces all earlier segments. This is correct because each delta is merged into the state before
-    /// it is committed.
-    ///
-    /// # Errors
-    /// Those of [`Journal::commit`].
-    pub fn begin_snapshot(&mut self) -> Result<SnapshotJob<D>, JournalError> {
-        self.check()?;
-        if self.active.offset > HEADER_BYTES as u64 {
-            self.rotate(0)?;
-        }
-        self.snapshot_number += 1;
-        Ok(SnapshotJob {
-            disk: self.disk.clone(),
-            store: self.store,
-            number: self.snapshot_number,
-            first_segment: self.active.number,
-            first_sequence: self.sequence,
-            journal_bytes: std::mem::take(&mut self.stats.journal_bytes),
-        })
-    }
-
-    /// Registers a new snapshot, and removes files that the two newest snapshots don't need.
-    ///
-    /// # Errors
-    /// [`JournalError::Io`] if a file can't be removed. This is harmless, and is retried after the next snapshot and
-    /// at the next start.
-    pub fn snapshot_written(&mut self, snapshot: Snapshot) -> Result<(), JournalError> {
-        assert!(
-            snapshot.first_segment <= self.active.number,
-            "a snapshot begins with an existing segment"
-        );
-        self.snapshots.push(snapshot);
-        let surplus = self.snapshots.len().saturating_sub(SNAPSHOTS_KEPT);
-        self.snapshots.drain(..surplus);
-        self.stats.snapshots += 1;
-        self.remove_surplus()
-    }
-
-    /// Registers a failed snapshot. The next one is due at once.
-    pub fn snapshot_failed(&mut self, journal_bytes: u64) {
-        self.stats.journal_bytes += journal_bytes;
-    }
-
-    /// Removes files that the newest snapshots don't need: first snapshots, so that none remains without its segments,
-    /// then segments, the oldest first.
-    pub(crate) fn remove_surplus(&mut self) -> Result<(), JournalError> {
-        if self.snapshots.len() < SNAPSHOTS_KEPT {
-            // Should the only snapshot be damaged, the whole journal is needed.
-            return Ok(());
-        }
-        let oldest = self.snapshots[0];
-        let failed =
-            |error| JournalError::failed("remove old files from", "the data folder", error);
-        let names = self.disk.list().map_err(failed)?;
-        let old_snapshot =
-            |name: &&String| snapshot::number(name).is_some_and(|n| n < oldest.number);
-        let old_segment =
-            |name: &&String| segment::number(name).is_some_and(|n| n < oldest.first_segment);
-        let (snapshots, segments) =
-            (names.iter().filter(old_snapshot), names.iter().filter(old_segment));
-        let mut removed = 0;
-        for name in snapshots.chain(segments) {
-            self.disk.remove(name).map_err(failed)?;
-            removed += 1;
-        }
-        self.stats.segments = self.active.number - oldest.first_segment + 1;
-        if removed > 0 {
-            self.disk.sync_folder().map_err(failed)?;
-        }
-        self.stats.oldest_snapshot = oldest.number;
         Ok(())
     }
 
@@ -425,11 +407,11 @@ impl<D: Disk> Journal<D> {
 pub(crate) fn begin<F: DiskFile>(
     file: &mut F,
     store: StoreId,
-    number: u64,
-    sequence: u64,
-    bytes: u64,
+    Segment { number, first, bytes, snapshot, .. }: Segment,
+    now: u32,
 ) -> std::io::Result<()> {
-    let header = Header { version: SEGMENT.version, store, number, first: sequence, second: bytes };
+    let begun = Begun { time: now, snapshot: u32::try_from(snapshot).unwrap_or(u32::MAX) };
+    let header = Header { version: SEGMENT.version, store, number, first, second: bytes, begun };
     file.write_at(0, &header.encode(&SEGMENT))?;
     file.sync()
 }

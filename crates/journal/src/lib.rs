@@ -12,11 +12,12 @@
 //! | `LOCK` | locked while a process uses the folder |
 //! | `store` | store id, name of the node, format version |
 //! | `incarnation` | how often this node has been started from the folder |
+//! | `runs` | which start has written which records |
 //! | `seats` | the voter state: the identities of all voters |
 //! | `erasing` | empty; ids that were erased before this start are still in some files |
 //! | `peers`, `shards`, `joining` | written by the node, not by this crate: see docs/data.md |
 //! | `journal-0000000007.log` | segments: records of deltas, in files of fixed size |
-//! | `snapshot-0000000002.snap` | the whole state. The newest two are kept, with all segments since the older one |
+//! | `snapshot-0000000002.snap` | the whole state. The newest two are kept, with all segments since the older one, and more for the change feed |
 //!
 //! Merging deltas is idempotent, commutative and associative, which keeps the journal simple. A snapshot need not be
 //! consistent with one moment. Recovery loads the newest snapshot and merges every record since it began, and it does
@@ -40,6 +41,8 @@ mod record;
 pub mod segment;
 pub mod snapshot;
 pub mod recovery;
+pub mod tail;
+mod runs;
 pub mod salvage;
 mod parallel;
 mod small_file;

@@ -37,9 +37,28 @@ pub const STOP_JOURNAL_BYTES_MIN: u64 = 1 << 20;
 /// The default time until no file has the id of an erased user any more. The law leaves a month in most places.
 pub const ERASE_WITHIN: Duration = Duration::from_hours(24);
 
-/// That time is divided into steps. An erasure needs three snapshots, one after each step, and the fourth step is left for
-/// writing the last snapshot.
-pub const ERASE_STEPS: u32 = 4;
+/// That time is divided into steps. An erasure needs three snapshots, one after each step. The second one closes the last
+/// segment with the id, which may then be retained for half of the time. The rest is left for delays.
+pub const ERASE_STEPS: u32 = 5;
+
+/// Bytes of the segments that are retained only for the change feed, which hold about 15 million changes. Beyond them, the
+/// oldest are removed, and a consumer that has not read them gets a replay.
+pub const RETAINED_BYTES_MAX: u64 = 1 << 30;
+
+/// Segments are retained only while the disk has room for so many more snapshots, and for [`FREE_SEGMENTS_MIN`].
+pub const FREE_SNAPSHOTS_MIN: u64 = 2;
+
+/// The same for segments: enough for the fastest writers between two looks at the disk.
+pub const FREE_SEGMENTS_MIN: u64 = 8;
+
+/// The time between two looks at the retained segments and at the free space.
+pub const EXPIRY_INTERVAL: Duration = Duration::from_secs(1);
+
+/// How many starts the journal remembers. A consumer that has not read during so many gets a replay.
+pub const RUNS_MAX: usize = 255;
+
+/// The bytes of a segment that a reader reads at once, or one record if that is larger.
+pub const TAIL_READ_BYTES: usize = 32 << 10;
 
 /// How many snapshots are kept. The older one is the fallback if the newest is damaged.
 pub const SNAPSHOTS_KEPT: usize = 2;

@@ -6,7 +6,7 @@
 //! 8   sequence    u64, one more than in the record before
 //! 16  unsynced    u32, how many records directly before this one may not be durable yet
 //! 20  checksum    u32, CRC32C of store id, segment number, bytes 4 to 20, payload
-//! 24  payload:    (u32 length, delta) for each delta
+//! 24  payload:    (u32 length, delta) for each delta, then (u32 length + 2^31, removals) for each list of removals
 //!     zeros to a multiple of 8
 //! ```
 //!
@@ -16,6 +16,7 @@
 //! The store id is part of the checksum, so that a client can't forge a record inside a post or user id.
 
 use likewise_state::delta::Delta;
+use likewise_state::removals::Removals;
 
 use crate::error::Corruption;
 use crate::header::{u32_at, u64_at};
@@ -28,6 +29,9 @@ pub(crate) const RECORD_HEADER_BYTES: usize = 24;
 pub(crate) const ALIGNMENT: usize = 8;
 
 const MAGIC: [u8; 4] = *b"\xf1LKr";
+
+/// Set in the length of a list of removals.
+const REMOVALS: u32 = 1 << 31;
 
 /// The checksum of store id and segment number, from which the checksums of records continue.
 #[derive(Clone, Copy, Debug)]
@@ -52,19 +56,32 @@ pub(crate) struct Builder {
 }
 
 impl Builder {
-    /// Starts a new record with these deltas. Empty ones are skipped.
-    pub(crate) fn fill<'a>(&mut self, deltas: impl IntoIterator<Item = &'a Delta>) {
+    /// Starts a new record with these deltas and removals. Empty ones are skipped.
+    pub(crate) fn fill<'a>(
+        &mut self,
+        deltas: impl IntoIterator<Item = &'a Delta>,
+        removals: impl IntoIterator<Item = &'a Removals>,
+    ) {
         self.bytes.clear();
         self.bytes.resize(RECORD_HEADER_BYTES, 0);
         self.entries = 0;
         for delta in deltas.into_iter().filter(|delta| !delta.is_empty()) {
-            let bytes = delta.as_bytes();
-            // A length that doesn't fit is far above the largest record, which the caller checks.
-            let len = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
-            self.bytes.extend_from_slice(&len.to_le_bytes());
-            self.bytes.extend_from_slice(bytes);
+            self.push(delta.as_bytes(), 0);
             self.entries += delta.len() as u64;
         }
+        let removals = removals.into_iter().map(Removals::as_bytes);
+        removals.filter(|bytes| !bytes.is_empty()).for_each(|bytes| self.push(bytes, REMOVALS));
+    }
+
+    fn push(&mut self, part: &[u8], flag: u32) {
+        // A length that doesn't fit is far above the largest record, which the caller checks.
+        let len = u32::try_from(part.len()).unwrap_or(u32::MAX) | flag;
+        self.bytes.extend_from_slice(&len.to_le_bytes());
+        self.bytes.extend_from_slice(part);
+    }
+
+    pub(crate) const fn is_empty(&self) -> bool {
+        self.bytes.len() == RECORD_HEADER_BYTES
     }
 
     pub(crate) const fn entries(&self) -> u64 {
@@ -104,6 +121,12 @@ pub(crate) struct Record<'a> {
     payload: &'a [u8],
 }
 
+/// An encoded part of a record.
+pub(crate) enum Part<'a> {
+    Entries(&'a [u8]),
+    Removals(&'a [u8]),
+}
+
 impl<'a> Record<'a> {
     /// Reads the record at the start of `bytes`.
     pub(crate) fn read(bytes: &'a [u8], seed: Seed) -> Result<Self, Corruption> {
@@ -127,6 +150,11 @@ impl<'a> Record<'a> {
         bytes.len() >= RECORD_HEADER_BYTES && bytes[..4] == MAGIC
     }
 
+    /// The size that the record at the start of `bytes` has if it is valid, without padding.
+    pub(crate) fn claimed_size(bytes: &[u8]) -> usize {
+        RECORD_HEADER_BYTES + if Self::may_start(bytes) { u32_at(bytes, 4) as usize } else { 0 }
+    }
+
     /// The sequence number at the start of a record, without a check.
     pub(crate) fn sequence_at(bytes: &[u8]) -> u64 {
         u64_at(bytes, 8)
@@ -137,8 +165,17 @@ impl<'a> Record<'a> {
         (RECORD_HEADER_BYTES + self.payload.len()).next_multiple_of(ALIGNMENT)
     }
 
-    /// The encoded deltas. It ends after an error, which is a length beyond the end of the payload.
+    /// The encoded deltas. It ends after an error.
     pub(crate) fn deltas(&self) -> impl Iterator<Item = Result<&'a [u8], Corruption>> + use<'a> {
+        self.parts().filter_map(|part| match part {
+            Ok(Part::Entries(delta)) => Some(Ok(delta)),
+            Ok(Part::Removals(_)) => None,
+            Err(found) => Some(Err(found)),
+        })
+    }
+
+    /// The parts. It ends after an error, which is a length beyond the end of the payload.
+    pub(crate) fn parts(&self) -> impl Iterator<Item = Result<Part<'a>, Corruption>> + use<'a> {
         let mut rest = self.payload;
         std::iter::from_fn(move || {
             if rest.is_empty() {
@@ -146,10 +183,14 @@ impl<'a> Record<'a> {
             }
             let (len, after) = rest.split_first_chunk::<4>().unwrap_or((&[0xff; 4], &[]));
             let len = u32::from_le_bytes(*len);
-            match after.split_at_checked(len as usize) {
-                Some((delta, after)) => {
+            match after.split_at_checked((len & !REMOVALS) as usize) {
+                Some((part, after)) => {
                     rest = after;
-                    Some(Ok(delta))
+                    Some(Ok(if len < REMOVALS {
+                        Part::Entries(part)
+                    } else {
+                        Part::Removals(part)
+                    }))
                 }
                 None => {
                     rest = &[];

@@ -17,10 +17,12 @@ use crate::journal::{Active, Journal, Options, begin};
 use crate::limits::{PIECE_BYTES, SEGMENT_BYTES_MAX, SEGMENT_BYTES_MIN, SNAPSHOTS_KEPT};
 use crate::parallel;
 use crate::record::{Builder, Seed};
-use crate::segment::{self, Contents, End, SEGMENT, SpareJob};
+use crate::runs::Runs;
+use crate::segment::{self, Contents, End, SEGMENT, Segment, SpareJob};
 use crate::snapshot::{self, Snapshot};
 use crate::stats::Stats;
 use crate::store::{self, STORE_NAME, Store, StoreId};
+use crate::tail::{Extent, SharedExtent};
 use crate::voter_state::{self, VOTER_STATE_NAME};
 
 /// The report of a recovery.
@@ -100,6 +102,7 @@ impl<D: Disk> Journal<D> {
             voter_state: voter_state::read(&disk, store)?,
             torn: None,
         };
+        state.begin_recovery();
         let (snapshots, snapshot_number) =
             load_snapshots(&disk, &names, options.threads, state, &mut report)?;
         let newest = snapshots.last();
@@ -111,11 +114,11 @@ impl<D: Disk> Journal<D> {
             sequence: newest.map_or(1, |snapshot| snapshot.first_sequence),
             from_snapshot: newest.is_some(),
             threads: options.threads,
+            now: options.now,
         };
         let (active, sequence) = replay.run(&mut report)?;
         state.end_recovery(snapshot_number);
-        let segments = names.iter().filter(|name| segment::number(name).is_some()).count() as u64;
-        let stats = Stats { journal_bytes: report.journal_bytes, segments, ..Stats::default() };
+        let stats = Stats { journal_bytes: report.journal_bytes, ..Stats::default() };
         let mut journal = Self {
             disk,
             options,
@@ -130,13 +133,26 @@ impl<D: Disk> Journal<D> {
             record: Builder::default(),
             snapshots,
             snapshot_number,
+            extent: SharedExtent::default(),
             stats,
         };
-        if journal.active.version < SEGMENT.version {
-            journal.end_older_segment()?;
-        }
-        journal.remove_surplus()?;
+        journal.begin_run()?;
         Ok((journal, report))
+    }
+
+    /// Prepares a recovered journal for new records and for readers.
+    fn begin_run(&mut self) -> Result<(), JournalError> {
+        let Self { disk, store, active, .. } = &*self;
+        let segments = segment::list(disk, *store, active.number);
+        if segments.is_empty() {
+            return Err(JournalError::MissingSegment { file: segment::name(active.number) });
+        }
+        let runs = Runs::read(disk, *store).begin(disk, *store, self.options.run, self.sequence)?;
+        *self.extent.lock() = Extent { segments, end: self.end(), runs };
+        if self.active.version < SEGMENT.version {
+            self.end_older_segment()?;
+        }
+        self.remove_surplus()
     }
 }
 
@@ -219,6 +235,7 @@ struct Replay<'a, D> {
     sequence: u64,
     from_snapshot: bool,
     threads: NonZeroUsize,
+    now: u32,
 }
 
 impl<D: Disk> Replay<'_, D> {
@@ -272,7 +289,8 @@ impl<D: Disk> Replay<'_, D> {
         bytes: u64,
         store: StoreId,
     ) -> Result<Active<D::File>, JournalError> {
-        begin(&mut file, store, number, self.sequence, bytes)
+        let segment = Segment { number, first: self.sequence, bytes, closed: 0, snapshot: 0 };
+        begin(&mut file, store, segment, self.now)
             .map_err(|error| JournalError::failed("begin", &segment::name(number), error))?;
         let (version, offset) = (SEGMENT.version, HEADER_BYTES as u64);
         Ok(Active { file, version, number, bytes, offset })

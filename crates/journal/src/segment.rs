@@ -4,17 +4,32 @@
 //! name, renamed to `journal-NNNNNNNNNN.log`, and gets a header. So a segment always has its full size, and one
 //! without a header has no records.
 
+use std::collections::VecDeque;
+
 use crate::disk::{Disk, DiskFile};
 use crate::error::{Corruption, JournalError, START_EMPTY};
-use crate::header::{FileKind, HEADER_BYTES, Header, number_in};
+use crate::header::{Begun, FileKind, HEADER_BYTES, Header, number_in};
 use crate::limits::{BLOCK_BYTES, SEGMENT_BYTES_MAX};
 use crate::record::{ALIGNMENT, RECORD_HEADER_BYTES, Record, Seed};
 use crate::store::StoreId;
 
 /// In the header, `first` is the sequence number of the first record, and `second` the size of the file in bytes. The
-/// deltas of version 1 have no times, and those up to version 2 no lives.
+/// deltas of version 1 have no times, and those up to version 2 no lives. Version 4 added removals, and when a segment began.
 pub(crate) const SEGMENT: FileKind =
-    FileKind { magic: *b"LIKEJRNL", version: 3, remedy: START_EMPTY };
+    FileKind { magic: *b"LIKEJRNL", version: 4, remedy: START_EMPTY };
+
+/// A segment, as readers and the retention know it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Segment {
+    pub(crate) number: u64,
+    /// The number of its first record.
+    pub(crate) first: u64,
+    pub(crate) bytes: u64,
+    /// When the next one began, in seconds since 1970.
+    pub(crate) closed: u32,
+    /// A snapshot that began before all of its records, or 0.
+    pub(crate) snapshot: u64,
+}
 
 pub(crate) fn name(number: u64) -> String {
     format!("journal-{number:010}.log")
@@ -155,6 +170,22 @@ pub(crate) fn load<D: Disk>(
     bytes.resize(size as usize, 0);
     file.read_at(0, bytes).map_err(failed)?;
     Ok(file)
+}
+
+/// The segments up to `last`, the oldest first, as far back as none is missing or damaged. Reads only their headers.
+pub(crate) fn list<D: Disk>(disk: &D, store: StoreId, last: u64) -> VecDeque<Segment> {
+    let read = |number| {
+        let (name, mut bytes) = (name(number), [0; HEADER_BYTES]);
+        disk.open(&name).and_then(|file| file.read_at(0, &mut bytes)).ok()?;
+        Header::decode(&bytes, &SEGMENT, &name, store, number).ok()
+    };
+    let (mut segments, mut next) = (VecDeque::new(), Begun::default());
+    for Header { number, first, second: bytes, begun, .. } in (1..=last).rev().map_while(read) {
+        let (closed, snapshot) = (next.time, next.snapshot.into());
+        segments.push_front(Segment { number, first, bytes, closed, snapshot });
+        next = begun;
+    }
+    segments
 }
 
 /// Decodes the header and checks the size of the file.

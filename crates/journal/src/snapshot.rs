@@ -22,7 +22,7 @@ use likewise_state::table_key::TableKey;
 
 use crate::disk::{Disk, DiskFile};
 use crate::error::{Corruption, JournalError};
-use crate::header::{FileKind, HEADER_BYTES, Header, number_in, u32_at, u64_at};
+use crate::header::{Begun, FileKind, HEADER_BYTES, Header, number_in, u32_at, u64_at};
 use crate::limits::{BLOCK_BYTES, CHUNK_BYTES_MAX, MERGED_BYTES, READ_AHEAD_BYTES};
 use crate::parallel;
 use crate::store::{self, StoreId};
@@ -56,19 +56,47 @@ pub(crate) fn number(name: &str) -> Option<u64> {
 
 /// A complete snapshot on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Snapshot {
+pub(crate) struct Snapshot {
     pub(crate) number: u64,
     pub(crate) first_segment: u64,
     pub(crate) first_sequence: u64,
     pub(crate) bytes: u64,
 }
 
-impl Snapshot {
+/// A snapshot that is complete and synced, but still has its temporary name.
+#[derive(Clone, Copy, Debug)]
+#[must_use = "pass it to `Journal::snapshot_written`"]
+pub struct Draft {
+    snapshot: Snapshot,
+    pub(crate) journal_bytes: u64,
+}
+
+impl Draft {
     /// The size of the file in bytes.
     #[must_use]
     pub const fn bytes(&self) -> u64 {
-        self.bytes
+        self.snapshot.bytes
     }
+
+    pub(crate) fn publish<D: Disk>(self, disk: &D) -> Result<Snapshot, JournalError> {
+        let (number, name) = (self.snapshot.number, name(self.snapshot.number));
+        let renamed = disk.rename(&temporary(number), &name).and_then(|()| disk.sync_folder());
+        renamed.map(|()| self.snapshot).map_err(|error| JournalError::failed("write", &name, error))
+    }
+
+    pub(crate) fn discard<D: Disk>(self, disk: &D) {
+        remove(disk, self.snapshot.number);
+    }
+}
+
+fn temporary(number: u64) -> String {
+    format!("{}.tmp", name(number))
+}
+
+/// Removes a snapshot that has failed. If this fails too, the next start removes the files.
+fn remove<D: Disk>(disk: &D, number: u64) {
+    let _ = disk.remove(&temporary(number));
+    let _ = disk.remove(&name(number));
 }
 
 /// Writes a snapshot. The job doesn't use the journal, and can run on any thread.
@@ -103,28 +131,22 @@ impl<D: Disk> SnapshotJob<D> {
     /// # Errors
     /// [`JournalError::NoSpace`], [`JournalError::TooManyOpenFiles`], [`JournalError::Io`], or
     /// [`JournalError::Interrupted`] if `go_on` has returned false.
-    pub fn run(&self, state: &State, go_on: impl Fn() -> bool) -> Result<Snapshot, JournalError> {
-        let name = name(self.number);
-        let temporary = format!("{name}.tmp");
-        let written = self.write(&temporary, &name, state, go_on);
-        if written.is_err() {
-            // If this fails too, the next start removes the files.
-            let _ = self.disk.remove(&temporary);
-            let _ = self.disk.remove(&name);
-        }
-        written
+    pub fn run(&self, state: &State, go_on: impl Fn() -> bool) -> Result<Draft, JournalError> {
+        let snapshot = self.write(state, go_on).inspect_err(|_| remove(&self.disk, self.number))?;
+        Ok(Draft { snapshot, journal_bytes: self.journal_bytes })
     }
 
-    fn write(
-        &self,
-        temporary: &str,
-        name: &str,
-        state: &State,
-        go_on: impl Fn() -> bool,
-    ) -> Result<Snapshot, JournalError> {
+    /// Removes the draft, because the journal can't catch up with it. Returns the error for that.
+    pub fn abandon(&self) -> JournalError {
+        remove(&self.disk, self.number);
+        JournalError::Interrupted { file: name(self.number) }
+    }
+
+    fn write(&self, state: &State, go_on: impl Fn() -> bool) -> Result<Snapshot, JournalError> {
+        let name = &name(self.number);
         let failed = |error| JournalError::failed("write", name, error);
         let mut out = Output {
-            file: self.disk.create(temporary).map_err(failed)?,
+            file: self.disk.create(&temporary(self.number)).map_err(failed)?,
             written: 0,
             block: Vec::new(),
         };
@@ -134,6 +156,7 @@ impl<D: Disk> SnapshotJob<D> {
             number: self.number,
             first: self.first_segment,
             second: self.first_sequence,
+            begun: Begun::default(),
         };
         out.block.extend_from_slice(&header.encode(&SNAPSHOT));
         let (mut chunks, mut bytes) = (0u64, 0u64);
@@ -160,8 +183,6 @@ impl<D: Disk> SnapshotJob<D> {
         if !mistake!("a snapshot is not synced") {
             out.file.sync().map_err(failed)?;
         }
-        self.disk.rename(temporary, name).map_err(failed)?;
-        self.disk.sync_folder().map_err(failed)?;
         let Self { number, first_segment, first_sequence, .. } = *self;
         Ok(Snapshot { number, first_segment, first_sequence, bytes: out.written })
     }

@@ -25,10 +25,14 @@ pub struct Stats {
     pub snapshot_bytes: u64,
     /// Snapshots written.
     pub snapshots: u64,
-    /// Gauge: no file is left from before the snapshot with this number. 0 until there are two snapshots.
+    /// Gauge: a recovery needs no file from before the snapshot with this number. 0 until there are two snapshots.
     pub oldest_snapshot: u64,
-    /// Gauge: segments in use.
+    /// Gauge: no file at all is left from before the snapshot with this number.
+    pub oldest_file: u64,
+    /// Gauge: segments on the disk.
     pub segments: u64,
+    /// Gauge: bytes of those that only the change feed needs.
+    pub retained_bytes: u64,
 }
 
 /// The statistics of a writer, which can be read from any thread and after the writer has ended.

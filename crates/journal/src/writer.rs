@@ -12,17 +12,18 @@
 //! node submits the next batch only when the last one is persisted.
 
 use std::collections::VecDeque;
-use std::time::Duration;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use likewise_state::delta::Delta;
+use likewise_state::removals::Removals;
 use likewise_state::state::State;
 
 use crate::disk::Disk;
 use crate::error::JournalError;
 use crate::journal::{Durability, Journal};
-use crate::limits::{GROUP_BYTES_MAX, SNAPSHOT_RETRY, STALL_RETRY, SYNC_INTERVAL};
+use crate::limits::{EXPIRY_INTERVAL, GROUP_BYTES_MAX, SNAPSHOT_RETRY, STALL_RETRY, SYNC_INTERVAL};
 use crate::segment::Spare;
-use crate::snapshot::Snapshot;
+use crate::snapshot::Draft;
 use crate::stats::{SharedStats, Stats};
 use crate::sync::atomic::{AtomicBool, Ordering};
 use crate::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
@@ -41,12 +42,19 @@ pub struct BatchId(pub u64);
 
 /// Data that becomes durable together.
 #[derive(Debug)]
-struct Batch {
-    id: BatchId,
-    delta: Delta,
-    /// The voter state to write once the delta is durable.
-    voter_state: Option<Vec<u8>>,
+pub struct Batch {
+    /// Its number.
+    pub id: BatchId,
+    /// The entries.
+    pub delta: Delta,
+    /// The likes that floors have removed.
+    pub removals: Removals,
+    /// The voter state to write once the delta is durable, and before the batch is reported as persisted.
+    pub voter_state: Option<Vec<u8>>,
 }
+
+/// See [`Writer::spawn`].
+type Barrier = Arc<dyn Fn() -> bool + Send + Sync>;
 
 /// An event, for the callback given to [`Writer::spawn`]. The callback runs on the writer thread: nothing is committed
 /// while it blocks, and it must never wait for the writer.
@@ -89,7 +97,7 @@ enum Message {
     /// A direct commit has set an earlier deadline.
     Wake,
     SnapshotDone {
-        result: Result<Snapshot, JournalError>,
+        result: Result<Draft, JournalError>,
         journal_bytes: u64,
         took: Duration,
     },
@@ -111,11 +119,15 @@ impl Writer {
     /// Starts the thread. Snapshots are written from `state`, so each delta must be merged into it before it is
     /// submitted. If restarts have kept the ids of erased users on the disk, this first takes up to two snapshots.
     ///
+    /// `barrier` is called on the thread of each snapshot. It must wait until all that was merged into the state so far is
+    /// persisted, and return whether it is. It must not wait for a writer that is closed.
+    ///
     /// # Panics
     /// If the system can't start a thread.
     pub fn spawn<D: Disk>(
         journal: Journal<D>,
         state: Arc<State>,
+        barrier: impl Fn() -> bool + Send + Sync + 'static,
         on_event: impl FnMut(Event) + Send + 'static,
     ) -> Self {
         let (sender, receiver) = mpsc::channel();
@@ -124,6 +136,7 @@ impl Writer {
         let mut core = Core {
             journal,
             state,
+            barrier: Arc::new(barrier),
             on_event,
             sender: sender.clone(),
             stats: stats.clone(),
@@ -140,6 +153,7 @@ impl Writer {
             snapshot_began: Instant::now(),
             snapshot_retry: SNAPSHOT_RETRY,
             resumed_erasures: None,
+            expiry_due: Instant::now() + EXPIRY_INTERVAL,
             commits: (Duration::ZERO, Duration::ZERO),
         };
         core.resume_erasures();
@@ -154,19 +168,18 @@ impl Writer {
     /// Submits a batch without blocking. A batch with an empty delta is a barrier: it is persisted when all batches
     /// before it are.
     pub fn submit(&self, batch: BatchId, delta: Delta) {
-        self.submit_with_voter_state(batch, delta, None);
+        self.submit_batch(Batch {
+            id: batch,
+            delta,
+            removals: Removals::default(),
+            voter_state: None,
+        });
     }
 
-    /// Submits a batch with a voter state, which is written after the delta and before the batch is reported as
-    /// persisted.
-    pub fn submit_with_voter_state(
-        &self,
-        batch: BatchId,
-        delta: Delta,
-        voter_state: Option<Vec<u8>>,
-    ) {
+    /// The same for a batch that has more than a delta.
+    pub fn submit_batch(&self, batch: Batch) {
         // This only fails after a panic of the thread, which `close` propagates.
-        let _ = self.sender.send(Message::Submit(Batch { id: batch, delta, voter_state }));
+        let _ = self.sender.send(Message::Submit(batch));
     }
 
     /// Commits a delta on this thread, unless that could wait for the disk: with [`Durability::Always`], at the end of a
@@ -202,6 +215,13 @@ impl Drop for Writer {
     }
 }
 
+/// The time in seconds since 1970, for [`Options::now`](crate::journal::Options::now).
+#[must_use]
+pub fn wall_clock() -> u32 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    u32::try_from(since.as_secs()).unwrap_or(u32::MAX)
+}
+
 fn join<T>(thread: JoinHandle<T>) -> T {
     thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
@@ -214,6 +234,7 @@ fn start<T: Send + 'static>(name: &str, run: impl FnOnce() -> T + Send + 'static
 struct Core<D: Disk, F> {
     journal: Journal<D>,
     state: Arc<State>,
+    barrier: Barrier,
     on_event: F,
     sender: Sender<Message>,
     stats: SharedStats,
@@ -236,6 +257,8 @@ struct Core<D: Disk, F> {
     snapshot_retry: Duration,
     /// The first snapshot without the ids that earlier processes have erased, while older files are left.
     resumed_erasures: Option<u64>,
+    /// The time of the next look at the retained segments.
+    expiry_due: Instant,
     /// The duration of the last commit, and of all commits.
     commits: (Duration, Duration),
 }
@@ -258,6 +281,7 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
                 }
             };
             let mut core = lock(core);
+            core.journal.set_time(wall_clock());
             open = core.receive(first, receiver);
             core.commit(!open);
             core.sync(!open);
@@ -276,7 +300,8 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
     }
 
     fn next_deadline(&self) -> Option<Instant> {
-        [self.stalled, self.sync_due, self.next_snapshot()].into_iter().flatten().min()
+        let expiry = self.journal.has_retained().then_some(self.expiry_due);
+        [self.stalled, self.sync_due, self.next_snapshot(), expiry].into_iter().flatten().min()
     }
 
     /// Handles all waiting messages, after a wait that ended with the first one. Returns false when the writer is closed.
@@ -335,9 +360,11 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
     /// Makes the first pending batches durable. It can be called again after a transient error, and then does only the
     /// rest.
     fn commit_group(&mut self, count: usize) -> Result<(), JournalError> {
-        self.journal.commit(self.pending.range(..count).map(|batch| &batch.delta))?;
+        let batches = self.pending.range(..count);
+        let removals = batches.clone().map(|batch| &batch.removals);
+        self.journal.commit_with_removals(batches.map(|batch| &batch.delta), removals)?;
         for batch in self.pending.range_mut(..count) {
-            batch.delta = Delta::default();
+            (batch.delta, batch.removals) = Default::default();
         }
         let mut voter_state =
             self.pending.range(..count).filter_map(|batch| batch.voter_state.as_ref());
@@ -350,7 +377,7 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
     fn group_len(&self) -> usize {
         let mut bytes = 0;
         let fits = |batch: &&Batch| {
-            bytes += batch.delta.as_bytes().len();
+            bytes += batch.delta.as_bytes().len() + batch.removals.as_bytes().len();
             bytes <= GROUP_BYTES_MAX
         };
         self.pending.iter().take_while(fits).count().max(1)
@@ -391,6 +418,11 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
 
     /// Starts background jobs that are due.
     fn start_jobs(&mut self) {
+        if self.journal.has_retained() && self.expiry_due <= Instant::now() {
+            self.expiry_due = Instant::now() + EXPIRY_INTERVAL;
+            // The next look tries again, and the next snapshot reports the error.
+            let _ = self.journal.expire();
+        }
         if self.failed.is_some() || self.stalled.is_some() {
             return;
         }

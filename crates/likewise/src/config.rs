@@ -67,6 +67,8 @@ pub struct Config {
     pub durability: Durability,
     /// The time until no file has the id of an erased user any more.
     pub erase_within: Duration,
+    /// How long the journal keeps changes for the change feed.
+    pub keep_changes: Duration,
     /// The memory limit in bytes.
     pub memory_max: u64,
     /// The nodes of its shard that a new node waits for, including itself.
@@ -154,6 +156,7 @@ impl Config {
         let kinds = visitors::kinds(&settings)?;
         let traces = tracing::traces(&settings)?;
         let expect_nodes = cluster::expect_nodes(&settings)?;
+        let erase_within = erase_within(&settings.erase_within.expect(set))?;
         let in_memory = settings.in_memory.expect(set);
         let data = settings.data.expect(set);
         let connections_max = settings.connections_max.expect(set);
@@ -174,7 +177,8 @@ impl Config {
             redis: settings.redis.as_deref().map(|value| address("redis", value)).transpose()?,
             data: (!in_memory).then_some(data),
             durability: durability(&settings.durability.expect(set))?,
-            erase_within: erase_within(&settings.erase_within.expect(set))?,
+            erase_within,
+            keep_changes: keep_changes(settings.keep_changes.as_deref(), erase_within)?,
             memory_max,
             expect_nodes,
             cluster_name: name("cluster-name", settings.cluster_name.expect(set))?,
@@ -276,6 +280,18 @@ fn erase_within(value: &str) -> Result<Duration, ConfigError> {
     let remedy = "use a time from 1s to 365days, such as 24h";
     time.filter(|time| ERASE_WITHIN.contains(time))
         .ok_or_else(|| invalid("erase-within", value, remedy))
+}
+
+/// Retained changes have the ids of erased users, and the other half of the time is for the snapshots.
+fn keep_changes(value: Option<&str>, erase_within: Duration) -> Result<Duration, ConfigError> {
+    let max = erase_within / 2;
+    let Some(value) = value else { return Ok(max) };
+    let remedy = format!(
+        "use a time from 0s to {}, or raise erase-within to twice the time",
+        humantime::format_duration(max)
+    );
+    let time = humantime::parse_duration(value).ok().filter(|&time| time <= max);
+    time.ok_or_else(|| invalid("keep-changes", value, &remedy))
 }
 
 fn log_format(value: &str) -> Result<LogFormat, ConfigError> {

@@ -345,6 +345,8 @@ fn open(
     options.keeps_node = config.name_is_default;
     options.durability = config.durability;
     options.erase_within = config.erase_within;
+    options.keep_changes = config.keep_changes;
+    options.now = likewise_journal::writer::wall_clock();
     // Recovery may use all cores, because nothing else runs yet.
     options.threads = std::thread::available_parallelism().unwrap_or(options.threads);
     let opened = Journal::open(disk, options, state).map_err(StartError::Journal)?;

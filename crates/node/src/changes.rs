@@ -1,4 +1,5 @@
-//! The change feed: a log of the likes and unlikes that recently became durable on this node, for event streams.
+//! A log of the changes that recently became durable on this node, for event streams. On a node without a journal, the
+//! change feed reads it too.
 //!
 //! ```text
 //! node thread ── durable batch ──> log of recent batches ──> subscription 1, at its own cursor
@@ -27,6 +28,7 @@ use std::time::{Duration, Instant};
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use likewise_state::floor::{Floor, Floors};
+use likewise_state::removals::Removals;
 use likewise_state::state::State;
 use likewise_state::value::Value;
 use parking_lot::{Mutex, MutexGuard};
@@ -34,6 +36,7 @@ use slots::Slots;
 use tokio::sync::watch;
 
 pub mod slots;
+mod feed;
 
 /// Bytes of changes in the log. At 50 bytes for each change, this holds 16 seconds of 10,000 likes per second.
 const LOG_BYTES_MAX: usize = 8 << 20;
@@ -47,7 +50,7 @@ const IDLE_RETENTION: Duration = Duration::from_secs(60);
 /// How long the id of an erased user can stay in the log.
 pub const PURGE_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The change feed of a node.
+/// The recent changes of a node.
 pub struct Changes {
     /// Whether changes are added to the log.
     recording: AtomicBool,
@@ -69,10 +72,27 @@ pub struct Cursor {
 pub struct Batch {
     /// The number of changes before this batch.
     pub offset: u64,
-    /// The changes.
+    /// The first changes.
     pub delta: Delta,
+    /// The others.
+    pub removals: Removals,
     /// The slots of their posts. With them, most subscriptions can skip the batch without reading it.
     pub slots: Slots,
+}
+
+impl Batch {
+    fn new(offset: u64, delta: Delta, removals: Removals, state: &State) -> Self {
+        Self { offset, slots: Slots::of(&delta, &removals, state), delta, removals }
+    }
+
+    /// The number of changes up to its end.
+    fn end(&self) -> u64 {
+        self.offset + (self.delta.len() + self.removals.len()) as u64
+    }
+
+    fn bytes(&self) -> usize {
+        self.delta.as_bytes().len() + self.removals.as_bytes().len() + BATCH_BYTES
+    }
 }
 
 struct Log {
@@ -82,6 +102,8 @@ struct Log {
     bytes_max: usize,
     /// All changes that were ever added, including dropped ones.
     changes: u64,
+    /// Changes before this offset may be redacted, or lack removals.
+    exact_from: u64,
     /// Subscriptions at present.
     subscriptions: u32,
     /// When the last subscription ended.
@@ -89,7 +111,7 @@ struct Log {
 }
 
 impl Changes {
-    /// A feed that records nothing yet. `number` identifies its log, and should differ between processes.
+    /// A log that records nothing yet. `number` identifies it, and should differ between processes.
     #[must_use]
     pub fn new(number: u32) -> Arc<Self> {
         Self::with_bound(number, LOG_BYTES_MAX)
@@ -102,6 +124,7 @@ impl Changes {
             bytes: 0,
             bytes_max,
             changes: 0,
+            exact_from: 0,
             subscriptions: 0,
             idle_since: Instant::now(),
         };
@@ -119,12 +142,12 @@ impl Changes {
     }
 
     /// Adds durable changes to the log. Subscribers notice them at the next [`Self::wake`].
-    pub fn publish(&self, delta: Delta, state: &State, now: Instant) {
-        let slots = Slots::of(&delta, state);
+    pub fn publish(&self, delta: Delta, removals: Removals, state: &State, now: Instant) {
+        let batch = Batch::new(0, delta, removals, state);
         let mut log = self.log();
         self.stop_if_idle(&mut log, now);
         if self.is_recording() {
-            log.push(delta, slots);
+            log.push(batch);
         }
     }
 
@@ -142,8 +165,8 @@ impl Changes {
             for (entry, value) in batch.delta.entries() {
                 delta.push(redact(entry, value, state), value);
             }
-            let slots = Slots::of(&delta, state);
-            self.log().replace(&batch, Batch { offset: batch.offset, delta, slots });
+            let redacted = Batch::new(batch.offset, delta, batch.removals.clone(), state);
+            self.log().replace(&batch, redacted);
         }
     }
 
@@ -188,27 +211,36 @@ impl Changes {
 }
 
 impl Log {
-    fn push(&mut self, delta: Delta, slots: Slots) {
-        let (offset, bytes) = (self.changes, bytes_of(&delta));
-        self.changes += delta.len() as u64;
+    fn push(&mut self, batch: Batch) {
+        let (bytes, batch) = (batch.bytes(), Batch { offset: self.changes, ..batch });
+        self.changes = batch.end();
+        if batch.removals.is_incomplete {
+            self.exact_from = self.changes;
+        }
         while self.bytes + bytes > self.bytes_max {
             let Some(oldest) = self.batches.pop_front() else { break };
-            self.bytes -= bytes_of(&oldest.delta);
+            self.bytes -= oldest.bytes();
         }
         // A batch that exceeds the limit by itself is kept all the same. Without it, all subscribers would get a gap.
         self.bytes += bytes;
-        self.batches.push_back(Arc::new(Batch { offset, delta, slots }));
+        self.batches.push_back(Arc::new(batch));
     }
 
     /// Replaces a batch by one with as many changes, unless the batch was dropped.
     fn replace(&mut self, old: &Arc<Batch>, new: Batch) {
-        let at = self.batches.partition_point(|it| it.offset + it.delta.len() as u64 <= old.offset);
+        let at = self.index_of(old.offset);
         if let Some(batch) = self.batches.get_mut(at)
             && Arc::ptr_eq(batch, old)
         {
-            self.bytes = self.bytes - bytes_of(&old.delta) + bytes_of(&new.delta);
+            self.bytes = self.bytes - old.bytes() + new.bytes();
+            self.exact_from = self.exact_from.max(new.end());
             *batch = Arc::new(new);
         }
+    }
+
+    /// The index of the batch with the change at this offset, or the number of batches.
+    fn index_of(&self, offset: u64) -> usize {
+        self.batches.partition_point(|batch| batch.end() <= offset)
     }
 
     /// Drops everything and begins a new log, which invalidates all cursors.
@@ -217,6 +249,7 @@ impl Log {
         self.batches = VecDeque::new();
         self.bytes = 0;
         self.changes = 0;
+        self.exact_from = 0;
     }
 
     /// The offset of the oldest change in the log.
@@ -250,10 +283,6 @@ pub fn redact<'a>(entry: Entry<'a>, value: Value, state: &State) -> Entry<'a> {
         Entry::Floor(Floor::Pseudonym(pseudonym, _)) => Floor::Pseudonym(pseudonym, None).into(),
         Entry::Floor(_) => entry,
     }
-}
-
-fn bytes_of(delta: &Delta) -> usize {
-    delta.as_bytes().len() + BATCH_BYTES
 }
 
 /// Changes that a subscriber has missed.
@@ -304,12 +333,15 @@ impl Subscription {
             self.cursor.offset = oldest;
         }
         let from = self.cursor.offset;
-        let behind =
-            log.batches.iter().rev().take_while(|it| it.offset + it.delta.len() as u64 > from);
-        let mut unread: Vec<Unread> = behind.map(|batch| Unread::of(batch.clone(), from)).collect();
-        unread.reverse();
+        let behind = log.batches.range(log.index_of(from)..);
+        let unread = behind.map(|batch| Unread::of(batch.clone(), from)).collect();
         self.cursor.offset = log.changes;
         (gap, unread)
+    }
+
+    /// Goes back to an offset that was just read, so that the next call reads the changes after it again.
+    pub fn rewind(&mut self, offset: u64) {
+        self.cursor.offset = self.cursor.offset.min(offset);
     }
 }
 

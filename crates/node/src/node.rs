@@ -25,6 +25,8 @@ use std::sync::{Arc, OnceLock, mpsc as std_mpsc};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
+use likewise_changes::log::Log;
+use likewise_changes::question::Followed;
 use likewise_journal::disk::Disk;
 use likewise_journal::error::JournalError;
 use likewise_journal::journal::{Durability, Journal};
@@ -56,6 +58,7 @@ use crate::traces::Traces;
 
 pub(crate) mod clock;
 mod event_loop;
+mod following;
 mod other_shards;
 mod persisting;
 mod readiness;
@@ -68,6 +71,7 @@ mod turns;
 
 use clock::Clock;
 use event_loop::EventLoop;
+pub use following::PAGE_WORK;
 pub use likewise_replica::error::RequestError;
 pub use other_shards::OtherShards;
 use persisting::Persisting;
@@ -114,6 +118,9 @@ struct Shared {
     cluster: Mutex<ClusterView>,
     traces: OnceLock<Traces>,
     changes: Arc<Changes>,
+    /// What consumers of the change feed follow: the journal, or else `changes`.
+    log: Arc<dyn Log>,
+    me: Followed,
     clock: Clock,
 }
 
@@ -146,6 +153,7 @@ enum Event {
     LinkOpened(OpenedLink),
     Received { link: LinkId, message: Vec<u8>, _permit: OwnedSemaphorePermit },
     LinkClosed { link: LinkId },
+    Barrier { reply: Reply<Durable> },
     Flush { done: oneshot::Sender<()> },
     Stop,
 }
@@ -206,13 +214,13 @@ impl Node {
         let waits_for_syncs =
             journal.as_ref().is_some_and(|journal| journal.durability() == Durability::Always);
         let was_older = journal.as_ref().is_some_and(Journal::is_of_older_release);
-        let writer = journal.map(|journal| {
-            let events = events.clone();
-            let on_event = move |event| {
-                events.send(Event::Journal(event));
-            };
-            Writer::spawn(journal, state.clone(), on_event)
-        });
+        // Random in each process, so that a cursor from another node or an earlier start is recognised.
+        let changes = Changes::new(state.instance_id() as u32);
+        let log: Arc<dyn Log> = match &journal {
+            Some(journal) => Arc::new(journal.tail()),
+            None => changes.clone(),
+        };
+        let writer = journal.map(|journal| start_writer(journal, state.clone(), &events));
         let replica = Replica::new(me, state.clone());
         let replica = if was_older { replica.after_older_release() } else { replica };
         let replica = match voting {
@@ -221,12 +229,13 @@ impl Node {
         };
         let replica = match &own_shard {
             Some(own) => replica.with_shard(me, own.clone()),
-            None => replica,
+            None => replica.with_forwarding(me),
         };
         let node = Self(Arc::new(Shared {
+            me: Followed::new(me.0, &name),
             name,
             shared_batch: replica.shared_batch(),
-            state: state.clone(),
+            state,
             turns: Turns::new(events, !waits_for_syncs),
             queued: AtomicU64::new(0),
             shed: AtomicU64::new(0),
@@ -244,8 +253,8 @@ impl Node {
             runtime: Handle::try_current().ok(),
             cluster: Mutex::default(),
             traces: OnceLock::new(),
-            // Random in each process, so that a cursor from another node or an earlier start is recognised.
-            changes: Changes::new(state.instance_id() as u32),
+            changes,
+            log,
             clock: Clock::start(),
         }));
         // The thread waits for it.
@@ -259,7 +268,7 @@ impl Node {
         &self.0.state
     }
 
-    /// The change feed: recent likes and unlikes that are durable on this node.
+    /// Recent likes and unlikes that are durable on this node, for event streams.
     #[must_use]
     pub fn changes(&self) -> &Arc<Changes> {
         &self.0.changes
@@ -343,7 +352,7 @@ impl Node {
     #[must_use]
     pub fn has_on_disk(&self, user: UserId<'_>) -> bool {
         let clean = self.state().clean_snapshot_of(user);
-        self.0.journal.as_ref().is_some_and(|stats| stats.read().oldest_snapshot < clean)
+        self.0.journal.as_ref().is_some_and(|stats| stats.read().oldest_file < clean)
     }
 
     /// Counters and gauges.
@@ -365,6 +374,17 @@ impl Node {
     fn set_read_only(&self, detail: Option<String>) {
         *self.0.read_only.lock() = detail;
     }
+}
+
+/// Starts the journal thread, which reports to the event loop.
+fn start_writer<D: Disk>(
+    journal: Journal<D>,
+    state: Arc<State>,
+    events: &EventSender<Event>,
+) -> Writer {
+    let (for_barriers, events) = (events.clone(), events.clone());
+    let barrier = move || requests::blocking_barrier(&for_barriers);
+    Writer::spawn(journal, state, barrier, move |event| _ = events.send(Event::Journal(event)))
 }
 
 /// The node thread. Stop it after the servers, when no more writes arrive.

@@ -15,7 +15,8 @@
 //! | the link closes, or the disk of the node has failed or hangs | the next node gets it | [`RequestError::OutcomeUnknown`] |
 //! | no other node is left | [`RequestError::ShardUnreachable`], or `OutcomeUnknown` for a write that was sent before | [`RequestError::ShardUnreachable`] |
 //!
-//! A node whose disk can't write still answers reads.
+//! A node whose disk can't write still answers reads. A question of the change feed can be [for one node](Question::to), also in
+//! a cluster without shards. No other node gets it then.
 //!
 //! `asking` is the side of the client, `serving` the other one. `write::division` divides the writes of a request between
 //! the shards, and puts their outcomes in order.
@@ -27,7 +28,9 @@ use likewise_state::codec::{DecodeCause, DecodeError, Reader};
 use likewise_state::mistake;
 
 use crate::error::RequestError;
+use crate::member::NodeId;
 use crate::output::Durable;
+use crate::query::changes::Changes;
 use crate::query::streams::NextRound;
 use crate::query::{self, Tagged};
 use crate::write::{Outcome, Writes};
@@ -45,12 +48,14 @@ pub struct Question {
     pub(crate) bytes: Arc<[u8]>,
     /// Whether it does no harm to do it twice.
     pub(crate) is_repeatable: bool,
+    /// The only node that can answer it, if not any node of the shard can.
+    pub(crate) node: Option<NodeId>,
 }
 
 impl Question {
-    /// Whether the answer waits for events of a stream, for up to some seconds.
-    pub(crate) fn is_of_stream(&self) -> bool {
-        self.bytes[0] == READ && NextRound::is(&self.bytes[1..])
+    /// Whether the answer may wait for changes, for up to some seconds.
+    pub(crate) fn may_wait(&self) -> bool {
+        self.bytes[0] == READ && (NextRound::is(&self.bytes[1..]) || Changes::is(&self.bytes[1..]))
     }
 
     /// Whether it writes.
@@ -62,15 +67,21 @@ impl Question {
     #[must_use]
     pub fn read<Q: Tagged>(query: &Q) -> Self {
         let bytes = [&[READ], &*query::encode(query)].concat();
-        Self { bytes: bytes.into(), is_repeatable: true }
+        Self { bytes: bytes.into(), is_repeatable: true, node: None }
+    }
+
+    /// The same question for this node alone, which may also be of the asking node's shard.
+    #[must_use]
+    pub fn to(self, node: NodeId) -> Self {
+        Self { node: Some(node), ..self }
     }
 
     /// Writes for a node that holds all their posts.
     pub(crate) fn write(writes: &Writes) -> Self {
         let mut bytes = vec![WRITE];
         writes.put(&mut bytes);
-        mistake!("a write without a version is sent again" => return Self { bytes: bytes.into(), is_repeatable: true });
-        Self { bytes: bytes.into(), is_repeatable: writes.are_repeatable() }
+        mistake!("a write without a version is sent again" => return Self { bytes: bytes.into(), is_repeatable: true, node: None });
+        Self { bytes: bytes.into(), is_repeatable: writes.are_repeatable(), node: None }
     }
 }
 

@@ -189,13 +189,13 @@ impl GroupCommit {
     }
 
     /// Closes the next batch, if the disk is free and anything is to be written: entries, waiters who need to know
-    /// that earlier batches are durable, or voter identities.
+    /// that earlier batches are durable, or what the caller has to add.
     #[inline]
-    pub(crate) fn begin(&mut self, has_identities: bool) -> Option<(BatchId, Delta)> {
+    pub(crate) fn begin(&mut self, has_more: bool) -> Option<(BatchId, Delta)> {
         if self.in_flight.is_some() || self.journal != Journal::Writable {
             return None;
         }
-        let is_idle = self.delta.is_empty() && self.waiters.is_empty() && !has_identities;
+        let is_idle = self.delta.is_empty() && self.waiters.is_empty() && !has_more;
         if is_idle && !self.has_shared_changes() {
             return None;
         }
@@ -210,6 +210,12 @@ impl GroupCommit {
         self.take_shared(self.next());
         self.in_flight = Some((self.last, std::mem::take(&mut self.waiters)));
         Some((self.last, std::mem::take(&mut self.delta)))
+    }
+
+    /// Closes the next batch although the disk may be busy, because it is the last one.
+    pub(crate) fn end(&mut self) -> (BatchId, Delta) {
+        self.take_shared(self.next());
+        (self.next(), std::mem::take(&mut self.delta))
     }
 
     /// The journal has confirmed all batches up to this one. Returns the waiters of the batch.

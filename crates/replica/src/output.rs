@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use likewise_state::delta::Delta;
+use likewise_state::removals::Removals;
 
 use crate::error::RequestError;
 use crate::member::LinkId;
@@ -17,13 +18,15 @@ pub struct BatchId(pub u64);
 /// Something to do.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Output {
-    /// Make this durable, then pass in [`Persisted`](crate::input::Input::Persisted). If the delta is empty, pass it in
+    /// Make this durable, then pass in [`Persisted`](crate::input::Input::Persisted). If there is nothing to write, pass it in
     /// when all earlier batches are durable.
     Persist {
         /// The number of the batch, one more than that of the last batch.
         batch: BatchId,
         /// The entries.
         delta: Delta,
+        /// The likes that floors of this batch, or of earlier ones, have removed.
+        removals: Removals,
         /// The voter identities that replace the saved ones once the delta is durable. The next start needs them: see
         /// [`QuorumConfig::persisted`](crate::quorum::QuorumConfig::persisted). Only set for a voter, and when they
         /// have changed.

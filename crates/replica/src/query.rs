@@ -6,7 +6,7 @@
 //! ```
 //!
 //! Queries and answers are encoded with `postcard`. [`likewise_state::query`] defines what clients ask; [`entries`] is for
-//! backups and exports, and [`streams`] for event streams.
+//! backups and exports, [`streams`] for event streams, and [`changes`] for the change feed.
 
 use likewise_state::id::{Kind, Kinds};
 pub use likewise_state::query::*;
@@ -17,6 +17,7 @@ use serde::Deserialize;
 
 pub mod entries;
 pub mod streams;
+pub mod changes;
 
 /// Added to the tag of a query that [has a new kind](Tagged::has_new_kind). An older node then replies that it does not know the
 /// query. Otherwise it would find the query invalid, and close the link.
@@ -113,6 +114,7 @@ table! {
     37 => kinds::PageOfScope<'_>,
     38 => Scope<'_>,
     39 => Ranking<'_>,
+    40 => changes::Changes<'_>,
 }
 
 type Answered = Result<Option<Vec<u8>>, QueryError>;
@@ -134,6 +136,12 @@ pub fn encode<Q: Tagged>(query: &Q) -> Vec<u8> {
     let mut bytes = vec![if query.has_new_kind() { Q::TAG | NEW_KIND } else { Q::TAG }];
     bytes.extend(postcard::to_allocvec(query).expect("a query fits the memory"));
     bytes
+}
+
+/// The bytes of an answer that a node has found without [`answer`].
+#[must_use]
+pub fn encode_answer<Q: Query>(answer: &Q::Answer) -> Vec<u8> {
+    postcard::to_allocvec(answer).expect("an answer fits the memory")
 }
 
 /// The answer to a query of type `Q`, from the bytes that [`answer`] returned.

@@ -4,7 +4,7 @@
 //!            ┌──> Replication   state, batches for the journal, outboxes of peers, repair
 //! Replica ───┤
 //!            ├──> Quorum        requests that a majority of voters answers; only where there are voters
-//!            └──> Forwarding    what clients want of other shards; only where there are shards
+//!            └──> Forwarding    what clients want of other shards, or of the journal of another node
 //! ```
 //!
 //! Each has its own state. The quorum uses the replication to merge entries and to reach peers; the
@@ -14,7 +14,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use likewise_state::delta::Delta;
 use likewise_state::mistake;
+use likewise_state::removals::Removals;
 use likewise_state::state::State;
 
 use crate::error::RequestError;
@@ -91,7 +93,15 @@ impl Replica {
         let shared = SharedBatch::new(self.replication.state.clone(), bounds, Some(own.clone()));
         self.replication.commit.shared = Some(Arc::new(shared));
         self.replication.peers.set_shard(own.shard);
-        self.forwarding = Some(Box::new(Forwarding::new(me, own, bounds.forwarded)));
+        self.forwarding = Some(Box::new(Forwarding::new(me, Some(own), bounds.forwarded)));
+        self
+    }
+
+    /// The same for a node without shards that passes on questions to single nodes, as the change feed has them.
+    #[must_use]
+    pub fn with_forwarding(mut self, me: NodeId) -> Self {
+        let open_max = self.replication.bounds().forwarded;
+        self.forwarding = Some(Box::new(Forwarding::new(me, None, open_max)));
         self
     }
 
@@ -129,7 +139,7 @@ impl Replica {
             Input::Leaving => self.leave(),
             Input::Persisted { batch } => self.persisted(batch),
             Input::LinkOpened { link, peer, direction, format } => {
-                self.link_to_shard_opened(link, &peer, direction);
+                self.route_opened(link, &peer, direction);
                 self.replication.update.link_opened(peer.node, format);
                 self.replication.peers.opened(link, peer, direction, format);
                 self.route_to_quorum(quorum::Input::LinkOpened(link));
@@ -138,7 +148,7 @@ impl Replica {
             Input::LinkClosed { link } => {
                 self.route_to_quorum(quorum::Input::LinkClosed(link));
                 self.replication.link_closed(link);
-                self.link_to_shard_closed(link);
+                self.route_closed(link);
             }
             Input::Tick => {}
             Input::Alone => self.replication.peers.set_caught_up(),
@@ -251,9 +261,18 @@ impl Replica {
     /// Gives the journal the next batch, if it can take one.
     fn next_batch(&mut self) -> Option<Output> {
         let has_identities = self.quorum.as_ref().is_some_and(|quorum| quorum.has_unsaved());
-        let (batch, delta) = self.replication.commit.begin(has_identities)?;
+        let Replication { commit, state, .. } = &mut self.replication;
+        let (batch, delta) = commit.begin(has_identities || state.has_removals())?;
+        let removals = state.take_removals();
         let identities = self.quorum.as_mut().and_then(|quorum| quorum.save(batch));
-        Some(Output::Persist { batch, delta, identities })
+        Some(Output::Persist { batch, delta, removals, identities })
+    }
+
+    /// Ends the replica. Returns what it has merged and has not handed out yet, as a last batch.
+    #[must_use]
+    pub fn into_last_batch(mut self) -> (BatchId, Delta, Removals) {
+        let (batch, delta) = self.replication.commit.end();
+        (batch, delta, self.replication.state.take_removals())
     }
 
     /// Answers those who waited for a batch.

@@ -149,6 +149,9 @@ impl Replication {
         if !self.commit.is_writable() {
             return self.answer(request, Answer::Write(Err(RequestError::ReadOnly(None))));
         }
+        mistake!("a barrier does not wait for the batch" => if writes.is_empty() {
+            return self.answer(request, Answer::written(Vec::new()));
+        });
         let bounds = self.bounds();
         let is_full = self.commit.bytes() + writes.bytes() > bounds.batch_bytes;
         if is_full || self.commit.waiting() + self.sweeping.waiting() >= bounds.batch_requests {
@@ -342,6 +345,7 @@ impl Replication {
         let batch = self.commit.next();
         let loader = self.peers.chunk_received(link, first).ok_or("their transfer is over")?;
         let on_change = |entry: Entry<'_>, value| {
+            mistake!("a bulk transfer is not journaled" => return);
             self.commit.push(entry, value);
             if let Some(recent) = &mut self.recent {
                 recent.slot_changed(self.state.slot_of(entry), batch);

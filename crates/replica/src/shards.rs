@@ -20,6 +20,9 @@ use crate::limits::SHARDS_MAX;
 /// The version of the division. It is part of the hash of a list, so nodes that divide otherwise have no links.
 const VERSION: u8 = 1;
 
+/// The name of the one shard of a cluster without a list.
+pub const ONLY_SHARD: &str = "0";
+
 /// The number of a shard in the sorted list. A cluster without a list has shard 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Shard(pub u16);

@@ -15,7 +15,7 @@ use tokio::sync::Semaphore;
 
 use crate::budgets::Budgets;
 use crate::consistency::Consistency;
-use crate::limits::{BACKUPS_MAX, EXPORTS_MAX, ServeLimits};
+use crate::limits::{BACKUPS_MAX, CONSUMERS_MAX, EXPORTS_MAX, ServeLimits};
 use crate::metrics::Metrics;
 
 /// How a node serves its clients. The default has no access control and no TLS.
@@ -53,6 +53,7 @@ pub struct Shared {
     pub(crate) bulk_requests: Semaphore,
     pub(crate) exports: Arc<Semaphore>,
     pub(crate) backups: Arc<Semaphore>,
+    pub(crate) consumers: Semaphore,
     pub(crate) budgets: Budgets,
 }
 
@@ -79,6 +80,7 @@ impl Api {
             bulk_requests: Semaphore::new(limits.bulk_requests_max),
             exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
             backups: Arc::new(Semaphore::new(BACKUPS_MAX)),
+            consumers: Semaphore::new(CONSUMERS_MAX),
             budgets: Budgets::new(&limits, metrics.budgets.clone()),
             metrics,
             node,

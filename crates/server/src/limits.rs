@@ -16,6 +16,9 @@ pub(crate) const EXPORTS_MAX: usize = 2;
 /// Concurrent backups, each of which takes a thread and keeps a copy of a slot in memory. Any more get a 503.
 pub(crate) const BACKUPS_MAX: usize = 2;
 
+/// Concurrent requests for pages of the change feed, including those that wait. Any more get a 503.
+pub(crate) const CONSUMERS_MAX: usize = 64;
+
 /// Open streams of membership events, each of which holds a connection. Any more get a 503.
 pub(crate) const EVENT_STREAMS_MAX: usize = 256;
 

@@ -26,6 +26,8 @@ pub mod trace;
 pub mod world;
 mod machine;
 mod storage;
+mod ledger;
+mod consumer;
 mod network;
 mod clients;
 mod quorum_clients;

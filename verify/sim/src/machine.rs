@@ -19,9 +19,10 @@ use likewise_state::state::State;
 
 use crate::clients::RequestRef;
 use crate::clock::Clock;
+use crate::ledger::Ledger;
 use crate::model::Lengths;
 use crate::storage::Storage;
-use crate::world::{CallAttempt, ChoiceRequest, DeletionRequest, ShardRequests, Versions};
+use crate::world::{CallAttempt, ChoiceRequest, DeletionRequest, ShardRequests, Versions, Waiting};
 
 /// A machine, which survives its process.
 pub(crate) struct Machine {
@@ -29,6 +30,11 @@ pub(crate) struct Machine {
     pub(crate) disk: MemoryDisk,
     /// An older image of the disk, taken by a fault.
     pub(crate) image: Option<MemoryDisk>,
+    /// What its journal has, and what it had in the image.
+    pub(crate) ledger: Ledger,
+    pub(crate) image_ledger: Ledger,
+    /// Whether anything worse than a restart or a killed process has happened to its journal.
+    pub(crate) may_have_lost_records: bool,
     pub(crate) durability: Option<Durability>,
     /// The latest format that its release knows.
     pub(crate) format: Format,
@@ -82,6 +88,8 @@ pub(crate) struct Node {
     pub(crate) deletions: BTreeMap<u64, DeletionRequest>,
     /// Requests about exclusive kinds.
     pub(crate) choices: BTreeMap<u64, ChoiceRequest>,
+    /// Barriers, and questions of the change feed.
+    pub(crate) waiting: BTreeMap<u64, Waiting>,
     /// The versions of their likes at the last check.
     pub(crate) versions: Versions,
     /// Requests to other shards.
@@ -165,6 +173,9 @@ impl Machine {
             address,
             disk: MemoryDisk::default(),
             image: None,
+            ledger: Ledger::default(),
+            image_ledger: Ledger::default(),
+            may_have_lost_records: false,
             durability,
             format,
             rate,
@@ -202,6 +213,7 @@ impl Machine {
 
     pub(crate) fn set_disk_faults(&mut self, change: impl FnOnce(&mut Faults)) {
         change(&mut self.disk_faults);
+        self.may_have_lost_records |= self.disk_faults != Faults::default();
         self.disk.set_faults(self.disk_faults);
     }
 }

@@ -46,6 +46,10 @@ struct Arguments {
     #[arg(long, requires = "runs")]
     sharded: bool,
 
+    /// Run only seeds with a consumer of the change feed
+    #[arg(long, requires = "runs", conflicts_with = "sharded")]
+    feed: bool,
+
     /// Stop after this many failing seeds
     #[arg(long, default_value_t = 5, value_parser = at_least_one)]
     failures: usize,
@@ -141,9 +145,10 @@ fn describe(spec: &RunSpec) {
 fn run_many(runs: u64, arguments: &Arguments) -> bool {
     // Panics are caught and reported with their seed.
     std::panic::set_hook(Box::new(|_| {}));
-    let is_wanted: fn(u64) -> bool = match arguments.sharded {
-        true => |seed| Options::of(seed).shards > 1,
-        false => |_| true,
+    let is_wanted: fn(u64) -> bool = match (arguments.sharded, arguments.feed) {
+        (true, _) => |seed| Options::of(seed).shards > 1,
+        (_, true) => |seed| Options::of(seed).has_feed(),
+        (false, false) => |_| true,
     };
     let sweep = Mutex::new(Sweep::new(arguments.start, runs, arguments.failures, is_wanted));
     let work = || {
@@ -192,7 +197,7 @@ fn print_totals(totals: &Totals) {
     ));
     print(&format!(
         "events: {} outbox overflows, {} link overflows, {} rejected requests, {} merged by clients, {} disk stalls, {} snapshots, \
-         {} repairs, {} transferred slots, {} members marked down, {} rejoined",
+         {} repairs, {} transferred slots, {} members marked down, {} rejoined, {} comparisons of a consumer",
         it.overflows,
         it.links_overflowed,
         it.rejected,
@@ -202,7 +207,8 @@ fn print_totals(totals: &Totals) {
         it.repairs,
         it.transferred_slots,
         it.marked_down,
-        it.rejoined
+        it.rejoined,
+        it.pages_compared
     ));
     print(&format!(
         "quorum: {} replies, {} histories checked, {} undecided, reads by rounds (1, 2, 3, more) {:?}, \

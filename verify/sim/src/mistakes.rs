@@ -26,6 +26,11 @@ const STAYS: &str = "only a reopening ends a deletion";
 
 const ONE_CHOICE: &str = "a user has at most one choice";
 
+const CONSUMER: &[&str] = &["a consumer that has caught up", "a sweep keeps", "all nodes converge"];
+
+const JOURNALED: &[&str] =
+    &["what survives a restart", "a page has nothing", "a consumer that has caught up"];
+
 /// All planted mistakes.
 pub const MISTAKES: &[Mistake] = &[
     // Replication, membership, storage and state.
@@ -197,6 +202,39 @@ pub const MISTAKES: &[Mistake] = &[
         name: "voters confirm a displaced choice without its winner",
         seed: 33,
         found_by: &["a switch leaves a choice"],
+    },
+    // The change feed.
+    Mistake { name: "there is no sweep", seed: 6, found_by: CONSUMER },
+    Mistake { name: "the sweep comes early", seed: 6, found_by: &["a sweep keeps"] },
+    Mistake { name: "the floor of a user leaves no removals", seed: 6, found_by: CONSUMER },
+    Mistake { name: "the floor of a post leaves no removals", seed: 6, found_by: CONSUMER },
+    Mistake {
+        name: "the floor of a post is taken to be above all that it removes",
+        seed: 6,
+        found_by: CONSUMER,
+    },
+    Mistake {
+        name: "a recovery does not note the likes that it refuses",
+        seed: 6,
+        found_by: CONSUMER,
+    },
+    Mistake { name: "the feed skips a void unlike", seed: 6, found_by: CONSUMER },
+    Mistake { name: "a displaced choice is not journaled", seed: 6, found_by: CONSUMER },
+    Mistake { name: "a removal takes likes of any version", seed: 6, found_by: CONSUMER },
+    Mistake { name: "the feed sends the values in the journal", seed: 6, found_by: CONSUMER },
+    Mistake { name: "the feed sends void likes", seed: 6, found_by: &["no removed like leaves"] },
+    Mistake { name: "runs are counted", seed: 6, found_by: CONSUMER },
+    Mistake { name: "a reader is accepted if its position exists", seed: 6, found_by: CONSUMER },
+    Mistake { name: "a barrier does not wait for the batch", seed: 6, found_by: JOURNALED },
+    Mistake { name: "a snapshot does not sync the journal", seed: 6, found_by: JOURNALED },
+    Mistake { name: "a bulk transfer is not journaled", seed: 6, found_by: JOURNALED },
+    Mistake { name: "expired records are skipped", seed: 6, found_by: CONSUMER },
+    Mistake { name: "a scan goes on in another process", seed: 6, found_by: CONSUMER },
+    Mistake { name: "the first page of a replay has items", seed: 6, found_by: CONSUMER },
+    Mistake {
+        name: "retained segments don't count as files",
+        seed: 6,
+        found_by: &["an erased id leaves"],
     },
     // Voters and coordinators.
     Mistake { name: "a read returns the merged state", seed: 32, found_by: &[POST] },

@@ -154,7 +154,7 @@ impl Options {
         // A batch has room for each request. Else clients would repeat it forever.
         let request_bytes = drawn.writes * (2 * drawn.padding + ENTRY_BYTES_MAX);
         drawn.bounds.batch_bytes = drawn.bounds.batch_bytes.max(request_bytes);
-        drawn.with_voters().with_shards()
+        drawn.with_voters().with_shards().with_journals()
     }
 
     /// Adds voters if the seed has them, with enough machines and with their durability.
@@ -183,6 +183,27 @@ impl Options {
         self
     }
 
+    /// A consumer follows journals. The log that stands in for a missing one is part of the node, which is not simulated.
+    fn with_journals(mut self) -> Self {
+        if self.has_feed() {
+            self.durability.iter_mut().for_each(|it| _ = it.get_or_insert(Durability::Never));
+        }
+        self
+    }
+
+    /// Whether a consumer reads the change feed, as in one run in ten. These runs have deletions and choices.
+    #[must_use]
+    pub const fn has_feed(&self) -> bool {
+        matches!(self.seed % 20, 6 | 17)
+    }
+
+    /// How long journals retain segments for the consumer.
+    #[must_use]
+    pub fn keep_changes(&self) -> Duration {
+        let seconds = *Rng::new(self.seed, "keep").choose(&[0, 3, 3_600]);
+        Duration::from_secs(if self.has_feed() { seconds } else { 0 })
+    }
+
     /// Whether a machine accepts trace contexts. Half of them do, as in a cluster with two releases. This is not drawn
     /// from a random stream, so that all other choices stay the same.
     #[must_use]
@@ -190,23 +211,24 @@ impl Options {
         self.seed.wrapping_add(machine as u64).is_multiple_of(2)
     }
 
-    /// Whether posts and users are cleared, deleted and reopened, as in one run in five.
+    /// Whether posts and users are cleared, deleted and reopened, as in three runs in ten.
     #[must_use]
     pub const fn has_deletions(&self) -> bool {
-        self.seed % 5 == 4
+        self.seed % 5 == 4 || self.has_feed()
     }
 
-    /// Whether users switch between exclusive kinds, as in one run in ten. No machine of such a seed is of an older release.
+    /// Whether users switch between exclusive kinds, as in one run in five. No machine of such a seed is of an older release.
     #[must_use]
     pub const fn has_choices(&self) -> bool {
-        matches!(self.seed % 20, 0 | 13)
+        matches!(self.seed % 20, 0 | 13) || self.has_feed()
     }
 
     /// Whether the machines begin with release 0.2.0 and are updated, as in some runs with deletions.
     #[must_use]
     pub fn has_update(&self) -> bool {
         let keeps_data = self.durability.iter().all(|it| *it == Some(Durability::Always));
-        self.has_deletions() && self.seed % 3 == 1 && keeps_data && !self.is_gentle
+        let may_update = self.has_deletions() && !self.has_feed() && !self.is_gentle;
+        may_update && self.seed % 3 == 1 && keeps_data
     }
 
     /// The latest format that a machine knows at first. In some runs every second machine, also of those that are added

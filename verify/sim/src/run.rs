@@ -186,6 +186,7 @@ impl Totals {
         it.contended += run.contended;
         it.paused_writes += run.paused_writes;
         it.voters_wiped += run.voters_wiped;
+        it.pages_compared += run.pages_compared;
         it.voters_rolled_back += run.voters_rolled_back;
         it.voters_recovered += run.voters_recovered;
         it.lines += run.lines;

@@ -5,15 +5,20 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+use likewise_journal::disk::Disk;
 use likewise_journal::disk::memory::{Faults, MemoryDisk};
 use likewise_journal::error::JournalError;
 use likewise_journal::journal::{Durability, Journal};
 use likewise_journal::limits::{STALL_RETRY, SYNC_INTERVAL};
-use likewise_journal::snapshot::SnapshotJob;
+use likewise_journal::snapshot::{Draft, SnapshotJob};
+use likewise_journal::tail::Tail;
 use likewise_replica::output::BatchId;
 use likewise_state::delta::Delta;
+use likewise_state::id::UserId;
+use likewise_state::removals::Removals;
 use likewise_state::state::State;
 
+use crate::ledger::Ledger;
 use crate::model::{Lengths, Model};
 
 /// What the replica learns from the journal.
@@ -21,6 +26,8 @@ pub(crate) enum JournalEvent {
     Persisted(BatchId),
     Stalled,
     Failed,
+    /// A snapshot is written, and waits at a barrier.
+    Drafted,
 }
 
 /// Work for the disk.
@@ -29,13 +36,16 @@ pub(crate) enum Work {
     Commit,
     Sync,
     Snapshot,
+    /// Gives a snapshot its name, or removes it.
+    Publish,
 }
 
 /// What becomes durable together.
-struct Batch {
-    id: BatchId,
-    delta: Delta,
-    identities: Option<Vec<u8>>,
+pub(crate) struct Batch {
+    pub(crate) id: BatchId,
+    pub(crate) delta: Delta,
+    pub(crate) removals: Removals,
+    pub(crate) identities: Option<Vec<u8>>,
 }
 
 pub(crate) struct Storage {
@@ -49,6 +59,10 @@ pub(crate) struct Storage {
     has_failed: bool,
     sync_is_due: bool,
     snapshot: Option<SnapshotJob<MemoryDisk>>,
+    draft: Option<Draft>,
+    /// Whether the draft has passed its barrier, or `None` if it has to try again.
+    has_passed: Option<bool>,
+    publishing_is_due: bool,
     /// What was committed since the last sync.
     unsynced: Lengths,
     /// Voter identities that became durable and were not yet taken.
@@ -69,6 +83,9 @@ impl Storage {
             has_failed: false,
             sync_is_due: false,
             snapshot: None,
+            draft: None,
+            has_passed: None,
+            publishing_is_due: false,
             unsynced: Lengths::new(),
             new_identities: None,
             snapshots: 0,
@@ -84,10 +101,39 @@ impl Storage {
         self.has_failed
     }
 
-    pub(crate) fn submit(&mut self, id: BatchId, delta: Delta, identities: Option<Vec<u8>>) {
+    pub(crate) fn submit(&mut self, batch: Batch) {
         if !self.has_failed {
-            self.pending.push_back(Batch { id, delta, identities });
+            self.pending.push_back(batch);
         }
+    }
+
+    pub(crate) fn tail(&self) -> Tail<MemoryDisk> {
+        self.journal.tail()
+    }
+
+    /// Adds the record of the pending batches to a ledger, if the run `has_ledgers`.
+    pub(crate) fn note_pending(&self, ledger: &mut Ledger, has_ledgers: bool) {
+        for batch in self.pending.iter().filter(|_| has_ledgers) {
+            ledger.add(self.tail().end().seen, &batch.delta, &self.state);
+        }
+    }
+
+    /// The barrier of a snapshot has ended: see `has_passed`.
+    pub(crate) const fn barrier_ended(&mut self, has_passed: Option<bool>) {
+        (self.has_passed, self.publishing_is_due) = (has_passed, true);
+    }
+
+    /// A file with the id of one of these users, although the node says that none has it.
+    pub(crate) fn find_erased(&self, users: &[&str]) -> Option<String> {
+        let oldest = self.journal.stats().oldest_file;
+        let is_gone =
+            |user| self.state.is_erased(user) && oldest >= self.state.clean_snapshot_of(user);
+        let names = self.disk.list().ok()?;
+        users.iter().filter(|user| UserId::new(user).is_ok_and(is_gone)).find_map(|user| {
+            let has_id = |bytes: Vec<u8>| bytes.windows(user.len()).any(|it| it == user.as_bytes());
+            let name = names.iter().find(|name| self.disk.bytes(name).is_some_and(has_id))?;
+            Some(format!("{name} has {user}"))
+        })
     }
 
     /// The voter identities that became durable since the last call.
@@ -97,7 +143,9 @@ impl Storage {
 
     /// Commits all pending batches, and then the latest voter identities.
     fn commit_pending(&mut self) -> Result<(), JournalError> {
-        self.journal.commit(self.pending.iter().map(|batch| &batch.delta))?;
+        let removals = self.pending.iter().map(|batch| &batch.removals);
+        self.journal
+            .commit_with_removals(self.pending.iter().map(|batch| &batch.delta), removals)?;
         let mut identities = self.pending.iter().filter_map(|batch| batch.identities.as_ref());
         identities
             .next_back()
@@ -120,10 +168,14 @@ impl Storage {
             self.sync_is_due = true;
             begun.push((Work::Sync, SYNC_INTERVAL));
         }
+        if std::mem::take(&mut self.publishing_is_due) {
+            begun.push((Work::Publish, Duration::ZERO));
+        }
         let may_snapshot = self.snapshot.is_none() && !self.is_stalled && !self.is_busy;
         if may_snapshot && self.journal.snapshot_is_due() {
             match self.journal.begin_snapshot() {
                 Ok(job) => {
+                    self.state.begin_snapshot(job.number());
                     self.snapshot = Some(job);
                     begun.push((Work::Snapshot, Duration::from_millis(20)));
                 }
@@ -140,11 +192,17 @@ impl Storage {
     pub(crate) fn work(
         &mut self,
         work: Work,
+        now: Duration,
         model: &mut Model,
         machine: usize,
     ) -> Vec<JournalEvent> {
         if self.has_failed {
             return Vec::new();
+        }
+        self.journal.set_time(now.as_secs() as u32);
+        if self.journal.has_retained() {
+            // The next work tries again.
+            let _ = self.journal.expire();
         }
         let events = match work {
             Work::Commit => self.commit(model),
@@ -153,6 +211,7 @@ impl Storage {
                 self.journal.sync().map_err(|_| JournalEvent::Failed).err().into_iter().collect()
             }
             Work::Snapshot => self.write_snapshot(),
+            Work::Publish => self.publish_snapshot(),
         };
         self.has_failed |= events.iter().any(|event| matches!(event, JournalEvent::Failed));
         if !self.journal.is_unsynced() && !self.has_failed {
@@ -190,24 +249,40 @@ impl Storage {
     }
 
     fn write_snapshot(&mut self) -> Vec<JournalEvent> {
-        let Some(job) = self.snapshot.take() else { return Vec::new() };
-        match job.run(&self.state, || true) {
-            Ok(snapshot) => {
-                // The next snapshot tries to remove remaining files again.
-                let _ = self.journal.snapshot_written(snapshot);
-                self.snapshots += 1;
-            }
-            Err(_) => self.journal.snapshot_failed(job.journal_bytes()),
+        let Some(job) = &self.snapshot else { return Vec::new() };
+        self.draft = job.run(&self.state, || true).ok();
+        if self.draft.is_some() {
+            return vec![JournalEvent::Drafted];
         }
+        self.journal.snapshot_failed(job.journal_bytes());
+        self.snapshot = None;
         Vec::new()
+    }
+
+    fn publish_snapshot(&mut self) -> Vec<JournalEvent> {
+        let Some(has_passed) = self.has_passed.take() else { return vec![JournalEvent::Drafted] };
+        let (job, draft) = self.snapshot.take().zip(self.draft.take()).expect("it has a draft");
+        if !has_passed {
+            job.abandon();
+            self.journal.snapshot_failed(job.journal_bytes());
+            return Vec::new();
+        }
+        self.snapshots += 1;
+        match self.journal.snapshot_written(draft) {
+            Err(JournalError::Poisoned { .. }) => vec![JournalEvent::Failed],
+            // The next snapshot is due at once, or removes the remaining files.
+            _ => Vec::new(),
+        }
     }
 
     /// Interrupts the work of the disk after some more changes, as in a crash.
     pub(crate) fn crash(mut self, changes: u64) {
         self.disk.set_faults(Faults { changes_max: Some(changes), ..Faults::default() });
         // The process is gone, so no one gets the results.
-        if let Some(job) = self.snapshot.take() {
-            let _ = job.run(&self.state, || true);
+        match (self.snapshot.take(), self.draft.filter(|_| self.has_passed == Some(true))) {
+            (_, Some(draft)) => _ = self.journal.snapshot_written(draft),
+            (Some(job), None) => _ = job.run(&self.state, || true),
+            (None, None) => {}
         }
         if self.is_busy {
             let _ = self.commit_pending();

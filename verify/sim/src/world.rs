@@ -32,6 +32,8 @@ mod connections;
 mod requests;
 mod deletions;
 mod choices;
+mod feed;
+mod following;
 mod update;
 mod shards;
 mod returning;
@@ -41,6 +43,7 @@ mod recovery;
 
 pub(crate) use choices::Request as ChoiceRequest;
 pub(crate) use deletions::{Request as DeletionRequest, Versions};
+pub(crate) use following::Waiting;
 pub(crate) use quorum_calls::CallAttempt;
 pub(crate) use shards::ShardRequests;
 
@@ -48,6 +51,7 @@ use choices::Choices;
 use connections::Connection;
 use deletions::Deletions;
 use faults::FaultEnd;
+use feed::Feed;
 use quorum_calls::Step;
 use returning::Returning;
 
@@ -73,6 +77,8 @@ pub struct World {
     deletions: Option<Deletions>,
     /// Exists if users switch between exclusive kinds in the run.
     choices: Option<Choices>,
+    /// Exists if a consumer reads the change feed in the run.
+    feed: Option<Feed>,
     /// Exists if there are several shards.
     shards: Option<Arc<Shards>>,
     returning: Option<Returning>,
@@ -112,6 +118,7 @@ enum Event {
     QuorumCall(Step),
     Deletion,
     Choice,
+    Consume { attempts: u64 },
     Update { machine: usize },
     Returning,
     ReadElsewhere,
@@ -189,6 +196,8 @@ pub struct Stats {
     pub voters_rolled_back: u64,
     /// Voters that became active again after they had lost their data.
     pub voters_recovered: u64,
+    /// Times that the consumer had caught up with a shard, and was compared with its node.
+    pub pages_compared: u64,
     /// Lines of the trace.
     pub lines: u64,
     /// The hash of the trace.
@@ -216,6 +225,7 @@ impl World {
             voter_tracker: VoterTracker::new(options.voters().max(1)),
             deletions: Deletions::of(&options),
             choices: Choices::of(&options),
+            feed: Feed::of(&options),
             model: Model::new(options.all_posts(), options.all_users(), options.padding),
             shards: (options.shards > 1).then(|| {
                 let names = (0..options.shards).map(|number| format!("shard-{number}"));
@@ -254,6 +264,9 @@ impl World {
         }
         if world.choices.is_some() {
             world.after(Duration::from_millis(400), Event::Choice);
+        }
+        if world.feed.is_some() {
+            world.after(Duration::from_millis(400), Event::Consume { attempts: 0 });
         }
         if world.shards.is_some() {
             world.after(Duration::from_millis(400), Event::ReadElsewhere);
@@ -345,6 +358,7 @@ impl World {
             Event::Update { machine } => self.update(machine),
             Event::Deletion => self.delete_or_like(),
             Event::Choice => self.choose(),
+            Event::Consume { attempts } => self.consume(attempts),
             Event::Returning => self.return_owner(),
             Event::ReadElsewhere => self.read_elsewhere(),
         }

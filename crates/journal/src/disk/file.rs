@@ -117,6 +117,11 @@ impl Disk for FileDisk {
     fn sync_folder(&self) -> io::Result<()> {
         self.folder.handle.sync_all()
     }
+
+    fn free_bytes(&self) -> Option<u64> {
+        let space = rustix::fs::fstatvfs(&self.folder.handle).ok()?;
+        Some(space.f_bavail.saturating_mul(space.f_frsize))
+    }
 }
 
 impl DiskFile for File {

@@ -194,13 +194,17 @@ impl Contents {
 
     /// How many of `len` bytes at `offset` fit on the disk.
     fn room(&self, id: u64, offset: usize, len: usize) -> usize {
-        let Some(bytes_max) = self.faults.bytes_max else { return len };
-        let in_use = |content: &FileContent| content.visible.len() as u64;
-        let named = self.names.values().chain([&id]).collect::<std::collections::BTreeSet<_>>();
-        let used: u64 = named.into_iter().map(|id| in_use(&self.files[id])).sum();
-        let growth_max = bytes_max.saturating_sub(used) as usize;
-        let end_max = self.files[&id].visible.len() + growth_max;
+        let Some(growth_max) = self.free_bytes(Some(id)) else { return len };
+        let end_max = self.files[&id].visible.len() + growth_max as usize;
         len.min(end_max.saturating_sub(offset))
+    }
+
+    /// The bytes that neither files with a name nor this open one take.
+    fn free_bytes(&self, open: Option<u64>) -> Option<u64> {
+        let bytes_max = self.faults.bytes_max?;
+        let named = self.names.values().chain(&open).collect::<std::collections::BTreeSet<_>>();
+        let used: u64 = named.into_iter().map(|id| self.files[id].visible.len() as u64).sum();
+        Some(bytes_max.saturating_sub(used))
     }
 }
 
@@ -289,6 +293,10 @@ impl Disk for MemoryDisk {
         disk.durable_names = disk.names.clone();
         disk.name_changes.clear();
         Ok(())
+    }
+
+    fn free_bytes(&self) -> Option<u64> {
+        self.disk().free_bytes(None)
     }
 }
 

@@ -6,7 +6,7 @@ use super::{Core, Event, Message, start};
 use crate::disk::Disk;
 use crate::error::JournalError;
 use crate::limits::{SNAPSHOT_PAUSE, SNAPSHOT_RETRY, SNAPSHOT_RETRY_MAX, STOP_JOURNAL_BYTES_MIN};
-use crate::snapshot::Snapshot;
+use crate::snapshot::Draft;
 use crate::sync::Instant;
 use crate::sync::atomic::Ordering;
 use crate::sync::mpsc::Receiver;
@@ -33,10 +33,13 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
         self.snapshot_began = Instant::now();
         self.state.begin_snapshot(job.number());
         let (sender, state, stop) = (self.sender.clone(), self.state.clone(), self.stop.clone());
+        let barrier = self.barrier.clone();
         self.snapshot_job = Some(start("journal-snapshot", move || {
             let began = Instant::now();
             let result = job.run(&state, || !stop.load(Ordering::Relaxed));
             let (journal_bytes, took) = (job.journal_bytes(), began.elapsed());
+            let result =
+                result.and_then(|draft| if barrier() { Ok(draft) } else { Err(job.abandon()) });
             let _ = sender.send(Message::SnapshotDone { result, journal_bytes, took });
         }));
     }
@@ -46,8 +49,8 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
     pub(super) fn take_last_snapshot(&mut self, receiver: &Receiver<Message>) {
         for message in receiver.try_iter() {
             match message {
-                Message::SnapshotDone { result: Ok(snapshot), .. } => {
-                    let _ = self.journal.snapshot_written(snapshot);
+                Message::SnapshotDone { result: Ok(draft), .. } => {
+                    let _ = self.journal.snapshot_written(draft);
                 }
                 Message::SnapshotDone { journal_bytes, .. } => {
                     self.journal.snapshot_failed(journal_bytes);
@@ -60,40 +63,47 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
         }
     }
 
-    /// Takes a snapshot on this thread.
+    /// Takes a snapshot on this thread, while the state does not change.
     pub(super) fn take_snapshot(&mut self) -> Result<(), JournalError> {
+        // Those of the recovery wait for the first batch, and the snapshot would be the last trace of their likes.
+        self.journal.commit_with_removals([], [&self.state.copy_removals()])?;
         let job = self.journal.begin_snapshot()?;
         self.state.begin_snapshot(job.number());
         let written = job.run(&self.state, || true);
-        let snapshot =
-            written.inspect_err(|_| self.journal.snapshot_failed(job.journal_bytes()))?;
-        self.journal.snapshot_written(snapshot)
+        let draft = written.inspect_err(|_| self.journal.snapshot_failed(job.journal_bytes()))?;
+        self.journal.snapshot_written(draft)
     }
 
     pub(super) fn snapshot_done(
         &mut self,
-        result: Result<Snapshot, JournalError>,
+        result: Result<Draft, JournalError>,
         journal_bytes: u64,
         took: Duration,
     ) {
         self.snapshot_job = None;
-        match result {
-            Ok(snapshot) => {
-                let removed = self.journal.snapshot_written(snapshot);
-                self.end_resumed_erasures();
-                // Listeners read the statistics after this event.
-                self.publish_stats();
-                (self.on_event)(Event::SnapshotWritten { bytes: snapshot.bytes(), took });
-                self.snapshot_due = Instant::now() + took * SNAPSHOT_PAUSE;
-                match removed {
-                    Ok(()) => self.snapshot_retry = SNAPSHOT_RETRY,
-                    Err(error) => self.postpone_snapshot(error),
-                }
-            }
+        let draft = match result {
+            Ok(draft) => draft,
             Err(error) => {
                 self.journal.snapshot_failed(journal_bytes);
-                self.postpone_snapshot(error);
+                if error.is_no_space() {
+                    self.journal.make_room();
+                }
+                return self.postpone_snapshot(error);
             }
+        };
+        let before = self.journal.stats.snapshots;
+        let written = self.journal.snapshot_written(draft);
+        self.end_resumed_erasures();
+        // Listeners read the statistics after the event.
+        self.publish_stats();
+        if self.journal.stats.snapshots > before {
+            (self.on_event)(Event::SnapshotWritten { bytes: draft.bytes(), took });
+        }
+        self.snapshot_due = Instant::now() + took * SNAPSHOT_PAUSE;
+        match written {
+            Ok(()) => self.snapshot_retry = SNAPSHOT_RETRY,
+            Err(error @ JournalError::Poisoned { .. }) if self.failed.is_none() => self.fail(error),
+            Err(error) => self.postpone_snapshot(error),
         }
     }
 

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 
 use likewise_journal::disk::memory::MemoryDisk;
 use likewise_state::delta::Delta;
+use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::value::{Time, Value};
@@ -39,16 +40,34 @@ fn written() -> MemoryDisk {
 }
 
 #[test]
-fn segments_of_version_3_and_snapshots_of_version_5_are_written_unchanged() {
+fn segments_of_version_4_and_snapshots_of_version_5_are_written_unchanged() {
     let disk = written();
     let segment = disk.bytes("journal-0000000001.log").unwrap();
     let snapshot = disk.bytes("snapshot-0000000001.snap").unwrap();
     let store = disk.bytes("store").unwrap();
     assert_eq!(segment.len(), 4096);
     let used = segment.iter().rposition(|&byte| byte != 0).unwrap() + 1;
-    assert_eq!(segment[..used], golden("segment-3.bin", &segment[..used]));
+    assert_eq!(segment[..used], golden("segment-4.bin", &segment[..used]));
     assert_eq!(snapshot, golden("snapshot-5.bin", &snapshot));
     assert_eq!(store, golden("store-2.txt", &store));
+    let runs = disk.bytes("runs").unwrap();
+    assert_eq!((runs.len(), &runs[..24]), (4096, &*golden("runs-1.bin", &runs[..24])));
+}
+
+#[test]
+fn removals_are_written_unchanged_and_a_recovery_skips_them() {
+    let disk = MemoryDisk::default();
+    let (mut journal, state, _) = open(&disk).unwrap();
+    commit(&mut journal, &state, 0..2);
+    let like = Like::new("post-0", "like", "user-0").unwrap();
+    for floor in [Floor::User(like.user), Floor::Post(like.post)] {
+        state.change_floor(floor, FloorChange::Clear, 1_000);
+    }
+    journal.commit_with_removals([], [&state.take_removals()]).unwrap();
+    let segment = disk.bytes("journal-0000000001.log").unwrap();
+    let used = segment.iter().rposition(|&byte| byte != 0).unwrap() + 1;
+    assert_eq!(segment[..used], golden("segment-4-removals.bin", &segment[..used]));
+    assert_holds_exactly(&open(&disk).unwrap().1, 2);
 }
 
 /// A disk with a segment from a golden file.
@@ -64,7 +83,8 @@ fn disk_with(segment: &str) -> MemoryDisk {
 #[test]
 fn every_version_can_be_read() {
     let at = Time::new(1_772_352_900);
-    for (segment, at) in [("segment-1.bin", None), ("segment-2.bin", at), ("segment-3.bin", at)] {
+    for (version, at) in [(1, None), (2, at), (3, at), (4, at)] {
+        let segment = &format!("segment-{version}.bin");
         let (journal, state, recovery) = open(&disk_with(segment)).unwrap();
         assert!(journal.is_of_older_release());
         assert_eq!((recovery.records, recovery.record_entries), (2, 4), "{segment}");
@@ -95,7 +115,7 @@ fn new_records_do_not_go_into_a_segment_of_version_1() {
     let (mut journal, state, _) = open(&disk).unwrap();
     commit(&mut journal, &state, 4..5);
     assert_eq!(disk.bytes("journal-0000000001.log"), before);
-    assert_eq!(disk.bytes("journal-0000000002.log").unwrap()[8], 3);
+    assert_eq!(disk.bytes("journal-0000000002.log").unwrap()[8], 4);
     drop(journal);
     assert_holds_exactly(&open(&disk).unwrap().1, 5);
 }

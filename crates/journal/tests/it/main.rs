@@ -22,6 +22,7 @@ mod golden;
 mod incarnation;
 mod salvage;
 mod snapshots;
+mod tail;
 mod threads;
 mod voter_state;
 mod writer;

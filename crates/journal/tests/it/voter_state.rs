@@ -1,7 +1,7 @@
 //! Tests that the voter state is replaced atomically, and that damage is detected.
 
 use likewise_journal::disk::memory::Faults;
-use likewise_journal::writer::{BatchId, Event, Writer};
+use likewise_journal::writer::{Batch, BatchId, Event, Writer};
 
 use super::*;
 
@@ -76,11 +76,18 @@ fn the_voter_state_of_a_batch_is_durable_before_the_batch_is_reported() {
     let disk = MemoryDisk::default();
     let (journal, likes, _) = open(&disk).unwrap();
     let (sender, events) = std::sync::mpsc::channel();
-    let writer = Writer::spawn(journal, std::sync::Arc::new(likes), move |event| {
-        let _ = sender.send(event);
-    });
+    let writer = Writer::spawn(
+        journal,
+        std::sync::Arc::new(likes),
+        || true,
+        move |event| {
+            let _ = sender.send(event);
+        },
+    );
     for batch in 1..=3u64 {
-        writer.submit_with_voter_state(BatchId(batch), Delta::default(), Some(vec![batch as u8]));
+        let (id, voter_state) = (BatchId(batch), Some(vec![batch as u8]));
+        let (delta, removals) = Default::default();
+        writer.submit_batch(Batch { id, delta, removals, voter_state });
         loop {
             let event = events.recv_timeout(std::time::Duration::from_secs(30)).unwrap();
             if matches!(event, Event::Persisted(BatchId(persisted)) if persisted == batch) {

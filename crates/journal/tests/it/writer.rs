@@ -29,7 +29,7 @@ impl Node {
         let (journal, _) = Journal::open(disk.clone(), options, &state).unwrap();
         let (sender, events) = mpsc::channel();
         let on_event = move |event| sender.send(event).unwrap_or_default();
-        Self { writer: Writer::spawn(journal, state.clone(), on_event), state, events }
+        Self { writer: Writer::spawn(journal, state.clone(), || true, on_event), state, events }
     }
 
     fn submit(&self, number: usize) {

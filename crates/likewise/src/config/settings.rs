@@ -54,6 +54,11 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_ERASE_WITHIN", value_name = "TIME")]
     pub erase_within: Option<String>,
 
+    /// How long the journal keeps changes for consumers of the change feed, up to 1 GiB; one that is away for longer gets a
+    /// replay. At most half of erase-within, and that unless set
+    #[arg(long, env = "LIKEWISE_KEEP_CHANGES", value_name = "TIME")]
+    pub keep_changes: Option<String>,
+
     /// Memory limit, such as 4GiB; new likes are refused from three quarters of it on. Unless set, 90% of what the
     /// cgroup, the data limit and the machine allow
     #[arg(long, env = "LIKEWISE_MEMORY_MAX", value_name = "SIZE")]
@@ -311,6 +316,7 @@ impl Settings {
             in_memory: Some(false),
             durability: Some("always".to_owned()),
             erase_within: Some("24h".to_owned()),
+            keep_changes: None,
             memory_max: None,
             cluster_name: Some("likewise".to_owned()),
             cluster: None,

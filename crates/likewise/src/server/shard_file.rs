@@ -259,7 +259,8 @@ mod tests {
         let disk = FileDisk::open(folder.path()).unwrap();
         let options = Options::new(StoreId([1; 16]), "a1");
         let (mut journal, _) = Journal::open(disk, options, &state(1, 0)).unwrap();
-        journal.begin_snapshot().unwrap().run(&state(1, 1), || true).unwrap();
+        let draft = journal.begin_snapshot().unwrap().run(&state(1, 1), || true).unwrap();
+        journal.snapshot_written(draft).unwrap();
         fs::write(folder.path().join(NAME), include_str!("../../tests/it/golden/shards-1.toml"))
             .unwrap();
         assert!(matches!(check(state(2, 1)), Err(ShardFileError::OtherKey { .. })));

@@ -15,6 +15,7 @@ mod config;
 mod cli;
 mod import;
 mod watch;
+mod changes;
 #[cfg(target_os = "linux")]
 mod top;
 mod backup;

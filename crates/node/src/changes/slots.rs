@@ -2,6 +2,7 @@
 
 use likewise_state::delta::Delta;
 use likewise_state::id::PostId;
+use likewise_state::removals::Removals;
 use likewise_state::slot::SLOTS;
 use likewise_state::state::State;
 
@@ -13,13 +14,14 @@ impl Slots {
     /// All slots: the floor of a user covers likes in any of them.
     const ALL: Self = Self([u64::MAX; SLOTS / 64]);
 
-    /// The slots of the posts of a delta.
+    /// The slots of the posts of a batch.
     #[must_use]
-    pub fn of(delta: &Delta, state: &State) -> Self {
+    pub fn of(delta: &Delta, removals: &Removals, state: &State) -> Self {
         let mut slots = Self::default();
         let mut last: Option<PostId<'_>> = None;
-        for (entry, _) in delta.entries() {
-            let Some(post) = entry.post() else { return Self::ALL };
+        let removed = removals.iter().map(|removal| Some(removal.post));
+        for post in delta.entries().map(|(entry, _)| entry.post()).chain(removed) {
+            let Some(post) = post else { return Self::ALL };
             // Neighbouring entries often belong to the same post. This saves hashing it again.
             if last.replace(post) != Some(post) {
                 slots.insert(state.slot(post));

@@ -47,7 +47,7 @@ fn subscribers_get_every_change_once_or_learn_how_many_they_missed() {
             match dice.random_range(0..10) {
                 0..4 => {
                     let many = dice.random_range(0..6);
-                    changes.publish(delta(told, many), &state, Instant::now());
+                    changes.publish(delta(told, many), Removals::default(), &state, Instant::now());
                     told += many;
                 }
                 4 => listening.push_back((changes.subscribe(None), told)),
@@ -84,7 +84,7 @@ fn subscribers_get_every_change_once_or_learn_how_many_they_missed() {
 fn a_cursor_may_be_within_a_batch() {
     let (state, changes) = (state(), Changes::new(7));
     let mut first = changes.subscribe(None);
-    changes.publish(delta(0, 10), &state, Instant::now());
+    changes.publish(delta(0, 10), Removals::default(), &state, Instant::now());
     let mut second = changes.subscribe(Some(Cursor { log: 7, offset: 4 }));
     assert_eq!(numbers(&second.read().1), [4, 5, 6, 7, 8, 9]);
     assert_eq!(numbers(&first.read().1).len(), 10);
@@ -96,7 +96,7 @@ fn a_gap_counts_the_dropped_changes_exactly() {
     let (state, changes) = (state(), Changes::with_bound(7, 100 + 2 * BATCH_BYTES));
     let mut slow = changes.subscribe(None);
     for round in 0..50 {
-        changes.publish(delta(round * 4, 4), &state, Instant::now());
+        changes.publish(delta(round * 4, 4), Removals::default(), &state, Instant::now());
     }
     let (gap, unread) = slow.read();
     let kept = numbers(&unread);
@@ -126,9 +126,9 @@ fn recording_stops_a_while_after_the_last_subscription_ends() {
     let cursor = listener.cursor();
     drop(listener);
     let now = Instant::now();
-    changes.publish(delta(0, 3), &state, now);
+    changes.publish(delta(0, 3), Removals::default(), &state, now);
     assert_eq!(numbers(&changes.subscribe(Some(cursor)).read().1), [0, 1, 2]);
-    changes.publish(delta(3, 1), &state, now + IDLE_RETENTION * 2);
+    changes.publish(delta(3, 1), Removals::default(), &state, now + IDLE_RETENTION * 2);
     assert!(!changes.is_recording());
     let (gap, _) = changes.subscribe(Some(cursor)).read();
     assert_eq!(gap, Some(Gap::Unknown), "its log is gone");
@@ -138,7 +138,7 @@ fn recording_stops_a_while_after_the_last_subscription_ends() {
 fn an_unused_log_is_dropped_without_further_changes() {
     let (state, changes) = (state(), Changes::new(7));
     let subscription = changes.subscribe(None);
-    changes.publish(delta(0, 3), &state, Instant::now());
+    changes.publish(delta(0, 3), Removals::default(), &state, Instant::now());
     changes.purge(&state, Instant::now() + IDLE_RETENTION);
     assert_eq!(changes.log().batches.len(), 1);
     drop(subscription);
@@ -177,7 +177,7 @@ fn cursors_round_trip_as_text_and_other_text_is_rejected() {
 #[test]
 fn a_batch_intersects_the_slots_of_its_posts() {
     let state = state();
-    let slots = Slots::of(&delta(0, 3), &state);
+    let slots = Slots::of(&delta(0, 3), &Removals::default(), &state);
     for (post, is_there) in [("p0", true), ("p1", true), ("p2", true), ("p3", false)] {
         let mut one = Slots::default();
         one.insert(state.slot(likewise_state::id::PostId::new(post).unwrap()));

@@ -32,8 +32,9 @@ use likewise_replica::peers::RepairMetrics;
 use likewise_replica::quorum::request::Agreed;
 use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::replica::Replica;
-use likewise_replica::write::RequestId;
+use likewise_replica::write::{RequestId, Writes};
 use likewise_state::delta::Delta;
+use likewise_state::removals::Removals;
 use likewise_state::state::Totals;
 use likewise_state::state::sweep::Due;
 use tokio::sync::{mpsc, oneshot};
@@ -74,8 +75,8 @@ pub(super) struct EventLoop {
     links_overflowed: u64,
     /// Callers of [`Node::flushed`].
     flushes: Vec<oneshot::Sender<()>>,
-    /// The changes of the batch that is at the journal. The change feed gets them once they are durable.
-    unpublished: Option<Delta>,
+    /// The changes of the batch that is at the journal. Event streams get them once they are durable.
+    unpublished: Option<(Delta, Removals)>,
     next_view: Duration,
     next_measurement: Duration,
     next_reserve: Duration,
@@ -140,7 +141,13 @@ impl EventLoop {
 
     /// Makes all that was accepted durable. Blocks until then.
     pub(super) fn close(self) -> Result<(), JournalError> {
-        self.writer.map_or(Ok(()), Writer::close)
+        let Self { writer, replica, .. } = self;
+        let Some(writer) = writer else { return Ok(()) };
+        // No one waits for these changes of peers, but the last snapshot must have nothing that the journal lacks.
+        let (batch, delta, removals) = replica.into_last_batch();
+        let id = writer::BatchId(batch.0);
+        writer.submit_batch(writer::Batch { id, delta, removals, voter_state: None });
+        writer.close()
     }
 
     /// Whether the node is stopped and all requests are answered. A request whose client has disconnected does not count:
@@ -241,6 +248,10 @@ impl EventLoop {
                 self.writes.insert(request.0, reply);
                 self.handle(Input::Write { request, writes });
             }
+            Event::Barrier { reply } => {
+                self.node.0.queued.fetch_add(1, Ordering::Relaxed);
+                self.handle_event(Event::Write { writes: Writes::default(), reply });
+            }
             Event::Merged { merged, reply } => {
                 let request = self.next_request();
                 self.writes.insert(request.0, reply);
@@ -318,8 +329,8 @@ impl EventLoop {
     /// A batch is durable: publishes its changes and answers the requests that waited for it.
     fn persisted(&mut self, batch: BatchId) {
         let changes = self.node.changes();
-        if let Some(delta) = self.unpublished.take() {
-            changes.publish(delta, self.node.state(), Instant::now());
+        if let Some((delta, removals)) = self.unpublished.take() {
+            changes.publish(delta, removals, self.node.state(), Instant::now());
         }
         changes.wake();
         self.handle(Input::Persisted { batch });
@@ -327,17 +338,19 @@ impl EventLoop {
 
     fn handle_output(&mut self, output: Output) {
         match output {
-            Output::Persist { batch, delta, identities } => {
-                if self.node.changes().is_recording() && !delta.is_empty() {
-                    self.unpublished = Some(delta.clone());
+            Output::Persist { batch, delta, removals, identities } => {
+                if self.node.changes().is_recording() && !(delta.is_empty() && removals.is_empty())
+                {
+                    self.unpublished = Some((delta.clone(), removals.clone()));
                 }
                 let Some(writer) = &self.writer else { return self.persisted(batch) };
                 self.node.0.persisting.begin(Instant::now());
-                if identities.is_none() && writer.try_commit(&delta) {
+                if identities.is_none() && removals.is_empty() && writer.try_commit(&delta) {
                     self.node.0.persisting.end();
                     return self.persisted(batch);
                 }
-                writer.submit_with_voter_state(writer::BatchId(batch.0), delta, identities);
+                let id = writer::BatchId(batch.0);
+                writer.submit_batch(writer::Batch { id, delta, removals, voter_state: identities });
             }
             Output::Send { link, message } => {
                 self.publish_repair();

@@ -37,7 +37,7 @@ impl OtherShards {
         let (Some(&shard), Some(own)) = (self.shards.front(), self.node.own_shard()) else {
             return Ok(None);
         };
-        let page = self.node.send_query(own, shard, &self.page).receive().await?;
+        let page = self.node.send_query(shard, &self.page).receive().await?;
         self.page.instance = page.instance;
         self.page.position = page.next.unwrap_or_default();
         if page.next.is_none() {

@@ -55,9 +55,7 @@ impl Node {
     pub fn read_short<Q: PostQuery + Tagged>(&self, query: &Q) -> ShortAnswer<Q::Answer> {
         let shard = self.shard_of(query.post());
         match self.own_shard() {
-            Some(own) if own.shard != shard => {
-                ShortAnswer::Asked(self.send_query(own, shard, query))
-            }
+            Some(own) if own.shard != shard => ShortAnswer::Asked(self.send_query(shard, query)),
             _ => ShortAnswer::Here(query.answer(self.state())),
         }
     }
@@ -80,7 +78,7 @@ impl Node {
         query: &Q,
     ) -> Result<Q::Answer, RequestError> {
         match self.own_shard() {
-            Some(own) if own.shard != shard => self.send_query(own, shard, query).receive().await,
+            Some(own) if own.shard != shard => self.send_query(shard, query).receive().await,
             _ => Ok(self.read_here(query).await),
         }
     }
@@ -101,7 +99,7 @@ impl Node {
     ) -> Result<Q::Answer, RequestError> {
         let Some(own) = self.own_shard() else { return Ok(self.read_here(query).await) };
         let others = own.list.all().filter(|&shard| shard != own.shard);
-        let sent: Vec<_> = others.map(|shard| self.send_query(own, shard, query)).collect();
+        let sent: Vec<_> = others.map(|shard| self.send_query(shard, query)).collect();
         let mut answers = vec![self.read_here(query).await];
         for asked in sent {
             answers.push(asked.receive().await?);
@@ -134,7 +132,7 @@ impl Node {
         let mut sent = Vec::new();
         for (&shard, numbers) in &by_shard {
             for numbers in numbers.chunks(posts_max) {
-                sent.push((self.send_query(own, shard, &part(numbers)), numbers));
+                sent.push((self.send_query(shard, &part(numbers)), numbers));
             }
         }
         let mut items = vec![Item::default(); feed.posts.len()];

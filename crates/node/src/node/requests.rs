@@ -7,11 +7,14 @@ use likewise_replica::quorum::request::{Agreed, Consistency, Operation};
 use likewise_replica::write::{Outcome, Writes};
 use tokio::sync::oneshot;
 
-use super::turns::Queued;
+use super::turns::{EventSender, Queued};
 use super::{Event, EventLoop, Node, RequestError};
 
 /// Requests of clients in the queue of the event loop. Further ones are rejected as overloaded.
 const REQUESTS_MAX: u64 = 16_384;
+
+/// The time between two attempts at a barrier while the node is overloaded.
+const BARRIER_RETRY: Duration = Duration::from_millis(10);
 
 /// Where the event loop sends the result of a request.
 pub(super) type Reply<T> = oneshot::Sender<Result<T, RequestError>>;
@@ -48,6 +51,11 @@ impl Node {
             span.end(result.as_ref().map(|durable| durable.rounds));
         }
         Ok(result?.outcomes)
+    }
+
+    /// Waits until all that is merged into the state is in the journal.
+    pub(super) async fn barrier(&self) -> Result<(), RequestError> {
+        self.request(|reply| Event::Write { writes: Writes::default(), reply }).await.map(drop)
     }
 
     /// Reads from the voters, with this node as the coordinator.
@@ -102,5 +110,17 @@ impl Node {
     fn shed(&self) -> RequestError {
         self.0.shed.fetch_add(1, Ordering::Relaxed);
         RequestError::Overloaded
+    }
+}
+
+/// Like [`Node::barrier`], for the thread of a snapshot. It outlasts an overload, which must not prevent snapshots.
+pub(super) fn blocking_barrier(events: &EventSender<Event>) -> bool {
+    loop {
+        let (reply, pending) = oneshot::channel();
+        events.send(Event::Barrier { reply });
+        match pending.blocking_recv() {
+            Ok(Err(RequestError::Overloaded)) => std::thread::sleep(BARRIER_RETRY),
+            result => return matches!(result, Ok(Ok(_))),
+        }
     }
 }

@@ -2,9 +2,10 @@
 
 use likewise_replica::forwarding::Question;
 use likewise_replica::input::Input;
+use likewise_replica::query::changes::Changes;
 use likewise_replica::query::streams::NextRound;
 use likewise_replica::query::{self, QueryError, Tagged};
-use likewise_replica::shards::{OwnShard, Shard};
+use likewise_replica::shards::{ONLY_SHARD, OwnShard, Shard};
 use likewise_replica::write::RequestId;
 
 use super::requests::Pending;
@@ -38,19 +39,13 @@ impl Node {
     }
 
     /// Sends a query to another shard.
-    pub(super) fn send_query<Q: Tagged>(
-        &self,
-        own: &OwnShard,
-        shard: Shard,
-        query: &Q,
-    ) -> Asked<Q::Answer> {
-        self.send_question::<Q>(own, shard, Question::read(query))
+    pub(super) fn send_query<Q: Tagged>(&self, shard: Shard, query: &Q) -> Asked<Q::Answer> {
+        self.send_question::<Q>(shard, Question::read(query))
     }
 
     /// Sends a query that was encoded before.
     pub(super) fn send_question<Q: Tagged>(
         &self,
-        own: &OwnShard,
         shard: Shard,
         question: Question,
     ) -> Asked<Q::Answer> {
@@ -59,16 +54,19 @@ impl Node {
             queued.run_turns();
             pending
         });
-        let shard = own.list.name(shard).to_owned();
+        let shard = self.own_shard().map_or(ONLY_SHARD, |own| own.list.name(shard)).to_owned();
         Asked { shard, pending, decode: query::decode_answer::<Q> }
     }
 
-    /// Answers a long query of another shard: on a blocking thread, unless it waits for events.
+    /// Answers a long query of another node: on a blocking thread, unless it needs more than the state.
     pub(super) fn read_for_other_shard(&self, request: RequestId, query: Vec<u8>) {
         let node = self.clone();
         let read = async move {
             let answer = if NextRound::is(&query) {
-                NextRound::encode_answer(&node.write_round(query).await)
+                query::encode_answer::<NextRound<'_>>(&node.write_round(query).await)
+            } else if Changes::is(&query) {
+                let Changes(question) = query::decode(&query).expect("the replica has read it");
+                query::encode_answer::<Changes<'_>>(&node.answer_for_feed(question).await)
             } else {
                 let work = query::work(&query, node.state());
                 let answer = node.scan(work, move |state| query::answer(&query, state, true)).await;

@@ -10,15 +10,15 @@ use std::time::Duration;
 
 use likewise_replica::forwarding::Question;
 use likewise_replica::limits::FORWARDED_MAX;
-use likewise_replica::query;
 use likewise_replica::query::streams::{NextRound, Round};
+use likewise_replica::query::{self, Tagged};
 use likewise_replica::shards::{OwnShard, Shard};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 use super::{Node, RequestError};
 
-/// Rounds that one other shard is asked for at the same time. Further streams wait, and other reads are not affected.
+/// Rounds, and questions of the change feed, that one shard is asked for at the same time. Further streams wait, and other reads are not affected.
 const ROUNDS_MAX: usize = FORWARDED_MAX / 2;
 
 /// How long a node may wait for events before it answers with an empty round.
@@ -41,7 +41,7 @@ pub(super) struct Streams {
 
 impl Streams {
     pub(super) fn new(own: Option<&OwnShard>) -> Self {
-        let shards = own.into_iter().flat_map(|own| own.list.all());
+        let shards = 0..own.map_or(1, |own| own.list.names().len());
         let permits = shards.map(|_| Arc::new(Semaphore::new(ROUNDS_MAX))).collect();
         Self { writer: OnceLock::new(), permits }
     }
@@ -74,7 +74,7 @@ impl Node {
             let round = match here {
                 Some(query) => node.write_round(query).await,
                 None => {
-                    let asked = node.ask_for_round(own.clone(), shard, question);
+                    let asked = node.ask_with_permit::<NextRound<'_>>(shard, question);
                     timeout(ANSWER_TIMEOUT, asked).await.map_err(|_| unreachable())??
                 }
             };
@@ -82,19 +82,19 @@ impl Node {
         }
     }
 
-    async fn ask_for_round(
+    /// Asks a question whose answer may wait for changes.
+    pub(super) async fn ask_with_permit<Q: Tagged>(
         &self,
-        own: OwnShard,
         shard: Shard,
         question: Question,
-    ) -> Result<Option<Round>, RequestError> {
+    ) -> Result<Q::Answer, RequestError> {
         let permits = self.0.streams.permits[usize::from(shard.0)].clone();
         let permit = permits.acquire_owned().await.expect("it is never closed");
-        let node = self.clone();
+        let asked = self.send_question::<Q>(shard, question);
         // The question stays open when the client disconnects, so it must keep the permit.
         let answer = tokio::spawn(async move {
             let _permit = permit;
-            node.send_question::<NextRound<'_>>(&own, shard, question).receive().await
+            asked.receive().await
         });
         answer.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
     }

@@ -1,7 +1,6 @@
 //! The questions of this node's clients to other shards, and the nodes there that get them.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::Arc;
 use std::time::Duration;
 
 use likewise_state::mistake;
@@ -15,23 +14,23 @@ use crate::limits::{
 use crate::member::{LinkId, NodeId};
 use crate::message::{Message, Numbered};
 use crate::output::Answer;
-use crate::shards::{Shard, Shards};
+use crate::shards::{ONLY_SHARD, OwnShard, Shard};
 use crate::write::RequestId;
 
 /// The asking side.
 pub(crate) struct Asking {
     me: NodeId,
-    list: Arc<Shards>,
+    own: Option<OwnShard>,
     /// The most open questions to one shard.
     open_max: usize,
-    /// The links that this node has opened to nodes of other shards.
+    /// The links that this node has opened to other nodes.
     routes: BTreeMap<LinkId, Route>,
     /// The link over which each shard gets its questions.
     chosen: BTreeMap<Shard, LinkId>,
     open: BTreeMap<u64, Open>,
     /// The writes by the time at which they were given to a link. Some have been answered since, or have another link.
     writes: VecDeque<(Duration, u64, LinkId)>,
-    /// How many of them each shard has, and what became of the others. Those of streams are not counted: the node limits
+    /// How many of them each shard has, and what became of the others. Those of streams and of the change feed are not counted: the node limits
     /// them, and their answers take as long as nothing happens.
     by_shard: BTreeMap<Shard, ShardStatus>,
     /// How many questions there ever were.
@@ -39,7 +38,7 @@ pub(crate) struct Asking {
     answers: VecDeque<(RequestId, usize, Answer)>,
 }
 
-/// A link to a node of another shard.
+/// A link to another node.
 struct Route {
     node: NodeId,
     shard: Shard,
@@ -86,10 +85,10 @@ enum Failure {
 }
 
 impl Asking {
-    pub(crate) fn new(me: NodeId, list: Arc<Shards>, open_max: usize) -> Self {
+    pub(crate) fn new(me: NodeId, own: Option<OwnShard>, open_max: usize) -> Self {
         Self {
             me,
-            list,
+            own,
             open_max,
             routes: BTreeMap::new(),
             chosen: BTreeMap::new(),
@@ -101,7 +100,7 @@ impl Asking {
         }
     }
 
-    /// This node has opened a link to a node of another shard.
+    /// This node has opened a link.
     pub(crate) fn opened(&mut self, link: LinkId, node: NodeId, shard: Shard) {
         let route = Route {
             node,
@@ -165,8 +164,8 @@ impl Asking {
         now: Duration,
     ) {
         let status = self.by_shard.entry(shard).or_default();
-        let is_overloaded = !question.is_of_stream() && status.waiting >= self.open_max;
-        status.waiting += usize::from(!question.is_of_stream());
+        let is_overloaded = !question.may_wait() && status.waiting >= self.open_max;
+        status.waiting += usize::from(!question.may_wait());
         self.asked += 1;
         let open = Open {
             request,
@@ -189,7 +188,11 @@ impl Asking {
     fn route(&mut self, number: u64, now: Duration) {
         let Open { shard, ref question, may_be_done, since, .. } = self.open[&number];
         let is_write = question.is_write();
-        let link = match self.choose(shard, is_write, since, now) {
+        let link = match question.node {
+            Some(node) => self.link_to(node, since, now),
+            None => self.choose(shard, is_write, since, now),
+        };
+        let link = match link {
             Ok(link) => link,
             Err(Failure::Unreachable) if may_be_done => {
                 return self.fail(number, Failure::OutcomeUnknown);
@@ -202,6 +205,13 @@ impl Asking {
         if is_write {
             self.writes.push_back((now, number, link));
         }
+    }
+
+    /// The link to one node, unless the node has refused a question that has waited `since` then.
+    fn link_to(&self, node: NodeId, since: Duration, now: Duration) -> Result<LinkId, Failure> {
+        let is_open = |route: &Route| route.recent_refusal(now).is_none_or(|at| at < since);
+        let found = self.routes.iter().rfind(|(_, route)| route.node == node && is_open(route));
+        found.map(|(&link, _)| link).ok_or(Failure::Unreachable)
     }
 
     /// The link to the chosen node of a shard, for a read or write that has waited `since` then.
@@ -236,7 +246,7 @@ impl Asking {
         let rank =
             |it: &Route| (it.recent_refusal(now), !it.can_write(now), salted(it.node.0, salt));
         mistake!("the holder of a post depends on who is alive" =>
-            return self.routes.iter().min_by_key(|(_, route)| rank(route)).map(|(&link, _)| link));
+            return self.routes.iter().filter(|(_, it)| Some(it.shard) != self.own.as_ref().map(|own| own.shard)).min_by_key(|(_, route)| rank(route)).map(|(&link, _)| link));
         let routes = self.routes.iter().filter(|(_, route)| route.shard == shard);
         routes.min_by_key(|(_, route)| rank(route)).map(|(&link, _)| link)
     }
@@ -295,7 +305,7 @@ impl Asking {
 
     fn finish(&mut self, number: u64, answer: Answer, now: Duration) {
         let Some(open) = self.open.remove(&number) else { return };
-        if !open.question.is_of_stream() {
+        if !open.question.may_wait() {
             let status = self.by_shard.entry(open.shard).or_default();
             status.waiting -= 1;
             status.answered += 1;
@@ -307,7 +317,7 @@ impl Asking {
     fn fail(&mut self, number: u64, failure: Failure) {
         let Some(open) = self.open.remove(&number) else { return };
         let status = self.by_shard.entry(open.shard).or_default();
-        let name = self.list.name(open.shard).to_owned();
+        let name = self.own.as_ref().map_or(ONLY_SHARD, |own| own.list.name(open.shard)).to_owned();
         let (error, count) = match failure {
             Failure::Unreachable => (RequestError::ShardUnreachable(name), &mut status.unreachable),
             Failure::Unanswerable => (RequestError::Unanswerable(name), &mut status.unreachable),
@@ -317,7 +327,7 @@ impl Asking {
             }
             Failure::ReadOnly => (RequestError::ShardReadOnly(name), &mut status.outcome_unknown),
         };
-        if !open.question.is_of_stream() {
+        if !open.question.may_wait() {
             status.waiting -= 1;
             *count += 1;
         }
@@ -362,6 +372,7 @@ impl Asking {
         for route in self.routes.values().filter(|route| route.recent_refusal(now).is_none()) {
             shards.entry(route.shard).or_default().is_reachable = true;
         }
+        shards.retain(|&shard, _| self.own.as_ref().is_some_and(|own| own.shard != shard));
         shards
     }
 

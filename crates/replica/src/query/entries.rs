@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use likewise_state::delta::Delta;
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
-use likewise_state::state::entries::Position;
+use likewise_state::state::entries::{Position, Visit};
 use likewise_state::state::{State, Totals};
 use likewise_state::value::Value;
 use serde::{Deserialize, Serialize};
@@ -62,7 +62,8 @@ impl Query for Entries {
         let is_valid = self.instance == instance;
         let position = if is_valid { self.position } else { self.position.of_slot() };
         let mut delta = Delta::default();
-        let next = state.visit_entries(position, self.wanted == Wanted::Floors, |entry, value| {
+        let which = if self.wanted == Wanted::Floors { Visit::Floors } else { Visit::All };
+        let next = state.visit_entries(position, which, |entry, value| {
             let value = match self.wanted {
                 Wanted::Exported => entry.like().and_then(|like| exported(state, like, value)),
                 _ => Some(value),

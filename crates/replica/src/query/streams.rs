@@ -78,12 +78,6 @@ impl NextRound<'_> {
     pub fn kinds(&self) -> Kinds<'_> {
         self.kind.map_or(Kinds::ALL, Kinds::from)
     }
-
-    /// The bytes of an answer, for the node that has asked.
-    #[must_use]
-    pub fn encode_answer(answer: &Option<Round>) -> Vec<u8> {
-        postcard::to_allocvec(answer).expect("a round fits the memory")
-    }
 }
 
 impl Query for NextRound<'_> {

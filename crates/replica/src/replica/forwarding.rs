@@ -20,12 +20,13 @@ use crate::write::RequestId;
 pub(super) struct Forwarding {
     pub(super) asking: Asking,
     pub(super) serving: Serving,
-    pub(super) own: OwnShard,
+    /// `None` in a cluster without shards.
+    pub(super) own: Option<OwnShard>,
 }
 
 impl Forwarding {
-    pub(super) fn new(me: NodeId, own: OwnShard, open_max: usize) -> Self {
-        let asking = Asking::new(me, own.list.clone(), open_max);
+    pub(super) fn new(me: NodeId, own: Option<OwnShard>, open_max: usize) -> Self {
+        let asking = Asking::new(me, own.clone(), open_max);
         Self { asking, serving: Serving::default(), own }
     }
 }
@@ -33,7 +34,7 @@ impl Forwarding {
 impl Replica {
     /// Sends a request of a client, or a part of one, to another shard.
     pub(super) fn ask(&mut self, request: RequestId, part: usize, to: Shard, question: Question) {
-        let forwarding = self.forwarding.as_mut().expect("there are other shards");
+        let forwarding = self.forwarding.as_mut().expect("only a node with forwarding asks");
         forwarding.asking.ask(request, part, to, question, self.replication.now());
     }
 
@@ -52,16 +53,15 @@ impl Replica {
         }
     }
 
-    pub(super) fn link_to_shard_opened(&mut self, link: LinkId, peer: &Peer, direction: Direction) {
+    pub(super) fn route_opened(&mut self, link: LinkId, peer: &Peer, direction: Direction) {
         if let Some(forwarding) = &mut self.forwarding
-            && peer.shard != forwarding.own.shard
             && direction == Direction::Outgoing
         {
             forwarding.asking.opened(link, peer.node, peer.shard);
         }
     }
 
-    pub(super) fn link_to_shard_closed(&mut self, link: LinkId) {
+    pub(super) fn route_closed(&mut self, link: LinkId) {
         if let Some(forwarding) = &mut self.forwarding {
             forwarding.asking.closed(link, self.replication.now());
             forwarding.serving.closed(link);

@@ -40,7 +40,7 @@ impl Replica {
         if self.is_too_new(&writes) {
             return self.refuse_too_new(request);
         }
-        let own = self.forwarding.as_ref().map(|forwarding| &forwarding.own);
+        let own = self.forwarding.as_ref().and_then(|forwarding| forwarding.own.as_ref());
         let divided = own.and_then(|own| Division::new(&writes, &self.replication.state, own));
         let Some((here, division)) = divided else {
             return self.replication.write_or_wait(request, writes);

@@ -23,9 +23,10 @@ mod visitors;
 pub mod deletion;
 pub mod erasure;
 pub mod events;
+pub mod changes;
 pub(crate) mod bulk;
 mod export;
-mod backup;
+pub mod backup;
 pub mod restore;
 mod original;
 mod pages;
@@ -58,6 +59,7 @@ routes! {
         DELETE ClearAsUser => erasure::clear;
     "/v1/visitors", Sheds: POST Public => visitors::create;
     "/v1/events", Sheds: GET ReadPosts => events::of_posts;
+    "/v1/changes", Sheds: GET Read => changes::read;
     "/v1/query", Sheds: POST ReadPosts => feed::query;
     "/v1/likes", Sheds:
         POST WriteAsUser => bulk::write,

@@ -16,7 +16,8 @@ pub(crate) const STREAM_POSTS_MAX: usize = 100;
 /// The interval between the rounds of a stream. Changes within one interval are sent together.
 pub(crate) const ROUND: Duration = Duration::from_millis(100);
 
-/// Changes that one round sends as events of their own. With more changes, only the counts are sent.
+/// Changes that one round sends as events of their own. With more changes, a gap and the counts are sent, unless the stream
+/// is catching up.
 pub(crate) const ROUND_CHANGES_MAX: usize = 100;
 
 /// Counts that one round sends, one per post and kind; a long kind takes two. Changes beyond them are reported as a gap;

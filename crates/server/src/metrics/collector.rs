@@ -74,6 +74,8 @@ impl Collector for NodeCollector {
         let help = "Size of the journal since the start of the newest snapshot";
         lines.size("journal_size", help, journal.journal_bytes)?;
         lines.size("snapshot_size", "Size of the newest snapshot", journal.snapshot_bytes)?;
+        let help = "Size of the segments that only the change feed needs";
+        lines.size("journal_retained", help, journal.retained_bytes)?;
         lines.gauge("journal_segments", "Segment files of the journal in use", journal.segments)
     }
 }

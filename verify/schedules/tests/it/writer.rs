@@ -50,7 +50,7 @@ impl Node {
         let (journal, _) = Journal::open(slow, options, &state).unwrap();
         let log = events.clone();
         let on_event = move |event| log.lock().unwrap().push(event);
-        let writer = Some(Writer::spawn(journal, state.clone(), on_event));
+        let writer = Some(Writer::spawn(journal, state.clone(), || true, on_event));
         Self { disk, state, events, writer }
     }
 

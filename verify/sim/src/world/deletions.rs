@@ -20,7 +20,7 @@ use crate::model::DELETED_POSTS;
 use crate::options::Options;
 use crate::rng::Rng;
 
-const USERS: [&str; 6] = ["fan-0", "fan-1", "fan-2", "fan-3", "fan-4", "fan-5"];
+pub(super) const USERS: [&str; 6] = ["fan-0", "fan-1", "fan-2", "fan-3", "fan-4", "fan-5"];
 
 const KINDS: [&str; 2] = ["like", "heart"];
 

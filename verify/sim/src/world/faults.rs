@@ -68,7 +68,7 @@ impl World {
                 let it = &mut self.machines[machine];
                 let has_one = it.durability.is_some() && it.node.is_some();
                 if has_one {
-                    it.image = Some(it.disk.image());
+                    (it.image, it.image_ledger) = (Some(it.disk.image()), it.ledger.clone());
                     let fault_end = FaultEnd::Image { machine, down, tries: IMAGE_TRIES };
                     self.after(after, Event::FaultEnd(fault_end));
                 }

@@ -19,6 +19,7 @@ use likewise_state::table_key::TableKey;
 
 use super::{Event, World};
 use crate::clock::Clock;
+use crate::consumer::likes_in;
 use crate::machine::{Machine, Node};
 use crate::model::{DIGEST_KEY, Key};
 use crate::storage::Storage;
@@ -72,10 +73,13 @@ impl World {
             durability,
             segment_bytes,
             snapshot_journal_bytes_min: self.options.snapshot_bytes,
+            keep_changes: self.options.keep_changes(),
+            now: self.now.as_secs() as u32,
             ..Options::new(StoreId(store), format!("n{machine}"))
         };
         match Journal::open(disk.clone(), options, &state) {
             Ok((journal, recovery)) => {
+                self.check_ledger(machine, journal.tail().end().seen, &state);
                 let storage = Some(Storage::new(disk, journal, state.clone()));
                 let (store, incarnation, identities) =
                     (recovery.store.0, recovery.incarnation, recovery.voter_state);
@@ -99,6 +103,15 @@ impl World {
                 }
                 self.record(machine, "no-start", 0, || error.to_string());
                 None
+            }
+        }
+    }
+
+    fn check_ledger(&mut self, machine: usize, end: u64, state: &State) {
+        if self.options.has_feed() {
+            let likes = likes_in(state, self.model.slots());
+            if let Err(detail) = self.machines[machine].ledger.recovered(end, &likes) {
+                self.fail("what survives a restart was journaled", format!("n{machine}: {detail}"));
             }
         }
     }
@@ -134,12 +147,10 @@ impl World {
         let replica = Replica::with_bounds(node, found.state.clone(), bounds);
         let was_older = self.options.format(machine) < Format::V3;
         let replica = if was_older { replica.after_older_release() } else { replica };
-        let replica = match quorum_config {
-            Some(config) => replica.with_voters(node, config),
-            None if let Some(list) = self.shards.clone() => {
-                replica.with_shard(node, OwnShard { list, shard })
-            }
-            None => replica,
+        let replica = match (quorum_config, self.shards.clone()) {
+            (Some(config), _) => replica.with_voters(node, config).with_forwarding(node),
+            (None, Some(list)) => replica.with_shard(node, OwnShard { list, shard }),
+            (None, None) => replica.with_forwarding(node),
         };
         let seed = self.rng.u64();
         let mark = self.model.digest(Format::V2, &found.state);
@@ -163,6 +174,7 @@ impl World {
             quorum_calls: Default::default(),
             deletions: Default::default(),
             choices: Default::default(),
+            waiting: Default::default(),
             versions: Default::default(),
             shards: Default::default(),
             may_be_ready: is_alone,
@@ -212,6 +224,7 @@ impl World {
         let it = &mut self.machines[machine];
         let survived = it.disk.after_power_cut(|n| rng.below(n));
         it.disk = survived;
+        it.may_have_lost_records |= it.durability != Some(Durability::Always);
         it.set_disk_faults(|_| {});
         self.lose_memory(machine);
     }
@@ -220,6 +233,7 @@ impl World {
     fn interrupt(&mut self, machine: usize, node: Node) {
         let changes = self.rng.range(0..8);
         if let Some(storage) = node.storage {
+            storage.note_pending(&mut self.machines[machine].ledger, self.options.has_feed());
             storage.crash(changes);
         }
         self.machines[machine].set_disk_faults(|_| {});
@@ -249,8 +263,10 @@ impl World {
             );
             return false;
         }
-        self.machines[machine].disk = image;
-        self.machines[machine].set_disk_faults(|_| {});
+        let it = &mut self.machines[machine];
+        (it.disk, it.may_have_lost_records) = (image, true);
+        it.ledger = std::mem::take(&mut it.image_ledger);
+        it.set_disk_faults(|_| {});
         self.lose(machine, Some(&state));
         true
     }

@@ -163,6 +163,7 @@ impl World {
             return Err(format!("there are {different} states in {} shards", shards.len()));
         }
         self.running().try_for_each(|machine| self.check_updated(machine))?;
+        self.check_consumer()?;
         self.check_voters()
     }
 

@@ -103,7 +103,9 @@ impl World {
 
     /// A node answers.
     pub(super) fn answer(&mut self, machine: usize, request: RequestId, answer: Answer) {
-        if self.choice_answered(machine, request, &answer) {
+        if self.choice_answered(machine, request, &answer)
+            || self.wait_ended(machine, request, &answer)
+        {
             return;
         }
         let result = match answer {

@@ -9,13 +9,15 @@ use likewise_replica::output::Output;
 use likewise_replica::peers::OUTDATED;
 use likewise_replica::peers::PeerStatus;
 use likewise_replica::query;
+use likewise_replica::query::changes::Changes;
 use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 
-use super::{Event, World};
+use super::deletions::USERS;
+use super::{Event, Waiting, World};
 use crate::machine::{Leaving, Node};
 use crate::model::Lengths;
-use crate::storage::{JournalEvent, Work};
+use crate::storage::{Batch, JournalEvent, Work};
 
 /// The duration of a turn.
 const TURN: Duration = Duration::from_micros(20);
@@ -114,9 +116,9 @@ impl World {
     fn execute(&mut self, machine: usize, output: Output) {
         let Some(node) = &mut self.machines[machine].node else { return };
         match output {
-            Output::Persist { batch, delta, identities } => match &mut node.storage {
+            Output::Persist { batch, delta, removals, identities } => match &mut node.storage {
                 Some(storage) => {
-                    storage.submit(batch, delta, identities);
+                    storage.submit(Batch { id: batch, delta, removals, identities });
                     self.schedule_disk(machine);
                 }
                 None => {
@@ -147,6 +149,9 @@ impl World {
                 });
             }
             Output::Answer { request, answer } => self.answer(machine, request, answer),
+            Output::Read { request, query } if Changes::is(&query) => {
+                self.read_for_feed(machine, request, &query);
+            }
             Output::Read { request, query } => {
                 let answer = query::answer(&query, &node.state, true).ok().flatten();
                 let answer = answer.expect("the replica has read the query");
@@ -156,7 +161,7 @@ impl World {
     }
 
     /// Starts the work that the disk can do.
-    fn schedule_disk(&mut self, machine: usize) {
+    pub(super) fn schedule_disk(&mut self, machine: usize) {
         let it = &mut self.machines[machine];
         let (epoch, slow) = (it.epoch, it.slow_sync);
         let Some(storage) = it.node.as_mut().and_then(|node| node.storage.as_mut()) else { return };
@@ -174,12 +179,24 @@ impl World {
         }
         let Some(node) = it.node.as_mut().filter(|_| it.epoch == epoch) else { return };
         let Some(storage) = &mut node.storage else { return };
-        let events = storage.work(work, &mut self.model, machine);
+        if work == Work::Commit {
+            storage.note_pending(&mut it.ledger, self.options.has_feed());
+        }
+        let events = storage.work(work, self.now, &mut self.model, machine);
+        let is_kept = work == Work::Publish && self.options.has_deletions();
+        let kept = is_kept.then(|| storage.find_erased(&USERS)).flatten();
         if let Some(identities) = storage.take_new_identities() {
             self.identities_persisted(machine, &identities);
         }
+        if let Some(detail) = kept {
+            self.fail("an erased id leaves the disk", format!("n{machine}: {detail}"));
+        }
         for event in events {
             let (input, what) = match event {
+                JournalEvent::Drafted => {
+                    self.wait_at_barrier(machine, Waiting::Snapshot);
+                    continue;
+                }
                 JournalEvent::Persisted(batch) => (Input::Persisted { batch }, "persisted"),
                 JournalEvent::Stalled => (Input::JournalStalled, "stalled"),
                 JournalEvent::Failed => (Input::JournalFailed, "failed"),
@@ -321,6 +338,7 @@ impl World {
         let Some(mut node) = self.stop(machine, true) else { return };
         let leaving = node.leaving.take().expect("the node is leaving");
         if let Some(storage) = node.storage.take() {
+            storage.note_pending(&mut self.machines[machine].ledger, self.options.has_feed());
             storage.close(&mut self.model, machine);
         }
         match leaving.back_after {

@@ -99,6 +99,7 @@ fn runs_pass_and_reach_each_kind_of_fault() {
         ("quorum reply", it.quorum_replies),
         ("read with two rounds", it.rounds[1]),
         ("request that timed out", it.timed_out),
+        ("consumer that has caught up", it.pages_compared),
         ("paused write", it.paused_writes),
         ("voter without its data", it.voters_wiped),
         ("voter with an old image", it.voters_rolled_back),

@@ -8,12 +8,13 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderValue, Uri};
-use axum::response::Response;
+use axum::response::{AppendHeaders, IntoResponse, Response};
 use bytes::Bytes;
 use http_body_util::channel::{Channel, Sender};
 use likewise_backup::format::{Header, MEDIA_TYPE};
 use likewise_backup::writer::Writer;
-use likewise_node::node::RequestError;
+use likewise_changes::question;
+use likewise_node::node::{PAGE_WORK, RequestError};
 use likewise_replica::query::entries::{CountAll, Wanted};
 use likewise_state::entry::Entry;
 use likewise_state::slot::SLOTS;
@@ -24,9 +25,22 @@ use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio::time::timeout;
 
 use crate::api::Api;
+use crate::http::handlers::changes::pages::{self, AFTER, ENTRIES, PATIENCE, WAIT};
+use crate::http::request::parameter::parameters;
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::limits::BACKUPS_MAX;
+
+/// The header of a page with the cursor for the next request.
+pub const NEXT: &str = "likewise-next";
+/// The header that says whether another page is ready.
+pub const MORE: &str = "likewise-more";
+/// The header that says whether a replay is in progress.
+pub const REPLAYING: &str = "likewise-replaying";
+/// The header with the names of the shards that the feed waits for, separated by commas. Absent if there are none.
+pub const UNAVAILABLE: &str = "likewise-unavailable";
+
+parameters!(ToRead: AFTER.about("`start`, or the last `Likewise-Next`, for one page of a continuous backup"), ENTRIES, WAIT, PATIENCE);
 
 /// Downloads a backup of all likes and unlikes.
 ///
@@ -35,12 +49,23 @@ use crate::limits::BACKUPS_MAX;
 /// that arrive during the download may be missing. If the download is interrupted, the file has no
 /// footer and is incomplete: check it with `likewise restore --check`. With shards, it contains the
 /// likes of all of them, and breaks off if one can't be reached.
+///
+/// With `after`, the backup is one page of the change feed, with unlikes and deletions. The headers `Likewise-Next`,
+/// `Likewise-More`, `Likewise-Replaying` and `Likewise-Unavailable` have the fields of `GET /v1/changes`. All pages from
+/// `start` to one that has caught up are together a backup of that moment.
 #[utoipa::path(
     get, path = "/v1/backup", operation_id = "createBackup", tag = "operation",
+    params(ToRead),
     responses((status = 200, description = "The backup", body = [u8], content_type = "application/vnd.likewise.backup")),
 )]
 pub(crate) async fn read(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
+    let parameters = ToRead::parse(&uri)?;
+    if parameters.text(&AFTER).is_some() {
+        return page(&api, &parameters).await;
+    }
+    if let Some(other) = [ENTRIES, WAIT, PATIENCE].iter().find(|it| parameters.text(it).is_some()) {
+        return Err(other.error("is only for pages; add after=start, or omit it"));
+    }
     check_complete(&api)?;
     let Ok(permit) = api.backups.clone().try_acquire_owned() else {
         return Err(ApiError::TooMany { what: "backups", max: BACKUPS_MAX });
@@ -58,6 +83,35 @@ pub(crate) async fn read(State(api): State<Api>, uri: Uri) -> Result<Response, A
     let mut response = Response::new(Body::new(body));
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(MEDIA_TYPE));
     Ok(response)
+}
+
+/// A page of the change feed as a backup. Its header has no totals.
+async fn page<const N: usize>(
+    api: &Api,
+    parameters: &Parameters<'_, N>,
+) -> Result<Response, ApiError> {
+    let (cluster, node) = (api.cluster.name().to_owned(), api.node.name().to_owned());
+    let header = Header { cluster, node, begun: now(), ..Header::default() };
+    let (page, _permit) = pages::read(api, parameters, &[question::Wanted::Entries]).await?;
+    let unavailable = Some(pages::unavailable(api, &page).join(",")).filter(|it| !it.is_empty());
+    let fields = [
+        ("content-type", Some(MEDIA_TYPE.to_owned())),
+        (NEXT, Some(page.cursor.seal(api.node.state()))),
+        (MORE, Some(page.more.to_string())),
+        (REPLAYING, Some(page.is_replaying().to_string())),
+        (UNAVAILABLE, unavailable),
+    ];
+    let fields = fields.map(|(name, value)| Some((name, value?)));
+    let write = move |_: &_| {
+        let (mut writer, mut bytes) = Writer::begin(&header);
+        page.entries()
+            .filter_map(|(entry, value)| writer.push(entry, value))
+            .for_each(|block| bytes.extend(block));
+        bytes.extend(writer.finish(now()));
+        bytes
+    };
+    let bytes = api.node.scan(PAGE_WORK, write).await;
+    Ok((AppendHeaders(fields.into_iter().flatten()), Body::from(bytes)).into_response())
 }
 
 /// Fails if this node may lack many likes: a copy of it would look complete. A node whose disk has failed is exempt,

@@ -1,9 +1,11 @@
 //! Server-Sent Events for likes: streams of changes and of counts.
 //!
 //! ```text
-//! change log ──> stream of changes: at most 10 rounds per second; up to 100 changes, then the count of each post
+//! change log ──> stream of changes: at most 10 rounds per second; up to 100 changes or a gap, then the count of each post
 //! state      ──> stream of counts:  at most 10 rounds per second; the counts that changed
 //! ```
+//!
+//! A stream of changes first *catches up*: its rounds follow each other at once and leave nothing out, until one is not full.
 //!
 //! [`filter`] is the filter of a stream, [`round`] builds the events of one round. Where there are shards, [`rounds`] writes
 //! those of this node's shard, and [`merged`] puts the rounds of all shards into one stream. [`id`] is the id of an event.
@@ -92,7 +94,7 @@ pub struct CountData<'a> {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = ChangesMissed)]
 pub struct GapData<'a> {
-    /// How many changes the client missed, over all posts. Null if unknown.
+    /// How many changes the client missed. It may include those of other posts. Null if unknown.
     pub missed: Option<u64>,
     /// The reason, and what to do.
     pub reason: &'a str,
@@ -113,7 +115,7 @@ parameters!(ToStreamPosts: POSTS, KINDS, VIEWER, CHANGES, AFTER, LAST_ID);
 ///
 /// The stream starts with the count. After that, each like and unlike that becomes durable on this node produces a
 /// `change` event, followed by a `count`. This includes changes from other nodes. Events arrive at most ten times per
-/// second; if more than 100 changes arrive at once, only the count is sent. With `changes=false`, the stream has only
+/// second. If more than 100 changes arrive at once, or a deletion removes likes, a `gap` takes their place. With `changes=false`, the stream has only
 /// counts, which is cheap enough for thousands of clients.
 ///
 /// A stream ends after an hour, or when the node stops. To continue without missing changes, reconnect with the last
@@ -266,7 +268,8 @@ impl Stream {
         let end = Instant::now() + STREAM_TIME_MAX;
         let mut sent = Instant::now();
         // The first text contains an id, so that a client that is disconnected early can resume.
-        let mut text = RETRY.to_owned() + &self.round(true) + &self.heartbeat();
+        let (first, mut is_catching_up) = self.shown_round(true);
+        let mut text = RETRY.to_owned() + &first + &self.heartbeat();
         let mut work = sent.elapsed();
         while !self.api.node.is_draining() {
             let next = Instant::now() + ROUND;
@@ -280,6 +283,12 @@ impl Stream {
             if to.pace(work).await.is_err() {
                 return;
             }
+            if is_catching_up && Instant::now() < end {
+                let began = Instant::now();
+                (text, is_catching_up) = self.shown_round(true);
+                work = began.elapsed();
+                continue;
+            }
             work = Duration::ZERO;
             sleep_until(next).await;
             text = tokio::select! {
@@ -290,7 +299,7 @@ impl Stream {
                 () = sleep_until(sent + EVENT_HEARTBEAT) => self.heartbeat(),
                 () = self.changed() => {
                     let began = Instant::now();
-                    let text = self.round(false);
+                    let (text, _) = self.shown_round(false);
                     work = began.elapsed();
                     text
                 }
@@ -305,7 +314,14 @@ impl Stream {
         }
     }
 
-    /// The events of one round. The first round includes the counts of the named posts.
+    /// The next round as the client may see it, and whether it is full.
+    fn shown_round(&mut self, is_first: bool) -> (String, bool) {
+        let text = self.round(is_first);
+        let is_full = is_first && round::is_full(&text);
+        (self.filter.hide_private(text), is_full)
+    }
+
+    /// The events of one round. The first rounds catch up, and include the counts of the named posts.
     fn round(&mut self, is_first: bool) -> String {
         let mut round = Round::new(&self.api, &self.filter);
         match &mut self.source {
@@ -315,11 +331,13 @@ impl Stream {
                 if is_first || missed.is_some() {
                     round.include_named();
                 }
-                round.add_changes(missed, &batches);
+                // After a gap the client has to read the state anyway.
+                let rest = round.add_changes(missed, &batches, is_first && missed.is_none());
+                rest.into_iter().for_each(|offset| subscription.rewind(offset));
                 round.write_events(subscription.cursor());
             }
         }
-        self.filter.hide_private(round.into_text())
+        round.into_text()
     }
 
     /// A comment that keeps the connection alive. It carries an id, so that a client that

@@ -76,6 +76,8 @@ pub(crate) enum Form {
     Boolean,
     Version,
     PageSize,
+    /// From 1 to this.
+    Count(u32),
 }
 
 pub(crate) const POST: Parameter =
@@ -173,6 +175,7 @@ impl Parameter {
             Form::Boolean => bool::schema(),
             Form::Version => integer(KnownFormat::Int64, 0, CausalLength::MAX.value()),
             Form::PageSize => integer(KnownFormat::Int32, 1, PAGE_MAX as u64),
+            Form::Count(max) => integer(KnownFormat::Int32, 1, max.into()),
         }
     }
 }

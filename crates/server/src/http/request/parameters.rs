@@ -162,10 +162,15 @@ impl<'a, const N: usize> Parameters<'a, N> {
 
     /// The page size.
     pub(crate) fn limit(&self, default: usize) -> Result<usize, ApiError> {
+        self.limit_up_to(default, PAGE_MAX)
+    }
+
+    /// The page size of a route that has another maximum than lists.
+    pub(crate) fn limit_up_to(&self, default: usize, max: usize) -> Result<usize, ApiError> {
         let Some(text) = self.text(&LIMIT) else { return Ok(default) };
         match digits(text) {
-            Some(limit @ 1..) if limit <= PAGE_MAX as u64 => Ok(limit as usize),
-            _ => Err(LIMIT.invalid(text, format!("an integer from 1 to {PAGE_MAX}"))),
+            Some(limit @ 1..) if limit <= max as u64 => Ok(limit as usize),
+            _ => Err(LIMIT.invalid(text, format!("an integer from 1 to {max}"))),
         }
     }
 }

@@ -41,6 +41,10 @@ pub(crate) enum ApiError {
     Parameter { name: &'static str, problem: String },
     #[error("{}", unknown_parameter(name, known))]
     UnknownParameter { name: String, known: Vec<&'static str> },
+    #[error(
+        "parameter \"after\" {0}; send the last cursor as it is, or begin again with after=start"
+    )]
+    Cursor(String),
     #[error("invalid body: {0}")]
     Body(String),
     #[error("no line was accepted; {}", first_line(.0))]
@@ -148,6 +152,7 @@ impl ApiError {
             Self::UnlistedKind(_) => &problem::UNLISTED_KIND,
             Self::Parameter { .. } => &problem::INVALID_PARAMETER,
             Self::UnknownParameter { .. } => &problem::UNKNOWN_PARAMETER,
+            Self::Cursor(_) => &problem::INVALID_CURSOR,
             Self::Body(_) => &problem::INVALID_BODY,
             Self::NothingAccepted(_) => &problem::NOTHING_ACCEPTED,
             Self::TooManyPosts(_) => &problem::TOO_MANY_POSTS,

@@ -43,6 +43,8 @@ problems! {
         "A query parameter is missing, repeated or has an invalid value. The detail names it.";
     UNKNOWN_PARAMETER = "unknown-parameter", BAD_REQUEST, "Unknown query parameter", None,
         "The route does not accept this parameter. It is rejected rather than ignored, so that typos are noticed.";
+    INVALID_CURSOR = "invalid-cursor", BAD_REQUEST, "Invalid cursor of the change feed", None,
+        "`after` is not a cursor that this route of this cluster has returned: it was cut or changed, or the cluster has another name or key. A cursor never expires. Without one, the feed begins with a replay, whose sweep makes the consumer's rows right.";
     INVALID_BODY = "invalid-body", BAD_REQUEST, "Invalid body", None,
         "The body is not the JSON that the route expects. The detail says where it differs. /openapi.json documents all bodies.";
     NOTHING_ACCEPTED = "nothing-accepted", BAD_REQUEST, "No line was accepted", None,

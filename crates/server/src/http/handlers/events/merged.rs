@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::filter::Filter;
 use super::id::EventId;
-use super::round::CHANGES_UNAVAILABLE;
+use super::round::{self, CHANGES_UNAVAILABLE};
 use super::{GapData, RETRY, UNKNOWN_CURSOR};
 use crate::api::Api;
 use crate::budgets::visitor::REQUEST_WORK;
@@ -53,7 +53,7 @@ struct Part {
     posts: Vec<String>,
     /// The end of its last round.
     position: Position,
-    /// Whether the client still needs the current counts.
+    /// Whether the client still needs the current counts, or is catching up.
     is_first: bool,
     /// Whether the client knows that the shard does not answer.
     is_lost: bool,
@@ -172,18 +172,22 @@ impl MergedStream {
         let part = self.parts.get_mut(&shard).expect("only these shards are asked");
         let delay = match round {
             Ok(streams::Round { text, position, is_leaving }) => {
-                let number = usize::from(shard.0);
+                let (number, is_full) = (usize::from(shard.0), round::is_full(&text));
                 self.text += &self.id.pass_on(number, &self.filter.hide_private(text));
                 if let Position::Log { log, offset } = position {
                     self.id.0[number] = Some(Cursor { log, offset });
                 }
-                let is_first = std::mem::take(&mut part.is_first);
-                (part.position, part.is_lost) = (position, false);
+                let (is_first, is_catching_up) = (part.is_first, part.is_first && is_full);
+                (part.position, part.is_first, part.is_lost) = (position, is_catching_up, false);
                 if is_first {
                     // It has an id, so that a client that is disconnected early can resume.
                     self.write_heartbeat();
                 }
-                if is_leaving { RETRY_INTERVAL } else { ROUND }
+                match (is_leaving, is_catching_up) {
+                    (true, _) => RETRY_INTERVAL,
+                    (false, true) => Duration::ZERO,
+                    (false, false) => ROUND,
+                }
             }
             Err(_) => {
                 part.is_first = true;

@@ -9,6 +9,7 @@ use likewise_state::entry::Entry;
 use likewise_state::floor::Floor;
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
+use likewise_state::removals::Removal;
 use likewise_state::value::Value;
 
 use super::filter::{Filter, kind};
@@ -23,8 +24,12 @@ const SLOW_CLIENT: &str =
 
 pub(super) const CHANGES_UNAVAILABLE: &str = "the node no longer has the changes since the last event id, or the id is from another node; the counts that follow are current";
 
-const TOO_MANY_POSTS: &str =
-    "more than 1,000 posts changed at once; select posts, or stream counts only";
+const TOO_MANY_POSTS: &str = "more than 1,000 posts changed at once, and the counts of the others are left out; select posts, or stream counts only";
+
+const TOO_MANY_CHANGES: &str = "more than 100 changes arrived at once; the counts that follow are current, and GET /v1/changes has all changes";
+
+const LIKES_REMOVED: &str =
+    "a clear, a deletion or an erasure has removed likes; the counts that follow are current";
 
 const SHORT_KIND_BYTES_MAX: usize = 32;
 
@@ -42,6 +47,8 @@ pub(super) struct Round<'a> {
     posts: usize,
     /// The number of changes to posts beyond [`ROUND_POSTS_MAX`].
     uncounted: u64,
+    /// Whether selected likes are gone without a change of their own.
+    has_removals: bool,
 }
 
 /// A change that may be sent as an event of its own.
@@ -85,6 +92,7 @@ impl<'a> Round<'a> {
             changes_by_post: BTreeMap::new(),
             posts: 0,
             uncounted: 0,
+            has_removals: false,
         }
     }
 
@@ -108,8 +116,14 @@ impl<'a> Round<'a> {
         }
     }
 
-    /// Adds changes to the round.
-    pub(super) fn add_changes(&mut self, missed: Option<Gap>, batches: &[Unread]) {
+    /// Adds changes to the round. One that `is_catching_up` leaves no change out: it ends when it is full, and returns the
+    /// offset at which the next one begins.
+    pub(super) fn add_changes(
+        &mut self,
+        missed: Option<Gap>,
+        batches: &[Unread],
+        is_catching_up: bool,
+    ) -> Option<u64> {
         match missed {
             None => {}
             Some(Gap::Changes(missed)) => self.write_gap(Some(missed), SLOW_CLIENT, None),
@@ -128,11 +142,23 @@ impl<'a> Round<'a> {
                     Entry::Like(like) => self.add_change(like, value, offset),
                     Entry::Floor(floor) => self.add_deletion(floor),
                 }
+                if is_catching_up && self.changes_total == ROUND_CHANGES_MAX {
+                    return Some(offset);
+                }
             }
+            let removals = batch.removals.iter().skip(skipped.saturating_sub(batch.delta.len()));
+            for Removal { post, kind, .. } in removals {
+                if self.filter.includes(post, kind) {
+                    self.has_removals = true;
+                    self.include(post.as_str(), kind.as_str(), 0);
+                }
+            }
+            self.has_removals |= batch.removals.is_incomplete;
         }
+        None
     }
 
-    /// Likes were removed: only the new counts say so.
+    /// A floor was raised, or stands for a change of a user who was erased since. The counts have new versions.
     fn add_deletion(&mut self, floor: Floor<'_>) {
         // The floor of a user may have removed likes of any post.
         let Some(post) = floor.post() else { return self.include_named() };
@@ -144,6 +170,7 @@ impl<'a> Round<'a> {
             let is_covered =
                 !matches!(floor, Floor::Kind(_, it) if !Kinds::from(it).contains(kind(&name)));
             if is_covered && self.filter.includes(post, kind(&name)) {
+                self.has_removals |= matches!(floor, Floor::Kind(..));
                 self.include(post.as_str(), &name, 0);
             }
         }
@@ -172,10 +199,16 @@ impl<'a> Round<'a> {
         }
     }
 
-    /// Writes the events of the round: changes, unless there are too many, then counts. `cursor` is
+    /// Writes the events of the round: changes, or a gap if there are too many, then counts. `cursor` is
     /// the cursor of the last event.
     pub(super) fn write_events(&mut self, cursor: Cursor) {
-        if self.changes_total <= ROUND_CHANGES_MAX {
+        // First, so that a client which resumes after one of the changes has heard of it.
+        if self.has_removals {
+            self.write_gap(None, LIKES_REMOVED, None);
+        }
+        if self.changes_total > ROUND_CHANGES_MAX {
+            self.write_gap(Some(self.changes_total as u64), TOO_MANY_CHANGES, None);
+        } else {
             for change in std::mem::take(&mut self.changes) {
                 self.write_change(&change, Cursor { offset: change.offset, ..cursor });
             }
@@ -192,7 +225,7 @@ impl<'a> Round<'a> {
             self.write_count(post, kind(kind_name), count, changes, is_last.then_some(cursor));
         }
         if self.uncounted > 0 {
-            self.write_gap(Some(self.uncounted), TOO_MANY_POSTS, Some(cursor));
+            self.write_gap(None, TOO_MANY_POSTS, Some(cursor));
         }
     }
 
@@ -289,6 +322,12 @@ impl<'a> Round<'a> {
         let cursor = cursor.as_ref().map(|cursor| cursor as &dyn std::fmt::Display);
         sse::event(&mut self.text, "gap", &GapData { missed, reason }, cursor);
     }
+}
+
+/// Whether a round that catches up has left changes for the next one.
+pub(super) fn is_full(round: &str) -> bool {
+    round.split_inclusive("\n\n").filter(|it| it.starts_with("event: change\n")).count()
+        >= ROUND_CHANGES_MAX
 }
 
 /// A count with a long kind takes the room of two, so that a round fits a frame between nodes.

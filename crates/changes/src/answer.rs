@@ -1,0 +1,245 @@
+//! The followed node: it turns its journal and its state into the next changes of a shard.
+//!
+//! 1. [`Draft::read`] takes entries and removals from the log, and during a replay as many from the scan.
+//! 2. It looks up their present values and counts. So it never sends a like that the node has removed since.
+//! 3. The caller waits at a *barrier*: until all that is merged into the state is in the log, by a write of nothing.
+//! 4. [`Draft::finish`] notes the end of the log as `seen`. The answer reflects nothing beyond it, so the consumer is right
+//!    as long as the log keeps these records.
+
+use likewise_journal::error::JournalError;
+use likewise_journal::tail::{Bookmark, Excerpt, Size, TailError};
+use likewise_state::delta::Delta;
+use likewise_state::entry::Entry;
+use likewise_state::floor::Floor;
+use likewise_state::id::{Kind, Like, PostId};
+use likewise_state::length::CausalLength;
+use likewise_state::mistake;
+use likewise_state::packed::Packed;
+use likewise_state::removals::{Removal, Removals};
+use likewise_state::state::State;
+use likewise_state::value::Value;
+use serde::{Deserialize, Serialize};
+
+use crate::limits::{LIMIT_MAX, PAGE_BYTES};
+use crate::log::Log;
+use crate::question::{Followed, Progress, Read, Source, Start, Wanted};
+use crate::scan::Scan;
+
+/// An answer that must wait at a barrier.
+#[derive(Clone, Debug)]
+pub struct Draft {
+    progress: Progress,
+    changes: Changes,
+    /// Why the node could not continue, for the operator.
+    pub lost: Option<TailError>,
+}
+
+/// The next changes of one shard.
+#[derive(Clone, Debug)]
+pub struct Answer {
+    pub(crate) head: Head,
+    pub(crate) changes: Changes,
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Head {
+    pub(crate) node: Followed,
+    pub(crate) progress: Progress,
+    pub(crate) more: bool,
+}
+
+/// Present values. No like and no count is there twice.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Changes {
+    /// The entries that the log has named, and those that only the scan has.
+    pub(crate) logged: Delta,
+    pub(crate) replayed: Delta,
+    pub(crate) removals: Removals,
+    /// The number of likes of each kind, with the kind's floor as the entry.
+    pub(crate) counts: Packed,
+}
+
+/// An entry with the value that the log or the scan had, and whether it is only from the scan.
+type Named<'a> = (Entry<'a>, (Value, bool));
+
+impl Draft {
+    /// Reads the next changes, or begins anew if the log can't be continued. O(entries).
+    ///
+    /// # Errors
+    /// If the journal can't be read at present.
+    pub fn read(question: &Read, log: &dyn Log, state: &State) -> Result<Self, JournalError> {
+        let end = log.end();
+        let (lost, scan) = match question.start {
+            Start::After(progress) => match Self::go_on(progress, question, log, state) {
+                Ok(draft) => return Ok(draft),
+                Err(TailError::Unreadable(error)) if error.is_transient() => return Err(error),
+                Err(lost) => (Some(lost), Some(Scan::begin(question.wanted))),
+            },
+            Start::Replay => (None, Some(Scan::begin(question.wanted))),
+            Start::Now => (None, None),
+        };
+        let progress = Progress { source: question.source, bookmark: end, scan };
+        mistake!("the first page of a replay has items" => if let Ok(draft) = Self::go_on(progress, question, log, state) {
+            return Ok(draft);
+        });
+        // No items yet: rows must not carry a source before the consumer has saved it.
+        Ok(Self { progress, changes: Changes::default(), lost })
+    }
+
+    fn go_on(
+        Progress { source, bookmark, scan }: Progress,
+        question: &Read,
+        log: &dyn Log,
+        state: &State,
+    ) -> Result<Self, TailError> {
+        let run = log.end().run;
+        // News keep flowing during a replay, which can therefore take longer than the log is kept.
+        let parts = if scan.is_some() { 2 } else { 1 };
+        let changes = question.entries.min(LIMIT_MAX) as usize;
+        let bytes = (question.bytes as usize).min(PAGE_BYTES);
+        let size = Size { changes: (changes / parts).max(1), bytes: (bytes / parts).max(2) };
+        let excerpt = log.read(bookmark, size)?;
+        let is_restarted = run != bookmark.run && !mistake!("a scan goes on in another process");
+        let scan = scan.map(|scan| if is_restarted { scan.after_restart() } else { scan });
+        let left = changes.saturating_sub(excerpt.entries.len() + excerpt.removals.len());
+        let size = Size { changes: left.max(1), ..size };
+        let (scanned, scan) =
+            scan.map(|scan| scan.read(state, question.wanted, size)).unwrap_or_default();
+        let bookmark = Bookmark { run, position: excerpt.next, ..bookmark };
+        let changes = Changes::look_up(excerpt, &scanned, question.wanted, state);
+        Ok(Self { progress: Progress { source, bookmark, scan }, changes, lost: None })
+    }
+
+    /// The answer of this node, after a barrier that began after [`Self::read`].
+    #[must_use]
+    pub fn finish(mut self, log: &dyn Log, node: Followed) -> Answer {
+        self.progress.bookmark.seen = log.end().seen;
+        let more = !self.progress.is_at_end_of(log);
+        Answer { head: Head { node, progress: self.progress, more }, changes: self.changes }
+    }
+}
+
+impl Changes {
+    fn look_up(excerpt: Excerpt, scanned: &Delta, wanted: Wanted, state: &State) -> Self {
+        let Excerpt { entries, removals, .. } = excerpt;
+        let named = distinct(&entries, scanned);
+        let (mut changes, mut counts) = (Self::default(), Vec::new());
+        if wanted == Wanted::Counts {
+            let kinds = named.iter().filter_map(|&(entry, (_, is_replay))| match entry {
+                Entry::Like(Like { post, kind, .. }) => Some((post, kind, None)),
+                Entry::Floor(Floor::Kind(post, kind)) if is_replay => Some((post, kind, None)),
+                Entry::Floor(_) => None,
+            });
+            counts.extend(kinds);
+        } else {
+            for named in state.prefetch(named.iter().copied()) {
+                counts.extend(changes.add(named, wanted, state));
+            }
+        }
+        if wanted != Wanted::Entries {
+            counts.extend(removals.iter().map(|removal| (removal.post, removal.kind, None)));
+            changes.count(counts, state);
+        }
+        if wanted == Wanted::Likes {
+            removals.iter().for_each(|removal| changes.removals.push(removal));
+        }
+        changes
+    }
+
+    /// Adds the present value of an entry. Returns the kind whose count the consumer needs, and that count.
+    fn add<'a>(
+        &mut self,
+        (entry, (named, is_replay)): Named<'a>,
+        wanted: Wanted,
+        state: &State,
+    ) -> Option<(PostId<'a>, Kind<'a>, Option<u64>)> {
+        let delta = if is_replay { &mut self.replayed } else { &mut self.logged };
+        let Entry::Like(like @ Like { post, kind, .. }) = entry else {
+            if wanted == Wanted::Entries {
+                delta.push(entry, named);
+            }
+            return None;
+        };
+        // In this order: if the floors let the entry count, no floor had replaced the value.
+        let (value, likes) = state.value_and_count(like);
+        let counts = state.floors_of(like).counts(named.length());
+        mistake!("the feed sends the values in the journal" => let value = named);
+        mistake!("the feed sends void likes" => let counts = true);
+        if wanted == Wanted::Likes && is_replay && !(counts && value.liked()) {
+            return None;
+        }
+        if counts {
+            delta.push(like, value);
+        } else if wanted == Wanted::Likes && !named.liked() {
+            // A floor leaves removals only for likes. The consumer may still have the like that this unlike has ended.
+            mistake!("the feed skips a void unlike" => return Some((post, kind, Some(likes))));
+            let id = Some(state.like_id(like));
+            self.removals.push(Removal { post, kind, id, length: named.length() });
+        } else {
+            return None;
+        }
+        Some((post, kind, Some(likes)))
+    }
+
+    /// Adds the count of each of these kinds once, and looks up those that are unknown.
+    fn count(&mut self, mut kinds: Vec<(PostId<'_>, Kind<'_>, Option<u64>)>, state: &State) {
+        kinds.sort_by_key(|&(post, kind, _)| (post, kind));
+        kinds.dedup_by_key(|&mut (post, kind, _)| (post, kind));
+        for (post, kind, likes) in kinds {
+            let likes = likes.unwrap_or_else(|| state.count(post, kind));
+            self.counts.push(Floor::Kind(post, kind).into(), likes, None);
+        }
+    }
+}
+
+/// Each entry once and in order, with its highest value.
+fn distinct<'a>(logged: &'a Delta, scanned: &'a Delta) -> Vec<Named<'a>> {
+    let logged = logged.entries().map(|(entry, value)| (entry, (value, false)));
+    let mut named =
+        Vec::from_iter(logged.chain(scanned.entries().map(|(it, at)| (it, (at, true)))));
+    named.sort_unstable_by_key(|&(entry, _)| entry);
+    named.dedup_by(|(entry, (value, is_replay)), (kept, (highest, is_only_replay))| {
+        if entry == kept {
+            (*highest, *is_only_replay) = ((*highest).max(*value), *is_only_replay && *is_replay);
+        }
+        entry == kept
+    });
+    named
+}
+
+impl Answer {
+    /// The answer as bytes.
+    #[must_use]
+    pub fn encode(&self) -> Vec<u8> {
+        let Changes { logged, replayed, removals, counts } = &self.changes;
+        let lists =
+            [logged.as_bytes(), replayed.as_bytes(), removals.as_bytes(), counts.as_bytes()];
+        postcard::to_allocvec(&(self.head, lists)).expect("an answer fits the memory")
+    }
+
+    /// The answer in these bytes, unless they are invalid.
+    #[must_use]
+    pub fn decode(bytes: &[u8]) -> Option<Self> {
+        let (head, lists): (Head, [&[u8]; 4]) = postcard::from_bytes(bytes).ok()?;
+        let [logged, replayed, removals, counts] = lists.map(<[u8]>::to_vec);
+        let changes = Changes {
+            logged: Delta::decode(logged).ok()?,
+            replayed: Delta::decode(replayed).ok()?,
+            removals: Removals::decode(removals).ok()?,
+            counts: Packed::decode(counts, |likes| likes <= CausalLength::MAX.value()).ok()?,
+        };
+        Some(Self { head, changes })
+    }
+
+    /// The source of its rows.
+    #[must_use]
+    pub const fn source(&self) -> Source {
+        self.head.progress.source
+    }
+
+    /// Whether the node had more changes when it answered.
+    #[must_use]
+    pub const fn has_more(&self) -> bool {
+        self.head.more
+    }
+}

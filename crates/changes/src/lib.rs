@@ -1,0 +1,26 @@
+//! The change feed: tells a consumer every change of the likes, at any node, without storing anything about it.
+//!
+//! For each shard, a consumer follows the journal of one node. The journal says *what* has changed, and the state supplies
+//! the *present value*. If that journal can't be continued, the feed *replays* the shard from the state of a node, and then
+//! *sweeps* away the rows that the replay has not confirmed.
+//!
+//! ```text
+//! consumer ── cursor ──> any node ── Question ──> followed node of shard a    reads journal and state, waits for its disk
+//!                        (request) <── Answer ───  (answer)
+//!                                  ── Question ──> followed node of shard b
+//! consumer <─── page ───           <── Answer ───
+//! ```
+//!
+//! There is no way from a position in one journal to one in another. The consumer may hold a like that was lost with its node,
+//! or one that the next node never held and so never removes. Only a sweep finds these.
+//!
+//! The crate is pure: the caller brings the time, random numbers, the [`log`] and the network.
+
+pub mod request;
+pub mod cursor;
+pub mod question;
+pub mod answer;
+mod scan;
+pub mod page;
+pub mod log;
+pub mod limits;

@@ -1,0 +1,70 @@
+//! The scan of a replay: all that a node holds, a part for each page.
+//!
+//! It finds every entry that is there from its beginning to its end. All others are in the journal after the position at
+//! which the replay began.
+
+use std::ops::ControlFlow;
+
+use likewise_journal::tail::Size;
+use likewise_state::delta::Delta;
+use likewise_state::entry::Entry;
+use likewise_state::length::CausalLength;
+use likewise_state::state::State;
+use likewise_state::state::entries::{Position, Visit};
+use likewise_state::value::Value;
+use serde::{Deserialize, Serialize};
+
+use crate::question::Wanted;
+
+/// Where a scan goes on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Scan {
+    /// After so many floors of users.
+    UserFloors(u32),
+    /// Among the entries of posts.
+    Posts(Position),
+}
+
+impl Scan {
+    pub(crate) fn begin(wanted: Wanted) -> Self {
+        match wanted {
+            Wanted::Entries => Self::UserFloors(0),
+            Wanted::Likes | Wanted::Counts => Self::Posts(Position::default()),
+        }
+    }
+
+    /// Where the scan goes on in another process, which has numbered its posts and users anew.
+    pub(crate) const fn after_restart(self) -> Self {
+        match self {
+            Self::UserFloors(_) => Self::UserFloors(0),
+            Self::Posts(position) => Self::Posts(position.of_slot()),
+        }
+    }
+
+    /// The next entries, and where the scan goes on unless it is complete.
+    pub(crate) fn read(self, state: &State, wanted: Wanted, size: Size) -> (Delta, Option<Self>) {
+        let position = match self {
+            Self::Posts(position) => position,
+            Self::UserFloors(skipped) => {
+                let floors = state.some_user_floors(skipped, size.changes);
+                let next = match floors.len() < size.changes {
+                    true => Self::Posts(Position::default()),
+                    false => Self::UserFloors(skipped + floors.len() as u32),
+                };
+                return (floors, Some(next));
+            }
+        };
+        let mut found = Delta::default();
+        let which = if wanted == Wanted::Counts { Visit::Kinds } else { Visit::All };
+        let next = state.visit_entries(position, which, |entry: Entry<'_>, value| {
+            // Only the name of a kind matters, and a delta has no lengths of 0.
+            let named = Value::from(CausalLength::LIKED_ONCE);
+            found.push(entry, if which == Visit::Kinds { named } else { value });
+            match found.len() < size.changes && found.as_bytes().len() < size.bytes {
+                true => ControlFlow::Continue(()),
+                false => ControlFlow::Break(()),
+            }
+        });
+        (found, next.map(Self::Posts))
+    }
+}

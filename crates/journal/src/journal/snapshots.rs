@@ -1,0 +1,82 @@
+//! The journal's part in a snapshot: it ends a segment before, and gives the file its name afterwards.
+
+use likewise_state::mistake;
+
+use super::Journal;
+use crate::disk::Disk;
+use crate::error::JournalError;
+use crate::header::HEADER_BYTES;
+use crate::limits::{SNAPSHOT_JOURNAL_SHARE, SNAPSHOTS_KEPT};
+use crate::snapshot::{Draft, SnapshotJob};
+
+impl<D: Disk> Journal<D> {
+    /// Whether the journal has grown enough for a snapshot.
+    #[must_use]
+    pub fn snapshot_is_due(&self) -> bool {
+        let last = self.snapshots.last().map_or(0, |snapshot| snapshot.bytes);
+        self.poison.is_none()
+            && self.stats.journal_bytes
+                >= self.options.snapshot_journal_bytes_min.max(last / SNAPSHOT_JOURNAL_SHARE)
+    }
+
+    /// Ends the segment, and returns a job that writes a snapshot. Pass its result to [`Journal::snapshot_written`] or
+    /// [`Journal::snapshot_failed`] before the next snapshot.
+    ///
+    /// The snapshot replaces all earlier segments. This is correct because each delta is merged into the state before
+    /// it is committed.
+    ///
+    /// # Errors
+    /// Those of [`Journal::commit`].
+    pub fn begin_snapshot(&mut self) -> Result<SnapshotJob<D>, JournalError> {
+        self.check()?;
+        if self.active.offset > HEADER_BYTES as u64 {
+            self.rotate(0)?;
+        }
+        self.snapshot_number += 1;
+        Ok(SnapshotJob {
+            disk: self.disk.clone(),
+            store: self.store,
+            number: self.snapshot_number,
+            first_segment: self.active.number,
+            first_sequence: self.sequence,
+            journal_bytes: std::mem::take(&mut self.stats.journal_bytes),
+        })
+    }
+
+    /// Syncs the journal, makes a draft the newest snapshot, and removes files that are no longer needed.
+    ///
+    /// First commit all that was merged into the state while the draft was written. Otherwise a change could survive a
+    /// crash without a record, and a reader of the journal would never hear of it.
+    ///
+    /// # Errors
+    /// - [`JournalError::Poisoned`] if the journal can't be synced.
+    /// - Another one if the draft can't be renamed. Then the next snapshot is due at once.
+    /// - [`JournalError::Io`] if an old file can't be removed. This is harmless, and is retried.
+    pub fn snapshot_written(&mut self, draft: Draft) -> Result<(), JournalError> {
+        let synced =
+            if mistake!("a snapshot does not sync the journal") { Ok(()) } else { self.sync() };
+        let journal_bytes = draft.journal_bytes;
+        let snapshot = match synced.and_then(|()| draft.publish(&self.disk)) {
+            Ok(snapshot) => snapshot,
+            Err(error) => {
+                draft.discard(&self.disk);
+                self.snapshot_failed(journal_bytes);
+                return Err(error);
+            }
+        };
+        assert!(
+            snapshot.first_segment <= self.active.number,
+            "a snapshot begins with an existing segment"
+        );
+        self.snapshots.push(snapshot);
+        let surplus = self.snapshots.len().saturating_sub(SNAPSHOTS_KEPT);
+        self.snapshots.drain(..surplus);
+        self.stats.snapshots += 1;
+        self.remove_surplus()
+    }
+
+    /// Registers a failed snapshot. The next one is due at once.
+    pub fn snapshot_failed(&mut self, journal_bytes: u64) {
+        self.stats.journal_bytes += journal_bytes;
+    }
+}

@@ -1,0 +1,158 @@
+//! The change feed at a node: it asks the followed nodes for its consumers, and answers when it is followed.
+//!
+//! [`likewise_changes`] decides everything. This file adds the threads, the waits and the network.
+
+use std::time::Duration;
+
+use likewise_changes::answer::{Answer, Draft};
+use likewise_changes::page::Page;
+use likewise_changes::question::{Followed, Progress, Question, Read};
+use likewise_changes::request::Request;
+use likewise_replica::forwarding;
+use likewise_replica::member::NodeId;
+use likewise_replica::query::changes::Changes;
+use likewise_replica::shards::{ONLY_SHARD, Shard};
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+
+use super::Node;
+
+/// How long a node may take for an answer. Then its shard counts as unavailable, because its disk may hang.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The longest wait of one question. A question stays open when another shard has changes first, and an unavailable shard
+/// is tried again after this time.
+const WAIT_STEP: Duration = Duration::from_millis(250);
+
+/// The [work](likewise_replica::query::Query::work) of reading or writing a page: it goes to a blocking thread, in the first lane.
+pub const PAGE_WORK: u64 = 30_000;
+
+impl Node {
+    /// The names of the shards, in order.
+    #[must_use]
+    pub fn shard_names(&self) -> Vec<&str> {
+        let names = self.own_shard().map(|own| own.list.names().iter().map(String::as_str));
+        names.map_or_else(|| vec![ONLY_SHARD], Iterator::collect)
+    }
+
+    /// Asks all shards for the next page of a consumer. `is_standalone` tells that there is no other node to wait for.
+    pub async fn read_page(&self, request: Request, is_standalone: bool) -> Page {
+        let mut asked = JoinSet::new();
+        for shard in 0..self.shard_names().len() {
+            let (node, request) = (self.clone(), request.clone());
+            asked.spawn(
+                async move { (shard, node.read_shard(&request, shard, is_standalone).await) },
+            );
+        }
+        let mut answers = asked.join_all().await;
+        answers.sort_by_key(|&(shard, _)| shard);
+        request.finish(answers.into_iter().map(|(_, answer)| answer).collect())
+    }
+
+    /// Waits until a shard may have changes after a page, for a part of this time.
+    pub async fn wait_after(&self, page: &Page, time: Duration) {
+        let (mut waits, time) = (JoinSet::new(), time.min(WAIT_STEP));
+        for (shard, followed, progress) in page.followed() {
+            let node = self.clone();
+            waits.spawn(async move {
+                if followed == node.0.me {
+                    node.wait_here(progress, time).await;
+                } else if node
+                    .ask(shard, Some(followed), Question::Wait(progress, time))
+                    .await
+                    .is_none()
+                {
+                    sleep(time).await;
+                }
+            });
+        }
+        if waits.is_empty() {
+            return sleep(time).await;
+        }
+        let _ = timeout(time, waits.join_next()).await;
+    }
+
+    async fn read_shard(
+        &self,
+        request: &Request,
+        shard: usize,
+        is_standalone: bool,
+    ) -> Option<Answer> {
+        let (followed, question) = request.question(shard);
+        if let Some(answer) = self.read_at_node(shard, followed, question).await {
+            return Some(answer);
+        }
+        let followed = followed?;
+        let is_gone = is_standalone && followed != self.0.me || self.is_replaced(followed);
+        self.read_at_node(shard, None, request.second_question(shard, is_gone)?).await
+    }
+
+    /// Asks one node, or else any ready node of a shard.
+    async fn read_at_node(
+        &self,
+        shard: usize,
+        node: Option<Followed>,
+        read: Read,
+    ) -> Option<Answer> {
+        let is_own_shard = usize::from(self.own_shard().map_or(0, |own| own.shard.0)) == shard;
+        if node.map_or(is_own_shard, |node| node.id == self.0.me.id) {
+            return self.answer_here(read).await;
+        }
+        Answer::decode(&self.ask(shard, node, Question::Read(read)).await?)
+    }
+
+    async fn ask(
+        &self,
+        shard: usize,
+        node: Option<Followed>,
+        question: Question,
+    ) -> Option<Vec<u8>> {
+        let question = forwarding::Question::read(&Changes(&question.encode()));
+        let question = match node {
+            Some(node) => question.to(NodeId(node.id)),
+            None => question,
+        };
+        let asked = self.ask_with_permit::<Changes<'_>>(Shard(shard as u16), question);
+        timeout(ANSWER_TIMEOUT, asked).await.ok()?.ok()?
+    }
+
+    fn is_replaced(&self, followed: Followed) -> bool {
+        let peers = &self.0.cluster.lock().peers;
+        let peers = peers.iter().map(|it| Followed::new(it.peer.node.0, &it.peer.name));
+        peers.chain([self.0.me]).any(|other| followed.is_replaced_by(other))
+    }
+
+    /// Answers an encoded question of another node.
+    pub(super) async fn answer_for_feed(&self, question: &[u8]) -> Option<Vec<u8>> {
+        match Question::decode(question)? {
+            Question::Read(read) => Some(self.answer_here(read).await?.encode()),
+            Question::Wait(progress, time) => {
+                self.wait_here(progress, time.min(WAIT_STEP)).await;
+                Some(Vec::new())
+            }
+        }
+    }
+
+    /// `None` if this node can't read its journal, or can't write to it.
+    async fn answer_here(&self, read: Read) -> Option<Answer> {
+        let log = self.0.log.clone();
+        let draft = self.scan(PAGE_WORK, move |state| Draft::read(&read, &*log, state)).await;
+        let draft =
+            draft.inspect_err(|error| tracing::warn!(%error, "the change feed waits")).ok()?;
+        timeout(ANSWER_TIMEOUT, self.barrier()).await.ok()?.ok()?;
+        if let Some(reason) = &draft.lost {
+            tracing::warn!(%reason, "a consumer of the change feed gets a replay");
+        }
+        Some(draft.finish(&*self.0.log, self.0.me))
+    }
+
+    async fn wait_here(&self, progress: Progress, time: Duration) {
+        let mut watcher = self.changes().watch();
+        let changed = async {
+            while progress.is_at_end_of(&*self.0.log) && !self.is_draining() {
+                watcher.changed().await;
+            }
+        };
+        let _ = timeout(time, changed).await;
+    }
+}

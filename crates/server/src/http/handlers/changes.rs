@@ -1,0 +1,189 @@
+//! `GET /v1/changes`: the change feed as JSON. [`pages`] is what it shares with the pages of a backup.
+
+use std::borrow::Cow;
+use std::fmt::Display;
+
+use axum::extract::State;
+use axum::http::Uri;
+use axum::response::Response;
+use likewise_changes::page::{Item, Page};
+use likewise_changes::question::{Source, Wanted};
+use likewise_node::node::PAGE_WORK;
+use likewise_state::removals::Removal;
+use likewise_state::state::State as Likes;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::api::Api;
+use crate::http::request::parameter::{Form, Parameter, parameters, query};
+use crate::http::response::error::ApiError;
+use crate::http::response::json;
+use crate::timestamp::At;
+
+pub(super) mod pages;
+
+use pages::{AFTER, ENTRIES, PATIENCE, WAIT};
+
+const ONLY: Parameter = query(
+    "only",
+    Form::Pattern("^counts$"),
+    "`counts` for only counts and sweeps. The first request fixes this for its cursor",
+);
+
+parameters!(ToRead: AFTER, ENTRIES, WAIT, ONLY, PATIENCE);
+
+/// A page of the change feed.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = ChangesPage)]
+pub struct ChangesAnswer<'a> {
+    /// What to do. Each like and count is there at most once. A sweep is the last item; the order of the others is irrelevant.
+    #[serde(borrow)]
+    pub changes: Vec<Change<'a>>,
+    /// The cursor for the next request. Save it with the changes, also if there are none.
+    pub next: String,
+    /// Whether another page is ready.
+    pub more: bool,
+    /// Whether a replay has begun whose sweep is still to come.
+    pub replaying: bool,
+    /// The shards that the feed waits for. A cluster without shards has one, named `0`.
+    pub unavailable: Vec<String>,
+}
+
+/// An item of the change feed. Skip those of an unknown `type`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(tag = "type", rename_all = "lowercase")]
+#[schema(as = FeedChange)]
+pub enum Change<'a> {
+    /// Overwrite the row with this `id`, or delete it if `liked` is false.
+    #[schema(title = "FeedLike")]
+    Like {
+        /// A keyed hash of post, kind and user.
+        #[serde(borrow)]
+        id: Cow<'a, str>,
+        /// The post.
+        #[serde(borrow)]
+        post: Cow<'a, str>,
+        /// The kind of like.
+        #[serde(borrow)]
+        kind: Cow<'a, str>,
+        /// The user.
+        #[serde(borrow)]
+        user: Cow<'a, str>,
+        /// Whether the user likes the post now.
+        liked: bool,
+        /// The version of the like. It can be lower than before if a node has lost data.
+        version: u64,
+        /// When the user liked the post. Absent if the user doesn't like it, or if the time is unknown.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<String>, format = DateTime)]
+        at: Option<At>,
+        /// Whether a replay has found it. It may still be new to the consumer.
+        replay: bool,
+        /// Store it with the row, for sweeps.
+        #[serde(borrow)]
+        source: Cow<'a, str>,
+    },
+    /// Delete the rows of this post and kind up to `version`; given an `id`, only that row.
+    #[schema(title = "FeedRemoved")]
+    Removed {
+        /// The id of the like, or null for those of all users.
+        id: Option<Cow<'a, str>>,
+        /// The post.
+        #[serde(borrow)]
+        post: Cow<'a, str>,
+        /// The kind of like.
+        #[serde(borrow)]
+        kind: Cow<'a, str>,
+        /// Rows with a higher version stay.
+        version: u64,
+    },
+    /// Overwrite the count of this post and kind.
+    #[schema(title = "FeedCount")]
+    Count {
+        /// The post.
+        #[serde(borrow)]
+        post: Cow<'a, str>,
+        /// The kind of like.
+        #[serde(borrow)]
+        kind: Cow<'a, str>,
+        /// How many users like the post now.
+        likes: u64,
+        /// Store it with the count, for sweeps.
+        #[serde(borrow)]
+        source: Cow<'a, str>,
+    },
+    /// Delete the rows, and zero the counts, whose source is null or not in `keep`.
+    #[schema(title = "FeedSweep")]
+    Sweep {
+        /// The present sources.
+        keep: Vec<Cow<'a, str>>,
+    },
+}
+
+/// Reads the next page of the change feed.
+///
+/// The feed has the latest value of every like and count at least once, at any node, with shards, and across restarts and
+/// lost nodes. Values in between may be skipped. If the node that a cursor follows is lost, or no longer has the changes, the
+/// feed replays the likes of that shard, and ends with a `sweep`. Apply each page and save `next` in one transaction.
+#[utoipa::path(
+    get, path = "/v1/changes", operation_id = "listChanges", tag = "likes",
+    params(ToRead),
+    responses((status = 200, description = "A page of changes", body = ChangesAnswer<'static>)),
+)]
+pub(crate) async fn read(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
+    let parameters = ToRead::parse(&uri)?;
+    let wanted: &[Wanted] = match parameters.text(&ONLY) {
+        None => &[Wanted::Likes, Wanted::Counts],
+        Some("counts") => &[Wanted::Counts],
+        Some(other) => return Err(ONLY.invalid(other, "counts, or omit it")),
+    };
+    let (page, _permit) = pages::read(&api, &parameters, wanted).await?;
+    let unavailable = pages::unavailable(&api, &page);
+    let work = if page.is_idle() { 0 } else { PAGE_WORK };
+    Ok(api.node.scan(work, move |state| json(&answer(&page, unavailable, state))).await)
+}
+
+fn answer<'a>(page: &'a Page, unavailable: Vec<String>, state: &Likes) -> ChangesAnswer<'a> {
+    ChangesAnswer {
+        changes: page.items().map(|item| change(item, state)).collect(),
+        next: page.cursor.seal(state),
+        more: page.more,
+        replaying: page.is_replaying(),
+        unavailable,
+    }
+}
+
+fn change<'a>(item: Item<'a>, state: &Likes) -> Change<'a> {
+    match item {
+        Item::Like { like, value, is_replay, source } => Change::Like {
+            id: text(state.like_id(like)),
+            post: like.post.as_str().into(),
+            kind: like.kind.as_str().into(),
+            user: like.user.as_str().into(),
+            liked: value.liked(),
+            version: value.length().value(),
+            at: value.at().map(At),
+            replay: is_replay,
+            source: text(source),
+        },
+        Item::Removed(Removal { post, kind, id, length }) => Change::Removed {
+            id: id.map(text),
+            post: post.as_str().into(),
+            kind: kind.as_str().into(),
+            version: length.value(),
+        },
+        Item::Count { post, kind, likes, source } => Change::Count {
+            post: post.as_str().into(),
+            kind: kind.as_str().into(),
+            likes,
+            source: text(source),
+        },
+        Item::Sweep(keep) => {
+            Change::Sweep { keep: keep.iter().copied().map(text::<Source>).collect() }
+        }
+    }
+}
+
+fn text<T: Display>(value: T) -> Cow<'static, str> {
+    value.to_string().into()
+}

@@ -1,0 +1,119 @@
+//! Reads a page of the change feed, for `GET /v1/changes` and `GET /v1/backup?after=`.
+
+use std::hash::{BuildHasher, RandomState};
+use std::time::Duration;
+
+use likewise_changes::cursor::Cursor;
+use likewise_changes::limits::{LIMIT_DEFAULT, LIMIT_MAX, PATIENCE_DEFAULT, WAIT_MAX};
+use likewise_changes::page::Page;
+use likewise_changes::question::Wanted;
+use likewise_changes::request::Request;
+use likewise_node::node::RequestError;
+use tokio::sync::SemaphorePermit;
+use tokio::time::Instant;
+
+use crate::api::Api;
+use crate::http::request::parameter::{Form, Parameter, query};
+use crate::http::request::parameters::Parameters;
+use crate::http::response::error::ApiError;
+use crate::limits::CONSUMERS_MAX;
+use crate::timestamp;
+
+pub(crate) const AFTER: Parameter = query(
+    "after",
+    Form::Text,
+    "The last `next`. `start`, the default, begins with a replay of all likes, and `now` with the next change",
+);
+pub(crate) const ENTRIES: Parameter = query(
+    "limit",
+    Form::Count(LIMIT_MAX),
+    "Entries to examine, 1,000 by default. Counts are extra",
+);
+pub(crate) const WAIT: Parameter =
+    query("wait", Form::Example("10s"), "How long to wait for a change: 0 by default, at most 30s");
+pub(crate) const PATIENCE: Parameter = query(
+    "patience",
+    Form::Example("5m"),
+    "How long a node may be unavailable before another one replays its shard, 5m by default",
+);
+
+/// The next page of a consumer, and its place among the consumers of this node. A cursor must be for one of the `wanted`,
+/// and a new one is for the first.
+pub(crate) async fn read<'a, const N: usize>(
+    api: &'a Api,
+    parameters: &Parameters<'_, N>,
+    wanted: &[Wanted],
+) -> Result<(Page, SemaphorePermit<'a>), ApiError> {
+    let limit = parameters.limit_up_to(LIMIT_DEFAULT as usize, LIMIT_MAX as usize)? as u32;
+    let wait = duration(parameters, &WAIT, WAIT_MAX, "a time of at most 30s, such as 10s")?;
+    let patience = duration(parameters, &PATIENCE, Duration::MAX, "a time such as 30s or 5m")?;
+    let (patience, end) =
+        (patience.unwrap_or(PATIENCE_DEFAULT), Instant::now() + wait.unwrap_or_default());
+    let after = parameters.text(&AFTER).unwrap_or("start");
+    let mut cursor = cursor(api, after, wanted)?;
+    let permit = api.consumers.try_acquire();
+    let permit = permit
+        .map_err(|_| ApiError::TooMany { what: "requests for changes", max: CONSUMERS_MAX })?;
+    loop {
+        let status = api.node.status();
+        if !status.ready {
+            return Err(ApiError::NotReady(format!("{}; use another node", status.detail)));
+        }
+        let (now, random) = (timestamp::now(), RandomState::new().hash_one(()));
+        let request = Request { cursor, limit, patience, now, random };
+        let page = api.node.read_page(request, api.cluster.address().is_none()).await;
+        if after == "now"
+            && let Some(shard) = unavailable(api, &page).pop()
+        {
+            // Its changes until it answers would be missing.
+            return Err(RequestError::ShardUnreachable(shard).into());
+        }
+        let left = end.saturating_duration_since(Instant::now());
+        // A cursor that is only known here would be lost with this node, and the changes since with it.
+        if !page.is_idle() || left.is_zero() || after == "now" {
+            return Ok((page, permit));
+        }
+        api.node.wait_after(&page, left).await;
+        if api.node.is_draining() {
+            return Ok((page, permit));
+        }
+        cursor = page.cursor;
+    }
+}
+
+/// The names of the shards that have not answered.
+pub(crate) fn unavailable(api: &Api, page: &Page) -> Vec<String> {
+    let names = api.node.shard_names();
+    page.unavailable.iter().map(|&shard| names[shard].to_owned()).collect()
+}
+
+fn cursor(api: &Api, after: &str, wanted: &[Wanted]) -> Result<Cursor, ApiError> {
+    let shards = api.node.shard_names();
+    let invalid = |problem: &str| ApiError::Cursor(problem.to_owned());
+    let cursor = match after {
+        "start" => Cursor::start(wanted[0], &shards),
+        "now" => Cursor::now(wanted[0], &shards),
+        text => {
+            Cursor::open(text, &shards, api.node.state()).map_err(|it| invalid(&it.to_string()))?
+        }
+    };
+    match cursor.wanted() {
+        found if wanted.contains(&found) => Ok(cursor),
+        Wanted::Entries => Err(invalid("is a cursor of /v1/backup")),
+        _ if wanted == [Wanted::Entries] => Err(invalid("is a cursor of /v1/changes")),
+        _ => Err(invalid("is a cursor that began without only=counts")),
+    }
+}
+
+fn duration<const N: usize>(
+    parameters: &Parameters<'_, N>,
+    parameter: &Parameter,
+    max: Duration,
+    valid: &str,
+) -> Result<Option<Duration>, ApiError> {
+    let parse = |text| {
+        let time = humantime::parse_duration(text).ok().filter(|&time| time <= max);
+        time.ok_or_else(|| parameter.invalid(text, valid))
+    };
+    parameters.text(parameter).map(parse).transpose()
+}

@@ -1,0 +1,229 @@
+//! A consumer that reads the change feed at any node, and what docs/changes.md promises it.
+//!
+//! [`following`](super::following) is the side of the followed nodes.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use likewise_changes::answer::Answer;
+use likewise_changes::cursor::Cursor;
+use likewise_changes::page::{Item, Page};
+use likewise_changes::question::{Followed, Question, Read, Source, Wanted};
+use likewise_changes::request::Request;
+use likewise_journal::journal::Durability;
+use likewise_replica::forwarding;
+use likewise_replica::input::Input;
+use likewise_replica::member::NodeId;
+use likewise_replica::query::changes::Changes;
+use likewise_replica::shards::{ONLY_SHARD, Shard};
+use likewise_state::state::State;
+
+use super::following::{Asker, Waiting};
+use super::{Event, World};
+use crate::consumer::{Likes, Tables, likes_in};
+use crate::options::Options;
+use crate::rng::Rng;
+use crate::schedule::Kind;
+
+const EQUAL: &str = "a consumer that has caught up equals its nodes";
+
+/// How long a request may take. Shards that have not answered by then are unavailable.
+const TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The consumer.
+pub(super) struct Feed {
+    rng: Rng,
+    wanted: Wanted,
+    patience: Duration,
+    /// The usual time between two requests.
+    rest: Duration,
+    /// Whether it sometimes applies a page and then fails to save its cursor.
+    forgets: bool,
+    cursor: Option<String>,
+    tables: Tables,
+    attempts: u64,
+    attempt: Option<Attempt>,
+    /// By shard: the last answer of a node that had nothing more, and the likes of that node.
+    pub(super) complete: BTreeMap<usize, (Vec<u8>, Likes)>,
+    /// By source: the likes that its node has held whenever the replay was asked.
+    pub(super) held: BTreeMap<Source, Likes>,
+}
+
+/// A request at a node.
+struct Attempt {
+    machine: usize,
+    epoch: u64,
+    state: Arc<State>,
+    request: Request,
+    /// By shard, once it has answered or failed.
+    answers: BTreeMap<usize, Option<Answer>>,
+}
+
+/// One question of an attempt.
+#[derive(Clone, Copy)]
+pub(crate) struct Asked {
+    attempt: u64,
+    shard: usize,
+    /// The node that it is for, unless any node can answer it.
+    node: Option<Followed>,
+}
+
+impl Feed {
+    pub(super) fn of(options: &Options) -> Option<Self> {
+        let mut rng = Rng::new(options.seed, "feed");
+        let is_durable = options.durability.iter().all(|it| *it == Some(Durability::Always));
+        let loses_no_records = is_durable && options.kinds & 1 << Kind::Rollback as u32 == 0;
+        options.has_feed().then(|| Self {
+            wanted: *rng.choose(&[Wanted::Likes, Wanted::Likes, Wanted::Likes, Wanted::Counts]),
+            patience: Duration::from_secs(*rng.choose(&[0, 1, 5])),
+            rest: Duration::from_millis(*rng.choose(&[10, 100, 1_000])),
+            forgets: loses_no_records && rng.chance(0.5),
+            rng,
+            cursor: None,
+            tables: Tables::default(),
+            attempts: 0,
+            attempt: None,
+            complete: BTreeMap::new(),
+            held: BTreeMap::new(),
+        })
+    }
+}
+
+impl World {
+    /// Sends the next request to a ready node. Ends the last one if it has taken too long.
+    pub(super) fn consume(&mut self, attempts: u64) {
+        let Some(feed) = self.feed.as_mut().filter(|feed| feed.attempts == attempts) else {
+            return;
+        };
+        if feed.attempt.is_some() {
+            return self.end_attempt();
+        }
+        let machine = feed.rng.below(self.machines.len());
+        let it = &self.machines[machine];
+        let Some(node) = it.node.as_ref().filter(|_| it.is_ready() && !it.is_paused()) else {
+            return self.after(Duration::from_millis(20), Event::Consume { attempts });
+        };
+        let names =
+            self.shards.as_ref().map(|it| Vec::from_iter(it.names().iter().map(|it| &**it)));
+        let names = names.unwrap_or_else(|| vec![ONLY_SHARD]);
+        let open = |text| Cursor::open(text, &names, &node.state).expect("a node has made it");
+        let request = Request {
+            cursor: feed.cursor.as_deref().map_or_else(|| Cursor::start(feed.wanted, &names), open),
+            limit: if self.is_recovering { 1_000 } else { *feed.rng.choose(&[1, 4, 16, 100]) },
+            patience: feed.patience,
+            now: self.now.as_secs() as u32,
+            random: feed.rng.u64(),
+        };
+        let questions = Vec::from_iter((0..names.len()).map(|shard| request.question(shard)));
+        let (epoch, state, answers) = (it.epoch, node.state.clone(), BTreeMap::new());
+        feed.attempt = Some(Attempt { machine, epoch, state, request, answers });
+        self.after(TIMEOUT, Event::Consume { attempts });
+        for (shard, (node, read)) in questions.into_iter().enumerate() {
+            self.ask_for_changes(machine, Asked { attempt: attempts, shard, node }, read);
+        }
+    }
+
+    fn ask_for_changes(&mut self, machine: usize, asked: Asked, read: Read) {
+        let (shard, own) = (Shard(asked.shard as u16), self.shard_of(machine));
+        let node = self.machines[machine].node.as_mut().expect("the node has the request");
+        if asked.node.map_or(shard == own, |it| it.id == node.me.node.0) {
+            return self.read_changes(machine, &read, Asker::Consumer(asked));
+        }
+        let question = forwarding::Question::read(&Changes(&Question::Read(read).encode()));
+        let question = asked.node.iter().fold(question, |question, it| question.to(NodeId(it.id)));
+        let request = node.next_request();
+        node.waiting.insert(request.0, Waiting::Answer(asked));
+        self.enqueue(machine, Input::Ask { request, shard, question });
+    }
+
+    /// A question has its answer, or has failed.
+    pub(super) fn changes_answered(&mut self, asked: Asked, answer: Option<Answer>) {
+        let feed = self.feed.as_mut().filter(|feed| feed.attempts == asked.attempt);
+        let Some(attempt) = feed.and_then(|feed| feed.attempt.as_mut()) else { return };
+        if let (None, Some(followed)) = (&answer, asked.node) {
+            let node = self.machines[attempt.machine].node.as_ref().expect("it has answered");
+            let peers = node.replica.peers().into_iter().map(|it| it.peer).chain([node.me.clone()]);
+            let mut known = peers.map(|peer| Followed::new(peer.node.0, &peer.name));
+            let is_gone = known.any(|other| followed.is_replaced_by(other));
+            if let Some(read) = attempt.request.second_question(asked.shard, is_gone) {
+                let machine = attempt.machine;
+                return self.ask_for_changes(machine, Asked { node: None, ..asked }, read);
+            }
+        }
+        attempt.answers.insert(asked.shard, answer);
+        if attempt.answers.len() == self.options.shards {
+            self.end_attempt();
+        }
+    }
+
+    /// Gives the consumer its page, unless the node has stopped.
+    fn end_attempt(&mut self) {
+        let feed = self.feed.as_mut().expect("the run has a consumer");
+        let Attempt { machine, epoch, state, request, mut answers } =
+            feed.attempt.take().expect("it has asked");
+        feed.attempts += 1;
+        let (attempts, mut rest) = (feed.attempts, feed.rng.jitter(feed.rest, 0.1));
+        if self.machines[machine].is_current(epoch) {
+            let answers =
+                Vec::from_iter((0..self.options.shards).map(|it| answers.remove(&it).flatten()));
+            let encoded = Vec::from_iter(answers.iter().map(|it| it.as_ref().map(Answer::encode)));
+            let page = request.finish(answers);
+            self.apply(&page, &state);
+            self.compare(&page, &encoded, &state);
+            let items = page.items().count() as u64;
+            self.record(machine, "page", items, || format!("{items} items, more: {}", page.more));
+            rest = if page.more { rest.min(Duration::from_millis(10)) } else { rest };
+        }
+        self.after(rest, Event::Consume { attempts });
+    }
+
+    fn apply(&mut self, page: &Page, state: &State) {
+        let feed = self.feed.as_mut().expect("the run has a consumer");
+        let mut items = Vec::from_iter(page.items());
+        let sweep = items.pop_if(|item| matches!(item, Item::Sweep(_)));
+        for end in (0..items.len()).rev() {
+            feed.tables.apply(items.swap_remove(feed.rng.below(end + 1)), state);
+        }
+        sweep.into_iter().for_each(|sweep| feed.tables.apply(sweep, state));
+        if self.is_recovering || !feed.forgets || feed.rng.chance(0.7) {
+            feed.cursor = Some(page.cursor.seal(state));
+        }
+        let (Some(Item::Sweep(keep)), Wanted::Likes) = (sweep, feed.wanted) else { return };
+        let mut held = keep.iter().filter_map(|source| feed.held.get(source)).flat_map(Likes::keys);
+        if let Some(like) = held.find(|like| !feed.tables.has_row(like)).cloned() {
+            self.fail("a sweep keeps the likes that a node has held", format!("{like:?}"));
+        }
+    }
+
+    /// Compares the tables with each node that had nothing more for this page.
+    fn compare(&mut self, page: &Page, answers: &[Option<Vec<u8>>], state: &State) {
+        for (shard, answer) in answers.iter().enumerate().filter(|_| !page.is_replaying()) {
+            let feed = self.feed.as_ref().expect("the run has a consumer");
+            let complete = feed.complete.get(&shard).filter(|it| Some(&it.0) == answer.as_ref());
+            let Some((_, likes)) = complete else { continue };
+            let compared = self.compare_shard(shard, likes, state);
+            self.stats.pages_compared += 1;
+            compared.unwrap_or_else(|detail| self.fail(EQUAL, detail));
+        }
+    }
+
+    fn compare_shard(&self, shard: usize, likes: &Likes, state: &State) -> Result<(), String> {
+        let Some(feed) = &self.feed else { return Ok(()) };
+        feed.tables.compare(likes, feed.wanted == Wanted::Likes, |post| {
+            self.holder(state.slot(post)).is_none_or(|holder| usize::from(holder.0) == shard)
+        })
+    }
+
+    /// Checks that the consumer has what all nodes have.
+    pub(super) fn check_consumer(&self) -> Result<(), String> {
+        for machine in self.running().filter(|_| self.feed.is_some()) {
+            let Some(node) = &self.machines[machine].node else { continue };
+            let (shard, likes) =
+                (self.shard_of(machine), likes_in(&node.state, self.model.slots()));
+            let compared = self.compare_shard(shard.0.into(), &likes, &node.state);
+            compared.map_err(|detail| format!("the consumer differs from n{machine}: {detail}"))?;
+        }
+        Ok(())
+    }
+}
