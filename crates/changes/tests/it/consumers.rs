@@ -11,6 +11,7 @@ use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId};
 use likewise_state::length::Action;
 use likewise_state::removals::{LikeId, Removal};
+use likewise_state::slot::SLOTS;
 use likewise_state::state::{Keys, State};
 use rand::rngs::SmallRng;
 use rand::seq::IndexedRandom;
@@ -79,10 +80,15 @@ impl Consumer {
     fn assert_equals(&self, state: &State, seed: u64) {
         if self.cursor.wanted() == Wanted::Entries {
             self.backup.settle();
-            return assert_eq!(self.backup.root_digest(), state.root_digest(), "seed {seed}");
+            let [found, expected] = [&self.backup, state]
+                .map(|state| BTreeSet::from_iter((0..SLOTS).flat_map(|slot| state.entries(slot))));
+            // A like that arrives before the floor of its user implies one, under a pseudonym of the backup.
+            let mut extra = found.difference(&expected).filter(|(_, kind, ..)| kind != "@");
+            assert_eq!(extra.next(), None, "seed {seed}");
+            return assert_eq!(expected.difference(&found).next(), None, "seed {seed}");
         }
         let (mut rows, mut counts) = (BTreeMap::new(), BTreeMap::new());
-        let entries = (0..likewise_state::slot::SLOTS).flat_map(|slot| state.entries(slot));
+        let entries = (0..SLOTS).flat_map(|slot| state.entries(slot));
         for (post, kind, user, value) in entries.filter(|(.., value)| value.liked()) {
             rows.insert(
                 state.like_id(Like::new(&post, &kind, &user).unwrap()),

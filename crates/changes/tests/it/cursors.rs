@@ -30,10 +30,13 @@ fn page(cursor: Cursor, nodes: &mut [Node], random: u64) -> Page {
 fn the_text_of_a_cursor_and_the_id_of_a_like_never_change() {
     let state = State::new(Keys::for_tests());
     let cursor = page(Cursor::start(Wanted::Likes, &SHARDS), &mut [start(7), start(8)], 9).cursor;
-    let text = "GOLDEN";
+    let text = "AURqiwc-cjZwu3Sloo6jOBl7C2jxN_C96N1LnAjsNOHu2I71sxxKShIrTqHEatHEZh-CRav90vQRd8heGy8e30NGDHlBxitAjEIgAymkfUsZ_VL1Y7YPeWdle_yscDhsZQ53at6twthYK2aMVPPy_3-BvjlRQg";
     assert_eq!(cursor.seal(&state), text);
     assert_eq!(Cursor::open(text, &SHARDS, &state), Ok(cursor));
-    assert_eq!(state.like_id(Like::new("p", "like", "ann").unwrap()).to_string(), "GOLDID");
+    assert_eq!(
+        state.like_id(Like::new("p", "like", "ann").unwrap()).to_string(),
+        "52c0ab7ef47845d75396e873db9652d5"
+    );
 }
 
 #[test]

@@ -229,7 +229,7 @@ fn newer_formats_are_rejected() {
     commit(&mut journal, &state, 0..3);
     take_snapshot(&mut journal, &state);
     drop(journal);
-    for (name, known) in [("journal-0000000002.log", 3), ("snapshot-0000000001.snap", 5)] {
+    for (name, known) in [("journal-0000000002.log", 4), ("snapshot-0000000001.snap", 5)] {
         let whole = disk.bytes(name).unwrap();
         let mut newer = whole.clone();
         newer[8] = 9;

@@ -227,6 +227,6 @@ fn temporary_files_of_the_journal_are_removed_and_others_are_kept() {
     drop(open(&disk).unwrap());
     assert_eq!(
         disk.list().unwrap(),
-        ["incarnation", "journal-0000000001.log", "notes.tmp", "store"]
+        ["incarnation", "journal-0000000001.log", "notes.tmp", "runs", "store"]
     );
 }

@@ -79,10 +79,11 @@ fn a_failed_snapshot_leaves_no_files_and_loses_no_data() {
     for fault in faults {
         let job = journal.begin_snapshot().unwrap();
         disk.set_faults(fault);
-        let error = job.run(&state, || true).unwrap_err();
+        let draft = job.run(&state, || true);
+        let draft = draft.inspect_err(|_| journal.snapshot_failed(job.journal_bytes()));
+        let error = draft.and_then(|draft| journal.snapshot_written(draft)).unwrap_err();
         assert_eq!(error.is_no_space(), fault.bytes_max.is_some(), "{error:?}");
         disk.set_faults(Faults::default());
-        journal.snapshot_failed(job.journal_bytes());
         assert!(names(&disk, ".snap").is_empty() && names(&disk, ".tmp").is_empty());
         commit(&mut journal, &state, number..number + 1);
         number += 1;
@@ -130,7 +131,8 @@ fn files_that_could_not_be_removed_are_removed_later() {
         commit(&mut journal, &state, round * 100..(round + 1) * 100);
         let job = journal.begin_snapshot().unwrap();
         let snapshot = job.run(&state, || true).unwrap();
-        let off = Faults { changes_max: Some(0), ..Faults::default() };
+        // After the snapshot has its name.
+        let off = Faults { changes_max: Some(2), ..Faults::default() };
         disk.set_faults(if round == 2 { off } else { Faults::default() });
         assert_eq!(journal.snapshot_written(snapshot).is_err(), round == 2);
         let is_left = disk.bytes("snapshot-0000000001.snap").is_some();

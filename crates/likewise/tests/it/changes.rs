@@ -242,7 +242,11 @@ fn a_request_waits_for_a_change_in_any_shard() {
     consumer.query = "&wait=30s";
     for post in 0..6 {
         std::thread::scope(|scope| {
-            let page = scope.spawn(|| consumer.page(&nodes[0]));
+            // A page is empty if the write came while it was read. Then it has `more`.
+            let pages = std::iter::repeat_with(|| consumer.page(&nodes[0]));
+            let mut pages =
+                pages.filter(|page| page["changes"] != json!([]) || page["more"] != true);
+            let page = scope.spawn(move || pages.next().unwrap());
             write(&nodes[1], &[&format!("PUT posts/p{post}/likes/ann")]);
             assert_eq!(page.join().unwrap()["changes"][0]["post"], format!("p{post}"));
         });
@@ -299,8 +303,10 @@ fn wrong_parameters_and_cursors_are_refused_with_the_reason() {
         ("changes?only=likes".to_owned(), "invalid-parameter", "counts"),
         ("backup?wait=1s".to_owned(), "invalid-parameter", "add after=start"),
     ] {
-        let detail = client(&node).get(&format!("/v1/{path}")).problem(400, problem);
-        assert!(detail.contains(reason), "{path}: {detail}");
+        let answer = client(&node).get(&format!("/v1/{path}"));
+        let body: Value = serde_json::from_slice(&answer.body).unwrap();
+        assert_eq!((answer.status, text(&body["type"])), (400, format!("/problems/{problem}")));
+        assert!(text(&body["detail"]).contains(reason), "{path}: {body}");
     }
 }
 

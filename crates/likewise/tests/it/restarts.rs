@@ -89,7 +89,7 @@ fn like_and_erase(node: &Node, user: &str) {
 #[test]
 fn restarts_complete_an_erasure_and_never_repeat_it() {
     let folder = tempfile::tempdir().unwrap();
-    let mut node = Node::start(folder.path(), &[]);
+    let mut node = Node::start(folder.path(), &["--keep-changes", "0s"]);
     like_and_erase(&node, "ann.smith");
     node.stop();
     node.restart();

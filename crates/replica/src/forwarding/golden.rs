@@ -19,7 +19,7 @@ use crate::query::by_time::{Page, Ranks};
 use crate::query::entries::Wanted;
 use crate::query::streams::Position;
 use crate::query::{
-    TABLE, Tagged, all, by_time, entries, feed, kinds, posts, scans, streams, until, users,
+    TABLE, Tagged, all, by_time, changes, entries, feed, kinds, posts, scans, streams, until, users,
 };
 use crate::trace::TraceContext;
 use crate::write::{Anew, Refusal, Writes, Written};
@@ -174,6 +174,11 @@ fn queries_about_several_kinds_keep_their_bytes() {
     }
     // Release 0.2.0 does not know this tag.
     query(posts::Count { post, kind: Kind::new("👍").unwrap() }, 300);
+}
+
+#[test]
+fn questions_of_the_change_feed_keep_their_bytes() {
+    query(changes::Changes(&[1, 2]), Some(vec![3]));
 }
 
 #[test]

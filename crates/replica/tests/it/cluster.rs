@@ -72,7 +72,7 @@ pub(crate) struct TestNode {
     links: BTreeMap<LinkId, (usize, LinkId)>,
     /// Whether the disk is paused. Until it resumes, no batch becomes durable.
     pub(crate) disk_is_paused: bool,
-    unpersisted: VecDeque<BatchId>,
+    pub(crate) unpersisted: VecDeque<BatchId>,
     requests: u64,
     has_recovered: bool,
     /// Its id, if that is not its number, and the number of the node whose name it uses.

@@ -235,12 +235,19 @@ fn other_likes_are_answered_during_a_large_erasure_and_the_erasure_when_it_is_do
     (0..2).for_each(|node| (0..20_000).for_each(|post| cluster.recover(node, post, 0)));
     cluster.connect(0, 1);
     cluster.run_until_equal();
+    cluster.nodes[0].disk_is_paused = true;
     let erasure =
         cluster.write_all(0, change(Floor::User(like("user-0").user), FloorChange::Close));
     let other = cluster.write(0, like("bob"), Like);
+    for _ in [erasure, other] {
+        let batch = cluster.nodes[0].unpersisted.pop_front().unwrap();
+        cluster.handle(0, likewise_replica::input::Input::Persisted { batch });
+    }
     let node = &cluster.nodes[0];
     assert!(node.answers.contains_key(&other) && !node.answers.contains_key(&erasure));
     assert!(node.state.totals().likes > 1_000);
+    cluster.nodes[0].disk_is_paused = false;
+    cluster.persist(0);
     let Answer::Write(Ok(erased)) = cluster.answer(0, erasure) else { panic!("it has failed") };
     assert_eq!(erased.outcomes[0].map(|written| written.likes), Ok(20_000));
     assert_eq!(cluster.nodes[0].state.totals().likes, 1);

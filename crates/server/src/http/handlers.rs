@@ -59,7 +59,7 @@ routes! {
         DELETE ClearAsUser => erasure::clear;
     "/v1/visitors", Sheds: POST Public => visitors::create;
     "/v1/events", Sheds: GET ReadPosts => events::of_posts;
-    "/v1/changes", Sheds: GET Read => changes::read;
+    "/v1/changes", Sheds: GET Export => changes::read;
     "/v1/query", Sheds: POST ReadPosts => feed::query;
     "/v1/likes", Sheds:
         POST WriteAsUser => bulk::write,

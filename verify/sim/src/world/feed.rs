@@ -31,6 +31,9 @@ const EQUAL: &str = "a consumer that has caught up equals its nodes";
 /// How long a request may take. Shards that have not answered by then are unavailable.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
+/// The longest time between two requests. Some journals keep their changes for less.
+const REST_MAX: Duration = Duration::from_secs(8);
+
 /// The consumer.
 pub(super) struct Feed {
     rng: Rng,
@@ -163,7 +166,7 @@ impl World {
         let Attempt { machine, epoch, state, request, mut answers } =
             feed.attempt.take().expect("it has asked");
         feed.attempts += 1;
-        let (attempts, mut rest) = (feed.attempts, feed.rng.jitter(feed.rest, 0.1));
+        let (attempts, mut rest) = (feed.attempts, feed.rng.jitter(feed.rest, 0.1).min(REST_MAX));
         if self.machines[machine].is_current(epoch) {
             let answers =
                 Vec::from_iter((0..self.options.shards).map(|it| answers.remove(&it).flatten()));

@@ -37,6 +37,7 @@ const REQUIRED: &[(&str, &str, &str)] = &[
     ("GET", "/v1/total", "read"),
     ("POST", "/v1/visitors", "-"),
     ("GET", "/v1/export", "read"),
+    ("GET", "/v1/changes", "read"),
     ("GET", "/v1/backup", "admin"),
     ("POST", "/v1/restore", "admin"),
     ("GET", "/v1/top", "read"),
@@ -65,6 +66,7 @@ const REQUIRED: &[(&str, &str, &str)] = &[
 /// What a JWT can't read although a token with `read` can: it is about all posts or the cluster.
 const HIDDEN_FROM_USERS: &[&str] = &[
     "/v1/export",
+    "/v1/changes",
     "/v1/top",
     "/v1/total",
     "/v1/likes",
@@ -224,7 +226,7 @@ fn every_method_of_every_route_requires_its_permission() {
             let answer = request(&served, method, template, credentials.as_deref());
             let is_of_all_users = *required == "write" && *template != "/v1/users/{user}/likes";
             let expected = match outcome {
-                "like" if *template == "/v1/export" => 403,
+                "like" if ["/v1/export", "/v1/changes"].contains(template) => 403,
                 "ann" | "bob" if is_of_all_users => 403,
                 "ann" | "bob" if *method == "GET" && HIDDEN_FROM_USERS.contains(template) => 403,
                 "bob" if *required == "read" && READ_BY_OWNER.contains(template) => 403,

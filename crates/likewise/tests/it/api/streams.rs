@@ -1,6 +1,6 @@
 //! Streams of changes and of counts: every change is sent once, and a gap is reported.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
 use std::sync::mpsc;
@@ -82,6 +82,14 @@ impl Stream {
         event
     }
 
+    /// Expects a gap whose reason has these words.
+    #[track_caller]
+    fn expect_gap(&self, words: &str) {
+        let event = self.next();
+        let reason = event.data["reason"].as_str().filter(|_| event.name == "gap");
+        assert!(reason.is_some_and(|it| it.contains(words)), "expected a gap, got {event:?}");
+    }
+
     /// Whether the stream has sent nothing unexpected so far.
     fn is_silent(&self) -> bool {
         self.0.try_recv().is_err()
@@ -133,6 +141,14 @@ fn bulk(client: &mut Client, posts: u32, users: std::ops::Range<u32>) {
     assert_eq!(client.request("POST", "/v1/likes", &headers, body.as_bytes()).status, 200);
 }
 
+/// The users of the next changes, which come without a gap.
+fn users_of(stream: &Stream, changes: u32) -> BTreeSet<String> {
+    let events = std::iter::repeat_with(|| stream.next());
+    let events = events.inspect(|event| assert_ne!(event.name, "gap", "{event:?}"));
+    let events = events.filter(|event| event.name == "change").take(changes as usize);
+    events.map(|event| event.data["user"].to_string()).collect()
+}
+
 #[test]
 fn a_like_and_an_unlike_are_sent_with_the_new_count() {
     let served = Served::start();
@@ -155,7 +171,7 @@ fn a_like_and_an_unlike_are_sent_with_the_new_count() {
 }
 
 #[test]
-fn deletions_are_sent_as_new_counts_of_all_kinds() {
+fn deletions_are_sent_as_a_gap_and_new_counts_of_all_kinds() {
     let served = Served::start();
     let mut client = served.client();
     for user in ["ann", "bob"] {
@@ -170,10 +186,13 @@ fn deletions_are_sent_as_new_counts_of_all_kinds() {
     };
     expect(2);
     assert_eq!(client.delete("/v1/users/ann").status, 200);
+    stream.expect_gap("has removed likes");
     expect(1);
     assert_eq!(client.delete("/v1/posts/p/likes?kind=heart").status, 200);
+    stream.expect_gap("has removed likes");
     stream.expect("count", json!({"post": "p", "kind": "heart", "likes": 0}));
     assert_eq!(client.delete("/v1/posts/p").status, 200);
+    stream.expect_gap("has removed likes");
     expect(0);
     assert!(stream.is_silent());
 }
@@ -195,7 +214,7 @@ fn a_stream_of_all_posts_and_kinds_has_every_change() {
 }
 
 #[test]
-fn many_changes_at_once_are_sent_as_counts_and_the_last_counts_are_correct() {
+fn many_changes_at_once_are_sent_as_a_gap_and_the_last_counts_are_correct() {
     let served = Served::start();
     let mut client = served.client();
     let stream = Stream::open(&served, "/v1/events?post=p0&post=p1&post=p2");
@@ -204,8 +223,8 @@ fn many_changes_at_once_are_sent_as_counts_and_the_last_counts_are_correct() {
     }
     bulk(&mut client, 3, 0..30_000);
     let mut last: BTreeMap<String, u64> = BTreeMap::new();
-    let (mut changes, mut events) = (0, 0);
-    while last.values().sum::<u64>() < 30_000 {
+    let (mut changes, mut told, mut events) = (0, 0, 0);
+    while changes < 30_000 {
         let event = stream.next();
         match event.name.as_str() {
             "count" => {
@@ -213,12 +232,14 @@ fn many_changes_at_once_are_sent_as_counts_and_the_last_counts_are_correct() {
                 let post = event.data["post"].as_str().unwrap().to_owned();
                 last.insert(post, event.data["likes"].as_u64().unwrap());
             }
-            "change" => {}
+            "change" => told += 1,
+            "gap" => told += event.data["missed"].as_u64().unwrap(),
             other => panic!("{other}"),
         }
         events += 1;
     }
-    assert!(changes <= 30_000 && events < 1_000, "{changes} changes in {events} events");
+    assert_eq!((changes, told), (30_000, 30_000));
+    assert!(events < 1_000, "{events} events");
     assert!(last.values().all(|&likes| likes == 10_000), "{last:?}");
 }
 
@@ -250,6 +271,21 @@ fn a_client_that_reconnects_receives_every_change_once() {
     let mut users: Vec<String> = vec!["first".to_owned()];
     users.extend((0..19).flat_map(|round| (0..8).map(move |n| format!("{round}-{n}"))));
     assert_eq!(received, users);
+}
+
+#[test]
+fn a_client_that_was_away_for_a_bulk_write_receives_all_of_it() {
+    let served = Served::start();
+    let mut client = served.client();
+    let _other = Stream::open(&served, "/v1/events");
+    let mut likes = 0;
+    for more in [101, 20_000] {
+        let id = Stream::open(&served, "/v1/posts/p0/events").next().id;
+        bulk(&mut client, 1, likes..likes + more);
+        let stream = Stream::resume(served.address, "/v1/posts/p0/events", id.as_deref());
+        assert_eq!(users_of(&stream, more).len(), more as usize);
+        likes += more;
+    }
 }
 
 #[test]
@@ -427,5 +463,6 @@ fn a_stream_reports_the_choice_that_a_switch_displaces() {
     group.expect("count", json!({"post": "p", "kind": "vote:up", "likes": 0, "changes": 1}));
     counts.expect("count", of("vote:up", count("p", 0)));
     client.delete("/v1/posts/p/likes?kind=vote:");
+    group.expect_gap("has removed likes");
     group.expect("count", of("vote:down", count("p", 0)));
 }

@@ -25,7 +25,8 @@ fn an_erased_id_is_never_replayed_and_leaves_the_log_of_a_quiet_node() {
     };
     let replay = || {
         let events = Stream::resume(served.address, path, Some(&start)).until_count("p", 2);
-        let changes = events.into_iter().filter(|event| event.name != "count");
+        assert_eq!(events[0].name, "gap", "the changes of the erased users are left out");
+        let changes = events.into_iter().filter(|event| event.name == "change");
         changes.map(|event| (event.data["user"].clone(), event.id)).collect::<Vec<_>>()
     };
     let mut client = served.client();

@@ -8,7 +8,7 @@ use likewise_harness::node::Node;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use tempfile::TempDir;
 
-use super::{Client, Event, Stream, change, count, like};
+use super::{Client, Event, Stream, bulk, change, count, like, users_of};
 use crate::sharded::{self, address};
 
 /// Each shard holds some of these posts.
@@ -174,6 +174,18 @@ fn a_client_that_reconnects_receives_every_change_of_all_shards_once() {
         assert_eq!(stream.next().name, "gap");
         until_likes(&stream, &POSTS, 20, 0);
     }
+}
+
+#[test]
+fn a_client_that_was_away_for_a_bulk_write_receives_all_of_it_from_all_shards() {
+    let Sharded { nodes, _folder } = Sharded::start(&["a1", "b1"]);
+    let _other = open(&nodes[0], "/v1/events");
+    let stream = open(&nodes[0], &named(""));
+    let id = repeat_with(|| stream.next()).take(POSTS.len()).filter_map(|event| event.id).last();
+    drop(stream);
+    bulk(&mut Client::connect(address(&nodes[1])), POSTS.len() as u32, 0..5_000);
+    let stream = Stream::resume(address(&nodes[0]), &named(""), id.as_deref());
+    assert_eq!(users_of(&stream, 5_000).len(), 5_000);
 }
 
 #[test]
