@@ -30,6 +30,9 @@ use crate::scan::Scan;
 pub struct Draft {
     progress: Progress,
     changes: Changes,
+    /// Whether changes are left of those that the log had before the read. Later ones don't count, or a consumer of a busy
+    /// node would never have caught up.
+    more: bool,
     /// Why the node could not continue, for the operator.
     pub lost: Option<TailError>,
 }
@@ -83,7 +86,7 @@ impl Draft {
             return Ok(draft);
         });
         // No items yet: rows must not carry a source before the consumer has saved it.
-        Ok(Self { progress, changes: Changes::default(), lost })
+        Ok(Self { progress, changes: Changes::default(), more: scan.is_some(), lost })
     }
 
     fn go_on(
@@ -92,7 +95,7 @@ impl Draft {
         log: &dyn Log,
         state: &State,
     ) -> Result<Self, TailError> {
-        let run = log.end().run;
+        let end @ Bookmark { run, .. } = log.end();
         // News keep flowing during a replay, which can therefore take longer than the log is kept.
         let parts = if scan.is_some() { 2 } else { 1 };
         let changes = question.entries.min(LIMIT_MAX) as usize;
@@ -107,15 +110,16 @@ impl Draft {
             scan.map(|scan| scan.read(state, question.wanted, size)).unwrap_or_default();
         let bookmark = Bookmark { run, position: excerpt.next, ..bookmark };
         let changes = Changes::look_up(excerpt, &scanned, question.wanted, state);
-        Ok(Self { progress: Progress { source, bookmark, scan }, changes, lost: None })
+        let progress = Progress { source, bookmark, scan };
+        Ok(Self { progress, changes, more: !progress.has_reached(end), lost: None })
     }
 
     /// The answer of this node, after a barrier that began after [`Self::read`].
     #[must_use]
     pub fn finish(mut self, log: &dyn Log, node: Followed) -> Answer {
         self.progress.bookmark.seen = log.end().seen;
-        let more = !self.progress.is_at_end_of(log);
-        Answer { head: Head { node, progress: self.progress, more }, changes: self.changes }
+        let Self { progress, changes, more, .. } = self;
+        Answer { head: Head { node, progress, more }, changes }
     }
 }
 
@@ -163,8 +167,7 @@ impl Changes {
         // In this order: if the floors let the entry count, no floor had replaced the value.
         let (value, likes) = state.value_and_count(like);
         let counts = state.floors_of(like).counts(named.length());
-        mistake!("the feed sends the values in the journal" => let value = named);
-        mistake!("the feed sends void likes" => let counts = true);
+        mistake!("the feed sends the values in the journal" => let (value, counts) = (named, true));
         if wanted == Wanted::Likes && is_replay && !(counts && value.liked()) {
             return None;
         }
@@ -237,9 +240,9 @@ impl Answer {
         self.head.progress.source
     }
 
-    /// Whether the node had more changes when it answered.
+    /// How far the consumer has come with it.
     #[must_use]
-    pub const fn has_more(&self) -> bool {
-        self.head.more
+    pub const fn progress(&self) -> Progress {
+        self.head.progress
     }
 }

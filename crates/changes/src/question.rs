@@ -11,7 +11,6 @@ use likewise_journal::tail::{Bookmark, Position};
 use serde::{Deserialize, Serialize};
 use siphasher::sip::SipHasher13;
 
-use crate::log::Log;
 use crate::scan::Scan;
 
 /// A question for a node of one shard.
@@ -100,10 +99,10 @@ impl fmt::Display for Source {
 }
 
 impl Progress {
-    /// Whether a consumer that has come so far has nothing to read in this log.
+    /// Whether a consumer that has come so far has nothing to read before this end of a log.
     #[must_use]
-    pub fn is_at_end_of(&self, log: &dyn Log) -> bool {
-        let (Bookmark { run, position, .. }, end) = (self.bookmark, log.end());
+    pub const fn has_reached(&self, end: Bookmark) -> bool {
+        let Bookmark { run, position, .. } = self.bookmark;
         self.scan.is_none() && run == end.run && position.record >= end.position.record
     }
 }

@@ -145,6 +145,19 @@ fn any_write(rng: &mut SmallRng, now: u64) -> Writes {
 }
 
 #[test]
+fn a_consumer_catches_up_while_writes_keep_coming() {
+    let (mut node, mut consumer) =
+        (Node::start(MemoryDisk::default(), 1), Consumer::new(Wanted::Likes));
+    while consumer.read(&mut node, 1_000, 1) {}
+    for likes in 0..5 {
+        let user = likes.to_string();
+        node.write(Writes::one(Like::new("p", "like", &user).unwrap(), Action::Like, None));
+        assert!(!consumer.read(&mut node, 1_000, 1), "the like was not durable before the request");
+        assert_eq!(consumer.rows.len(), likes);
+    }
+}
+
+#[test]
 fn consumers_equal_their_node_after_any_writes_crashes_and_expiries() {
     for seed in 0..60 {
         let rng = &mut SmallRng::seed_from_u64(seed);
@@ -162,6 +175,7 @@ fn consumers_equal_their_node_after_any_writes_crashes_and_expiries() {
                 }
                 40..43 => {
                     node.state.settle();
+                    node.barrier();
                     let consumer = &mut consumers[rng.random_range(0..3)];
                     while consumer.read(&mut node, 1_000, rng.random()) {}
                     consumer.assert_equals(&node.state, seed);

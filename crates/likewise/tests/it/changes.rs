@@ -242,11 +242,7 @@ fn a_request_waits_for_a_change_in_any_shard() {
     consumer.query = "&wait=30s";
     for post in 0..6 {
         std::thread::scope(|scope| {
-            // A page is empty if the write came while it was read. Then it has `more`.
-            let pages = std::iter::repeat_with(|| consumer.page(&nodes[0]));
-            let mut pages =
-                pages.filter(|page| page["changes"] != json!([]) || page["more"] != true);
-            let page = scope.spawn(move || pages.next().unwrap());
+            let page = scope.spawn(|| consumer.page(&nodes[0]));
             write(&nodes[1], &[&format!("PUT posts/p{post}/likes/ann")]);
             assert_eq!(page.join().unwrap()["changes"][0]["post"], format!("p{post}"));
         });

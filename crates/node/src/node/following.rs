@@ -149,7 +149,7 @@ impl Node {
     async fn wait_here(&self, progress: Progress, time: Duration) {
         let mut watcher = self.changes().watch();
         let changed = async {
-            while progress.is_at_end_of(&*self.0.log) && !self.is_draining() {
+            while progress.has_reached(self.0.log.end()) && !self.is_draining() {
                 watcher.changed().await;
             }
         };
