@@ -167,7 +167,8 @@ impl Changes {
         // In this order: if the floors let the entry count, no floor had replaced the value.
         let (value, likes) = state.value_and_count(like);
         let counts = state.floors_of(like).counts(named.length());
-        mistake!("the feed sends the values in the journal" => let (value, counts) = (named, true));
+        mistake!("the feed sends the values in the journal" => let value = named);
+        mistake!("the feed sends the values in the journal" => let counts = true);
         if wanted == Wanted::Likes && is_replay && !(counts && value.liked()) {
             return None;
         }

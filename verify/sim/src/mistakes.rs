@@ -221,8 +221,11 @@ pub const MISTAKES: &[Mistake] = &[
     Mistake { name: "the feed skips a void unlike", seed: 6, found_by: CONSUMER },
     Mistake { name: "a displaced choice is not journaled", seed: 6, found_by: CONSUMER },
     Mistake { name: "a removal takes likes of any version", seed: 6, found_by: CONSUMER },
-    Mistake { name: "the feed sends the values in the journal", seed: 6, found_by: CONSUMER },
-    Mistake { name: "the feed sends void likes", seed: 6, found_by: &["no removed like leaves"] },
+    Mistake {
+        name: "the feed sends the values in the journal",
+        seed: 26,
+        found_by: &["no removed like leaves"],
+    },
     Mistake { name: "runs are counted", seed: 6, found_by: CONSUMER },
     Mistake { name: "a reader is accepted if its position exists", seed: 6, found_by: CONSUMER },
     Mistake { name: "a barrier does not wait for the batch", seed: 6, found_by: JOURNALED },

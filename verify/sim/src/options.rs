@@ -197,6 +197,12 @@ impl Options {
         matches!(self.seed % 20, 6 | 17)
     }
 
+    /// Whether a machine may get an old copy of its disk back.
+    #[must_use]
+    pub const fn may_roll_back(&self) -> bool {
+        self.kinds & 1 << Kind::Rollback as u32 != 0 || self.seed % 20 == 6
+    }
+
     /// How long journals retain segments for the consumer.
     #[must_use]
     pub fn keep_changes(&self) -> Duration {

@@ -239,6 +239,7 @@ pub fn schedule(options: &Options) -> Vec<Planned> {
         .collect();
     planned.extend(replaced_voters(options));
     planned.extend(full_memories(options));
+    planned.extend(crashes_of_the_followed(options));
     planned.sort_by_key(|planned| planned.at);
     planned
 }
@@ -280,6 +281,20 @@ fn full_memories(options: &Options) -> Vec<Planned> {
         Planned { at: rng.duration(FIRST..options.fault_phase), fault }
     };
     (0..count).map(full).collect()
+}
+
+/// More crashes of the first machine, which a consumer follows at first, with a random stream of their own.
+fn crashes_of_the_followed(options: &Options) -> Vec<Planned> {
+    let mut rng = Rng::new(options.seed, "followed");
+    let count = if options.has_feed() && !options.is_gentle { options.faults.min(4) } else { 0 };
+    let kinds = [Kind::Kill, Kind::PowerLoss, Kind::Rollback];
+    let kinds = &kinds[..if options.may_roll_back() { 3 } else { 2 }];
+    let alone = Options { machines: 1, ..options.clone() };
+    let crash = |_| {
+        let at = rng.duration(FIRST..options.fault_phase);
+        Planned { at, fault: fault(&mut rng, kinds, &alone) }
+    };
+    (0..count).map(crash).collect()
 }
 
 fn fault(rng: &mut Rng, enabled: &[Kind], options: &Options) -> Fault {

@@ -24,7 +24,6 @@ use super::{Event, World};
 use crate::consumer::{Likes, Tables, likes_in};
 use crate::options::Options;
 use crate::rng::Rng;
-use crate::schedule::Kind;
 
 const EQUAL: &str = "a consumer that has caught up equals its nodes";
 
@@ -76,10 +75,10 @@ impl Feed {
     pub(super) fn of(options: &Options) -> Option<Self> {
         let mut rng = Rng::new(options.seed, "feed");
         let is_durable = options.durability.iter().all(|it| *it == Some(Durability::Always));
-        let loses_no_records = is_durable && options.kinds & 1 << Kind::Rollback as u32 == 0;
+        let loses_no_records = is_durable && !options.may_roll_back();
         options.has_feed().then(|| Self {
             wanted: *rng.choose(&[Wanted::Likes, Wanted::Likes, Wanted::Likes, Wanted::Counts]),
-            patience: Duration::from_secs(*rng.choose(&[0, 1, 5])),
+            patience: Duration::from_secs(*rng.choose(&[0, 5, 15, 15])),
             rest: Duration::from_millis(*rng.choose(&[10, 100, 1_000])),
             forgets: loses_no_records && rng.chance(0.5),
             rng,
@@ -102,7 +101,10 @@ impl World {
         if feed.attempt.is_some() {
             return self.end_attempt();
         }
-        let machine = feed.rng.below(self.machines.len());
+        // The first node that answers is followed, and the first machine crashes most.
+        let is_first =
+            feed.cursor.is_none() && self.machines[0].node.is_some() && !self.is_recovering;
+        let machine = if is_first { 0 } else { feed.rng.below(self.machines.len()) };
         let it = &self.machines[machine];
         let Some(node) = it.node.as_ref().filter(|_| it.is_ready() && !it.is_paused()) else {
             return self.after(Duration::from_millis(20), Event::Consume { attempts });
@@ -177,6 +179,10 @@ impl World {
             let items = page.items().count() as u64;
             self.record(machine, "page", items, || format!("{items} items, more: {}", page.more));
             rest = if page.more { rest.min(Duration::from_millis(10)) } else { rest };
+            // A node that has lost records gets time to write others with their numbers.
+            if !page.unavailable.is_empty() && attempts % 2 == 0 && !self.is_recovering {
+                rest = REST_MAX;
+            }
         }
         self.after(rest, Event::Consume { attempts });
     }

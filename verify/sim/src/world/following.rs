@@ -119,7 +119,7 @@ impl World {
             self.fail("a page has nothing that the journal lacks", format!("n{machine}: {item:?}"));
         }
         let is_settled = self.model.digest(Format::V2, &state) == digest && !state.is_erasing();
-        if is_settled && !answer.has_more() {
+        if is_settled && answer.progress().has_reached(tail.end()) {
             let complete = (answer.encode(), likes_in(&state, self.model.slots()));
             self.feed.as_mut().expect("it has asked").complete.insert(shard.0.into(), complete);
         }
