@@ -115,6 +115,8 @@ fn connection_seeds() -> Vec<Vec<u8>> {
         "/likes?post=p&detail=1",
         "/v1/cluster",
         "/v1/export",
+        "/v1/changes?after=now&limit=5&only=counts&patience=5m",
+        "/v1/backup?after=AURqiwc-cjZwu3Sloo6jOBl7C2jxN_C96N1LnAjsNOHu2I71sxxKShIrTqHE",
         "/metrics",
         "/problems/invalid-id",
         "/",

@@ -17,6 +17,7 @@ mod faults;
 mod readers;
 mod nodes;
 mod client;
+mod consumer;
 mod deletions;
 #[cfg(feature = "update")]
 mod update;

@@ -23,6 +23,7 @@ pub(super) const READS: &[Read] = &[
     ("a feed", feed),
     ("the top posts", top),
     ("the history", history),
+    ("the change feed", super::consumer::catch_up),
     ("the set", redis_set),
     ("the sorted set", redis_sorted_set),
 ];

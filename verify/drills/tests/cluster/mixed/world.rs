@@ -3,6 +3,7 @@
 use likewise_harness::load::Random;
 
 use super::client::{Client, now};
+use super::consumer::Consumer;
 use super::model::{Like, Model, Scope, Time};
 use super::nodes::{Nodes, Shape};
 use super::operations::{Click, Needs, OPERATIONS, Operation};
@@ -21,6 +22,7 @@ const STEPS_PER_ID: usize = 25;
 
 pub(super) struct World {
     pub(super) readers: Readers,
+    pub(super) consumer: Consumer,
     pub(super) nodes: Nodes,
     pub(super) model: Model,
     pub(super) random: Random,
@@ -39,6 +41,7 @@ impl World {
         let seed = variable("LIKEWISE_MIXED_SEED");
         let mut world = Self {
             readers: Readers::start(seed),
+            consumer: Consumer::default(),
             nodes,
             model: Model::default(),
             random: Random::new(seed),
