@@ -292,9 +292,22 @@ fn crashes_of_the_followed(options: &Options) -> Vec<Planned> {
     let alone = Options { machines: 1, ..options.clone() };
     let crash = |_| {
         let at = rng.duration(FIRST..options.fault_phase);
-        Planned { at, fault: fault(&mut rng, kinds, &alone) }
+        let fault = fault(&mut rng, kinds, &alone);
+        let second = Duration::from_secs(1);
+        let (then, other) = match fault {
+            // The copy lacks a start, and the next start has its number.
+            Fault::Rollback { after, .. } => {
+                (at + after / 4, Fault::Kill { machine: 0, down: second / 20 })
+            }
+            // No peer has what the machine loses.
+            _ => (
+                at.saturating_sub(second).max(FIRST),
+                Fault::Partition { side: 1, one_way: false, lasts: second },
+            ),
+        };
+        [Planned { at, fault }, Planned { at: then, fault: other }]
     };
-    (0..count).map(crash).collect()
+    (0..count).flat_map(crash).filter(|planned| planned.at < options.fault_phase).collect()
 }
 
 fn fault(rng: &mut Rng, enabled: &[Kind], options: &Options) -> Fault {
