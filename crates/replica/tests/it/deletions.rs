@@ -241,7 +241,7 @@ fn other_likes_are_answered_during_a_large_erasure_and_the_erasure_when_it_is_do
     let other = cluster.write(0, like("bob"), Like);
     for _ in [erasure, other] {
         let batch = cluster.nodes[0].unpersisted.pop_front().unwrap();
-        cluster.handle(0, likewise_replica::input::Input::Persisted { batch });
+        cluster.handle(0, Input::Persisted { batch });
     }
     let node = &cluster.nodes[0];
     assert!(node.answers.contains_key(&other) && !node.answers.contains_key(&erasure));

@@ -20,6 +20,7 @@ pub mod bulk;
 pub mod problem;
 pub mod error;
 pub(crate) mod sse;
+pub(crate) mod download;
 
 /// A 200 response with `value` as JSON. No cache may store it: it changes at any time, and may name users.
 pub(crate) fn json<T: Serialize>(value: &T) -> Response {

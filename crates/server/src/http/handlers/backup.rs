@@ -1,16 +1,12 @@
 //! `GET /v1/backup`: a blocking thread produces the backup as fast as the client reads it.
 
-use std::io;
 use std::ops::ControlFlow;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use axum::body::Body;
 use axum::extract::State;
-use axum::http::header::CONTENT_TYPE;
-use axum::http::{HeaderValue, Uri};
+use axum::http::Uri;
 use axum::response::{AppendHeaders, IntoResponse, Response};
-use bytes::Bytes;
-use http_body_util::channel::{Channel, Sender};
 use likewise_backup::format::{Header, MEDIA_TYPE};
 use likewise_backup::writer::Writer;
 use likewise_changes::question;
@@ -21,13 +17,14 @@ use likewise_state::slot::SLOTS;
 use likewise_state::state::Totals;
 use likewise_state::value::Value;
 use tokio::runtime::Handle;
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::timeout;
 
 use crate::api::Api;
 use crate::http::handlers::changes::pages::{self, AFTER, ENTRIES, PATIENCE, WAIT};
 use crate::http::request::parameter::parameters;
 use crate::http::request::parameters::Parameters;
+use crate::http::response::download::Download;
 use crate::http::response::error::ApiError;
 use crate::limits::BACKUPS_MAX;
 
@@ -71,17 +68,12 @@ pub(crate) async fn read(State(api): State<Api>, uri: Uri) -> Result<Response, A
         return Err(ApiError::TooMany { what: "backups", max: BACKUPS_MAX });
     };
     let totals = api.node.read_all(&CountAll).await?;
-    let (sender, body) = Channel::new(1);
-    let (writer, blocks) = mpsc::channel(1);
-    tokio::spawn(send(blocks, sender, api.limits.backup_block_time));
-    tokio::task::spawn_blocking(move || {
-        if let Err(Stopped::Missing(error)) = produce(&api, totals, &writer, permit) {
-            tracing::warn!("backup aborted: {error}");
-            let _ = writer.blocking_send(Err(io::Error::other(error)));
-        }
+    let (download, response) = Download::new(MEDIA_TYPE);
+    tokio::task::spawn_blocking(move || match produce(&api, totals, &download, permit) {
+        Ok(()) => Handle::current().block_on(download.finish()),
+        Err(Stopped::Missing(error)) => tracing::warn!("backup aborted: {error}"),
+        Err(Stopped::Disconnected) => {}
     });
-    let mut response = Response::new(Body::new(body));
-    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(MEDIA_TYPE));
     Ok(response)
 }
 
@@ -128,7 +120,7 @@ pub(super) fn check_complete(api: &Api) -> Result<(), ApiError> {
 
 /// Why a backup ends early.
 enum Stopped {
-    /// The client has disconnected.
+    /// The client has disconnected, or takes too long to read a block.
     Disconnected,
     /// A shard does not answer.
     Missing(RequestError),
@@ -138,7 +130,7 @@ enum Stopped {
 fn produce(
     api: &Api,
     totals: Totals,
-    to: &mpsc::Sender<io::Result<Bytes>>,
+    to: &Download,
     _permit: OwnedSemaphorePermit,
 ) -> Result<(), Stopped> {
     let state = api.node.state();
@@ -150,8 +142,10 @@ fn produce(
         likes: totals.likes,
         users: totals.users,
     };
-    let send =
-        |bytes: Vec<u8>| to.blocking_send(Ok(bytes.into())).map_err(|_| Stopped::Disconnected);
+    let send = |block: Vec<u8>| {
+        let sent = timeout(api.limits.backup_block_time, to.send(block.into()));
+        Handle::current().block_on(sent).ok().and_then(Result::ok).ok_or(Stopped::Disconnected)
+    };
     let (mut writer, first) = Writer::begin(&header);
     send(first)?;
     let mut push = |entry: Entry<'_>, value| writer.push(entry, value).map_or(Ok(()), send);
@@ -182,26 +176,6 @@ fn push_others(
         page.entries().try_for_each(|(entry, value)| push(entry, value))?;
     }
     Ok(())
-}
-
-/// Sends blocks to the client. If the client takes too long to read one, this closes the
-/// connection, and the backup lacks its footer.
-async fn send(
-    mut blocks: mpsc::Receiver<io::Result<Bytes>>,
-    mut to: Sender<Bytes, io::Error>,
-    time: Duration,
-) {
-    while let Some(block) = blocks.recv().await {
-        let block = match block {
-            Ok(block) => block,
-            Err(error) => return to.abort(error),
-        };
-        match timeout(time, to.send_data(block)).await {
-            Ok(Ok(())) => {}
-            Ok(Err(_)) => return,
-            Err(_) => return to.abort(io::ErrorKind::TimedOut.into()),
-        }
-    }
 }
 
 fn now() -> u64 {

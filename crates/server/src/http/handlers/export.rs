@@ -1,15 +1,11 @@
 //! `GET /v1/export`: all likes as lines that `POST /v1/likes` accepts.
 
-use std::io;
 use std::ops::ControlFlow;
 
-use axum::body::Body;
 use axum::extract::State;
-use axum::http::header::CONTENT_TYPE;
-use axum::http::{HeaderValue, Uri};
+use axum::http::Uri;
 use axum::response::Response;
 use bytes::Bytes;
-use http_body_util::channel::{Channel, Sender};
 use likewise_replica::limits::SEEN_AHEAD_MAX;
 use likewise_replica::query::entries::{CountAll, Wanted, exported};
 use likewise_state::id::Like;
@@ -25,6 +21,7 @@ use crate::api::Api;
 use crate::http::handlers::backup::check_complete;
 use crate::http::limits::EXPORT_PIECE_BYTES;
 use crate::http::request::parameters::Parameters;
+use crate::http::response::download::Download;
 use crate::http::response::error::ApiError;
 use crate::http::response::non_default;
 use crate::limits::EXPORTS_MAX;
@@ -71,23 +68,16 @@ pub(crate) async fn export(State(api): State<Api>, uri: Uri) -> Result<Response,
     };
     // If a shard is missing, this says so before anything is sent.
     api.node.read_all(&CountAll).await?;
-    let (sender, body) = Channel::new(1);
-    tokio::task::spawn_blocking(move || send(&api, sender, permit));
-    let mut response = Response::new(Body::new(body));
-    let ndjson = HeaderValue::from_static("application/x-ndjson");
-    response.headers_mut().insert(CONTENT_TYPE, ndjson);
+    let (download, response) = Download::new("application/x-ndjson");
+    tokio::task::spawn_blocking(move || send(&api, download, permit));
     Ok(response)
 }
 
 /// Sends the lines piece by piece, and waits for the client in between: the text of one popular post can be larger than
 /// the whole state. Breaks when the client disconnects.
-fn send(
-    api: &Api,
-    mut to: Sender<Bytes, io::Error>,
-    _permit: OwnedSemaphorePermit,
-) -> ControlFlow<()> {
+fn send(api: &Api, to: Download, _permit: OwnedSemaphorePermit) -> ControlFlow<()> {
     let runtime = Handle::current();
-    let mut pieces = Pieces::new(|piece| runtime.block_on(to.send_data(piece)).is_ok());
+    let mut pieces = Pieces::new(|piece| runtime.block_on(to.send(piece)).is_ok());
     let state = api.node.state();
     for slot in 0..SLOTS {
         state.try_for_each_entry(slot, |entry, value| {
@@ -102,14 +92,15 @@ fn send(
             Ok(Some(page)) => {
                 page.likes().try_for_each(|(like, value)| pieces.push(like, value))?
             }
-            Ok(None) => return ControlFlow::Continue(()),
+            Ok(None) => break,
             Err(error) => {
                 tracing::warn!("export aborted: {error}");
-                to.abort(io::Error::other(error));
                 return ControlFlow::Break(());
             }
         }
     }
+    runtime.block_on(to.finish());
+    ControlFlow::Continue(())
 }
 
 /// Groups lines into pieces of a suitable size for the network.

@@ -1,0 +1,91 @@
+//! A long response that another thread produces. It looks complete to the client only if it is.
+//!
+//! The end travels in the same queue as the pieces. `http_body_util::Channel` has a second one for it, and loses the last
+//! piece if that is sent between its looks at the two.
+
+use std::io;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use axum::body::{Body, HttpBody};
+use axum::http::HeaderValue;
+use axum::http::header::CONTENT_TYPE;
+use axum::response::Response;
+use bytes::Bytes;
+use hyper::body::Frame;
+use tokio::sync::mpsc;
+
+/// Sends the pieces of a response. If it is dropped before [`Self::finish`], the response breaks off.
+pub(crate) struct Download(mpsc::Sender<Option<Bytes>>);
+
+/// The client has disconnected.
+pub(crate) struct Disconnected;
+
+/// The body, until it has ended.
+struct Pieces(Option<mpsc::Receiver<Option<Bytes>>>);
+
+impl Download {
+    /// A download, and its response.
+    pub(crate) fn new(media_type: &'static str) -> (Self, Response) {
+        let (sender, pieces) = mpsc::channel(1);
+        let mut response = Response::new(Body::new(Pieces(Some(pieces))));
+        response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
+        (Self(sender), response)
+    }
+
+    /// Waits until the client has taken the piece before.
+    pub(crate) async fn send(&self, piece: Bytes) -> Result<(), Disconnected> {
+        self.0.send(Some(piece)).await.map_err(|_| Disconnected)
+    }
+
+    /// Ends the response as complete.
+    pub(crate) async fn finish(self) {
+        let _ = self.0.send(None).await;
+    }
+}
+
+impl HttpBody for Pieces {
+    type Data = Bytes;
+    type Error = io::Error;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<io::Result<Frame<Bytes>>>> {
+        let Some(pieces) = &mut self.0 else { return Poll::Ready(None) };
+        pieces.poll_recv(context).map(|piece| match piece {
+            Some(Some(piece)) => Some(Ok(Frame::data(piece))),
+            Some(None) => {
+                self.0 = None;
+                None
+            }
+            None => Some(Err(io::Error::other("the response is incomplete"))),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use http_body_util::BodyExt;
+
+    use super::*;
+
+    async fn received(is_finished: bool) -> Option<Bytes> {
+        let (download, response) = Download::new("text/plain");
+        tokio::spawn(async move {
+            for piece in ["one ", "two"] {
+                assert!(download.send(piece.into()).await.is_ok());
+            }
+            if is_finished {
+                download.finish().await;
+            }
+        });
+        response.into_body().collect().await.ok().map(|body| body.to_bytes())
+    }
+
+    #[tokio::test]
+    async fn a_download_has_all_its_pieces_or_breaks_off() {
+        assert_eq!(received(true).await.unwrap(), "one two");
+        assert_eq!(received(false).await, None);
+    }
+}
