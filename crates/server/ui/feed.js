@@ -15,7 +15,7 @@ const ROWS = 18;
 /** Milliseconds between two updates, so that a busy feed can be read. */
 const INTERVAL = 500;
 
-/** Milliseconds between two requests for the list. The stream leaves out bursts, clears and erasures. */
+/** Milliseconds between two requests for the list. The stream leaves out bursts, clears, erasures and its own breaks. */
 const REFRESH_INTERVAL = 5_000;
 
 /** Starts the feed. Returns `narrow({prefix, kind})`, which selects its likes. The prefix is empty or ends in "/". */

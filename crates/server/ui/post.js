@@ -121,7 +121,8 @@ function onEvent(type, data) {
     scheduleCounts();
   }
   stale.add(plot.load);
-  // Likes that a clear or an erasure removed have no events, and a kind that has lost all its likes may have no count.
+  // Changes are missing after a gap, and before the first count of a connection, which has no `changes`. A kind that has
+  // lost all its likes may have no count.
   const isExplained = type === "count" && data.changes === received && data.likes >= expected;
   if (!isExplained) stale.add(loadCounts).add(counts.loadOwn).add(likers.load);
 }

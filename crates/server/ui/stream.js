@@ -1,6 +1,8 @@
-// Server-Sent Events over fetch, because EventSource can't send a token. The stream reconnects by itself and resumes
-// after the last event. It is closed while the page is hidden, because browsers open only a few connections to one
-// host.
+// Server-Sent Events over fetch, because EventSource can't send a token. The stream reconnects by itself. It is closed
+// while the page is hidden, because browsers open only a few connections to one host.
+//
+// It doesn't resume after the last event: the node would send every change since then, which can be a whole import.
+// The pages load the present state instead.
 
 import { Problem, base, headers, problemOf } from "./api.js";
 
@@ -12,17 +14,16 @@ const BACKOFF_MAX = 10_000;
 const IDLE_TIMEOUT = 40_000;
 
 /**
- * Opens the stream at `path`. `onEvent(type, data, id)` is called for each event, with its data parsed if it is JSON;
+ * Opens the stream at `path`. `onEvent(type, data)` is called for each event, with its data parsed if it is JSON;
  * `onState(state, problem)` is called with "live", and with "lost" and the reason. Returns `{now()}`, which reconnects
  * at once.
  * @param {string} path
  * @param {{
- *   onEvent: (type: string, data: any, id: string) => void,
+ *   onEvent: (type: string, data: any) => void,
  *   onState?: (state: "live" | "lost", problem?: Problem) => void,
  * }} listeners
  */
 export function open(path, { onEvent, onState = () => {} }) {
-  let lastId = "";
   let backoff = BACKOFF_MIN;
   /** @type {AbortController | null} */
   let running = null;
@@ -44,17 +45,15 @@ export function open(path, { onEvent, onState = () => {} }) {
   }
 
   async function read(controller) {
-    const sent = { Accept: "text/event-stream", ...(lastId && { "Last-Event-ID": lastId }) };
     let idle = setTimeout(() => controller.abort(), IDLE_TIMEOUT);
     try {
       /** @type {RequestInit} */
-      const options = { headers: headers(sent), cache: "no-store", signal: controller.signal };
+      const options = { headers: headers({ Accept: "text/event-stream" }), cache: "no-store", signal: controller.signal };
       const response = await fetch(new URL(path, base), options);
       if (!response.ok || !response.body) throw await problemOf(response);
       onState("live");
-      const parse = parser((type, data, id) => {
-        if (id !== null) lastId = id;
-        if (data !== null && running === controller) onEvent(type, fromJson(data), lastId);
+      const parse = parser((type, data) => {
+        if (running === controller) onEvent(type, fromJson(data));
       });
       const chunks = response.body.pipeThrough(new TextDecoderStream()).getReader();
       for (;;) {
@@ -91,11 +90,11 @@ export function open(path, { onEvent, onState = () => {} }) {
   return { now: start };
 }
 
-/** An incremental parser. It calls `emit(type, data, id)` for each event; data and id are null if the event has none. */
+/** An incremental parser. It calls `emit(type, data)` for each event that has data. */
 function parser(emit) {
   let rest = "";
-  /** @type {{ type: string, data: string | null, id: string | null }} */
-  let event = { type: "message", data: null, id: null };
+  /** @type {{ type: string, data: string | null }} */
+  let event = { type: "message", data: null };
   return (chunk) => {
     // The line feed after a carriage return may be in the next chunk.
     const whole = rest + chunk;
@@ -104,8 +103,8 @@ function parser(emit) {
     rest = all.pop() + whole.slice(end);
     for (const line of all) {
       if (line === "") {
-        if (event.data !== null || event.id !== null) emit(event.type, event.data, event.id);
-        event = { type: "message", data: null, id: null };
+        if (event.data !== null) emit(event.type, event.data);
+        event = { type: "message", data: null };
         continue;
       }
       const colon = line.indexOf(":");
@@ -113,7 +112,6 @@ function parser(emit) {
       const value = colon < 0 ? "" : line.slice(colon + 1).replace(/^ /, "");
       if (field === "event") event.type = value;
       else if (field === "data") event.data = event.data === null ? value : `${event.data}\n${value}`;
-      else if (field === "id") event.id = value;
     }
   };
 }
