@@ -11,8 +11,8 @@ from typing import Literal
 from urllib.parse import urlsplit
 
 # What happens to a request. A status is sent without asking the node. The node processes the others, and then the
-# response is lost, cut off, never sent, or lost after the function has run.
-Fault = int | Literal["lose", "cut", "hang"] | Callable[[], object]
+# response is lost, cut off, never sent, or lost after the function has run. Bytes are the body of a 200.
+Fault = int | bytes | Literal["lose", "cut", "hang"] | Callable[[], object]
 
 
 class Proxy(ThreadingHTTPServer):
@@ -20,7 +20,7 @@ class Proxy(ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.node = urlsplit(node).netloc
         self.url = f"http://127.0.0.1:{self.server_port}"
-        self.faults: deque[Fault] = deque()
+        self.faults: deque[Fault | None] = deque()
         self.requests: list[str] = []
         self.clients: list[socket.socket] = []
         self.closed = threading.Event()
@@ -48,6 +48,11 @@ class Handler(BaseHTTPRequestHandler):
         fault = self.server.faults.popleft() if self.server.faults else None
         if isinstance(fault, int):
             return self.send_error(fault)
+        if isinstance(fault, bytes):
+            self.send_response(200)
+            self.end_headers()
+            self.wfile.write(fault)
+            return
         with closing(HTTPConnection(self.server.node)) as node, suppress(OSError, HTTPException):
             node.request(self.command, self.path, body, dict(self.headers))
             response = node.getresponse()

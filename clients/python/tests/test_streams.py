@@ -45,6 +45,23 @@ class Streams(Case):
         likes.like("p", "dora")
         self.assertEqual(self.next_user(self.limited(likes.events(["p"], after=stream.last_id))), "dora")
 
+    def test_a_burst_and_an_erasure_are_gaps_with_counts(self) -> None:
+        likes = self.client(self.node().url)
+        stream = self.limited(likes.events(["p"]))
+        next(stream)
+        likes.write({"post": "p", "user": user} for user in range(150))
+        self.assertEqual([next(stream).get("missed"), next(stream).get("likes")], [150, 150])
+        likes.erase_user(0)
+        self.assertEqual([next(stream)["event"], next(stream).get("likes")], ["gap", 149])
+
+    def test_a_stream_that_resumes_in_time_gets_a_whole_burst(self) -> None:
+        likes = self.client(self.node().url)
+        with self.limited(likes.events(["p"])) as first:
+            next(first)
+        likes.write({"post": "p", "user": user} for user in range(250))
+        stream = self.limited(likes.events(["p"], after=first.last_id))
+        self.assertEqual({self.next_user(stream) for _ in range(250)}, {str(user) for user in range(250)})
+
     def test_a_stream_moves_to_another_node_with_a_gap(self) -> None:
         first, second = self.cluster()
         likes = self.client(first.url, second.url)

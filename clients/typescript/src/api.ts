@@ -167,7 +167,7 @@ export interface ChangeEvent extends Positioned {
   at?: string;
 }
 
-/** The stream has missed changes, for example after a failover. */
+/** Changes are left out: after a failover, for more than 100 at once, or for removed likes. Current counts follow. */
 export interface GapEvent extends Positioned {
   type: "gap";
   missed: number | null;
@@ -175,3 +175,59 @@ export interface GapEvent extends Positioned {
 }
 
 export type StreamEvent = OpenEvent | CountEvent | ChangeEvent | GapEvent;
+
+/** Overwrite the row with this `id`, or delete it if `liked` is false. */
+export interface LikeChange {
+  type: "like";
+  /** A keyed hash of post, kind and user. */
+  id: string;
+  post: string;
+  kind: string;
+  user: string;
+  liked: boolean;
+  /** It can be lower than before if a node has lost data. */
+  version: number;
+  at?: string;
+  /** Whether a replay has found the like. It may still be new to the consumer. */
+  replay: boolean;
+  /** Store it with the row, for sweeps. */
+  source: string;
+}
+
+/** Delete the rows of this post and kind up to `version`; given an `id`, only that row. */
+export interface RemovedChange {
+  type: "removed";
+  id: string | null;
+  post: string;
+  kind: string;
+  version: number;
+}
+
+/** Overwrite the count of this post and kind, and its `source`. */
+export interface CountChange {
+  type: "count";
+  post: string;
+  kind: string;
+  likes: number;
+  source: string;
+}
+
+/** Delete the rows, and zero the counts, whose `source` is not in `keep`. */
+export interface SweepChange {
+  type: "sweep";
+  keep: string[];
+}
+
+export type Change = LikeChange | RemovedChange | CountChange | SweepChange;
+
+/** A page of the change feed. Apply `changes` in order and save `next` in one transaction, also if there are none. */
+export interface ChangesPage {
+  changes: Change[];
+  next: string;
+  /** Whether another page is ready. */
+  more: boolean;
+  /** Whether a replay has begun whose sweep is still to come. */
+  replaying: boolean;
+  /** The shards that the feed waits for. */
+  unavailable: string[];
+}

@@ -2,6 +2,7 @@
 
 import type * as api from "./api.js";
 import type { Id } from "./api.js";
+import { readChanges } from "./changes.js";
 import { Connection, type LikewiseError, segment } from "./embedded/connection.js";
 import { streamEvents } from "./embedded/events.js";
 import { endOfRound, groupOf, isCleared } from "./embedded/kind.js";
@@ -111,6 +112,15 @@ export class Likewise {
       wasOpen = true;
       yield event;
     }
+  }
+
+  /**
+   * The pages of the change feed, until the consumer has caught up. Apply each page and save its `next` in one
+   * transaction. With `follow`, the loop goes on until it is left or `signal` aborts, and after the first answer it
+   * outlasts every temporary failure.
+   */
+  changes(options: options.ChangesOptions = {}): AsyncGenerator<api.ChangesPage, void, undefined> {
+    return readChanges(this.#connection, options);
   }
 
   /** All likes and unlikes, as lines for `write`. An export that breaks off can't resume, and throws. */

@@ -90,3 +90,20 @@ export interface StreamOptions extends KindOptions {
   /** Called for each connection that fails, before the stream reconnects. */
   onError?: (error: LikewiseError) => void;
 }
+
+export interface ChangesOptions extends Abortable {
+  /** The `next` of the last page that was applied. Without it, the feed begins with a replay; "now" skips that. */
+  after?: string | null;
+  /** Waits for further changes after catching up. */
+  follow?: boolean;
+  /** Entries to examine for a page: 1,000 by default, at most 10,000. */
+  limit?: number;
+  /** Only counts and sweeps. The first request fixes this for its cursor. */
+  only?: "counts";
+  /** How long a node may be unavailable before another one replays its shard; "5m" by default. */
+  patience?: string;
+  /** Milliseconds that a node may hold a request of `follow`: 25,000 by default, at most 30,000. */
+  wait?: number;
+  /** Called when all attempts of a request have failed, before `follow` begins new ones. */
+  onError?: (error: LikewiseError) => void;
+}

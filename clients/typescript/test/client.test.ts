@@ -5,7 +5,7 @@ import { type TestContext, test } from "node:test";
 
 import { Likewise, type StreamEvent } from "likewise";
 
-import { collect, eventually, startNode, startProxy } from "./nodes.js";
+import { collect, eventually, startCluster, startNode, startProxy } from "./nodes.js";
 
 async function start(t: TestContext, ...flags: string[]) {
   const node = await startNode(t, ...flags);
@@ -99,9 +99,7 @@ test("a rate limit is waited for", async (t) => {
 });
 
 test("requests and streams fail over, and stay with the node that answers", async (t) => {
-  const first = await startNode(t, "--name", "a", "--cluster", "127.0.0.1:0");
-  const cluster = await new Likewise(first.url).request<{ members: { address: string }[] }>("GET", "v1/cluster");
-  const second = await startNode(t, "--name", "b", "--cluster", "127.0.0.1:0", "--join", cluster.members[0].address);
+  const [first, second] = await startCluster(t);
   const silent = await startProxy(t, first.url);
   silent.faults = ["hang"];
   const likes = new Likewise([silent.url, first.url, second.url], { timeout: 1000 });
@@ -138,6 +136,20 @@ test("a stream resumes without losing or repeating a change", async (t) => {
   await later.return();
   await eventually(async () => match(await (await fetch(`${proxy.target}/metrics`)).text(), /^likewise_change_streams\{.*changes.*\} 0$/m));
   await rejects(likes.events({ changes: false }).next(), { status: 400 });
+});
+
+test("a burst and an erasure are gaps with counts, in one connection", async (t) => {
+  const { likes, direct, proxy } = await start(t);
+  const events = likes.events({ posts: ["p"] });
+  t.after(() => events.return());
+  await next(events, "count");
+  await direct.write(Array.from({ length: 150 }, (_, user) => ({ post: "p", user })));
+  equal((await next(events, "gap")).missed, 150);
+  equal((await next(events, "count")).likes, 150);
+  await direct.eraseUser(0);
+  match((await next(events, "gap")).reason, /removed/);
+  equal((await next(events, "count")).likes, 149);
+  equal(proxy.requests.length, 1);
 });
 
 test("lists have all pages, and reads know kinds, scopes and times", async (t) => {

@@ -55,6 +55,13 @@ export async function startNode(t: TestContext, ...flags: string[]): Promise<Nod
   return { url, kill };
 }
 
+/** Starts two nodes of one cluster. */
+export async function startCluster(t: TestContext): Promise<[Node, Node]> {
+  const first = await startNode(t, "--name", "a", "--cluster", "127.0.0.1:0");
+  const { members } = (await (await fetch(`${first.url}/v1/cluster`)).json()) as { members: { address: string }[] };
+  return [first, await startNode(t, "--name", "b", "--cluster", "127.0.0.1:0", "--join", members[0].address)];
+}
+
 /** Starts an HTTP server, and returns its URL. */
 export async function serve(t: TestContext, listener: RequestListener): Promise<string> {
   const server = createServer(listener).listen(0, "127.0.0.1");

@@ -136,7 +136,7 @@ class CountEvent(TypedDict):
 
 
 class GapEvent(TypedDict):
-    """Changes were missed. The counts that follow are current."""
+    """Changes are left out: after a failover, for more than 100 at once, or for removed likes. Counts follow."""
 
     event: Literal["gap"]
     missed: NotRequired[int | None]
@@ -144,3 +144,58 @@ class GapEvent(TypedDict):
 
 
 Event = ChangeEvent | CountEvent | GapEvent
+
+
+class LikeChange(TypedDict):
+    """Overwrite the row with this `id`, or delete it if `liked` is false. Store `source` with the row, for sweeps."""
+
+    type: Literal["like"]
+    id: str
+    post: str
+    kind: str
+    user: str
+    liked: bool
+    version: int
+    at: NotRequired[str]
+    replay: bool
+    source: str
+
+
+class RemovedChange(TypedDict):
+    """Delete the rows of this post and kind up to `version`; given an `id`, only that row."""
+
+    type: Literal["removed"]
+    id: str | None
+    post: str
+    kind: str
+    version: int
+
+
+class CountChange(TypedDict):
+    """Overwrite the count of this post and kind, and its `source`."""
+
+    type: Literal["count"]
+    post: str
+    kind: str
+    likes: int
+    source: str
+
+
+class SweepChange(TypedDict):
+    """Delete the rows, and zero the counts, whose `source` is not in `keep`."""
+
+    type: Literal["sweep"]
+    keep: list[str]
+
+
+Change = LikeChange | RemovedChange | CountChange | SweepChange
+
+
+class ChangesPage(TypedDict):
+    """A page of the change feed. Apply `changes` in order and save `next` in one transaction, even without changes."""
+
+    changes: list[Change]
+    next: str
+    more: bool
+    replaying: bool
+    unavailable: list[str]

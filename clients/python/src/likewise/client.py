@@ -8,6 +8,7 @@ from itertools import islice
 from typing import Any, Literal, Self, TypeVar, cast
 
 from . import answers
+from .changes import Changes
 from .errors import Refused, Unavailable
 from .listing import Listing, Page
 from .stream import IDLE_TIMEOUT, Stream
@@ -282,6 +283,24 @@ class Likewise:
             raise ValueError("the list of posts is empty; name a post, or pass None for all posts")
         query = {"post": ids, "kind": kind, "user": user, "changes": changes}
         return Stream(self._transport, target(["events"], query), after)
+
+    def changes(
+        self,
+        after: str | None = None,
+        *,
+        follow: bool = False,
+        limit: int | None = None,
+        only: Literal["counts"] | None = None,
+        patience: timedelta | str | None = None,
+        wait: float = 25,
+    ) -> Changes:
+        """The pages of the change feed, until the consumer has caught up, or with `follow` until `close`.
+
+        `after` is the `next` of the last page that was applied. Without it, the feed begins with a replay of all likes;
+        "now" skips that. A page examines `limit` entries. If a node is unavailable for longer than `patience`, another
+        one replays its shard. With `follow`, a node may hold a request for `wait` seconds, in addition to `timeout`.
+        """
+        return Changes(self._transport, {"limit": limit, "only": only, "patience": patience}, after, follow, wait)
 
     def clear_post(self, post: Id, *, kind: str = "like", consistency: Consistency = None) -> int:
         """Removes the likes of one kind or group from a post, and returns their number."""

@@ -23,8 +23,8 @@ class Stream:
     """An iterator over events, connected from its creation on. Use it in a `with` block, or call `close`.
 
     It resumes after the last event. If the node no longer has the changes since then, or is another node, a `gap` comes
-    first. If reconnecting fails for `retry_for`, it raises `Unavailable` and ends; a new stream can take `last_id` as
-    `after`.
+    first. A `gap` also stands for more than 100 changes at once, and for likes that a deletion has removed.
+    If reconnecting fails for `retry_for`, it raises `Unavailable` and ends; a new stream can take `last_id` as `after`.
     """
 
     def __init__(self, transport: Transport, target: str, after: str | None) -> None:

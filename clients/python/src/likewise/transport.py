@@ -4,8 +4,10 @@ import json
 import random
 import re
 import ssl
+import threading
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from typing import Any
 from urllib.parse import quote, urlencode, urlsplit
@@ -25,6 +27,14 @@ BACKOFF_MAX = 2.0
 CONNECTIONS_KEPT = 32
 # A line of a stream or an export has a few KiB at most.
 LINE_BYTES_MAX = 1 << 16
+
+
+@dataclass(frozen=True)
+class LongPoll:
+    """A request that a node may hold for `wait` seconds. It is not attempted again once `abandoned` is set."""
+
+    wait: float
+    abandoned: threading.Event
 
 
 class Transport:
@@ -49,30 +59,41 @@ class Transport:
     def close(self) -> None:
         self._pool.clear()
 
-    def json(self, method: str, target: str, body: object = None) -> Any:
+    def json(self, method: str, target: str, body: object = None, *, poll: LongPoll | None = None) -> Any:
         """Sends a request, and returns the JSON of the response."""
-        response = self.send(method, target, body)
+        response = self.send(method, target, body, poll=poll)
         try:
             return json.loads(response.data)
         except ValueError:
             raise Refused(response.status, response.data) from None
 
     def send(
-        self, method: str, target: str, body: object = None, *, idle: float | None = None, last_id: str | None = None
+        self,
+        method: str,
+        target: str,
+        body: object = None,
+        *,
+        idle: float | None = None,
+        last_id: str | None = None,
+        poll: LongPoll | None = None,
     ) -> BaseHTTPResponse:
         """Returns the first successful response. With `idle`, its body is unread, and may pause for that long."""
         data = None if body is None else json.dumps(body, ensure_ascii=False, separators=(",", ":")).encode()
-        deadline = time.monotonic() + self._retry_for
+        held = poll.wait if poll else 0
+        # The time for which a node has held the request must not use up the time for retries.
+        deadline = None if held else time.monotonic() + self._retry_for
         backoff = BACKOFF_MIN
         while True:
             wait = backoff * random.uniform(0.5, 1)
             first = self._current
             for offset in range(len(self._urls)):
+                if poll and poll.abandoned.is_set():
+                    raise Unavailable(f"{method} {target} was abandoned")
                 index = (first + offset) % len(self._urls)
                 self._current = index
                 failure: Exception
                 try:
-                    response = self._attempt(method, self._urls[index] + target, data, idle, last_id)
+                    response = self._attempt(method, self._urls[index] + target, data, idle, last_id, held)
                     if response.status < 300:
                         return response
                     failure = Refused(response.status, response.data)
@@ -86,13 +107,15 @@ class Transport:
                 # Each node has its own limits, so moving on would evade them.
                 if response.status == 429:
                     break
+            if deadline is None:
+                deadline = time.monotonic() + self._retry_for
             if time.monotonic() + wait > deadline:
                 raise Unavailable(f"{method} {self._urls[index]}{target} failed: {failure}") from failure
             time.sleep(wait)
             backoff = min(2 * backoff, BACKOFF_MAX)
 
     def _attempt(
-        self, method: str, url: str, data: bytes | None, idle: float | None, last_id: str | None
+        self, method: str, url: str, data: bytes | None, idle: float | None, last_id: str | None, held: float
     ) -> BaseHTTPResponse:
         headers = {}
         if token := self._token() if callable(self._token) else self._token:
@@ -104,7 +127,7 @@ class Transport:
             headers["Content-Type"] = "application/json"
         if last_id:
             headers["Last-Event-ID"] = last_id
-        timeout = Timeout(connect=self._timeout, read=idle or self._timeout)
+        timeout = Timeout(connect=self._timeout, read=idle or self._timeout + held)
         return self._pool.request(
             method, url, body=data, headers=headers, timeout=timeout, redirect=False, preload_content=idle is None
         )
