@@ -4,24 +4,41 @@
     likewise serve --in-memory    # in one terminal
     python3 examples/blog.py      # in another; then open http://127.0.0.1:8000/?me=ann
 
-LIKEWISE_URL lists the nodes, with commas, and PORT is the blog's port. Posts are in memory only.
+LIKEWISE_URL lists the nodes, with commas, and PORT is the blog's port. DATABASE is the SQLite file
+with the posts and the notifications of inbox.py, blog.db by default.
 There is no authentication: `?me=` names the user. All users who like something here are friends.
 """
 
 import os
+import sqlite3
+import threading
 import uuid
+from contextlib import closing
 from html import escape
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any
 from urllib.parse import parse_qsl, urlencode, urlsplit
 
+import inbox
 from likewise import Likewise, LikewiseError, Refused
 from likewise.answers import FeedPost
 
 PAGES = {"/": "Newest", "/trending": "Trending today", "/liked": "Liked by me"}
+DATABASE = os.environ.get("DATABASE", "blog.db")
+TABLES = "CREATE TABLE IF NOT EXISTS posts (id PRIMARY KEY, author, title);"
 
 likes = Likewise(os.environ.get("LIKEWISE_URL", "http://127.0.0.1:8080").split(","), retry_for=2)
-posts: dict[str, str] = {}  # Titles by id, the oldest post first.
 clicks: dict[str, set[tuple[str, int]]] = {}  # The post and `seen` of each saved click, by user.
+
+
+def sql(statement: str, *values: str) -> list[Any]:
+    with closing(sqlite3.connect(DATABASE)) as database, database:
+        return database.execute(statement, values).fetchall()
+
+
+def title_of(post: str) -> str | None:
+    rows = sql("SELECT title FROM posts WHERE id = ?", post)
+    return rows[0][0] if rows else None
 
 
 def click(me: str, post: str, seen: int, liked: bool) -> None:
@@ -36,16 +53,19 @@ def act(me: str, form: dict[str, str]) -> None:
     match form:
         case {"do": "publish", "title": title}:
             # Never reuse an id: Likewise refuses likes for deleted posts.
-            posts[str(uuid.uuid4())] = title
-        case {"do": "like" | "unlike" as action, "post": post, "seen": seen} if post in posts:
+            sql("INSERT INTO posts VALUES (?, ?, ?)", str(uuid.uuid4()), me, title)
+        case {"do": "like" | "unlike" as action, "post": post, "seen": seen} if title_of(post):
             click(me, post, int(seen), liked=action == "like")
-        case {"do": "delete", "post": post} if post in posts:
+        case {"do": "delete", "post": post} if title_of(post):
             # The likes go first. If that fails, the post is still there for another attempt.
             likes.delete_post(post)
-            posts.pop(post, None)
+            sql("DELETE FROM posts WHERE id = ?", post)
+            sql("DELETE FROM notifications WHERE post = ?", post)
         case {"do": "erase"}:
             likes.erase_user(me)
             clicks.pop(me, None)
+            sql("UPDATE posts SET author = NULL WHERE author = ?", me)
+            sql("UPDATE notifications SET user = NULL WHERE user = ?", me)
 
 
 def select(page: str, me: str) -> list[str]:
@@ -54,7 +74,7 @@ def select(page: str, me: str) -> list[str]:
         return [post["post"] for post in likes.top(since="24h", page_size=50).page().items]
     if page == "/liked":
         return [like["post"] for like in likes.liked(me).page().items]
-    return list(reversed(posts))[:50]
+    return [post for (post,) in sql("SELECT id FROM posts ORDER BY rowid DESC LIMIT 50")]
 
 
 def liked_by(post: FeedPost) -> str:
@@ -67,14 +87,24 @@ def liked_by(post: FeedPost) -> str:
     return f"liked by {', '.join(first)} and {last}" if first else f"liked by {last}"
 
 
+def notifications(me: str) -> str:
+    rows = sql(
+        """SELECT user, title FROM notifications JOIN posts ON posts.id = post
+        WHERE author = ? AND user != author ORDER BY notifications.rowid DESC LIMIT 10""",
+        me,
+    )
+    return "".join(f"\n<li>{escape(user)} liked {escape(title)}</li>" for user, title in rows)
+
+
 def render(me: str, ids: list[str]) -> str:
-    titles = {post: posts[post] for post in ids if post in posts}
+    titles = {post: title for post in ids if (title := title_of(post))}
     links = (f'<a href="{page}?{urlencode({"me": me})}">{PAGES[page]}</a>' for page in PAGES)
     html = f"""<!doctype html><html lang="en"><meta charset="utf-8"><title>Blog</title>
 <nav>{" ".join(links)}</nav>
 <form method="post">{escape(me)} <button name="do" value="erase">erase my account</button></form>
 <form method="post"><input name="title" required>
-<button name="do" value="publish">publish</button></form>"""
+<button name="do" value="publish">publish</button></form>
+<ul aria-label="Notifications">{notifications(me)}</ul>"""
     # One request for the whole page. `among` takes up to 5,000 users.
     friends = list(clicks.keys() - {me})[:5000]
     try:
@@ -129,6 +159,9 @@ class Blog(BaseHTTPRequestHandler):
 
 
 if __name__ == "__main__":
+    with closing(sqlite3.connect(DATABASE)) as database:
+        database.executescript(TABLES + inbox.TABLES)
+    threading.Thread(target=inbox.follow, args=(likes, DATABASE), daemon=True).start()
     server = ThreadingHTTPServer(("127.0.0.1", int(os.environ.get("PORT", "8000"))), Blog)
     print(f"http://127.0.0.1:{server.server_port}/?me=ann", flush=True)
     server.serve_forever()
