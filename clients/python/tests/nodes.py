@@ -10,6 +10,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, TypeVar
 
+import urllib3
+
 from likewise import Likewise
 from proxy import Proxy
 
@@ -72,6 +74,7 @@ class Case(unittest.TestCase):
         address = client.request("GET", "cluster")["members"][0]["address"]
         second = self.node("--name", "b", "--cluster", "127.0.0.1:0", "--join", address)
         wait_for("a link", lambda: any(one["linked"] for one in client.request("GET", "cluster")["members"][1:]))
+        wait_for("readiness", lambda: urllib3.request("GET", f"{second.url}/readyz", retries=False).status == 200)
         return first, second
 
     def proxy(self, node: Node) -> Proxy:
