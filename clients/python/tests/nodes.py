@@ -11,7 +11,6 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 import urllib3
-
 from likewise import Likewise
 from proxy import Proxy
 

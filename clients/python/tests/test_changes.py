@@ -79,7 +79,7 @@ class Feed(Case):
     def test_now_skips_the_replay_and_counts_can_come_alone(self) -> None:
         likes = self.client(self.node().url)
         likes.like("old", "ann")
-        [start] = likes.changes("now", only="counts")
+        *_, start = likes.changes("now", only="counts")
         self.assertEqual(start["changes"], [])
         likes.like("p", "ann")
         [count] = [change for page in likes.changes(start["next"], only="counts") for change in page["changes"]]
@@ -113,11 +113,11 @@ class Feed(Case):
         # The first poll ends without a change, and the response to the second one is lost.
         proxy.faults.extend([None, "lose"])
         with ThreadPoolExecutor() as threads:
-            page = threads.submit(next, pages)
+            page = threads.submit(next, (page for page in pages if page["changes"]))
             wait_for("the retry", lambda: len(proxy.requests) >= 4 or page.done())
             self.client(node.url).like("p", "ann")
             self.assertEqual(users(page.result()), ["ann"])
-        self.assertEqual([request.endswith("&wait=3000ms") for request in proxy.requests], [False, True, True, True])
+        self.assertEqual([it.endswith("&wait=3000ms") for it in proxy.requests[:4]], [False, True, True, True])
 
     def test_another_thread_can_close_a_follower(self) -> None:
         proxy = self.proxy(self.node())

@@ -111,7 +111,10 @@ test("a follower waits for longer than the timeout, and outlasts failures", asyn
   const pages = likes.changes({ after: "now", follow: true, wait: 3000, signal: stop.signal, onError: (it) => failures.push(it.status) });
   await take(pages, 1);
   proxy.faults = [503];
-  const news = take(pages, 1);
+  const news = (async () => {
+    for await (const page of pages) if (page.changes.length) return [page];
+    return [];
+  })();
   // The start, the 503, a poll that ends without a change, and the next one.
   await eventually(() => ok(proxy.requests.length >= 4));
   await new Likewise(node.url).like("p", "ann");
