@@ -13,10 +13,14 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use zopfli::{Format, Options};
 
 /// The text before the path of an imported script.
 const IMPORT: &str = " from \"";
+
+/// What can't stand for itself in a URL within a script element. Base64 would take more room.
+const ESCAPED: &AsciiSet = &CONTROLS.add(b'%').add(b'#').add(b'<');
 
 fn main() -> Result<(), Box<dyn Error>> {
     let arguments: Vec<PathBuf> = std::env::args_os().skip(1).map(PathBuf::from).collect();
@@ -34,7 +38,8 @@ fn main() -> Result<(), Box<dyn Error>> {
 
     let mut scripts = BTreeMap::new();
     collect(&lab.join("page/lab.js"), &mut scripts)?;
-    let url = |text: &String| format!("data:text/javascript;base64,{}", STANDARD.encode(text));
+    let url =
+        |text: &String| format!("data:text/javascript,{}", utf8_percent_encode(text, ESCAPED));
     let imports: BTreeMap<&String, String> =
         scripts.iter().map(|(name, text)| (name, url(text))).collect();
     let imports = serde_json::json!({ "imports": imports });
