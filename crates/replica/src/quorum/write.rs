@@ -198,7 +198,10 @@ impl Quorum {
         if is_implied && !mistake!("voters confirm a displaced choice without its winner") {
             entries.append(&mut rival);
         } else if value.length() > floors.length() {
-            entries.push(like, value);
+            // The choice that implied the length may have been displaced by now, by this very kind.
+            let is_choice = like.kind.group().is_some()
+                && !mistake!("voters confirm an implied length as an unlike");
+            entries.push(like, if is_choice { value.max(held) } else { value });
             replication.write_target(like, value, trace);
         }
         // A write without `seen` has read from a majority that had no such floor, so it comes before the clear.
