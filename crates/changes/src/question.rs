@@ -99,6 +99,12 @@ impl fmt::Display for Source {
 }
 
 impl Progress {
+    /// The source of the consumer's rows.
+    #[must_use]
+    pub const fn source(&self) -> Source {
+        self.source
+    }
+
     /// Whether a consumer that has come so far has nothing to read before this end of a log.
     #[must_use]
     pub const fn has_reached(&self, end: Bookmark) -> bool {

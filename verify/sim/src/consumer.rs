@@ -50,6 +50,11 @@ impl Tables {
         self.rows.contains_key(like)
     }
 
+    /// Its rows, with their versions.
+    pub(crate) fn rows(&self) -> impl Iterator<Item = (&(Key, LikeId), u64)> {
+        self.rows.iter().map(|(like, &(version, _))| (like, version))
+    }
+
     /// Compares the counts, and the rows if it `has_rows`, of the selected posts with some likes.
     pub(crate) fn compare(
         &self,

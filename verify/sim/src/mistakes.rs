@@ -26,10 +26,10 @@ const STAYS: &str = "only a reopening ends a deletion";
 
 const ONE_CHOICE: &str = "a user has at most one choice";
 
-const CONSUMER: &[&str] = &["a consumer that has caught up", "a sweep keeps", "all nodes converge"];
+const CONSUMER: &[&str] = &["a consumer ", "a sweep keeps", "all nodes converge"];
 
 const JOURNALED: &[&str] =
-    &["what survives a restart", "a page has nothing", "a consumer that has caught up"];
+    &["what survives a restart", "a page has nothing", "a consumer ", "an acknowledged write"];
 
 /// All planted mistakes.
 pub const MISTAKES: &[Mistake] = &[
@@ -203,6 +203,11 @@ pub const MISTAKES: &[Mistake] = &[
         seed: 33,
         found_by: &["a switch leaves a choice"],
     },
+    Mistake {
+        name: "voters confirm an implied length as an unlike",
+        seed: 146,
+        found_by: &["a switch leaves a choice"],
+    },
     // The change feed.
     Mistake { name: "there is no sweep", seed: 6, found_by: CONSUMER },
     Mistake { name: "the sweep comes early", seed: 6, found_by: &["a sweep keeps"] },
@@ -210,11 +215,6 @@ pub const MISTAKES: &[Mistake] = &[
     Mistake { name: "the floor of a post leaves no removals", seed: 6, found_by: CONSUMER },
     Mistake {
         name: "the floor of a post is taken to be above all that it removes",
-        seed: 6,
-        found_by: CONSUMER,
-    },
-    Mistake {
-        name: "a recovery does not note the likes that it refuses",
         seed: 6,
         found_by: CONSUMER,
     },

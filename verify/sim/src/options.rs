@@ -188,6 +188,12 @@ impl Options {
         if self.has_feed() {
             self.durability.iter_mut().for_each(|it| _ = it.get_or_insert(Durability::Never));
         }
+        // Some consumers follow a journal that loses its end, and some only journals that never do.
+        match self.seed % 40 {
+            17 => self.durability.fill(Some(Durability::Always)),
+            37 if self.quorum.is_none() => self.durability[0] = Some(Durability::Never),
+            _ => {}
+        }
         self
     }
 

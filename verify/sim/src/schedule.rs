@@ -300,10 +300,11 @@ fn crashes_of_the_followed(options: &Options) -> Vec<Planned> {
                 (at + after / 4, Fault::Kill { machine: 0, down: second / 20 })
             }
             // No peer has what the machine loses.
-            _ => (
-                at.saturating_sub(second).max(FIRST),
-                Fault::Partition { side: 1, one_way: false, lasts: second },
-            ),
+            _ => {
+                let lasts = rng.duration(second..second * 12);
+                let from = at.saturating_sub(lasts).max(FIRST);
+                (from, Fault::Partition { side: 1, one_way: false, lasts })
+            }
         };
         [Planned { at, fault }, Planned { at: then, fault: other }]
     };

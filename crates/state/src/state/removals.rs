@@ -85,7 +85,6 @@ impl State {
     /// An entry was not merged. In a recovery, that can be because the floor of its user came first.
     #[inline]
     pub(super) fn note_if_void(&self, like: Like<'_>, value: Value) {
-        mistake!("a recovery does not note the likes that it refuses" => return);
         let floors = || Floors { user: self.user_floor(like.user), ..Floors::default() };
         if self.pending.is_recovering.load(Ordering::Relaxed) && !floors().counts(value.length()) {
             self.note_removed(like, value);

@@ -2,7 +2,7 @@
 //!
 //! [`following`](super::following) is the side of the followed nodes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,6 +17,7 @@ use likewise_replica::input::Input;
 use likewise_replica::member::NodeId;
 use likewise_replica::query::changes::Changes;
 use likewise_replica::shards::{ONLY_SHARD, Shard};
+use likewise_state::id::PostId;
 use likewise_state::state::State;
 
 use super::following::{Asker, Waiting};
@@ -40,10 +41,14 @@ pub(super) struct Feed {
     patience: Duration,
     /// The usual time between two requests.
     rest: Duration,
+    /// Whether it falls behind, with small pages and no hurry.
+    lags: bool,
     /// Whether it sometimes applies a page and then fails to save its cursor.
     forgets: bool,
     cursor: Option<String>,
     tables: Tables,
+    /// The sources of the saved cursor, unless a sweep is to come.
+    settled: BTreeSet<Source>,
     attempts: u64,
     attempt: Option<Attempt>,
     /// By shard: the last answer of a node that had nothing more, and the likes of that node.
@@ -78,12 +83,18 @@ impl Feed {
         let loses_no_records = is_durable && !options.may_roll_back();
         options.has_feed().then(|| Self {
             wanted: *rng.choose(&[Wanted::Likes, Wanted::Likes, Wanted::Likes, Wanted::Counts]),
-            patience: Duration::from_secs(*rng.choose(&[0, 5, 15, 15])),
+            patience: Duration::from_secs(*rng.choose(if loses_no_records {
+                &[0, 0, 5]
+            } else {
+                &[0, 15, 15]
+            })),
             rest: Duration::from_millis(*rng.choose(&[10, 100, 1_000])),
-            forgets: loses_no_records && rng.chance(0.5),
+            lags: !loses_no_records && rng.chance(0.5),
+            forgets: loses_no_records,
             rng,
             cursor: None,
             tables: Tables::default(),
+            settled: BTreeSet::new(),
             attempts: 0,
             attempt: None,
             complete: BTreeMap::new(),
@@ -113,9 +124,14 @@ impl World {
             self.shards.as_ref().map(|it| Vec::from_iter(it.names().iter().map(|it| &**it)));
         let names = names.unwrap_or_else(|| vec![ONLY_SHARD]);
         let open = |text| Cursor::open(text, &names, &node.state).expect("a node has made it");
+        let limits: &[u32] = match (self.is_recovering, feed.lags && !feed.settled.is_empty()) {
+            (true, _) => &[1_000],
+            (_, true) => &[1, 4],
+            (_, false) => &[1, 4, 16, 100],
+        };
         let request = Request {
             cursor: feed.cursor.as_deref().map_or_else(|| Cursor::start(feed.wanted, &names), open),
-            limit: if self.is_recovering { 1_000 } else { *feed.rng.choose(&[1, 4, 16, 100]) },
+            limit: *feed.rng.choose(limits),
             patience: feed.patience,
             now: self.now.as_secs() as u32,
             random: feed.rng.u64(),
@@ -169,6 +185,7 @@ impl World {
             feed.attempt.take().expect("it has asked");
         feed.attempts += 1;
         let (attempts, mut rest) = (feed.attempts, feed.rng.jitter(feed.rest, 0.1).min(REST_MAX));
+        let lags = feed.lags && !feed.settled.is_empty() && !self.is_recovering;
         if self.machines[machine].is_current(epoch) {
             let answers =
                 Vec::from_iter((0..self.options.shards).map(|it| answers.remove(&it).flatten()));
@@ -178,7 +195,7 @@ impl World {
             self.compare(&page, &encoded, &state);
             let items = page.items().count() as u64;
             self.record(machine, "page", items, || format!("{items} items, more: {}", page.more));
-            rest = if page.more { rest.min(Duration::from_millis(10)) } else { rest };
+            rest = if page.more && !lags { rest.min(Duration::from_millis(10)) } else { rest };
             // A node that has lost records gets time to write others with their numbers.
             if !page.unavailable.is_empty() && attempts % 2 == 0 && !self.is_recovering {
                 rest = REST_MAX;
@@ -195,13 +212,33 @@ impl World {
             feed.tables.apply(items.swap_remove(feed.rng.below(end + 1)), state);
         }
         sweep.into_iter().for_each(|sweep| feed.tables.apply(sweep, state));
-        if self.is_recovering || !feed.forgets || feed.rng.chance(0.7) {
+        let saves = feed.rng.chance(if page.is_replaying() { 0.4 } else { 0.8 });
+        if self.is_recovering || !feed.forgets || saves {
             feed.cursor = Some(page.cursor.seal(state));
+            feed.settled.extend(page.followed().map(|(.., progress)| progress.source()));
+            feed.settled.retain(|_| !page.is_replaying());
         }
         let (Some(Item::Sweep(keep)), Wanted::Likes) = (sweep, feed.wanted) else { return };
         let mut held = keep.iter().filter_map(|source| feed.held.get(source)).flat_map(Likes::keys);
         if let Some(like) = held.find(|like| !feed.tables.has_row(like)).cloned() {
             self.fail("a sweep keeps the likes that a node has held", format!("{like:?}"));
+        }
+    }
+
+    /// A node goes on with a source, so no sweep will come. Checks that the consumer has no row that this node has never had.
+    pub(super) fn check_rows(&mut self, machine: usize, source: Source, state: &State) {
+        let Some(feed) = self.feed.as_ref().filter(|it| it.settled.contains(&source)) else {
+            return;
+        };
+        let is_held = |post: &str| {
+            let holder = PostId::new(post).ok().and_then(|post| self.holder(state.slot(post)));
+            holder.is_none_or(|holder| holder == self.shard_of(machine))
+        };
+        let mut rows = feed.tables.rows().filter(|(((post, _), _), _)| is_held(post));
+        let lost = rows.find(|(like, version)| !self.machines[machine].ledger.has(like, *version));
+        drop(rows);
+        if let Some(detail) = lost.map(|row| format!("n{machine}: {row:?}")) {
+            self.fail("a consumer loses the rows that its node has lost", detail);
         }
     }
 

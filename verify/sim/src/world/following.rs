@@ -62,6 +62,7 @@ impl World {
         if let Some(item) = answer.items().find(is_void) {
             return self.fail("no removed like leaves a node", format!("n{machine}: {item:?}"));
         }
+        self.check_rows(machine, answer.source(), &state);
         let likes = likes_in(&state, self.model.slots());
         let feed = self.feed.as_mut().expect("the run has a consumer");
         let held = feed.held.entry(answer.source()).or_insert_with(|| likes.clone());
