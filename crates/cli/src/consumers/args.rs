@@ -1,0 +1,88 @@
+//! The command lines of the consumers, as typed.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use crate::args::NodeArgs;
+
+/// The longest name of a schema or a table, in bytes. PostgreSQL would cut a longer one short.
+const NAME_BYTES_MAX: usize = 63;
+
+/// The longest prefix, in bytes. It leaves room for the longest name of a table.
+const PREFIX_BYTES_MAX: usize = NAME_BYTES_MAX - "counts".len();
+
+/// `likewise changes`
+#[derive(Debug, clap::Args)]
+pub struct ChangesArgs {
+    /// File that keeps the position in the feed; if it is missing, the output begins with all likes
+    #[arg(long, value_name = "FILE")]
+    pub cursor_file: Option<PathBuf>,
+    /// Wait for further changes, instead of ending when all are printed
+    #[arg(long, short)]
+    pub follow: bool,
+    /// Without a saved position: skip the existing likes
+    #[arg(long)]
+    pub from_now: bool,
+    /// Without a saved position: print only these items, also in later runs with the same file
+    #[arg(long, value_name = "ITEMS")]
+    pub only: Option<Only>,
+    /// The feed.
+    #[command(flatten)]
+    pub feed: FeedArgs,
+}
+
+/// A part of the feed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub enum Only {
+    /// Counts and sweeps
+    Counts,
+}
+
+/// `likewise mirror`
+#[derive(clap::Args)]
+pub struct MirrorArgs {
+    /// The database, as in postgres://user@host/name?sslmode=verify-full; PGHOST, PGPASSWORD and the other variables of
+    /// psql give what is missing
+    #[arg(env = "LIKEWISE_MIRROR_DATABASE", hide_env_values = true)]
+    pub database: Option<String>,
+    /// Also keep a table with a row for each like
+    #[arg(long)]
+    pub rows: bool,
+    /// End when the tables have caught up
+    #[arg(long)]
+    pub once: bool,
+    /// Schema of the tables; the first one of the search path unless set
+    #[arg(long, value_name = "NAME", value_parser = name::<NAME_BYTES_MAX>)]
+    pub schema: Option<String>,
+    /// Beginning of the names of the tables, which end in counts, likes and cursor
+    #[arg(long, value_name = "TEXT", default_value = "likewise_", value_parser = name::<PREFIX_BYTES_MAX>)]
+    pub prefix: String,
+    /// The feed.
+    #[command(flatten)]
+    pub feed: FeedArgs,
+}
+
+/// Where and how to read the feed.
+#[derive(Debug, clap::Args)]
+pub struct FeedArgs {
+    /// How long a node may be unavailable before another one replays its shard
+    #[arg(long, value_name = "TIME", default_value = "5m", value_parser = humantime::parse_duration)]
+    pub patience: Duration,
+    /// The nodes.
+    #[command(flatten)]
+    pub nodes: NodeArgs,
+}
+
+/// Shows no field, because the address may contain a password.
+impl std::fmt::Debug for MirrorArgs {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("MirrorArgs").finish_non_exhaustive()
+    }
+}
+
+fn name<const BYTES_MAX: usize>(text: &str) -> Result<String, String> {
+    match (1..=BYTES_MAX).contains(&text.len()) {
+        true => Ok(text.to_owned()),
+        false => Err(format!("use 1 to {BYTES_MAX} bytes")),
+    }
+}

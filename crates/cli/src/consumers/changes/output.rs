@@ -1,0 +1,51 @@
+//! Standard output, for lines that must have arrived before their cursor is saved.
+
+use std::fs::{File, FileType};
+use std::io::{self, Write};
+use std::os::fd::AsFd;
+use std::os::unix::fs::FileTypeExt;
+
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::io::{ioctl_fionread, retry_on_intr};
+
+/// How often to look whether a pipe is empty. The system has no event for that.
+const PIPE_INTERVAL: Timespec = Timespec { tv_sec: 0, tv_nsec: 2_000_000 };
+
+/// Standard output, without a buffer.
+pub(super) struct Output {
+    file: File,
+    kind: FileType,
+}
+
+impl Output {
+    pub(super) fn open() -> io::Result<Self> {
+        let file = File::from(io::stdout().as_fd().try_clone_to_owned()?);
+        Ok(Self { kind: file.metadata()?.file_type(), file })
+    }
+
+    /// Writes lines, and waits until a file has them on disk, or the reader of a pipe has taken them. Returns `false` if the
+    /// reader has stopped before that.
+    pub(super) fn deliver(&mut self, lines: &str) -> io::Result<bool> {
+        match self.file.write_all(lines.as_bytes()) {
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(false),
+            Err(error) => Err(error),
+            Ok(()) if self.kind.is_fifo() => self.wait_until_read(),
+            Ok(()) if self.kind.is_file() => self.file.sync_data().map(|()| true),
+            Ok(()) => Ok(true),
+        }
+    }
+
+    /// A write to a pipe succeeds as long as the pipe has room, even if the reader then ends without reading.
+    fn wait_until_read(&self) -> io::Result<bool> {
+        let mut is_closed = false;
+        while ioctl_fionread(&self.file)? > 0 {
+            if is_closed {
+                return Ok(false);
+            }
+            // Without any flag, only the end of the reader is an event.
+            let mut pipe = [PollFd::new(&self.file, PollFlags::empty())];
+            is_closed = retry_on_intr(|| poll(&mut pipe, Some(&PIPE_INTERVAL)))? > 0;
+        }
+        Ok(true)
+    }
+}

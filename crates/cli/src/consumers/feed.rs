@@ -1,0 +1,153 @@
+//! Reads pages of the change feed, at any node that answers.
+
+use std::time::{Duration, Instant};
+
+use serde::Deserialize;
+use serde_json::value::RawValue;
+
+use crate::client::failover::{Failover, Fetched};
+use crate::client::{ClientError, encoded};
+use crate::consumers::args::FeedArgs;
+use crate::consumers::error::ConsumerError;
+use crate::consumers::note;
+use crate::consumers::retries::{RETRY_TIME_MAX, Retries};
+use crate::top::wording::sanitized;
+
+/// The entries of a page: the most that a node allows.
+const PAGE_ENTRIES: u32 = 10_000;
+
+/// How long a node may wait for a change. An idle consumer gets an empty page this often.
+const WAIT: Duration = Duration::from_secs(5);
+
+/// The time between two requests that only wait for a shard, if the node itself does not wait.
+const UNAVAILABLE_INTERVAL: Duration = Duration::from_millis(200);
+
+/// A reader of the feed.
+pub(super) struct Feed {
+    nodes: Failover,
+    /// The parameters that all requests have.
+    parameters: String,
+    follows: bool,
+    patience: Duration,
+    retries: Retries,
+    /// The shards that the last page waited for, and since when there have been any.
+    unavailable: Option<(Vec<String>, Instant)>,
+}
+
+/// A place in the feed.
+pub(super) struct Position {
+    /// `None` is the beginning of a replay.
+    pub(super) cursor: Option<String>,
+    /// Whether the node had nothing more at this place, so that the next request should wait.
+    is_idle: bool,
+}
+
+/// A page. Its items stay JSON, so that they keep the fields of a newer release.
+#[derive(Deserialize)]
+pub(super) struct Page {
+    /// The node that has answered.
+    #[serde(skip)]
+    pub(super) url: String,
+    pub(super) changes: Vec<Box<RawValue>>,
+    pub(super) next: String,
+    more: bool,
+    pub(super) replaying: bool,
+    unavailable: Vec<String>,
+}
+
+impl Feed {
+    /// A reader that either `follows` the feed permanently, or is meant to end when it has caught up.
+    pub(super) fn of(
+        args: &FeedArgs,
+        only_counts: bool,
+        follows: bool,
+    ) -> Result<Self, ClientError> {
+        let only = if only_counts { "&only=counts" } else { "" };
+        let patience = args.patience;
+        Ok(Self {
+            nodes: Failover::of(&args.nodes)?,
+            parameters: format!("limit={PAGE_ENTRIES}&patience={}ms{only}", patience.as_millis()),
+            follows,
+            patience,
+            retries: Retries::new(follows),
+            unavailable: None,
+        })
+    }
+
+    /// Fetches the page after `position`.
+    pub(super) fn fetch(&mut self, position: &Position) -> Result<Page, ClientError> {
+        let mut path = format!("/v1/changes?{}", self.parameters);
+        if let Some(cursor) = &position.cursor {
+            path += &format!("&after={}", encoded(cursor));
+        }
+        if position.is_idle {
+            path += &format!("&wait={}s", WAIT.as_secs());
+        }
+        let begun = Instant::now();
+        let Fetched { url, body, .. } = self.fetch_with_retries(&path)?;
+        let Ok(page) = serde_json::from_slice(&body) else {
+            return Err(ClientError::Answer { url, answer: String::from_utf8_lossy(&body).into() });
+        };
+        let page = Page { url, ..page };
+        self.track_unavailable(&page.unavailable)?;
+        if !page.unavailable.is_empty() && page.changes.is_empty() && !page.more {
+            std::thread::sleep(UNAVAILABLE_INTERVAL.saturating_sub(begun.elapsed()));
+        }
+        Ok(page)
+    }
+
+    fn fetch_with_retries(&mut self, path: &str) -> Result<Fetched, ClientError> {
+        loop {
+            match self.nodes.get(path, WAIT) {
+                Ok(fetched) => {
+                    self.retries.succeed();
+                    return Ok(fetched);
+                }
+                Err(error) if error.is_transient() => {
+                    let wait = self.retries.fail(&error.to_string());
+                    std::thread::sleep(wait.ok_or(error)?);
+                }
+                Err(error) => return Err(error),
+            }
+        }
+    }
+
+    /// Reports changes of the unavailable shards. Fails if the command is meant to end, and no other node has taken over.
+    fn track_unavailable(&mut self, shards: &[String]) -> Result<(), ConsumerError> {
+        let (before, since) = self.unavailable.take().unwrap_or_else(|| (vec![], Instant::now()));
+        let names = |shards: &[String]| sanitized(&shards.join(", "));
+        if shards.is_empty() {
+            if !before.is_empty() {
+                note(&format!("shard {} is available again", names(&before)));
+            }
+            return Ok(());
+        }
+        if shards != before {
+            let patience = humantime::format_duration(self.patience);
+            let shards = names(shards);
+            note(&format!("waiting for shard {shards}; after {patience}, another node replays it"));
+        }
+        if !self.follows && since.elapsed() > self.patience.saturating_add(RETRY_TIME_MAX) {
+            return Err(ConsumerError::Unavailable { shards: names(shards) });
+        }
+        self.unavailable = Some((shards.to_vec(), since));
+        Ok(())
+    }
+}
+
+impl Position {
+    pub(super) fn at(cursor: Option<String>) -> Self {
+        Self { cursor, is_idle: false }
+    }
+}
+
+impl Page {
+    /// The position after this page.
+    pub(super) fn end(&self) -> Position {
+        Position { cursor: Some(self.next.clone()), is_idle: !self.more }
+    }
+
+    pub(super) fn has_caught_up(&self) -> bool {
+        !self.more && !self.replaying && self.unavailable.is_empty()
+    }
+}
