@@ -1,0 +1,141 @@
+//! `likewise mirror`: keeps tables of PostgreSQL equal to the cluster.
+//!
+//! Each page is applied in one transaction with its cursor, so the tables are the only state. After any failure of the
+//! database, a new *session* connects, takes the lock and continues from the saved cursor.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use likewise_node::signals;
+use parking_lot::Mutex;
+use tokio::task::JoinHandle;
+
+use crate::client::ClientError;
+use crate::consumers::args::MirrorArgs;
+use crate::consumers::error::{ConsumerError, of_saved_cursor};
+use crate::consumers::feed::{Feed, Page, Position};
+use crate::consumers::mirror::batch::{Batch, Charset};
+use crate::consumers::mirror::database::Database;
+use crate::consumers::mirror::progress::Progress;
+use crate::consumers::mirror::settings::Settings;
+use crate::consumers::mirror::tables::Tables;
+use crate::consumers::note;
+use crate::consumers::retries::Retries;
+
+mod settings;
+mod password_file;
+mod tls;
+mod database;
+mod batch;
+mod tables;
+mod progress;
+
+/// The least time between two commits that only save the cursor. They keep it from expiring, tell monitoring that the mirror
+/// is alive, and notice changed tables and lost connections.
+const IDLE_COMMIT_INTERVAL: Duration = Duration::from_secs(9);
+
+/// What outlasts a session.
+struct Mirror<'a> {
+    args: &'a MirrorArgs,
+    database: Database,
+    /// The request of a failed session may still be open. The lock makes the next session wait for its end.
+    feed: Arc<Mutex<Feed>>,
+    retries: Retries,
+    progress: Progress,
+}
+
+/// Runs until a signal stops it, or with `--once` until the tables have caught up.
+pub(crate) fn run(args: &MirrorArgs) -> Result<(), ClientError> {
+    if args.feed.nodes.url.split(',').any(|url| url.trim().starts_with("postgres")) {
+        // The usual error would show the address with its password.
+        let problem = "--url names the nodes; give the address of the database without a flag";
+        return Err(ConsumerError::Settings(problem.to_owned()).into());
+    }
+    let settings = Settings::read(args.database.as_deref(), |name| std::env::var(name).ok());
+    let mut mirror = Mirror {
+        args,
+        database: settings.and_then(Database::of).map_err(ConsumerError::Settings)?,
+        feed: Arc::new(Mutex::new(Feed::of(&args.feed, !args.rows, !args.once)?)),
+        retries: Retries::new(!args.once),
+        progress: Progress::new(Instant::now()),
+    };
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.map_err(ClientError::file("start the runtime"))?;
+    let ended = runtime.block_on(async {
+        if args.once {
+            return mirror.run().await;
+        }
+        let stopped = signals::shutdown().map_err(ClientError::file("handle signals"))?;
+        tokio::select! {
+            ended = mirror.run() => ended,
+            () = stopped => Ok(()),
+        }
+    });
+    // A request to a node may still be waiting.
+    runtime.shutdown_background();
+    ended
+}
+
+impl Mirror<'_> {
+    async fn run(&mut self) -> Result<(), ClientError> {
+        loop {
+            let Err(error) = self.session().await else { return Ok(()) };
+            let ClientError::Consumer(ConsumerError::Database {
+                target,
+                problem,
+                is_transient: true,
+                ..
+            }) = &error
+            else {
+                return Err(error);
+            };
+            let wait = self.retries.fail(&format!("PostgreSQL at {target}: {problem}"));
+            tokio::time::sleep(wait.ok_or(error)?).await;
+        }
+    }
+
+    async fn session(&mut self) -> Result<(), ClientError> {
+        let mut tables = Tables::open(&self.database, self.args).await?;
+        let mut fetching = self.fetch(Position::at(tables.cursor.clone()), tables.charset);
+        let mut committed: Option<Instant> = None;
+        loop {
+            let fetched = fetching.await.expect("a panic aborts the process");
+            let (page, batch) = fetched.map_err(|error| {
+                let table = &tables.names.cursor;
+                let remedy = format!("run `DELETE FROM {table}` to replace what the tables hold");
+                of_saved_cursor(error, table, &remedy)
+            })?;
+            // The node prepares the next page while the database works.
+            fetching = self.fetch(page.end(), tables.charset);
+            let is_last = self.args.once && page.has_caught_up();
+            let is_due = committed.is_none_or(|time| time.elapsed() >= IDLE_COMMIT_INTERVAL);
+            if !page.changes.is_empty() || is_due || is_last {
+                tables.commit(&batch, &page).await?;
+                committed = Some(Instant::now());
+                if !page.changes.is_empty() || page.has_caught_up() {
+                    self.retries.succeed();
+                }
+            }
+            if let Some(line) = self.progress.add(&page, Instant::now()) {
+                note(&line);
+            }
+            if is_last {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Fetches and converts a page on another thread.
+    fn fetch(
+        &self,
+        position: Position,
+        charset: Charset,
+    ) -> JoinHandle<Result<(Page, Batch), ClientError>> {
+        let feed = Arc::clone(&self.feed);
+        tokio::task::spawn_blocking(move || {
+            let page = feed.lock().fetch(&position)?;
+            let batch = Batch::of(&page, charset)?;
+            Ok((page, batch))
+        })
+    }
+}
