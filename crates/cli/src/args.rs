@@ -8,6 +8,8 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use encoding_rs::Encoding;
 use likewise_access::permission::Permission;
 
+use crate::consumers::args::{ChangesArgs, MirrorArgs};
+
 pub mod reads;
 
 use reads::{
@@ -41,6 +43,10 @@ pub enum Command {
     Top(TopArgs),
     /// Print likes and unlikes as they happen
     Watch(WatchArgs),
+    /// Print every change as a line of JSON, and continue where the last run stopped
+    Changes(ChangesArgs),
+    /// Keep tables of counts and likes in PostgreSQL equal to the cluster
+    Mirror(MirrorArgs),
     /// Import likes from a file: CSV, JSON, or one from `export`
     Import(ImportArgs),
     /// Export all likes to an NDJSON file

@@ -19,6 +19,7 @@ use crate::args::NodeArgs;
 use crate::client::answer::Answer;
 use crate::client::token::{Token, TokenError};
 use crate::client::trust::Trust;
+use crate::consumers::error::ConsumerError;
 
 pub mod answer;
 pub mod failover;
@@ -70,6 +71,9 @@ pub enum ClientError {
     /// The client token is missing or invalid.
     #[error(transparent)]
     Token(TokenError),
+    /// A consumer of the change feed failed.
+    #[error(transparent)]
+    Consumer(#[from] ConsumerError),
     /// The connection could not be opened, or was lost.
     #[error("can't reach {url}: {source}; {}", connection_remedy(url))]
     Unreachable {
@@ -434,6 +438,7 @@ impl ClientError {
     pub fn exit_code(&self) -> u8 {
         match self {
             Self::Interrupted { cause, .. } => cause.exit_code(),
+            Self::Consumer(error) => error.exit_code(),
             Self::Url { .. } | Self::Token(_) | Self::Unchecked => 2,
             Self::Unreachable { .. } => 3,
             _ => 1,

@@ -9,7 +9,7 @@ use crate::args::{Command, ConsistencyArgs, DeleteArgs, HealthArgs, WriteArgs};
 use crate::client::answer::Answer;
 use crate::client::trust::{Trust, is_loopback};
 use crate::client::{Client, ClientError, counted, encoded};
-use crate::{backup, demo, import, load, top, transfer};
+use crate::{backup, consumers, demo, import, load, top, transfer};
 
 pub(crate) mod reads;
 mod erase;
@@ -36,6 +36,8 @@ pub fn run(command: &Command) -> Result<(), ClientError> {
         Command::Erase(args) => erase::run(args),
         Command::Top(args) => top::run(args),
         Command::Watch(args) => watch::run(args),
+        Command::Changes(args) => consumers::changes::run(args),
+        Command::Mirror(args) => consumers::mirror::run(args),
         Command::Import(args) => import::run(args),
         Command::Export(args) => transfer::export(args),
         Command::Backup(args) => backup::take::run(args),

@@ -6,6 +6,7 @@ pub mod client;
 mod import;
 mod transfer;
 pub mod backup;
+pub mod consumers;
 pub mod load;
 mod top;
 mod demo;

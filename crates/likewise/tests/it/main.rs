@@ -16,6 +16,7 @@ mod cli;
 mod import;
 mod watch;
 mod changes;
+mod changes_command;
 #[cfg(target_os = "linux")]
 mod top;
 mod backup;
