@@ -13,6 +13,8 @@ mod port;
 pub mod node;
 pub mod cluster;
 pub mod demo;
+pub mod postgres;
+pub mod mirror;
 pub mod client;
 pub mod view;
 pub mod record;

@@ -4,6 +4,9 @@ use std::io::{BufRead, BufReader, Read};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+/// The number of lines of the log that a failed test prints.
+const LINES_SHOWN: usize = 60;
+
 /// The lines that a server has written, over all of its restarts. Clones share the lines.
 #[derive(Clone, Debug, Default)]
 pub struct Log(Arc<Shared>);
@@ -49,6 +52,11 @@ impl Log {
     /// The lines from index `first` on.
     pub fn from(&self, first: usize) -> Vec<String> {
         self.lines().all[first..].to_vec()
+    }
+
+    /// The end of the log, for a failed test.
+    pub(crate) fn last_lines(&self) -> String {
+        self.from(self.len().saturating_sub(LINES_SHOWN)).join("\n")
     }
 
     /// Waits until `find` returns a value for the lines from index `first` on. Returns `None` after `timeout`, or if

@@ -15,9 +15,6 @@ use crate::view::View;
 use crate::wait::{DETECTION_TIMEOUT, TIMEOUT, check, wait_until};
 use crate::{binary, client, port};
 
-/// The number of lines of the log that a failed test prints.
-const LINES_SHOWN: usize = 60;
-
 /// The flag that makes a node read from standard input which links to cut.
 pub const FAULTS: &str = "--faults-from-stdin";
 
@@ -380,9 +377,7 @@ impl Drop for Node {
         self.process = None;
         if std::thread::panicking() {
             eprintln!("-- log of {} at {} --", self.setup.name, self.address);
-            for line in self.log.from(self.log.len().saturating_sub(LINES_SHOWN)) {
-                eprintln!("{line}");
-            }
+            eprintln!("{}", self.log.last_lines());
         }
     }
 }

@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
-use crate::{postgres, valkey};
+use likewise_harness::postgres;
+
+use crate::valkey;
 
 /// The programs that speak the protocol of Redis, the preferred one first.
 const PROGRAMS: [(&str, &str); 2] = [("Valkey", "valkey-server"), ("Redis", "redis-server")];
@@ -23,18 +25,24 @@ impl Competitors {
         if valkey.is_none() {
             skip("Valkey: it is not installed");
         }
-        let mut postgres = postgres::version().map(|version| format!("PostgreSQL {version}"));
-        if postgres.is_none() {
-            skip("PostgreSQL: it is not installed");
-        } else if !postgres::can_access(folder) {
-            skip(&format!(
-                "PostgreSQL: it refuses to run as root, and other accounts can't access {}; set LIKEWISE_BENCH_FOLDER",
-                folder.display()
-            ));
-            postgres = None;
-        }
-        Self { valkey, postgres }
+        Self { valkey, postgres: find_postgres(folder) }
     }
+}
+
+/// The name and version of PostgreSQL, if it is installed and can access `folder`. Otherwise prints why it is skipped.
+pub(crate) fn find_postgres(folder: &Path) -> Option<String> {
+    let Some(version) = postgres::version() else {
+        skip("PostgreSQL: it is not installed");
+        return None;
+    };
+    if !postgres::can_access(folder) {
+        skip(&format!(
+            "PostgreSQL: it refuses to run as root, and other accounts can't access {}; set LIKEWISE_BENCH_FOLDER",
+            folder.display()
+        ));
+        return None;
+    }
+    Some(format!("PostgreSQL {version}"))
 }
 
 fn skip(what: &str) {

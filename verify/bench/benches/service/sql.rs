@@ -6,11 +6,10 @@ use std::fmt::Display;
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 
+use likewise_harness::postgres::USER;
+
 use crate::ids::Ids;
 use crate::protocol::Request;
-
-/// The name of the user. The server trusts all connections on loopback.
-pub(crate) const USER: &str = "bench";
 
 /// A counter for each post, and an index for each list. The free space in `posts` lets a counter change without a new
 /// index entry. The last index answers the top of a period without reading the table.
