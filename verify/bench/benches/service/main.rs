@@ -6,6 +6,7 @@
 //! - `scaling`: what each request costs at ten times the data.
 //! - `kinds`: what a feed with several kinds costs.
 //! - `growth`: a node with a hundred times the data, next to the binary in `LIKEWISE_BENCH_BASELINE` if that is set.
+//! - `changes`: how fast consumers read the change feed, and what the feed costs writes, next to the same baseline.
 //!
 //! `LIKEWISE_BENCH_LIKES` is the size of the data, a million by default. `-- --quick` only checks that everything
 //! works. The files need about 15 GB in the target folder, or in the folder that `LIKEWISE_BENCH_FOLDER` names.
@@ -32,6 +33,7 @@ mod comparison;
 mod scaling;
 mod kinds;
 mod growth;
+mod changes;
 
 use std::path::Path;
 use std::time::Duration;
@@ -66,11 +68,12 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Part = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Part); 4] = [
+const PARTS: [(&str, Part); 5] = [
     ("comparison", comparison::run),
     ("scaling", scaling::run),
     ("kinds", kinds::run),
     ("growth", growth::run),
+    ("changes", changes::run),
 ];
 
 fn main() {
