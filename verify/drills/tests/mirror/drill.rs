@@ -1,6 +1,6 @@
 //! Changes of all sorts on two shards of two nodes, while nodes, the mirror and PostgreSQL are killed and a disk is lost.
 //!
-//! `LIKEWISE_DRILL_CHANGES` is the number of written lines, 30,000 by default.
+//! `LIKEWISE_DRILL_CHANGES` is the number of written lines that must change a like, 30,000 by default.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Duration;
@@ -11,6 +11,7 @@ use likewise_harness::mirror::{self, Mirror};
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::postgres::Postgres;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
+use serde_json::Value;
 use tempfile::TempDir;
 use ureq::http::Request;
 
@@ -23,6 +24,10 @@ const ROUNDS: u64 = 20;
 /// The lines of a bulk write. A removal follows each.
 const LINES: u64 = 250;
 
+/// The mirror's `--patience` while every node comes back, and while one does not.
+const PATIENCE_LONG: &str = "1h";
+const PATIENCE_SHORT: &str = "2s";
+
 /// The names of the nodes, which begin with that of their shard.
 const NAMES: [&str; 4] = ["a1", "a2", "b1", "b2"];
 
@@ -32,7 +37,9 @@ struct Drill {
     postgres: Postgres,
     folder: TempDir,
     changes: u64,
+    /// The lines of all bulk writes, and those that have changed a like.
     written: u64,
+    changed: u64,
     draws: u64,
     /// The paths of the deleted posts and the erased users.
     deleted: Vec<String>,
@@ -44,27 +51,30 @@ fn both_tables_equal_the_export_after_kills_and_the_loss_of_a_disk() {
     let mut drill = Drill::start(changes);
     // The first replay has work to do, and competes with writes.
     drill.write();
-    drill.restart_mirror();
+    drill.restart_mirror(PATIENCE_LONG);
+    let sources = drill.wait_for_sources();
     for node in 0..NAMES.len() {
         drill.write();
         drill.nodes[node].kill();
         drill.write();
-        drill.restart_mirror();
+        drill.restart_mirror(PATIENCE_LONG);
         drill.restart_node(node);
         drill.write();
         drill.postgres.kill();
         drill.write();
         drill.postgres.restart();
     }
-    // A replay would hide what the mirror has missed so far.
     drill.wait_until_equal();
+    // A replay would also hide what the mirror has missed so far.
+    assert_eq!(drill.wait_for_sources(), sources, "a kill has caused a replay");
     drill.lose_disk();
     drill.write();
-    drill.restart_mirror();
+    drill.restart_mirror(PATIENCE_SHORT);
     drill.write();
     let Contents { likes, counts } = drill.wait_until_equal();
-    eprintln!("{} lines left {} likes and {} counts", drill.written, likes.len(), counts.len());
-    assert!(drill.written >= changes && likes.len() as u64 > changes / 4);
+    let (likes, counts, Drill { written, changed, .. }) = (likes.len(), counts.len(), &drill);
+    eprintln!("{written} lines made {changed} changes, and left {likes} likes and {counts} counts");
+    assert!(*changed >= changes && likes as u64 > changes / 4);
 }
 
 impl Drill {
@@ -86,20 +96,32 @@ impl Drill {
             folder,
             changes,
             written: 0,
+            changed: 0,
             draws: 0,
             deleted: vec![],
         }
     }
 
     /// Kills the mirror if one is running, and starts another.
-    fn restart_mirror(&mut self) {
+    fn restart_mirror(&mut self, patience: &str) {
         if let Some(mut mirror) = self.mirror.take() {
             assert_eq!(mirror.process.exit_status(), None, "the mirror has ended");
         }
         let urls = Vec::from_iter(self.nodes.iter().map(|node| node.url.as_str())).join(",");
         let mut command = mirror::command(&urls, self.folder.path());
-        command.args([&self.postgres.url("postgres"), "--rows", "--patience", "5s"]);
+        command.args([&self.postgres.url("postgres"), "--rows", "--patience", patience]);
         self.mirror = Some(Mirror::start(&mut command));
+    }
+
+    /// The sources in the tables, once there is one for each shard. They are on disk, so no crash makes the mirror begin anew.
+    fn wait_for_sources(&self) -> Vec<String> {
+        let query = "SELECT DISTINCT source FROM likewise_counts ORDER BY source";
+        let sources = wait_until("each shard has a source", TIMEOUT, || {
+            let sources = self.postgres.try_query("postgres", query)?;
+            check(sources.len() == 2, || format!("{sources:?}")).map(|()| sources)
+        });
+        self.postgres.query("CHECKPOINT");
+        sources
     }
 
     fn restart_node(&mut self, node: usize) {
@@ -114,6 +136,7 @@ impl Drill {
 
     /// Mirrors changes that only one node has, and destroys that node. The likes must disappear, and the removed ones return.
     fn lose_disk(&mut self) {
+        self.restart_mirror(PATIENCE_SHORT);
         self.nodes[1].kill();
         self.write();
         let lines =
@@ -131,9 +154,11 @@ impl Drill {
 
     /// Writes a round of likes, unlikes and votes, with removals in between.
     fn write(&mut self) {
-        for _ in 0..self.changes.div_ceil(ROUNDS * LINES) {
+        let goal = self.changed + self.changes.div_ceil(ROUNDS);
+        while self.changed < goal {
             let lines = String::from_iter((0..LINES).map(|_| self.line()));
-            self.send("POST", "likes", &lines);
+            let answer: Value = serde_json::from_str(&self.send("POST", "likes", &lines)).unwrap();
+            self.changed += answer["changed"].as_u64().unwrap();
             self.written += LINES;
             self.remove();
         }
@@ -148,7 +173,7 @@ impl Drill {
         )
     }
 
-    /// A post and a user. There are half as many pairs as lines, so that unlikes and votes often meet earlier likes.
+    /// A post and a user. There are half as many pairs as changes, so that unlikes and votes often meet earlier likes.
     fn pair(&mut self) -> (u64, u64) {
         let (post, reader) = (self.below(self.changes / 50), self.below(25));
         (post, (post * 7 + reader * 31) % (self.changes / 40))
@@ -175,17 +200,16 @@ impl Drill {
         self.send(method, &path, "");
     }
 
-    /// Sends a request to random nodes, until one accepts it.
-    fn send(&mut self, method: &str, path: &str, body: &str) {
+    /// Sends a request to random nodes, until one accepts it, and returns the answer.
+    fn send(&mut self, method: &str, path: &str, body: &str) -> String {
         wait_until(&format!("{method} {path} succeeds"), TIMEOUT, || {
             let which = self.below(self.running().count() as u64);
             let url = format!("{}/v1/{path}", self.running().nth(which as usize).unwrap().url);
             let request = Request::builder().method(method).uri(url).body(body).unwrap();
             let mut response = agent(TIMEOUT).run(request).map_err(|error| error.to_string())?;
-            check(response.status() == 200, || {
-                format!("{:?}", response.body_mut().read_to_string())
-            })
-        });
+            let answer = response.body_mut().read_to_string().map_err(|it| it.to_string())?;
+            check(response.status() == 200, || answer.clone()).map(|()| answer)
+        })
     }
 
     /// Waits until the nodes of each shard agree and the tables equal their export, and returns that.
