@@ -23,7 +23,7 @@ pub struct ChangesArgs {
     /// Without a saved position: skip the existing likes
     #[arg(long)]
     pub from_now: bool,
-    /// Without a saved position: print only these items, also in later runs with the same file
+    /// Print only these items; the first run fixes this for its cursor file
     #[arg(long, value_name = "ITEMS")]
     pub only: Option<Only>,
     /// The feed.
