@@ -21,8 +21,12 @@ struct Feed {
 
 impl Feed {
     fn start() -> Self {
+        Self::with(&[])
+    }
+
+    fn with(flags: &[&str]) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let node = Node::start(&folder.path().join("data"), &[]);
+        let node = Node::start(&folder.path().join("data"), flags);
         let feed = Self { node, file: folder.path().join("cursor"), folder };
         feed.like("ann");
         feed
@@ -57,7 +61,7 @@ impl Feed {
     /// The message of a run that fails without printing an item.
     fn error(&self) -> String {
         let Output { status, stdout, stderr } = self.command(&[]).output().unwrap();
-        assert_eq!((status.code(), stdout), (Some(1), Vec::new()));
+        assert_eq!((status.code(), &*String::from_utf8_lossy(&stdout)), (Some(1), ""));
         String::from_utf8(stderr).unwrap()
     }
 }
@@ -84,6 +88,8 @@ fn the_first_run_can_skip_the_existing_likes_or_all_but_counts() {
     assert_eq!(feed.items(&["--only", "counts"]), ["count 2", "sweep"]);
     feed.like("carl");
     assert_eq!(feed.items(&["--only", "counts"]), ["count 3"]);
+    feed.like("dora");
+    assert_eq!(feed.items(&[]), ["count 4"]);
 }
 
 #[test]
@@ -130,7 +136,7 @@ fn a_file_without_a_cursor_of_this_cluster_is_refused_and_kept() {
     let mut feed = Feed::start();
     feed.items(&[]);
     let cursor = std::fs::read_to_string(&feed.file).unwrap().trim().to_owned();
-    let other = Feed::start();
+    let other = Feed::with(&["--cluster-name", "other"]);
     other.items(&[]);
     for (text, expected) in [
         ("my notes\n".to_owned(), "is not a cursor file"),

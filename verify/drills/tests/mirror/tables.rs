@@ -147,12 +147,24 @@ fn the_tables_follow_another_cluster_only_on_request() {
     let mut site = Site::start();
     site.put("posts/p/likes/ann");
     site.catch_up(&["--rows"]);
-    site.node = Node::start(&site.folder.path().join("other"), &[]);
+    site.node = Node::start(&site.folder.path().join("other"), &["--cluster-name", "other"]);
     site.put("posts/q/likes/bob");
     let error = site.error(&["--rows"]);
     assert_eq!(site.counts(), ["p|like|1"]);
     site.postgres.query(error.split('`').rev().nth(1).expect(&error));
     site.catch_up(&["--rows"]);
+    assert_eq!(site.counts(), ["q|like|1"]);
+    site.compare().unwrap();
+}
+
+#[test]
+fn the_tables_follow_a_cluster_that_was_rebuilt_under_its_name() {
+    let mut site = Site::start();
+    site.put("posts/p/likes/ann");
+    site.catch_up(&["--rows"]);
+    site.node = Node::start(&site.folder.path().join("rebuilt"), &[]);
+    site.put("posts/q/likes/bob");
+    assert!(site.catch_up(&["--rows"]).contains("replaying"));
     assert_eq!(site.counts(), ["q|like|1"]);
     site.compare().unwrap();
 }
