@@ -72,6 +72,8 @@ fn both_tables_equal_the_export_after_kills_and_the_loss_of_a_disk() {
     drill.restart_mirror(PATIENCE_SHORT);
     drill.write();
     let Contents { likes, counts } = drill.wait_until_equal();
+    let left = counts.iter().filter(|[post, ..]| post.starts_with("lost-")).count();
+    assert!((1..LINES).contains(&(left as u64)), "the lost disk has left {left} of its last likes");
     let (likes, counts, Drill { written, changed, .. }) = (likes.len(), counts.len(), &drill);
     eprintln!("{written} lines made {changed} changes, and left {likes} likes and {counts} counts");
     assert!(*changed >= changes && likes as u64 > changes / 4);
@@ -146,10 +148,6 @@ impl Drill {
         self.nodes[0].wipe();
         self.restart_node(1);
         self.restart_node(0);
-        let export =
-            wait_until("the nodes export", TIMEOUT, || Contents::of_export(&self.nodes[0].url));
-        let left = export.counts.iter().filter(|[post, ..]| post.starts_with("lost-")).count();
-        assert!((1..LINES).contains(&(left as u64)), "{left} of the last likes are left");
     }
 
     /// Writes a round of likes, unlikes and votes, with removals in between.
@@ -225,7 +223,7 @@ impl Drill {
             shards.try_for_each(|it| check(digest(&it[0])? == digest(&it[1])?, String::new))
         });
         let export =
-            wait_until("the nodes export", TIMEOUT, || Contents::of_export(&self.nodes[0].url));
+            wait_until("the nodes export", timeout, || Contents::of_export(&self.nodes[0].url));
         wait_until("the tables equal the export", timeout, || {
             assert_eq!(self.mirror.as_mut().unwrap().process.exit_status(), None);
             let rows = self.postgres.try_query("postgres", &has_caught_up)?;
