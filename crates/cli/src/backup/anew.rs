@@ -19,7 +19,7 @@ use likewise_state::value::Value;
 use serde::Serialize;
 use serde_json::json;
 
-use crate::args::RestoreArgs;
+use crate::args::backup::RestoreArgs;
 use crate::backup::restore::for_each_part;
 use crate::client::{Client, ClientError, counted, encoded};
 use crate::commands::print;

@@ -11,7 +11,7 @@ use likewise_backup::reader::{Content, Part, Reader};
 use likewise_server::http::handlers::restore::RestoredAnswer;
 use serde_json::json;
 
-use crate::args::RestoreArgs;
+use crate::args::backup::RestoreArgs;
 use crate::backup::anew;
 use crate::backup::take::{check, open, sentence, summary, unread};
 use crate::client::{Client, ClientError, counted};

@@ -8,7 +8,7 @@ use likewise_backup::format::{Footer, Header};
 use likewise_backup::reader::{Content, Reader};
 use serde_json::{Value, json};
 
-use crate::args::BackupArgs;
+use crate::args::backup::BackupArgs;
 use crate::backup::keep::PendingFile;
 use crate::client::{Client, ClientError};
 use crate::commands::print;
