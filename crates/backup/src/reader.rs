@@ -1,5 +1,6 @@
 //! Reads the entries of a backup from untrusted bytes, in pieces of any size.
 
+use likewise_state::codec;
 use likewise_state::delta::Delta;
 use miniz_oxide::inflate::decompress_to_vec_with_limit;
 use sha2::{Digest, Sha256};
@@ -49,6 +50,18 @@ pub enum Content {
     Block(Delta),
     /// The totals, which match the blocks.
     Footer(Footer),
+}
+
+impl Part {
+    /// The cursor of the change feed, if this is the footer of a piece of a continuous backup.
+    #[must_use]
+    pub fn cursor(&self) -> Option<&str> {
+        let Content::Footer(footer) = &self.content else { return None };
+        let appended = self.bytes.get(FRAME_HEAD_BYTES + footer.encode().len()..)?;
+        let mut reader = codec::Reader::new(appended);
+        let len = reader.varint().ok()?;
+        std::str::from_utf8(reader.bytes(len).ok()?).ok()
+    }
 }
 
 impl Default for Reader {

@@ -1,5 +1,6 @@
 //! Encodes entries as a backup, one block at a time.
 
+use likewise_state::codec::put_varint;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use likewise_state::value::Value;
@@ -49,13 +50,31 @@ impl Writer {
         is_full.then(|| self.close())
     }
 
+    /// Returns the bytes of a block that is not full yet, if there is one.
+    pub fn flush(&mut self) -> Option<Vec<u8>> {
+        (!self.block.is_empty()).then(|| self.close())
+    }
+
     /// Returns the last bytes. `now` is in milliseconds since 1970.
     #[must_use]
-    pub fn finish(mut self, now: u64) -> Vec<u8> {
-        let mut bytes = if self.block.is_empty() { Vec::new() } else { self.close() };
+    pub fn finish(self, now: u64) -> Vec<u8> {
+        self.finish_with_cursor(now, "")
+    }
+
+    /// Like [`Self::finish`], for a piece of a continuous backup. Its footer has the cursor of the change feed.
+    ///
+    /// # Panics
+    /// If the cursor is longer than a block.
+    #[must_use]
+    pub fn finish_with_cursor(mut self, now: u64, cursor: &str) -> Vec<u8> {
+        let mut bytes = self.flush().unwrap_or_default();
         self.footer.ended = now;
         self.footer.sum = self.hash.finalize().into();
-        let payload = self.footer.encode();
+        let mut payload = self.footer.encode();
+        if !cursor.is_empty() {
+            put_varint(&mut payload, cursor.len() as u64);
+            payload.extend_from_slice(cursor.as_bytes());
+        }
         bytes.extend_from_slice(&frame(FrameKind::Footer, payload.len(), &payload));
         bytes
     }
