@@ -4,6 +4,7 @@
 //! The format is in `likewise_backup`.
 
 pub mod keep;
+pub mod error;
 pub(crate) mod take;
 pub(crate) mod restore;
 mod anew;
