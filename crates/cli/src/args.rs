@@ -53,7 +53,7 @@ pub enum Command {
     Import(ImportArgs),
     /// Export all likes to an NDJSON file
     Export(ExportArgs),
-    /// Save all likes to a compact file with checksums
+    /// Save all likes to a compact file with checksums, or with --follow every change as well
     Backup(BackupArgs),
     /// Merge a backup into a cluster; it never undoes newer changes and is safe to repeat
     Restore(RestoreArgs),

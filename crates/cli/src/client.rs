@@ -16,6 +16,7 @@ use ureq::http::{Response, StatusCode};
 use ureq::{Agent, Body, BodyReader};
 
 use crate::args::NodeArgs;
+use crate::backup::error::TargetError;
 use crate::client::answer::Answer;
 use crate::client::token::{Token, TokenError};
 use crate::client::trust::Trust;
@@ -174,6 +175,9 @@ pub enum ClientError {
         #[source]
         error: BackupError,
     },
+    /// A bucket or the target of a continuous backup can't be used.
+    #[error(transparent)]
+    Target(#[from] TargetError),
     /// Standard input can't be restored: it can be read only once, and a backup is verified first.
     #[error(
         "can't restore from standard input, because a backup is verified before it is restored; use a file"
@@ -440,6 +444,7 @@ impl ClientError {
             Self::Interrupted { cause, .. } => cause.exit_code(),
             Self::Consumer(error) => error.exit_code(),
             Self::Url { .. } | Self::Token(_) | Self::Unchecked => 2,
+            Self::Target(TargetError::Usage(_)) => 2,
             Self::Unreachable { .. } => 3,
             _ => 1,
         }
