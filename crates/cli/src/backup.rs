@@ -1,10 +1,18 @@
 //! `likewise backup` and `likewise restore`.
 //!
-//! [`keep`] writes files atomically; `take` and `restore` are the commands, and `anew` undoes a deletion.
-//! The format is in `likewise_backup`.
+//! A single backup is a file, which [`keep`] writes atomically, or an object in `s3`. `take` and `restore` are the
+//! commands, and `anew` undoes a deletion. The format is in `likewise_backup`.
+//!
+//! A continuous backup is a `target` with `series` of `piece`s. `follow` writes them, and a restore reads a `selection`.
 
 pub mod keep;
 pub mod error;
+mod s3;
 pub(crate) mod take;
 pub(crate) mod restore;
 mod anew;
+mod piece;
+mod target;
+mod series;
+mod selection;
+mod follow;

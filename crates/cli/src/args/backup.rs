@@ -1,13 +1,17 @@
 //! The command line of `backup` and `restore`, as typed.
 
+use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::time::Duration;
+
+use jiff::Timestamp;
 
 use super::NodeArgs;
 
 /// `likewise backup`
 #[derive(Debug, clap::Args)]
 pub struct BackupArgs {
-    /// The file, or `-` for standard output
+    /// The file, s3://bucket/key, or `-` for standard output; with --follow, a folder or s3://bucket/prefix
     pub file: PathBuf,
     /// Overwrite an existing file
     #[arg(long)]
@@ -15,18 +19,51 @@ pub struct BackupArgs {
     /// Print a summary of the backup as JSON
     #[arg(long)]
     pub json: bool,
+    /// Keep running: write a full backup, and then the changes; --url may have several nodes, separated by commas
+    #[arg(long, conflicts_with_all = ["force", "json"])]
+    pub follow: bool,
+    /// The settings of `--follow`.
+    #[command(flatten)]
+    pub settings: FollowArgs,
     /// The node.
     #[command(flatten)]
     pub node: NodeArgs,
+}
+
+/// `likewise backup --follow`
+#[derive(Clone, Debug, clap::Args)]
+#[command(next_help_heading = "With --follow")]
+pub struct FollowArgs {
+    /// How often to save the changes
+    #[arg(long, requires = "follow", default_value = "5s", value_name = "TIME", value_parser = duration)]
+    pub interval: Duration,
+    /// How often to begin a new full backup
+    #[arg(long, requires = "follow", default_value = "1d", value_name = "TIME", value_parser = duration)]
+    pub full_every: Duration,
+    /// How far back a restore can go; older backups are deleted
+    #[arg(long, requires = "follow", default_value = "7d", value_name = "TIME", value_parser = duration)]
+    pub keep: Duration,
+    /// How long to wait for a node that is down, before all likes of its shard are copied again from another one
+    #[arg(long, requires = "follow", default_value = "5s", value_name = "TIME", value_parser = duration)]
+    pub patience: Duration,
+    /// Serve /metrics for Prometheus at this address, such as 127.0.0.1:9294
+    #[arg(long, requires = "follow", value_name = "ADDRESS")]
+    pub metrics: Option<SocketAddr>,
 }
 
 /// `likewise restore`
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("whose").args(["post", "user"]).multiple(true).requires("anew"))]
 pub struct RestoreArgs {
-    /// The file; with --check, `-` reads standard input
+    /// The file, the folder of `backup --follow`, or the s3:// address of either; with --check, `-` reads standard input
     pub file: PathBuf,
-    /// Only verify the file and summarize it, without a node
+    /// Restore the state at this time, such as 2026-03-01T08:15:00Z, or 10m for that long ago; needs a backup of --follow
+    #[arg(long, value_name = "TIME", value_parser = moment)]
+    pub until: Option<Timestamp>,
+    /// With --until: don't repeat the erasures of users after that time, so that their likes come back
+    #[arg(long, requires = "until")]
+    pub skip_erasures: bool,
+    /// Only verify the backup and summarize it, without a node
     #[arg(long)]
     pub check: bool,
     /// Undo a clear or a deletion: give the likes of --post or --user again, and restore nothing else
@@ -44,4 +81,18 @@ pub struct RestoreArgs {
     /// The node.
     #[command(flatten)]
     pub node: NodeArgs,
+}
+
+fn duration(text: &str) -> Result<Duration, String> {
+    let time = humantime::parse_duration(text).ok().filter(|time| time.as_millis() > 0);
+    time.ok_or_else(|| "use a time of at least 1ms, such as 5s, 12h or 7d".to_owned())
+}
+
+/// Parses a time with an offset, or how long ago it was.
+fn moment(text: &str) -> Result<Timestamp, String> {
+    let ago = || Timestamp::now().checked_sub(humantime::parse_duration(text).ok()?).ok();
+    text.parse().ok().or_else(ago).ok_or_else(|| {
+        "use a time with an offset, such as 2026-03-01T08:15:00Z, or how long ago, such as 10m"
+            .to_owned()
+    })
 }

@@ -4,13 +4,12 @@
 //! it was written. That takes as much memory as they take on a node.
 
 use std::collections::BTreeSet;
-use std::io::Read;
 use std::ops::ControlFlow;
 
 use jiff::Timestamp;
-use likewise_backup::reader::Content;
 use likewise_server::http::handlers::users::UserAnswer;
 use likewise_state::digest::DigestKey;
+use likewise_state::entry::Entry;
 use likewise_state::id::Like;
 use likewise_state::slot::SLOTS;
 use likewise_state::state::{Keys, State};
@@ -20,7 +19,6 @@ use serde::Serialize;
 use serde_json::json;
 
 use crate::args::backup::RestoreArgs;
-use crate::backup::restore::for_each_part;
 use crate::client::{Client, ClientError, counted, encoded};
 use crate::commands::print;
 use crate::import::REQUEST_BYTES_MAX;
@@ -41,13 +39,20 @@ struct Report {
     rejected: u64,
 }
 
+/// `read` passes each entry of the backup to its argument.
 pub(super) fn run(
     args: &RestoreArgs,
     client: &Client,
-    file: &mut impl Read,
+    read: impl FnOnce(&dyn Fn(Entry<'_>, Value)) -> Result<(), ClientError>,
 ) -> Result<(), ClientError> {
     let name = args.file.display().to_string();
-    let chosen = Chosen::read(args, &name, file)?;
+    let chosen = Chosen::new(args);
+    read(&|entry, value| {
+        if entry.like().is_none_or(|like| chosen.overruled(like).is_some()) {
+            chosen.state.merge_entry(entry, value, |_, _, _| {});
+        }
+    })?;
+    chosen.state.settle();
     chosen.check(&name, client)?;
     let mut report = Report::default();
     chosen.give(client, &mut report).map_err(|cause| ClientError::Interrupted {
@@ -58,26 +63,15 @@ pub(super) fn run(
 }
 
 impl<'a> Chosen<'a> {
-    fn read(args: &'a RestoreArgs, name: &str, file: &mut impl Read) -> Result<Self, ClientError> {
+    fn new(args: &'a RestoreArgs) -> Self {
         // The state serves no client, so its keys need not be secret.
         let keys =
             Keys { digest: DigestKey::new([0; 16]), table: TableKey::new([0; 16]), instance: 0 };
-        let chosen = Self {
+        Self {
             posts: args.post.iter().map(String::as_str).collect(),
             users: args.user.iter().map(String::as_str).collect(),
             state: State::new(keys),
-        };
-        for_each_part(name, file, |part| {
-            let Content::Block(entries) = part.content else { return Ok(()) };
-            for (entry, value) in entries.entries() {
-                if entry.like().is_none_or(|like| chosen.overruled(like).is_some()) {
-                    chosen.state.merge_entry(entry, value, |_, _, _| {});
-                }
-            }
-            Ok(())
-        })?;
-        chosen.state.settle();
-        Ok(chosen)
+        }
     }
 
     /// Whose clears and deletions to undo for a like, as the parameter `anew` names them.
@@ -101,7 +95,7 @@ impl<'a> Chosen<'a> {
         })?;
         if let Some(id) = posts.first().or_else(|| users.first()) {
             return Err(ClientError::NotRestored(format!(
-                "{name} has no likes of {id:?}; check the id, or use a backup from before the deletion"
+                "{name} has no likes of {id:?}; check the id, or use a backup or an --until from before the deletion"
             )));
         }
         for user in &self.users {

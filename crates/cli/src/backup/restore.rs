@@ -1,4 +1,4 @@
-//! `likewise restore`: checks the whole file first, then sends it to a node, a few blocks at a time.
+//! `likewise restore`: checks the whole backup first, then sends it to a node, a few blocks at a time.
 //!
 //! Sending a block twice has no effect, so an interrupted restore can simply be started again.
 
@@ -8,12 +8,18 @@ use indicatif::ProgressBar;
 use likewise_backup::error::BackupError;
 use likewise_backup::format::{Footer, Header, MEDIA_TYPE};
 use likewise_backup::reader::{Content, Part, Reader};
+use likewise_backup::writer::Writer;
 use likewise_server::http::handlers::restore::RestoredAnswer;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::args::backup::RestoreArgs;
 use crate::backup::anew;
+use crate::backup::error::TargetError;
+use crate::backup::s3::S3;
+use crate::backup::s3::transfer::Download;
+use crate::backup::selection::Selection;
 use crate::backup::take::{check, open, sentence, summary, unread};
+use crate::backup::target::Target;
 use crate::client::{Client, ClientError, counted};
 use crate::commands::print;
 use crate::transfer::{BLOCK_BYTES, is_dash, progress};
@@ -27,45 +33,107 @@ const REQUEST_BYTES: usize = 1 << 20;
 /// # Errors
 /// If the file can't be read or is damaged, or the node can't be reached or rejects the request.
 pub(crate) fn run(args: &RestoreArgs) -> Result<(), ClientError> {
+    if is_dash(&args.file) {
+        refuse_until(args)?;
+        if !args.check {
+            return Err(ClientError::Unchecked);
+        }
+        let (header, footer) = checked("standard input", &mut io::stdin().lock(), &progress(None))?;
+        return report_check(args, &summary(&header, &footer), &sentence(&header, &footer));
+    }
+    let client = if args.check { None } else { Some(Client::of(&args.node)?) };
+    let client = client.as_ref();
+    match S3::of(&args.file)? {
+        Some(s3) => match s3.size()? {
+            Some(size) => from_file(args, client, Download::begin(s3, size), Some(size)),
+            None => from_target(args, client, &Target::S3(Box::new(s3))),
+        },
+        None if args.file.is_dir() => from_target(args, client, &Target::Folder(args.file.clone())),
+        None => {
+            let file = open(&args.file)?;
+            let size = file.metadata().ok().map(|metadata| metadata.len());
+            from_file(args, client, file, size)
+        }
+    }
+}
+
+/// Restores a single backup. Without a client, it only checks.
+fn from_file(
+    args: &RestoreArgs,
+    client: Option<&Client>,
+    mut file: impl Read + Seek,
+    size: Option<u64>,
+) -> Result<(), ClientError> {
+    refuse_until(args)?;
     let name = args.file.display().to_string();
-    if args.check {
-        let (header, footer) = if is_dash(&args.file) {
-            checked("standard input", &mut io::stdin().lock(), &progress(None))?
-        } else {
-            let mut file = open(&args.file)?;
-            let bar = progress(file.metadata().ok().map(|metadata| metadata.len()));
-            checked(&name, &mut file, &bar)?
-        };
-        return print(match args.json {
-            true => format!("{}\n", summary(&header, &footer)),
-            false => format!("{name} is complete: {}\n", sentence(&header, &footer)),
+    if let Some(client) = client.filter(|_| args.anew) {
+        return anew::run(args, client, |visit| {
+            for_each_part(&name, &mut progress(size).wrap_read(file), |part| {
+                if let Content::Block(block) = part.content {
+                    block.entries().for_each(|(entry, value)| visit(entry, value));
+                }
+                Ok(())
+            })
         });
     }
-    if is_dash(&args.file) {
-        return Err(ClientError::Unchecked);
-    }
-    let client = Client::of(&args.node)?;
-    let mut file = open(&args.file)?;
-    let size = file.metadata().ok().map(|metadata| metadata.len());
-    if args.anew {
-        return anew::run(args, &client, &mut progress(size).wrap_read(file));
-    }
     let (header, footer) = checked(&name, &mut file, &progress(size))?;
+    let (summary, sentence) = (summary(&header, &footer), sentence(&header, &footer));
+    let Some(client) = client else { return report_check(args, &summary, &sentence) };
     file.rewind().map_err(unread(&name))?;
-    let mut sent = Sent::new(&client, &name, progress(size));
+    let mut sent = Sent::new(client, progress(size));
     // The file is not locked, so it is checked again on the way.
     let result =
         for_each_part(&name, &mut file, |part| sent.part(part)).and_then(|()| sent.request());
     sent.bar.finish_and_clear();
-    result.map_err(|cause| sent.interrupted(cause, &footer))?;
-    if sent.void > 0 {
-        let _ = writeln!(
-            io::stderr(),
-            "later clears or deletions keep {} away; to undo one, add --anew with --post or --user",
-            counted(sent.void, "like")
-        );
+    result.map_err(|cause| ClientError::Interrupted {
+        after: format!("{} of {} blocks of {name} were restored", sent.answered, footer.blocks),
+        cause: Box::new(cause),
+    })?;
+    sent.report(args, summary, &sentence)
+}
+
+/// Restores a continuous backup. Without a client, it only checks.
+fn from_target(
+    args: &RestoreArgs,
+    client: Option<&Client>,
+    target: &Target,
+) -> Result<(), ClientError> {
+    // With `--anew`, the cluster has the later erasures itself.
+    let selection = Selection::of(target, args.until, !args.skip_erasures && !args.anew)?;
+    if let Some(client) = client.filter(|_| args.anew) {
+        return anew::run(args, client, |visit| {
+            selection.for_each_entry(|entry, value| {
+                visit(entry, value);
+                Ok(())
+            })
+        });
     }
-    print(sent.report(args.json, &header, &footer))
+    selection.for_each_entry(|_, _| Ok(()))?;
+    let (summary, sentence) = (selection.summary(), selection.sentence());
+    let Some(client) = client else { return report_check(args, &summary, &sentence) };
+    let mut sent = Sent::new(client, ProgressBar::hidden());
+    sent.selection(&selection).map_err(|cause| ClientError::Interrupted {
+        after: format!("{} entries of {target} were restored", sent.entries),
+        cause: Box::new(cause),
+    })?;
+    sent.report(args, summary, &sentence)
+}
+
+fn refuse_until(args: &RestoreArgs) -> Result<(), TargetError> {
+    match args.until {
+        None => Ok(()),
+        Some(_) => Err(TargetError::Usage(format!(
+            "{} is a single backup; remove --until, or name the target of `likewise backup --follow`",
+            args.file.display()
+        ))),
+    }
+}
+
+fn report_check(args: &RestoreArgs, summary: &Value, sentence: &str) -> Result<(), ClientError> {
+    print(match args.json {
+        true => format!("{summary}\n"),
+        false => format!("{} is complete: {sentence}\n", args.file.display()),
+    })
 }
 
 /// Reads and checks a whole backup.
@@ -108,7 +176,6 @@ fn damaged(name: &str) -> impl Fn(BackupError) -> ClientError + use<> {
 /// The progress of a restore.
 struct Sent<'a> {
     client: &'a Client,
-    name: &'a str,
     bar: ProgressBar,
     /// Preamble and header, the start of each request.
     head: Vec<u8>,
@@ -121,31 +188,34 @@ struct Sent<'a> {
 }
 
 impl<'a> Sent<'a> {
-    fn new(client: &'a Client, name: &'a str, bar: ProgressBar) -> Self {
+    fn new(client: &'a Client, bar: ProgressBar) -> Self {
         let (head, request) = (Vec::new(), Vec::new());
-        Self {
-            client,
-            name,
-            bar,
-            head,
-            request,
-            blocks: 0,
-            answered: 0,
-            entries: 0,
-            changed: 0,
-            void: 0,
-        }
+        Self { client, bar, head, request, blocks: 0, answered: 0, entries: 0, changed: 0, void: 0 }
     }
 
     fn part(&mut self, part: Part) -> Result<(), ClientError> {
         match part.content {
             Content::Header(_) => self.head = part.bytes,
-            Content::Block(_) => {
-                self.request.extend_from_slice(&part.bytes);
-                self.blocks += 1;
-            }
+            Content::Block(_) => self.block(&part.bytes)?,
             Content::Footer(_) => {}
         }
+        Ok(())
+    }
+
+    /// Sends the entries of many small pieces in full blocks.
+    fn selection(&mut self, selection: &Selection<'_>) -> Result<(), ClientError> {
+        let (mut writer, head) = Writer::begin(&Header::default());
+        self.head = head;
+        selection.for_each_entry(|entry, value| {
+            writer.push(entry, value).map_or(Ok(()), |block| self.block(&block))
+        })?;
+        self.request.extend(writer.flush().unwrap_or_default());
+        self.request()
+    }
+
+    fn block(&mut self, bytes: &[u8]) -> Result<(), ClientError> {
+        self.request.extend_from_slice(bytes);
+        self.blocks += 1;
         if self.request.len() >= REQUEST_BYTES { self.request() } else { Ok(()) }
     }
 
@@ -166,26 +236,29 @@ impl<'a> Sent<'a> {
         Ok(())
     }
 
-    fn interrupted(&self, cause: ClientError, footer: &Footer) -> ClientError {
-        let after =
-            format!("{} of {} blocks of {} were restored", self.answered, footer.blocks, self.name);
-        ClientError::Interrupted { after, cause: Box::new(cause) }
-    }
-
-    fn report(&self, as_json: bool, header: &Header, footer: &Footer) -> String {
-        if as_json {
-            let mut report = summary(header, footer);
-            report["restored"] = json!(self.entries);
-            report["changed"] = json!(self.changed);
-            report["void"] = json!(self.void);
-            return format!("{report}\n");
+    fn report(
+        &self,
+        args: &RestoreArgs,
+        mut summary: Value,
+        sentence: &str,
+    ) -> Result<(), ClientError> {
+        let Self { entries, changed, void, .. } = *self;
+        if void > 0 {
+            let _ = writeln!(
+                io::stderr(),
+                "later clears or deletions keep {} away; to undo one, add --anew with --post or --user",
+                counted(void, "like")
+            );
         }
-        format!(
-            "restored {}: {}; {} of {} entries changed something on the node\n",
-            self.name,
-            sentence(header, footer),
-            self.changed,
-            self.entries
-        )
+        if args.json {
+            summary["restored"] = json!(entries);
+            summary["changed"] = json!(changed);
+            summary["void"] = json!(void);
+            return print(format!("{summary}\n"));
+        }
+        print(format!(
+            "restored {}: {sentence}; {changed} of {entries} entries changed something on the node\n",
+            args.file.display()
+        ))
     }
 }

@@ -9,7 +9,11 @@ use likewise_backup::reader::{Content, Reader};
 use serde_json::{Value, json};
 
 use crate::args::backup::BackupArgs;
+use crate::backup::error::TargetError;
+use crate::backup::follow;
 use crate::backup::keep::PendingFile;
+use crate::backup::s3::S3;
+use crate::backup::s3::transfer::Upload;
 use crate::client::{Client, ClientError};
 use crate::commands::print;
 use crate::transfer::{BLOCK_BYTES, copy, is_dash, progress};
@@ -20,42 +24,79 @@ use crate::transfer::{BLOCK_BYTES, copy, is_dash, progress};
 /// If the node can't be reached or the download is interrupted, the backup is incomplete, or the
 /// file can't be written.
 pub(crate) fn run(args: &BackupArgs) -> Result<(), ClientError> {
+    if args.follow {
+        return follow::run(args);
+    }
     let client = Client::of(&args.node)?;
     if is_dash(&args.file) {
         return to_standard_output(&client);
     }
-    // Fail early, before the download.
-    let mut pending = PendingFile::begin(&args.file, args.force)?;
-    let mut input = client.stream("/v1/backup")?;
-    let bar = progress(None);
-    copy(&client, &mut input, &bar, |piece| pending.write(piece))?;
-    bar.finish_and_clear();
-    let file = args.file.display().to_string();
-    let found = check(&mut pending.written()?, |_| {}).map_err(unread(&file))?;
-    let (header, footer) = found.map_err(|error| incomplete(&client, &error))?;
-    pending.publish()?;
+    let (header, footer) = match S3::of(&args.file)? {
+        Some(s3) => to_s3(&client, &s3, args.force)?,
+        None => to_file(&client, args)?,
+    };
     let report = if args.json {
         format!("{}\n", summary(&header, &footer))
     } else {
-        format!("{file}: {}\n", sentence(&header, &footer))
+        format!("{}: {}\n", args.file.display(), sentence(&header, &footer))
     };
     print(report)
 }
 
-/// Checks the backup while writing it. The receiver must check the exit code, or check the backup again.
-fn to_standard_output(client: &Client) -> Result<(), ClientError> {
+fn to_file(client: &Client, args: &BackupArgs) -> Result<(Header, Footer), ClientError> {
+    // Fail early, before the download.
+    let mut pending = PendingFile::begin(&args.file, args.force)?;
     let mut input = client.stream("/v1/backup")?;
-    let (bar, mut reader) = (progress(None), Reader::default());
+    let bar = progress(None);
+    copy(client, &mut input, &bar, |piece| pending.write(piece))?;
+    bar.finish_and_clear();
+    let file = args.file.display().to_string();
+    let found = check(&mut pending.written()?, |_| {}).map_err(unread(&file))?;
+    let found = found.map_err(|error| incomplete(client, &error))?;
+    pending.publish()?;
+    Ok(found)
+}
+
+/// The object appears only if the backup is complete.
+fn to_s3(client: &Client, s3: &S3, replaces: bool) -> Result<(Header, Footer), ClientError> {
+    let address = &s3.address;
+    if s3.is_bucket() {
+        let problem =
+            format!("{address} names no object; use {address}/likes.backup, or add --follow");
+        return Err(TargetError::Usage(problem).into());
+    }
+    if !replaces && s3.size()?.is_some() {
+        return Err(ClientError::Exists { file: address.into() });
+    }
+    let mut upload = Upload::begin(s3);
+    let found = download(client, |piece| upload.write(piece))?;
+    upload.publish()?;
+    Ok(found)
+}
+
+/// The receiver must check the exit code, or check the backup again.
+fn to_standard_output(client: &Client) -> Result<(), ClientError> {
     let mut output = io::stdout().lock();
+    let failed = || ClientError::file("write to standard output");
+    download(client, |piece| output.write_all(piece).map_err(failed()))?;
+    output.flush().map_err(failed())
+}
+
+/// Checks a backup while passing it to `write`.
+fn download(
+    client: &Client,
+    mut write: impl FnMut(&[u8]) -> Result<(), ClientError>,
+) -> Result<(Header, Footer), ClientError> {
+    let mut input = client.stream("/v1/backup")?;
+    let (bar, mut reader, mut header) = (progress(None), Reader::default(), Header::default());
     let mut wrong = None;
     copy(client, &mut input, &bar, |piece| {
-        wrong = wrong.take().or_else(|| read_on(&mut reader, piece, |_| {}).err());
-        output.write_all(piece).map_err(ClientError::file("write to standard output"))
+        wrong = wrong.take().or_else(|| read_on(&mut reader, piece, |found| header = found).err());
+        write(piece)
     })?;
     bar.finish_and_clear();
-    output.flush().map_err(ClientError::file("write to standard output"))?;
-    let checked = wrong.map_or_else(|| reader.finish().map(drop), Err);
-    checked.map_err(|error| incomplete(client, &error))
+    let footer = wrong.map_or_else(|| reader.finish(), Err);
+    Ok((header, footer.map_err(|error| incomplete(client, &error))?))
 }
 
 fn incomplete(client: &Client, error: &BackupError) -> ClientError {

@@ -1,0 +1,210 @@
+//! Turns pages of the change feed into the next piece of a series.
+
+use std::hash::{BuildHasher, RandomState};
+use std::time::{Duration, Instant};
+
+use jiff::Timestamp;
+use likewise_backup::reader::Content;
+use likewise_backup::writer::Writer;
+const NEXT: &str = "likewise-next";
+const MORE: &str = "likewise-more";
+const REPLAYING: &str = "likewise-replaying";
+const UNAVAILABLE: &str = "likewise-unavailable";
+
+use super::{Follower, is_invalid, log};
+use crate::args::backup::FollowArgs;
+use crate::backup::error::TargetError;
+use crate::backup::piece::{Piece, id_of};
+use crate::backup::restore::for_each_part;
+use crate::backup::series::{Series, SeriesName};
+use crate::client::failover::{Failover, Fetched};
+use crate::client::{ClientError, encoded};
+
+/// The entries that a request asks for, which is the most that a node allows.
+const PAGE_ENTRIES: usize = 10_000;
+
+/// A piece ends with the page that makes it this large. It is held in memory.
+const PIECE_BYTES: usize = 4 << 20;
+
+/// The longest cursor in bytes. A response with a longer one is not that of a node.
+const CURSOR_BYTES_MAX: usize = 64 << 10;
+
+/// Without changes, an empty piece is written this often. It proves that the follower ran, and that the target works.
+const IDLE_INTERVAL: Duration = Duration::from_secs(60);
+
+/// The longest wait while a shard is unavailable, so that its replay begins as soon as `--patience` ends.
+const UNAVAILABLE_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The cursor that begins with a replay of everything.
+const START: &str = "start";
+
+/// The end of a series.
+pub(super) struct Appender {
+    pub(super) series: SeriesName,
+    last: Option<Piece>,
+    /// The cursor of the last piece, or one that only empty pages lead to from there.
+    cursor: String,
+    /// When this process wrote the last piece.
+    written: Option<Instant>,
+    /// The shards that the last page waited for.
+    unavailable: String,
+}
+
+/// A piece that is not written yet.
+#[derive(Default)]
+pub(super) struct Draft {
+    bytes: Vec<u8>,
+    entries: u64,
+    /// When its last page had arrived.
+    time: Timestamp,
+    /// The headers of its last page.
+    cursor: String,
+    has_more: bool,
+    is_replaying: bool,
+    unavailable: String,
+}
+
+impl Appender {
+    /// A new series.
+    pub(super) fn begin() -> Self {
+        let begun = millisecond(Timestamp::now().as_millisecond());
+        let series = SeriesName { begun, random: RandomState::new().hash_one(()) as u32 };
+        Self { series, last: None, cursor: START.into(), written: None, unavailable: String::new() }
+    }
+
+    /// Continues after the last piece. `None` if the series is broken.
+    pub(super) fn resume(series: &Series<'_>) -> Result<Option<Self>, ClientError> {
+        let Some(&last) = series.pieces.last() else { return Ok(None) };
+        let checked = series.check(Timestamp::MAX).map_err(ClientError::from);
+        match checked.and_then(|()| series.cursor(&last)) {
+            Ok(cursor) => {
+                log(format!("continuing {series} from {:.3}", last.time));
+                let (series, unavailable) = (series.name, String::new());
+                Ok(Some(Self { series, last: Some(last), cursor, written: None, unavailable }))
+            }
+            Err(error @ ClientError::Target(TargetError::Broken { .. })) => {
+                log(format!("a new full backup is needed: {error}"));
+                Ok(None)
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Reads pages until the feed has no more, the piece is full or `--interval` has passed. `None` if the cluster does
+    /// not accept the cursor, which ends the series.
+    pub(super) fn fetch(
+        &self,
+        nodes: &mut Failover,
+        settings: &FollowArgs,
+    ) -> Result<Option<Draft>, ClientError> {
+        let started = Instant::now();
+        let mut draft = Draft { cursor: self.cursor.clone(), ..Draft::default() };
+        let mut writer = None;
+        loop {
+            let (after, patience) = (encoded(&draft.cursor), settings.patience.as_millis());
+            let path =
+                format!("/v1/backup?after={after}&limit={PAGE_ENTRIES}&patience={patience}ms");
+            match nodes.get(&path, Duration::ZERO) {
+                Ok(page) => draft.add(&mut writer, &page)?,
+                // The pages so far may be the last that the cluster gives. The next fetch reports the error.
+                Err(_) if writer.is_some() => break,
+                Err(error) if is_invalid(&error) && self.cursor != START => {
+                    log(format!("the series {} ends: {error}", self.series));
+                    return Ok(None);
+                }
+                Err(error) => return Err(error),
+            }
+            let is_due = draft.bytes.len() >= PIECE_BYTES || started.elapsed() >= settings.interval;
+            if !draft.has_more || is_due {
+                break;
+            }
+        }
+        let writer = writer.expect("a page has a header");
+        let ended = draft.time.as_millisecond().unsigned_abs();
+        draft.bytes.extend(writer.finish_with_cursor(ended, &draft.cursor));
+        Ok(Some(draft))
+    }
+
+    /// Writes the piece unless it says nothing new, and returns how long to wait from the start of its fetch.
+    pub(super) fn store(
+        &mut self,
+        draft: Draft,
+        follower: &Follower,
+    ) -> Result<Duration, ClientError> {
+        let is_point = draft.is_point();
+        let is_idle = self.last.is_some_and(|last| last.is_point)
+            && self.written.is_some_and(|written| written.elapsed() < IDLE_INTERVAL);
+        if draft.entries > 0 || (is_point && !is_idle) {
+            // Rounded up, and after the previous piece even if the clock has stepped back.
+            let previous = self.last.map_or(self.series.begun, |last| last.time);
+            let piece = Piece {
+                time: millisecond(draft.time.max(previous).as_millisecond() + 1),
+                number: self.last.map_or(0, |last| last.number + 1),
+                entries: draft.entries,
+                id: id_of(&draft.bytes),
+                previous: self.last.map_or(0, |last| last.id),
+                is_point,
+            };
+            let bytes = draft.bytes.len();
+            follower.target.write(&self.series.to_string(), &piece.to_string(), draft.bytes)?;
+            follower.metrics.count_piece(&piece, bytes);
+            (self.last, self.written) = (Some(piece), Some(Instant::now()));
+        }
+        if draft.unavailable != self.unavailable {
+            log(match draft.unavailable.as_str() {
+                "" => "all shards are available again".to_owned(),
+                shards => format!("waiting for the shards {shards}; the others go on"),
+            });
+        }
+        (self.cursor, self.unavailable) = (draft.cursor, draft.unavailable);
+        Ok(match (draft.has_more, self.unavailable.is_empty()) {
+            (true, _) => Duration::ZERO,
+            (false, true) => follower.settings.interval,
+            (false, false) => follower.settings.interval.min(UNAVAILABLE_INTERVAL),
+        })
+    }
+}
+
+impl Draft {
+    /// Whether the feed has caught up.
+    pub(super) const fn is_point(&self) -> bool {
+        !self.has_more && !self.is_replaying && self.unavailable.is_empty()
+    }
+
+    /// Checks a page, and adds its entries. The piece gets the header of its first page.
+    fn add(&mut self, writer: &mut Option<Writer>, page: &Fetched) -> Result<(), ClientError> {
+        let header = |name| page.headers.get(name).and_then(|value| value.to_str().ok());
+        let flag = |name| header(name).and_then(|value| value.parse().ok());
+        let cursor = header(NEXT).filter(|cursor| cursor.len() <= CURSOR_BYTES_MAX);
+        let (Some(cursor), Some(has_more), Some(is_replaying)) =
+            (cursor, flag(MORE), flag(REPLAYING))
+        else {
+            let answer = "a backup without the headers of the change feed".to_owned();
+            return Err(ClientError::Answer { url: page.url.clone(), answer });
+        };
+        (self.cursor, self.has_more, self.is_replaying) =
+            (cursor.to_owned(), has_more, is_replaying);
+        self.time = Timestamp::now();
+        self.unavailable = header(UNAVAILABLE).unwrap_or_default().to_owned();
+        for_each_part(&format!("from {}", page.url), &mut &page.body[..], |part| {
+            match (part.content, writer.as_mut()) {
+                (Content::Header(header), None) => {
+                    let (begun, bytes) = Writer::begin(&header);
+                    (*writer, self.bytes) = (Some(begun), bytes);
+                }
+                (Content::Block(block), Some(writer)) => {
+                    self.entries += block.len() as u64;
+                    let blocks =
+                        block.entries().filter_map(|(entry, value)| writer.push(entry, value));
+                    self.bytes.extend(blocks.flatten());
+                }
+                _ => {}
+            }
+            Ok(())
+        })
+    }
+}
+
+fn millisecond(since_1970: i64) -> Timestamp {
+    Timestamp::from_millisecond(since_1970).unwrap_or(Timestamp::MAX)
+}

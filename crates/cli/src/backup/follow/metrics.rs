@@ -1,0 +1,148 @@
+//! The metrics of a follower, and the port that serves them.
+
+use std::convert::Infallible;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use hyper::header::CONTENT_TYPE;
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::{Response, StatusCode};
+use hyper_util::rt::TokioIo;
+use jiff::Timestamp;
+use parking_lot::Mutex;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Semaphore;
+
+use super::log;
+use crate::backup::piece::Piece;
+use crate::backup::series::Series;
+use crate::client::ClientError;
+
+/// Open connections. Further ones wait.
+const CONNECTIONS_MAX: usize = 16;
+
+/// How long a connection may last. It serves one request.
+const CONNECTION_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The wait after a connection could not be accepted, usually for lack of file descriptors.
+const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+
+pub(super) struct Metrics {
+    /// The value of the label `target`, escaped.
+    target: String,
+    values: Mutex<Values>,
+}
+
+/// A time is that of 1970 until there is another one.
+#[derive(Clone, Copy, Default)]
+struct Values {
+    point: Timestamp,
+    full: Timestamp,
+    is_lacking: bool,
+    failures: u64,
+    bytes: u64,
+}
+
+impl Metrics {
+    pub(super) fn new(target: &str) -> Self {
+        let target = target.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
+        Self { target, values: Mutex::default() }
+    }
+
+    /// Takes the times from the target, so that a restart does not hide an old backup.
+    pub(super) fn resume(&self, latest: &Series<'_>) {
+        let mut values = self.values.lock();
+        values.full = latest.points().next().unwrap_or_default();
+        values.point = latest.points().next_back().unwrap_or_default();
+    }
+
+    pub(super) fn count_piece(&self, piece: &Piece, bytes: usize) {
+        let mut values = self.values.lock();
+        values.bytes += bytes as u64;
+        if piece.is_point {
+            values.point = values.point.max(piece.time);
+        }
+    }
+
+    pub(super) fn complete_full_backup(&self, now: Timestamp) {
+        self.values.lock().full = now;
+    }
+
+    pub(super) fn set_lacking(&self, is_lacking: bool) {
+        self.values.lock().is_lacking = is_lacking;
+    }
+
+    pub(super) fn count_failure(&self) {
+        self.values.lock().failures += 1;
+    }
+
+    /// Serves `/metrics` in the background, on the current runtime.
+    pub(super) fn serve(self: &Arc<Self>, address: SocketAddr) -> Result<(), ClientError> {
+        let failed = || ClientError::file(format!("listen on --metrics {address}"));
+        let bound = tokio::runtime::Handle::current().block_on(TcpListener::bind(address));
+        let listener = bound.map_err(failed())?;
+        log(format!("serving http://{}/metrics", listener.local_addr().map_err(failed())?));
+        let (metrics, permits) = (Arc::clone(self), Arc::new(Semaphore::new(CONNECTIONS_MAX)));
+        tokio::spawn(async move {
+            while let Ok(permit) = Arc::clone(&permits).acquire_owned().await {
+                let Ok((stream, _)) = listener.accept().await else {
+                    tokio::time::sleep(ACCEPT_PAUSE).await;
+                    continue;
+                };
+                let metrics = Arc::clone(&metrics);
+                tokio::spawn(async move {
+                    metrics.respond(stream).await;
+                    drop(permit);
+                });
+            }
+        });
+        Ok(())
+    }
+
+    async fn respond(&self, stream: TcpStream) {
+        let service = service_fn(|request| {
+            let (status, text) = match request.uri().path() {
+                "/metrics" => (StatusCode::OK, self.text()),
+                _ => (StatusCode::NOT_FOUND, "not found; use /metrics\n".to_owned()),
+            };
+            let response = Response::builder().status(status);
+            let response =
+                response.header(CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8");
+            std::future::ready(Ok::<_, Infallible>(
+                response.body(text).expect("the header is valid"),
+            ))
+        });
+        let connection =
+            http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service);
+        // Fails only if the client is gone or too slow.
+        let _ = tokio::time::timeout(CONNECTION_TIMEOUT, connection).await;
+    }
+
+    fn text(&self) -> String {
+        let Values { point, full, is_lacking, failures, bytes } = *self.values.lock();
+        let seconds = |time: Timestamp| time.as_duration().as_secs_f64();
+        let metrics = [
+            ("last_success_timestamp_seconds", seconds(point), "Time of the latest restore point"),
+            (
+                "last_full_timestamp_seconds",
+                seconds(full),
+                "When the latest full backup was complete",
+            ),
+            (
+                "cluster_lacks_likes",
+                f64::from(is_lacking),
+                "Whether the cluster lacks likes of the backup",
+            ),
+            ("failures_total", failures as f64, "Attempts that failed and are retried"),
+            ("written_bytes_total", bytes as f64, "Bytes of the pieces written"),
+        ];
+        let lines = metrics.map(|(name, value, help)| {
+            let kind = if name.ends_with("_total") { "counter" } else { "gauge" };
+            let (name, target) = (format!("likewise_backup_{name}"), &self.target);
+            format!("# HELP {name} {help}.\n# TYPE {name} {kind}\n{name}{{target=\"{target}\"}} {value}\n")
+        });
+        lines.concat()
+    }
+}

@@ -1,0 +1,189 @@
+//! Objects in S3, with blocking calls. `object_store` signs and retries the requests, and finds the credentials.
+
+use std::path::Path;
+use std::time::Duration;
+
+use futures_util::{StreamExt, TryStreamExt, stream};
+use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey};
+use object_store::path::Path as Key;
+use object_store::{ObjectStore, ObjectStoreExt, RetryConfig};
+use tokio::runtime::{Builder, Runtime};
+use ureq::http::Uri;
+
+use crate::backup::error::TargetError;
+use crate::client::ClientError;
+
+mod transport;
+pub(super) mod transfer;
+
+/// How often a failed request is repeated.
+const RETRIES_MAX: usize = 5;
+
+/// The time after which a failed request is not repeated any more.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// An object or a prefix in a bucket. Its methods take names below that, or `""` for the object itself.
+pub(super) struct S3 {
+    /// `s3://bucket/key`, for messages.
+    pub(super) address: String,
+    key: Key,
+    store: AmazonS3,
+    runtime: Runtime,
+}
+
+impl S3 {
+    /// The location that an `s3://` address names, or `None` for any other path. It sends no request.
+    pub(super) fn of(path: &Path) -> Result<Option<Self>, ClientError> {
+        let Some(address) = path.to_str().and_then(|path| path.strip_prefix("s3://")) else {
+            return Ok(None);
+        };
+        let (bucket, key) = parse(address)?;
+        let address = format!("s3://{}", address.trim_end_matches('/'));
+        let retry = RetryConfig {
+            max_retries: RETRIES_MAX,
+            retry_timeout: RETRY_TIMEOUT,
+            ..RetryConfig::default()
+        };
+        let builder = AmazonS3Builder::from_env().with_bucket_name(bucket).with_retry(retry);
+        check_endpoints(&builder)?;
+        let store = builder.with_http_connector(transport::Transport::new()?).build();
+        let store = store.map_err(failed(format!("use {address}")))?;
+        // Requests block the threads of their callers. The worker only runs the timers between retries.
+        let runtime = Builder::new_multi_thread().worker_threads(1).enable_time().build();
+        let runtime = runtime.map_err(ClientError::file("start a thread"))?;
+        Ok(Some(Self { address, key, store, runtime }))
+    }
+
+    /// Whether the address has no key, and so can't be an object.
+    pub(super) fn is_bucket(&self) -> bool {
+        self.key.as_ref().is_empty()
+    }
+
+    /// The size of the object, if there is one.
+    pub(super) fn size(&self) -> Result<Option<u64>, ClientError> {
+        if self.is_bucket() {
+            return Ok(None);
+        }
+        let found = self.runtime.block_on(self.store.head(&self.key));
+        let found = optional(found).map_err(self.failed("look up", ""))?;
+        // Some servers show a prefix as an empty object.
+        Ok(found.map(|object| object.size).filter(|&size| size > 0))
+    }
+
+    /// The names of the prefixes and objects directly below `folder`.
+    pub(super) fn list(&self, folder: &str) -> Result<Vec<String>, ClientError> {
+        let listed = self.runtime.block_on(self.store.list_with_delimiter(Some(&self.at(folder))));
+        let listed = listed.map_err(self.failed("list", folder))?;
+        let objects = listed.objects.into_iter().map(|object| object.location);
+        let keys = listed.common_prefixes.into_iter().chain(objects);
+        Ok(keys.filter_map(|key| key.filename().map(str::to_owned)).collect())
+    }
+
+    /// The content of a small object, if it exists.
+    pub(super) fn read(&self, name: &str) -> Result<Option<Vec<u8>>, ClientError> {
+        let read = async { self.store.get(&self.at(name)).await?.bytes().await };
+        let bytes = optional(self.runtime.block_on(read)).map_err(self.failed("read", name))?;
+        Ok(bytes.map(Vec::from))
+    }
+
+    pub(super) fn write(&self, name: &str, bytes: Vec<u8>) -> Result<(), ClientError> {
+        let written = self.runtime.block_on(self.store.put(&self.at(name), bytes.into()));
+        written.map(drop).map_err(self.failed("write", name))
+    }
+
+    /// Deletes objects in `folder`, up to a thousand with each request.
+    pub(super) fn delete(&self, folder: &str, names: &[String]) -> Result<(), ClientError> {
+        let keys =
+            Vec::from_iter(names.iter().map(|name| Ok(self.at(&format!("{folder}/{name}")))));
+        let deleted = self.store.delete_stream(stream::iter(keys).boxed());
+        let deleted = self.runtime.block_on(deleted.try_for_each(|_| async { Ok(()) }));
+        deleted.map_err(self.failed("delete", folder))
+    }
+
+    fn at(&self, name: &str) -> Key {
+        self.key.parts().chain(Key::from(name).parts()).collect()
+    }
+
+    fn failed(
+        &self,
+        action: &str,
+        name: &str,
+    ) -> impl FnOnce(object_store::Error) -> ClientError + use<> {
+        failed(format!("{action} {}/{name}", self.address).trim_end_matches('/').to_owned())
+    }
+}
+
+/// The bucket and the key in what follows `s3://`.
+fn parse(address: &str) -> Result<(&str, Key), TargetError> {
+    let (bucket, key) = address.split_once('/').unwrap_or((address, ""));
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
+    if bucket.is_empty() || !bucket.chars().all(is_allowed) {
+        // Without the address, because it may be invalid for having a password.
+        return Err(TargetError::Usage(
+            "invalid bucket in the S3 address; use s3://bucket/prefix, and set the server in AWS_ENDPOINT_URL and the \
+             credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+                .to_owned(),
+        ));
+    }
+    let key = Key::parse(key).map_err(|_| {
+        TargetError::Usage(format!("invalid S3 key {key:?}; remove parts that are empty, . or .."))
+    })?;
+    Ok((bucket, key))
+}
+
+/// Refuses endpoints that the library would panic at, or show with their password.
+fn check_endpoints(builder: &AmazonS3Builder) -> Result<(), TargetError> {
+    for (variable, key) in [
+        ("AWS_ENDPOINT_URL", AmazonS3ConfigKey::Endpoint),
+        ("AWS_ENDPOINT_URL_S3", AmazonS3ConfigKey::S3Endpoint),
+    ] {
+        let Some(url) = builder.get_config_value(&key) else { continue };
+        let is_http =
+            url.parse().is_ok_and(|url: Uri| matches!(url.scheme_str(), Some("http" | "https")));
+        if !is_http || url.contains('@') {
+            return Err(TargetError::Usage(format!(
+                "invalid {variable}; use a URL without credentials, such as https://s3.example.org:9000"
+            )));
+        }
+    }
+    Ok(())
+}
+
+fn optional<T>(result: object_store::Result<T>) -> object_store::Result<Option<T>> {
+    match result {
+        Err(object_store::Error::NotFound { .. }) => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+fn failed(what: String) -> impl FnOnce(object_store::Error) -> ClientError {
+    |source| TargetError::S3 { what, source: Box::new(source) }.into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_has_a_bucket_and_may_have_a_key() {
+        for (address, key) in [("b", ""), ("b/", ""), ("b/a/c d/", "a/c d")] {
+            assert_eq!(parse(address).unwrap(), ("b", Key::parse(key).unwrap()));
+        }
+        for address in ["", "/a", "b/a//c", "b/../c", "id:hunter2@b/a", "host:9000/b"] {
+            let error = parse(address).unwrap_err().to_string();
+            assert!(error.starts_with("invalid") && !error.contains("hunter2"), "{error}");
+        }
+    }
+
+    #[test]
+    fn an_endpoint_is_an_http_url_without_credentials() {
+        let check = |url| check_endpoints(&AmazonS3Builder::new().with_endpoint(url));
+        assert!(check("http://127.0.0.1:9000").is_ok());
+        for url in
+            ["", "localhost:9000", "ftp://localhost", "http://a b", "http://id:hunter2@localhost"]
+        {
+            let error = check(url).unwrap_err().to_string();
+            assert!(error.contains("AWS_ENDPOINT_URL") && !error.contains("hunter2"), "{error}");
+        }
+    }
+}

@@ -1,0 +1,143 @@
+//! The pieces of a target that a restore needs for the state at some time.
+
+use std::io::{self, Write};
+use std::thread;
+
+use jiff::{SignedDuration, Timestamp};
+use likewise_state::entry::Entry;
+use likewise_state::floor::{Floor, is_closed};
+use likewise_state::value::Value;
+use serde_json::json;
+
+use crate::backup::error::TargetError;
+use crate::backup::piece::Piece;
+use crate::backup::series::{Series, SeriesName};
+use crate::backup::target::Target;
+use crate::client::{ClientError, counted};
+use crate::transfer::progress;
+
+/// How many pieces are fetched at once, and held in memory. Most are so small that the round trip is all their cost.
+const PIECES_IN_FLIGHT_MAX: usize = 8;
+
+/// A restore point that is this much older than `--until` gets a warning. An idle follower writes one each minute.
+const AGE_EXPECTED_MAX: SignedDuration = SignedDuration::from_mins(2);
+
+pub(super) struct Selection<'a> {
+    /// The pieces of one series up to the requested time.
+    state: Series<'a>,
+    /// The time of the last restore point among them.
+    point: Timestamp,
+    /// Pieces of the latest series, which have all later erasures.
+    later: Option<Series<'a>>,
+}
+
+impl<'a> Selection<'a> {
+    /// Selects the state at `until` or the latest one, and checks that none of its pieces is missing.
+    pub(super) fn of(
+        target: &'a Target,
+        until: Option<Timestamp>,
+        repeats_erasures: bool,
+    ) -> Result<Self, ClientError> {
+        let end = until.unwrap_or(Timestamp::MAX);
+        let Some(mut state) = Series::latest(target, end)? else {
+            return Err(why_none(target, end)?.into());
+        };
+        state.check(end)?;
+        state.pieces.retain(|piece| piece.time <= end);
+        let point = state.point(end).expect("the latest series has a restore point");
+        let mut later = None;
+        if until.is_some() && repeats_erasures {
+            later = Series::latest(target, Timestamp::MAX)?;
+        }
+        if let Some(later) = &mut later {
+            later.check(Timestamp::MAX)?;
+            // A newer series repeats all floors in its full backup, so the series between the two are not needed.
+            later.pieces.retain(|piece| later.name != state.name || piece.time > end);
+        }
+        if until.is_some_and(|until| until.duration_since(point) > AGE_EXPECTED_MAX) {
+            let _ = writeln!(
+                io::stderr(),
+                "warning: the last complete state before {end:.3} is that of {point:.3}; the follower was not running or \
+                 was behind, or its last pieces are lost"
+            );
+        }
+        Ok(Self { state, point, later })
+    }
+
+    /// Reads and checks all pieces. The later erasures come first, so that the likes of these users never appear.
+    pub(super) fn for_each_entry(
+        &self,
+        mut visit: impl FnMut(Entry<'_>, Value) -> Result<(), ClientError>,
+    ) -> Result<(), ClientError> {
+        if let Some(later) = &self.later {
+            read(later, |entry, value| match is_erasure(entry, value) {
+                true => visit(entry, value),
+                false => Ok(()),
+            })?;
+        }
+        read(&self.state, visit)
+    }
+
+    fn entries(&self) -> u64 {
+        self.state.pieces.iter().fold(0, |sum, piece| sum.saturating_add(piece.entries))
+    }
+
+    /// A summary as JSON.
+    pub(super) fn summary(&self) -> serde_json::Value {
+        json!({
+            "series": self.state.name.to_string(), "time": format!("{:.3}", self.point),
+            "pieces": self.state.pieces.len(), "entries": self.entries(),
+        })
+    }
+
+    /// A summary as text.
+    pub(super) fn sentence(&self) -> String {
+        let pieces = counted(self.state.pieces.len() as u64, "piece");
+        let (point, entries, series) = (self.point, self.entries(), self.state.name);
+        format!(
+            "the state of {point:.3}, from {entries} entries in {pieces} of the series {series}"
+        )
+    }
+}
+
+/// Why a target has no restore point up to `until`.
+fn why_none(target: &Target, until: Timestamp) -> Result<TargetError, ClientError> {
+    for name in SeriesName::all(target)? {
+        if let Some(earliest) = Series::list(target, name)?.points().next() {
+            return Ok(TargetError::TooEarly { target: target.to_string(), until, earliest });
+        }
+    }
+    Ok(TargetError::Empty { target: target.to_string() })
+}
+
+/// Whether an entry says that a user is erased, or was erased and then reopened.
+const fn is_erasure(entry: Entry<'_>, value: Value) -> bool {
+    let is_of_user = matches!(entry, Entry::Floor(Floor::User(_) | Floor::Pseudonym(..)));
+    is_of_user && (is_closed(value.length()) || value.length().needs_lives())
+}
+
+fn read(
+    series: &Series<'_>,
+    mut visit: impl FnMut(Entry<'_>, Value) -> Result<(), ClientError>,
+) -> Result<(), ClientError> {
+    let bar = progress(None);
+    let read = series.pieces.chunks(PIECES_IN_FLIGHT_MAX).try_for_each(|pieces| {
+        pieces.iter().zip(fetch(series, pieces)).try_for_each(|(piece, bytes)| {
+            let bytes = bytes?;
+            bar.inc(bytes.len() as u64);
+            series.for_each_entry(piece, &bytes, &mut visit)
+        })
+    });
+    bar.finish_and_clear();
+    read
+}
+
+fn fetch(series: &Series<'_>, pieces: &[Piece]) -> Vec<Result<Vec<u8>, ClientError>> {
+    thread::scope(|scope| {
+        let threads = Vec::from_iter(pieces.iter().map(|piece| scope.spawn(|| series.read(piece))));
+        threads
+            .into_iter()
+            .map(|thread| thread.join().expect("a panic aborts the process"))
+            .collect()
+    })
+}

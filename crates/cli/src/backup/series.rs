@@ -1,0 +1,221 @@
+//! A series: one full backup and the changes after it, as a folder of pieces. It needs no other series.
+//!
+//! Each piece names the one whose cursor it continues. Two followers, or a write that only seemed to fail, give a piece
+//! two successors. That needs no lock: a restore merges all branches, and each is complete by itself.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use jiff::{SignedDuration, Timestamp};
+use likewise_backup::reader::{Content, Part};
+use likewise_state::entry::Entry;
+use likewise_state::value::Value;
+
+use crate::backup::error::TargetError;
+use crate::backup::piece::{Piece, compact, id_of};
+use crate::backup::restore::for_each_part;
+use crate::backup::target::Target;
+use crate::client::ClientError;
+
+/// The folder of a series, such as `20260301T081500.123Z_9f2c41e0`. Names are ordered by time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct SeriesName {
+    pub(super) begun: Timestamp,
+    /// A random number, for two followers that begin at once.
+    pub(super) random: u32,
+}
+
+/// The pieces that a series had when it was listed. The list takes 56 bytes for each.
+#[derive(Clone)]
+pub(super) struct Series<'a> {
+    pub(super) target: &'a Target,
+    pub(super) name: SeriesName,
+    /// Ordered by time.
+    pub(super) pieces: Vec<Piece>,
+}
+
+impl SeriesName {
+    /// The series of a target, the oldest first.
+    pub(super) fn all(target: &Target) -> Result<Vec<Self>, ClientError> {
+        let mut names = Vec::from_iter(target.list("")?.iter().filter_map(|it| Self::parse(it)));
+        names.sort_unstable();
+        Ok(names)
+    }
+
+    fn parse(text: &str) -> Option<Self> {
+        let (begun, random) = text.split_once('_')?;
+        let name =
+            Self { begun: begun.parse().ok()?, random: u32::from_str_radix(random, 16).ok()? };
+        (name.to_string() == text).then_some(name)
+    }
+}
+
+impl fmt::Display for SeriesName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}_{:08x}", compact(self.begun), self.random)
+    }
+}
+
+impl<'a> Series<'a> {
+    pub(super) fn list(target: &'a Target, name: SeriesName) -> Result<Self, ClientError> {
+        let list = || {
+            let names = target.list(&name.to_string())?;
+            let mut pieces = Vec::from_iter(names.iter().filter_map(|name| Piece::parse(name)));
+            pieces.sort_unstable();
+            Ok::<_, ClientError>(Self { target, name, pieces })
+        };
+        let first = list()?;
+        if first.check(Timestamp::MAX).is_ok() {
+            return Ok(first);
+        }
+        // While a follower writes, a list can have a piece and lack an older one. The next list has that one.
+        let mut second = list()?;
+        second.pieces.retain(|piece| piece.time <= first.end());
+        Ok(second)
+    }
+
+    /// The series with the latest restore point up to `until`.
+    pub(super) fn latest(
+        target: &'a Target,
+        until: Timestamp,
+    ) -> Result<Option<Self>, ClientError> {
+        let mut latest: Option<Self> = None;
+        for name in SeriesName::all(target)?.into_iter().filter(|name| name.begun <= until) {
+            let series = Self::list(target, name)?;
+            if series.point(until) > latest.as_ref().and_then(|latest| latest.point(until)) {
+                latest = Some(series);
+            }
+        }
+        Ok(latest)
+    }
+
+    /// The times of the restore points, the oldest first. There is none before the full backup is complete.
+    pub(super) fn points(&self) -> impl DoubleEndedIterator<Item = Timestamp> {
+        self.pieces.iter().filter(|piece| piece.is_point).map(|piece| piece.time)
+    }
+
+    /// The time of the latest restore point up to `until`.
+    pub(super) fn point(&self, until: Timestamp) -> Option<Timestamp> {
+        self.points().rfind(|&time| time <= until)
+    }
+
+    /// The time of the last piece.
+    pub(super) fn end(&self) -> Timestamp {
+        self.pieces.last().map_or(self.name.begun, |piece| piece.time)
+    }
+
+    /// Fails if a piece is missing that may be from `until` or before.
+    pub(super) fn check(&self, until: Timestamp) -> Result<(), TargetError> {
+        let present: BTreeSet<_> = self.pieces.iter().map(|it| (it.number, it.id)).collect();
+        let mut named =
+            self.pieces.iter().filter_map(|it| Some((it.number.checked_sub(1)?, it.previous)));
+        let Some((number, id)) = named.find(|piece| !present.contains(piece)) else {
+            return Ok(());
+        };
+        let older = self.pieces.iter().take_while(|piece| piece.number < number);
+        let before = older.last().map_or(self.name.begun, |piece| piece.time);
+        if until <= before {
+            return Ok(());
+        }
+        let piece = format!("{self}/{number:09}_*_{id:016x}_*");
+        Err(TargetError::Broken { piece, problem: "missing".to_owned(), before })
+    }
+
+    /// Fetches a piece, and compares it with its name.
+    pub(super) fn read(&self, piece: &Piece) -> Result<Vec<u8>, ClientError> {
+        let problem = match self.target.read(&self.name.to_string(), &piece.to_string())? {
+            Some(bytes) if id_of(&bytes) == piece.id => return Ok(bytes),
+            Some(_) => "damaged: its checksum differs from the one in its name",
+            None => "missing",
+        };
+        let before = piece.time.checked_sub(SignedDuration::from_millis(1)).unwrap_or(piece.time);
+        let (piece, problem) = (format!("{self}/{piece}"), problem.to_owned());
+        Err(TargetError::Broken { piece, problem, before }.into())
+    }
+
+    /// Decodes the result of [`Self::read`].
+    pub(super) fn for_each_entry(
+        &self,
+        piece: &Piece,
+        mut bytes: &[u8],
+        mut visit: impl FnMut(Entry<'_>, Value) -> Result<(), ClientError>,
+    ) -> Result<(), ClientError> {
+        for_each_part(&format!("{self}/{piece}"), &mut bytes, |part| match part.content {
+            Content::Block(block) => block.entries().try_for_each(|(it, value)| visit(it, value)),
+            Content::Header(_) | Content::Footer(_) => Ok(()),
+        })
+    }
+
+    /// The cursor that continues after a piece.
+    pub(super) fn cursor(&self, piece: &Piece) -> Result<String, ClientError> {
+        let mut cursor = String::new();
+        for_each_part(&format!("{self}/{piece}"), &mut &self.read(piece)?[..], |part: Part| {
+            cursor.push_str(part.cursor().unwrap_or_default());
+            Ok(())
+        })?;
+        Ok(cursor)
+    }
+
+    /// Deletes the pieces, and what killed followers have left of others. The last go first, so that an interruption
+    /// leaves a shorter series rather than a broken one.
+    pub(super) fn delete(&self) -> Result<(), ClientError> {
+        let folder = self.name.to_string();
+        let mut names = self.target.list(&folder)?;
+        names.retain(|name| Piece::parse(name.trim_end_matches(".partial")).is_some());
+        names.sort_unstable_by(|one, other| other.cmp(one));
+        self.target.delete(&folder, &names)
+    }
+}
+
+impl fmt::Display for Series<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.target, self.name)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(second: i64) -> Timestamp {
+        Timestamp::from_second(second).unwrap()
+    }
+
+    /// Checks a series of pieces with number, second, id and previous id, and returns the piece that is missing.
+    fn missing(pieces: &[(u64, i64, u64, u64)], until: i64) -> Option<(String, Timestamp)> {
+        let piece = |&(number, second, id, previous): &(u64, i64, u64, u64)| Piece {
+            time: at(second),
+            number,
+            entries: 0,
+            id,
+            previous,
+            is_point: true,
+        };
+        let name = SeriesName { begun: at(0), random: 0 };
+        let pieces = pieces.iter().map(piece).collect();
+        match (Series { target: &Target::Folder("t".into()), name, pieces }).check(at(until)) {
+            Ok(()) => None,
+            Err(TargetError::Broken { piece, before, .. }) => {
+                Some((piece.rsplit('/').next().unwrap().to_owned(), before))
+            }
+            Err(error) => panic!("{error}"),
+        }
+    }
+
+    #[test]
+    fn a_missing_piece_matters_from_just_after_its_predecessor() {
+        let pieces = [(0, 10, 0xa, 0), (2, 30, 0xc, 0xb)];
+        assert_eq!(missing(&pieces, 10), None);
+        assert_eq!(missing(&pieces, 11), Some(("000000001_*_000000000000000b_*".into(), at(10))));
+        assert_eq!(missing(&pieces[1..], 30).unwrap().1, at(0));
+    }
+
+    #[test]
+    fn a_piece_of_another_branch_does_not_replace_a_missing_one() {
+        let mut pieces =
+            vec![(0, 10, 0xa, 0), (1, 20, 0xb, 0xa), (1, 21, 0xc, 0xa), (2, 30, 0xd, 0xb)];
+        assert_eq!(missing(&pieces, 99), None);
+        pieces.remove(1);
+        assert_eq!(missing(&pieces, 99), Some(("000000001_*_000000000000000b_*".into(), at(10))));
+    }
+}
