@@ -188,3 +188,52 @@ tests:
             exp_annotations:
               summary: b has used 85% of its memory for likes
               description: At 100% it refuses new likes. Give all nodes more memory, one after the other.
+
+  - name: a backup is reported if it stands still or its follower is gone, but not if another follower took over
+    interval: 1m
+    input_series:
+      - {series: 'likewise_backup_last_success_timestamp_seconds{instance="a", target="current"}', values: "0+60x30"}
+      - {series: 'likewise_backup_last_success_timestamp_seconds{instance="b", target="stuck"}', values: "0+60x10 600x19"}
+      - {series: 'likewise_backup_last_success_timestamp_seconds{instance="c", target="gone"}', values: "0+60x10 stale"}
+      - {series: 'likewise_backup_last_success_timestamp_seconds{instance="d", target="moved"}', values: "0+60x10 stale"}
+      - {series: 'likewise_backup_last_success_timestamp_seconds{instance="e", target="moved"}', values: "_x11 660+60x19"}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: LikewiseBackupOld, exp_alerts: []}
+      - eval_time: 25m
+        alertname: LikewiseBackupOld
+        exp_alerts:
+          - exp_labels: {severity: critical, target: stuck}
+            exp_annotations:
+              summary: stuck has had no restore point for five minutes
+              description: &backup-old >-
+                If all nodes are lost now, so are the changes since. The log of `likewise backup --follow` says whether
+                it waits for the nodes, a shard or the target. The alert also fires until the first full backup is
+                complete.
+          - exp_labels: {severity: critical, target: gone}
+            exp_annotations:
+              summary: gone has had no restore point for five minutes
+              description: *backup-old
+
+  - name: a follower that never starts is reported, and so is a cluster that lacks likes for long
+    interval: 1m
+    input_series:
+      - {series: 'up{job="likewise-backup", instance="a"}', values: "0x20"}
+      - {series: 'likewise_backup_cluster_lacks_likes{instance="b", target="lost"}', values: "1x20"}
+      - {series: 'likewise_backup_cluster_lacks_likes{instance="c", target="lagged"}', values: "0x13 1x2 0x4"}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: LikewiseBackupDown
+        exp_alerts:
+          - exp_labels: {severity: critical, job: likewise-backup, instance: a}
+            exp_annotations:
+              summary: the backup at a is not running
+              description: Its last log line has the reason, usually the token or the credentials for the bucket.
+      - eval_time: 15m
+        alertname: LikewiseClusterLacksLikes
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: b, target: lost}
+            exp_annotations:
+              summary: the cluster lacks likes that lost has
+              description: >-
+                It has lost data, or is another cluster. Until you restore the target into it or follow into another
+                target, no new full backup replaces the last one, and erased ids stay in that.

@@ -153,6 +153,36 @@ serviceAccount:
   name: ""
   annotations: {}
 
+# A continuous backup: one more pod, which runs `likewise backup --follow`.
+backup:
+  # Turns it on: s3://bucket/prefix, or with `claim` a folder in /backup.
+  target: ""
+  # An existing PersistentVolumeClaim, which is mounted at /backup.
+  claim: ""
+  # How often changes are saved, how often a full backup begins, and how far back a restore can go.
+  interval: 5s
+  fullEvery: 1d
+  keep: 7d
+  # How long to wait for a node that is down, before its shard is copied again from another one.
+  patience: 5s
+  # A Secret whose keys become variables: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  secret: ""
+  # Other variables, such as AWS_REGION and AWS_ENDPOINT_URL.
+  env: {}
+  # A Secret with a `ca.crt`, if a private CA has signed the certificate of the S3 server.
+  caSecret: ""
+  # For a role instead of `secret`, such as `eks.amazonaws.com/role-arn`.
+  serviceAccountAnnotations: {}
+  # A Secret with a client token that has the permission `admin`; needed if the nodes check tokens.
+  tokenSecret: ""
+  tokenKey: token
+  # Additional egress rules. DNS, the nodes, and the port of AWS_ENDPOINT_URL in `env` or else 443 are already allowed.
+  extraEgress: []
+  podAnnotations: {}
+  resources:
+    requests: {cpu: 20m, memory: 64Mi}
+    limits: {memory: 256Mi}
+
 # For the Prometheus operator. They are created only if the cluster has its resource types.
 serviceMonitor:
   enabled: false
@@ -172,7 +202,7 @@ tests:
   # A Secret with a client token that has the permission `like` or `write`; needed with `auth`.
   tokenSecret: ""
   tokenKey: token
-  # The test connects to <pod>.<domain>. Defaults to <fullname>-nodes.<namespace>.svc.
+  # The test and `backup` connect to <pod>.<domain>. Defaults to <fullname>-nodes.<namespace>.svc.
   domain: ""
 
 podAnnotations: {}

@@ -96,3 +96,17 @@ extraEnv: [{name: RUST_BACKTRACE, value: "1"}]
 extraEnvFrom: [{configMapRef: {name: more, optional: true}}]
 extraVolumes: [{name: more, emptyDir: {}}]
 extraVolumeMounts: [{name: more, mountPath: /more}]
+backup:
+  target: s3://backups/likes
+  interval: 2s
+  fullEvery: 12h
+  keep: 30d
+  patience: 1m
+  secret: likes-s3
+  env: {AWS_ENDPOINT_URL: "https://s3.example.org:9000", AWS_REGION: eu-central-1}
+  caSecret: likes-s3-ca
+  tokenSecret: likes-backup
+  serviceAccountAnnotations: {example.org/role: backups}
+  podAnnotations: {example.org/note: none}
+  extraEgress:
+    - ports: [{port: 443}]

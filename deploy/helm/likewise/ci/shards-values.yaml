@@ -3,3 +3,6 @@ shards: [c, a, b2]
 replicas: 2
 cluster:
   existingSecret: likewise-cluster
+backup:
+  target: /backup/likes
+  claim: likes-backups

@@ -329,3 +329,34 @@ groups:
             A snapshot was due at 64 MiB, or at the size of the last one. The log has the reason for the failure,
             usually a lack of disk space. Until a snapshot succeeds, the disk keeps filling up, and restarts take
             longer.
+
+  - name: likewise-backup
+    rules:
+      - alert: LikewiseBackupOld
+        # The last value of a follower that is gone counts for a day, and that of its successor replaces it.
+        expr: time() - max by (target) (last_over_time(likewise_backup_last_success_timestamp_seconds[1d])) > 300
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.target }} has had no restore point for five minutes"
+          description: >-
+            If all nodes are lost now, so are the changes since. The log of `likewise backup --follow` says whether it
+            waits for the nodes, a shard or the target. The alert also fires until the first full backup is complete.
+
+      - alert: LikewiseBackupDown
+        expr: up{job="likewise-backup"} == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "the backup at {{ $labels.instance }} is not running"
+          description: Its last log line has the reason, usually the token or the credentials for the bucket.
+
+      - alert: LikewiseClusterLacksLikes
+        expr: likewise_backup_cluster_lacks_likes == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "the cluster lacks likes that {{ $labels.target }} has"
+          description: >-
+            It has lost data, or is another cluster. Until you restore the target into it or follow into another
+            target, no new full backup replaces the last one, and erased ids stay in that.

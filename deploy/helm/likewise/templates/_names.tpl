@@ -60,3 +60,10 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 likewise/shard: {{ . | quote }}
 {{- end }}
 {{- end }}
+
+{{/* For the pod of `backup`, which no Service of the nodes may select either. */}}
+{{- define "likewise.backupSelector" -}}
+app.kubernetes.io/name: {{ include "likewise.name" . }}-backup
+app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/component: backup
+{{- end }}

@@ -19,6 +19,10 @@ spec:
         {{- toYaml . | nindent 8 }}
         - podSelector:
             matchLabels: {{- include "likewise.testLabels" $ | nindent 14 }}
+        {{- if ($.Values.backup).target }}
+        - podSelector:
+            matchLabels: {{- include "likewise.backupSelector" $ | nindent 14 }}
+        {{- end }}
       {{- end }}
     - from:
         - podSelector:

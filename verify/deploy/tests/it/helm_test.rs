@@ -10,7 +10,7 @@ use super::pods::containers;
 use super::rendering::{Rendering, list, name, renderings, text};
 
 /// Parses the command line of a container.
-fn parse(container: &Value) -> Command {
+pub(crate) fn parse(container: &Value) -> Command {
     let arguments = ["likewise"].into_iter().chain(list(&container["args"]).map(text));
     let matches = command().try_get_matches_from(arguments);
     let matches = matches.unwrap_or_else(|error| panic!("{}: {error}", container["name"]));

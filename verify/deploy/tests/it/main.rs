@@ -13,5 +13,6 @@ mod security;
 mod settings;
 mod shards;
 mod helm_test;
+mod backup;
 mod chart;
 mod image;

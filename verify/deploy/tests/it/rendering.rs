@@ -104,9 +104,21 @@ pub(crate) fn renderings() -> Vec<Rendering> {
     rendering_names().iter().flat_map(|name| rendering(name).by_shard()).collect()
 }
 
-/// The rendering with this name.
+/// The rendering with this name, without the objects of its [`backup`].
 pub(crate) fn rendering(name: &str) -> Rendering {
-    let objects = documents(&format!("{}/{name}.yaml", *RENDERED));
+    part(name, false)
+}
+
+/// The objects that the value `backup` adds to a rendering.
+pub(crate) fn backup(name: &str) -> Rendering {
+    part(name, true)
+}
+
+fn part(name: &str, is_backup: bool) -> Rendering {
+    let mut objects = documents(&format!("{}/{name}.yaml", *RENDERED));
+    objects.retain(|it| {
+        (it["metadata"]["labels"]["app.kubernetes.io/component"] == "backup") == is_backup
+    });
     Rendering { name: name.to_owned(), objects }
 }
 

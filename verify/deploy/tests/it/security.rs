@@ -6,7 +6,7 @@ use super::pods::{containers, pods};
 use super::rendering::{list, renderings};
 
 /// The fields of a pod that violate a rule.
-fn violations(pod: &Value) -> Vec<&'static str> {
+pub(crate) fn violations(pod: &Value) -> Vec<&'static str> {
     let mut violations = Vec::new();
     let mut require = |holds: bool, what| {
         if !holds {

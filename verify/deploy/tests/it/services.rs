@@ -10,7 +10,7 @@ pub(crate) fn node_labels(rendering: &Rendering) -> &Value {
 }
 
 /// Whether a selector matches a pod with these labels.
-fn selects(selector: &Value, labels: &Value) -> bool {
+pub(crate) fn selects(selector: &Value, labels: &Value) -> bool {
     let selector = selector.as_object().unwrap();
     !selector.is_empty() && selector.iter().all(|(key, value)| labels[key] == *value)
 }
@@ -108,7 +108,7 @@ fn a_disruption_budget_allows_one_unavailable_node() {
 }
 
 /// The ports of a rule as `PORT/PROTOCOL`.
-fn ports(rule: &Value) -> Vec<String> {
+pub(crate) fn ports(rule: &Value) -> Vec<String> {
     let port = |port: &Value| match &port["port"] {
         Value::String(name) => format!("{name}/{}", protocol(port)),
         number => format!("{number}/{}", protocol(port)),
