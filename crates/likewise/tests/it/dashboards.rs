@@ -4,6 +4,9 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use likewise_harness::binary;
+use likewise_harness::client::fetch;
+use likewise_harness::follower::Follower;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::wait::TIMEOUT;
 use serde_json::Value;
@@ -116,9 +119,10 @@ fn send(node: &Node, path: &str) {
     let _ = agent.get(format!("{}{path}", node.url)).call().unwrap();
 }
 
-/// The metrics of two nodes that are voters of one cluster, after some requests, and those of a node with shards.
+/// The metrics of two nodes that are voters of one cluster, after some requests, and those of a node with shards and of
+/// a continuous backup.
 fn measured() -> Known {
-    let folders = [(); 3].map(|()| tempfile::tempdir().unwrap());
+    let folders = [(); 4].map(|()| tempfile::tempdir().unwrap());
     let voters = ["--cluster", "127.0.0.1:0", "--voters", "tested,other"];
     // There is no collector at this address, so spans are lost and counted.
     let traces = ["--trace-endpoint", "http://127.0.0.1:9"];
@@ -138,6 +142,9 @@ fn measured() -> Known {
     let shards = ["--cluster", "127.0.0.1:0", "--shards", "a,b", "--shard", "a"];
     let mut known = Known::default();
     known.add(&page(&Node::start(folders[2].path(), &shards)));
+    let target = folders[3].path().to_str().unwrap();
+    let follower = Follower::start(binary::command(), target, &node.url, &[]);
+    known.add(&fetch(&format!("{}/metrics", follower.url)).unwrap().1);
     let deadline = Instant::now() + TIMEOUT;
     loop {
         let page = page(&node);
