@@ -21,6 +21,7 @@ pub mod record;
 pub mod load;
 pub mod retrying;
 pub mod export;
+pub mod follower;
 pub mod rolling;
 pub mod benchmark;
 pub mod jwt;

@@ -21,6 +21,7 @@ mod changes_command;
 mod top;
 mod backup;
 mod backup_commands;
+mod continuous_backup;
 mod original;
 mod crash;
 mod data_commands;
