@@ -6,10 +6,7 @@ use std::time::{Duration, Instant};
 use jiff::Timestamp;
 use likewise_backup::reader::Content;
 use likewise_backup::writer::Writer;
-const NEXT: &str = "likewise-next";
-const MORE: &str = "likewise-more";
-const REPLAYING: &str = "likewise-replaying";
-const UNAVAILABLE: &str = "likewise-unavailable";
+use likewise_server::http::handlers::backup::{MORE, NEXT, REPLAYING, UNAVAILABLE};
 
 use super::{Follower, is_invalid, log};
 use crate::args::backup::FollowArgs;
