@@ -44,9 +44,11 @@ pub(super) fn compare(
         let (step, mut likes) = (piece.entries.div_ceil(LIKES_PER_PIECE_MAX), 0_u64);
         series.for_each_entry(piece, &bytes, |entry, value| {
             let Some(like) = entry.like() else { return Ok(()) };
-            if likes.is_multiple_of(step) {
+            if likes.is_multiple_of(step)
+                && let Some(version) = version(&client, like)?
+            {
                 compared += 1;
-                lacking += usize::from(version(&client, like)? < value.length().value());
+                lacking += usize::from(version < value.length().value());
             }
             likes += 1;
             Ok(())
@@ -59,11 +61,14 @@ pub(super) fn compare(
     }
 }
 
-/// The version of a like in the cluster. The user may be erased, so the id must not be in a path, which access logs have.
-fn version(client: &Client, Like { post, kind, user }: Like<'_>) -> Result<u64, ClientError> {
+/// The version of a like in the cluster. `None` if the node answers for another spelling of the kind, which `--kinds` lists.
+fn version(client: &Client, like: Like<'_>) -> Result<Option<u64>, ClientError> {
+    let Like { post, kind, user } = like;
+    // The user may be erased, so the id must not be in a path, which access logs have.
     let query = json!({ "posts": [post.as_str()], "kind": kind.as_str(), "user": user.as_str() });
     let path = "/v1/query?consistency=local";
     let answer = client.post(path, "application/json", query.to_string().as_bytes())?;
-    let FeedAnswer { posts, .. } = answer.read()?;
-    Ok(posts.first().and_then(|post| post.version).unwrap_or_default())
+    let FeedAnswer { kind: answered, posts } = answer.read()?;
+    let version = posts.first().and_then(|post| post.version).unwrap_or_default();
+    Ok(answered.is_none_or(|answered| answered == kind.as_str()).then_some(version))
 }
