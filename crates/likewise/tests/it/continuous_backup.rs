@@ -12,6 +12,7 @@ use crate::cli::{output, run, run_with_input};
 
 mod follower;
 mod damage;
+mod shards;
 
 /// A node with a data folder, and a target that does not exist yet.
 struct Site {
@@ -107,7 +108,10 @@ fn a_restore_has_the_full_backup_and_every_kind_of_change() {
     }
     let [series] = &site.series()[..] else { panic!("{:?}", site.series()) };
     let mode = |path: &Path| path.metadata().unwrap().mode() & 0o777;
-    assert_eq!([site.target.as_ref(), series, &files(series)[0]].map(mode), [0o700, 0o700, 0o600]);
+    assert_eq!(
+        [Path::new(&site.target), series, &files(series)[0]].map(mode),
+        [0o700, 0o700, 0o600]
+    );
     // A piece is a backup file of its own.
     output(&restored.url, &["restore", "--check", files(series)[0].to_str().unwrap()]);
 }

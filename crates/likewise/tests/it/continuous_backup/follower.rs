@@ -189,12 +189,34 @@ fn an_empty_cluster_with_another_key_does_not_replace_the_backup() {
 }
 
 #[test]
-fn a_follower_without_permission_ends() {
+fn an_escaped_id_or_an_unlisted_spelling_does_not_stop_full_backups() {
+    let mut site = Site::new();
+    site.write(&["like p ann --kind \u{2764}", r#"like "p" C:\ann --kind "k""#]);
+    site.node.setup.more.extend(["--kinds".into(), "like,\u{2764}\u{fe0f}".into()]);
+    site.node.kill();
+    site.node.restart();
+    let follower = site.follow(&["--full-every", "20ms"]);
+    follower.wait_for_log("is complete", 2);
+    assert_eq!(follower.count_logs("the cluster lacks"), 0);
+}
+
+#[test]
+fn a_follower_needs_an_admin_token_and_ends_without_one() {
     let (site, folder) = (Site::new(), tempfile::tempdir().unwrap());
-    let tokens = folder.path().join("tokens");
-    std::fs::write(&tokens, binary::run(&["token", "admin"]).stderr).unwrap();
+    let (tokens, token) = (folder.path().join("tokens"), binary::run(&["token", "admin"]));
+    std::fs::write(&tokens, token.stderr).unwrap();
     let node =
         Node::start(folder.path(), &["--in-memory", "--tokens-file", tokens.to_str().unwrap()]);
     let ended = run(&node.url, &["backup", "--follow", &site.target]);
     assert!(ended.code == Some(1) && ended.stderr.contains("--token-file"), "{ended:?}");
+
+    let file = folder.path().join("token");
+    std::fs::write(&file, token.stdout).unwrap();
+    let token = ["--token-file", file.to_str().unwrap()];
+    output(&node.url, &[&["like", "p", "ann"][..], &token].concat());
+    let more = [&["--interval", "20ms", "--full-every", "20ms"][..], &token].concat();
+    // The second full backup compares the first with the cluster.
+    let follower = Follower::start(binary::command(), &site.target, &node.url, &more);
+    follower.wait_for_log("is complete", 2);
+    assert_eq!(users(&site.restored(&[]), "p", "like"), ["ann"]);
 }

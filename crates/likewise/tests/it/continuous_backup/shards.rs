@@ -1,0 +1,91 @@
+//! Continuous backups of a cluster with shards.
+
+use std::path::Path;
+
+use likewise_harness::binary;
+use likewise_harness::cluster::wait_until_formed;
+use likewise_harness::follower::Follower;
+use likewise_harness::node::{Node, Setup};
+use likewise_harness::record::wait_until_equal;
+
+use super::{Site, export, users};
+use crate::cli::{run, run_with_input};
+
+/// Enough posts for both shards.
+const POSTS: usize = 12;
+
+/// Starts nodes whose shards are the first letters of their names.
+fn cluster(folder: &Path, shards: &str, names: &[&str]) -> Vec<Node> {
+    let mut nodes: Vec<Node> = Vec::new();
+    for name in names {
+        let mut setup = Setup::new(name, folder).with(&["--shards", shards, "--shard", &name[..1]]);
+        setup.joins.extend(nodes.first().map(|first| first.address.clone()));
+        nodes.push(setup.start());
+    }
+    wait_until_formed(&Vec::from_iter(&nodes));
+    nodes
+}
+
+/// Likes each post with these users and kinds.
+fn like_all(node: &Node, likes: &[(&str, &str)]) {
+    let line =
+        |post, (user, kind)| format!(r#"{{"post":"p{post}","user":"{user}","kind":"{kind}"}}"#);
+    let lines = (0..POSTS).flat_map(|post| likes.iter().map(move |&like| line(post, like)));
+    let imported = run_with_input(&node.url, &["import", "-"], &Vec::from_iter(lines).join("\n"));
+    assert_eq!(imported.code, Some(0), "{imported:?}");
+}
+
+fn follow(site: &Site, patience: &str) -> Follower {
+    let more = ["--interval", "20ms", "--patience", patience];
+    Follower::start(binary::command(), &site.target, &site.node.url, &more)
+}
+
+#[test]
+fn a_series_spans_a_lost_node_and_restores_into_other_shards() {
+    let (mut site, folder) = (Site::new(), tempfile::tempdir().unwrap());
+    // Only b1 can be followed in its shard, because b2 is down at first.
+    let mut nodes = cluster(folder.path(), "a,b", &["a1", "b1", "b2"]);
+    site.node = nodes.remove(0);
+    nodes[1].stop();
+    like_all(&site.node, &[("ann", "like"), ("bob", "like"), ("carl", "vote:up")]);
+    let follower = follow(&site, "1h");
+    let before = site.save(&follower, &[]);
+    let state = export(&site.node);
+    nodes[1].restart();
+    wait_until_formed(&[&site.node, &nodes[0], &nodes[1]]);
+    wait_until_equal(&[&nodes[0], &nodes[1]]);
+
+    // While the follower waits for b1, there is no restore point, but the other shard is saved.
+    nodes[0].wipe();
+    follower.wait_for_log("waiting for the shards b;", 1);
+    let success = follower.metric("last_success_timestamp_seconds");
+    wait_until_formed(&[&site.node, &nodes[1]]);
+    like_all(&site.node, &[("dora", "like")]);
+    for post in 0..POSTS {
+        site.write(&[&format!("like p{post} carl --kind vote:down")]);
+    }
+    site.write(&["erase bob", "delete p0", "delete p1", "delete p2", "unlike p3 ann"]);
+    assert_eq!(follower.metric("last_success_timestamp_seconds"), success);
+    assert!(follower.stop().success());
+    let dora = export(&site.restored(&[])).iter().filter(|line| line.contains("dora")).count();
+    assert!(dora > 0 && dora < POSTS - 3, "{dora}");
+
+    site.save(&follow(&site, "1ms"), &[]);
+    assert_eq!(site.series().len(), 1);
+    assert_eq!(export(&site.restored(&[])), export(&site.node));
+
+    let other = cluster(folder.path(), "x,y,z", &["x1", "y1", "z1"]);
+    let restored = run(&other[0].url, &["restore", &site.target, "--until", &before]);
+    assert!(restored.code == Some(0) && restored.stderr.contains("12 likes away"), "{restored:?}");
+    let expected = Vec::from_iter(state.into_iter().filter(|line| !line.contains("bob")));
+    assert_eq!(export(&other[1]), expected);
+    for post in (0..POSTS).map(|post| format!("p{post}")) {
+        assert!(run(&other[2].url, &["like", &post, "bob"]).stderr.contains("status 410"));
+    }
+
+    for post in ["p0", "p1", "p2"] {
+        site.write(&[&format!("restore {} --until {before} --anew --post {post}", site.target)]);
+        let kinds = ["like", "vote:up", "vote:down"].map(|kind| users(&site.node, post, kind));
+        assert_eq!(kinds, [&["ann"][..], &["carl"], &[]]);
+    }
+}
