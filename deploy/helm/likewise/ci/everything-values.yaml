@@ -25,6 +25,7 @@ settings:
   connection-age-max: 10m
   drain-delay: 5s
   erase-within: 12h
+  keep-changes: 3h
   jwt-issuer: https://issuer.example.org
   jwt-audience: [likes, shop]
   jwt-audience-claim: client_id
