@@ -95,7 +95,7 @@ stage_drills() {
 stage_s3() {
     from_conda weed:seaweedfs=4.18
     use_optimized_binary
-    test_workspace --test s3 -- --test-threads 1
+    test_workspace --test s3 -- --test-threads 2 --nocapture
 }
 
 stage_update() {
