@@ -1,7 +1,7 @@
 //! Two shards of two nodes under load, whose follower writes to S3 with its default settings.
 
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::export::{export, missing};
@@ -19,7 +19,7 @@ const TARGET: &str = "s3://likes/production";
 const LOSS_MAX: Duration = Duration::from_secs(10);
 
 /// Just less than the default `--interval`: so long after a restore point, the most changes are not saved.
-const WORST_MOMENT: Duration = Duration::from_millis(4_800);
+const WORST_MOMENT: Duration = Duration::from_millis(4_500);
 
 /// How often the acknowledgements are noted, which is the resolution of the loss that the test prints.
 const NOTE_INTERVAL: Duration = Duration::from_millis(100);
@@ -42,19 +42,20 @@ fn urls(nodes: &[Node]) -> Vec<String> {
     nodes.iter().map(|node| node.url.clone()).collect()
 }
 
-/// Notes what the nodes have acknowledged, until the worst moment after the second restore point from now.
+/// Notes what the nodes have acknowledged, until the worst moment after two or more restore points.
 fn note_until_worst_moment(load: &Load, follower: &Follower) -> Vec<(Instant, Record)> {
     let mut notes: Vec<(Instant, Record)> = Vec::new();
-    let mut points = vec![(follower.metric("last_success_timestamp_seconds"), Instant::now())];
+    let mut points = vec![follower.metric("last_success_timestamp_seconds")];
     wait_until("the follower writes two restore points under load", TIMEOUT, || {
         if notes.last().is_none_or(|(noted, _)| noted.elapsed() >= NOTE_INTERVAL) {
             notes.push((Instant::now(), load.record()));
         }
         let point = follower.metric("last_success_timestamp_seconds");
-        if points.last().unwrap().0 < point {
-            points.push((point, Instant::now()));
+        if points.last() != Some(&point) {
+            points.push(point);
         }
-        let is_worst = points.get(2).is_some_and(|(_, seen)| seen.elapsed() >= WORST_MOMENT);
+        let age = UNIX_EPOCH.elapsed().unwrap().saturating_sub(Duration::from_secs_f64(point));
+        let is_worst = points.len() > 2 && age >= WORST_MOMENT;
         check(is_worst && notes[0].0.elapsed() >= LOSS_MAX, || format!("{points:?}"))
     });
     notes

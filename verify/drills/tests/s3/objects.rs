@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use likewise_harness::client::get;
 use likewise_harness::follower::Follower;
 use likewise_harness::load::Random;
 use likewise_harness::node::Node;
@@ -25,10 +26,14 @@ fn fill(s3: &Seaweed, node: &Node) {
     s3.output(&["import", file.path().to_str().unwrap(), "--url", &node.url]);
 }
 
+fn digest(node: &Node) -> String {
+    get(&format!("{}/v1/cluster", node.url)).unwrap()["digest"].as_str().unwrap().to_owned()
+}
+
 fn restored_digest(s3: &Seaweed, address: &str) -> String {
     let node = empty_node();
     s3.output(&["restore", address, "--url", &node.url]);
-    node.view().unwrap().digest
+    digest(&node)
 }
 
 #[test]
@@ -38,7 +43,7 @@ fn small_and_large_backups_go_to_s3_and_back() {
     let backup = ["backup", object, "--url", &node.url, "--force"];
     s3.output(&["like", "p", "ann", "--url", &node.url]);
     s3.output(&backup[..4]);
-    assert_eq!(restored_digest(&s3, object), node.view().unwrap().digest);
+    assert_eq!(restored_digest(&s3, object), digest(&node));
 
     fill(&s3, &node);
     let refused = s3.run(&backup[..4]);
@@ -46,7 +51,7 @@ fn small_and_large_backups_go_to_s3_and_back() {
     assert!(s3.output(&["restore", "--check", object]).contains("is complete: 1 likes"));
     s3.output(&backup);
     assert!(s3.run(&["backup", "-", "--url", &node.url]).stdout.len() > 16 << 20);
-    assert_eq!(restored_digest(&s3, object), node.view().unwrap().digest);
+    assert_eq!(restored_digest(&s3, object), digest(&node));
 
     // A follower that is killed during its full backup goes on with it.
     let follow =
@@ -60,7 +65,7 @@ fn small_and_large_backups_go_to_s3_and_back() {
     follower.wait_until_saved(&node.url);
     assert_eq!([follower.count_logs("continuing"), follower.count_logs("beginning")], [1, 0]);
     assert!(follower.stop().success());
-    assert_eq!(restored_digest(&s3, "s3://likes/large"), node.view().unwrap().digest);
+    assert_eq!(restored_digest(&s3, "s3://likes/large"), digest(&node));
 }
 
 #[test]
@@ -73,7 +78,7 @@ fn old_series_are_deleted_from_s3() {
     assert!(follower.stop().success());
     let refused = s3.run(&["restore", "--check", "s3://likes", "--until", &early]);
     assert!(String::from_utf8_lossy(&refused.stderr).contains("has no state of"), "{refused:?}");
-    assert_eq!(restored_digest(&s3, "s3://likes/"), node.view().unwrap().digest);
+    assert_eq!(restored_digest(&s3, "s3://likes/"), digest(&node));
 }
 
 #[test]
