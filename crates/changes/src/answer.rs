@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits::{LIMIT_MAX, PAGE_BYTES};
 use crate::log::Log;
-use crate::question::{Followed, Progress, Read, Source, Start, Wanted};
+use crate::question::{Followed, Progress, Read, Source, Start, Wanted, hash};
 use crate::scan::Scan;
 
 /// An answer that must wait at a barrier.
@@ -185,10 +185,14 @@ impl Changes {
         Some((post, kind, Some(likes)))
     }
 
-    /// Adds the count of each of these kinds once, and looks up those that are unknown.
+    /// Adds the count of each of these kinds once, and looks up those that are unknown. Equal kinds with known counts are
+    /// next to each other.
     fn count(&mut self, mut kinds: Vec<(PostId<'_>, Kind<'_>, Option<u64>)>, state: &State) {
-        kinds.sort_by_key(|&(post, kind, _)| (post, kind));
         kinds.dedup_by_key(|&mut (post, kind, _)| (post, kind));
+        if kinds.iter().any(|(.., likes)| likes.is_none()) {
+            kinds.sort_by_key(|&(post, kind, _)| (post, kind));
+            kinds.dedup_by_key(|&mut (post, kind, _)| (post, kind));
+        }
         for (post, kind, likes) in kinds {
             let likes = likes.unwrap_or_else(|| state.count(post, kind));
             self.counts.push(Floor::Kind(post, kind).into(), likes, None);
@@ -196,12 +200,17 @@ impl Changes {
     }
 }
 
-/// Each entry once and in order, with its highest value.
+/// Each entry once, with its highest value. The likes of one post and kind are next to each other.
 fn distinct<'a>(logged: &'a Delta, scanned: &'a Delta) -> Vec<Named<'a>> {
     let logged = logged.entries().map(|(entry, value)| (entry, (value, false)));
-    let mut named =
-        Vec::from_iter(logged.chain(scanned.entries().map(|(it, at)| (it, (at, true)))));
-    named.sort_unstable_by_key(|&(entry, _)| entry);
+    let scanned = scanned.entries().map(|(entry, value)| (entry, (value, true)));
+    let all = Vec::from_iter(logged.chain(scanned));
+    // Hashes are sorted several times as fast as ids, which only decide between equal hashes.
+    let hash_of = |Like { post, kind, .. }: Like<'_>| hash([post.as_str(), kind.as_str()]);
+    let hashes = all.iter().map(|(entry, _)| entry.like().map_or(0, hash_of));
+    let mut order = Vec::from_iter(hashes.zip(&all));
+    order.sort_unstable_by_key(|&(hash, (entry, _))| (hash, entry));
+    let mut named = Vec::from_iter(order.into_iter().map(|(_, &named)| named));
     named.dedup_by(|(entry, (value, is_replay)), (kept, (highest, is_only_replay))| {
         if entry == kept {
             (*highest, *is_only_replay) = ((*highest).max(*value), *is_only_replay && *is_replay);

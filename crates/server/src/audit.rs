@@ -24,10 +24,21 @@ pub(crate) const fn is_audited(required: RequiredPermission) -> bool {
 /// Logs an HTTP request that has passed access control.
 pub(crate) async fn log_request(route: MatchedPath, request: Request) -> Request {
     let route = route.as_str();
+    if is_later_page(route, request.uri().query().unwrap_or_default()) {
+        return request;
+    }
     let path = if route.contains("{user}") { route } else { request.uri().path() };
     let token = name(request.extensions().get());
     tracing::info!(target: TARGET, method = %request.method(), path, token, "administrative request");
     request
+}
+
+/// Whether a request continues the change feed. A consumer sends several a second, so only its first one is logged.
+fn is_later_page(route: &str, query: &str) -> bool {
+    // No cursor has a percent sign, and the two words can be spelled with them.
+    let is_cursor = |after: &str| !["", "start", "now"].contains(&after) && !after.contains('%');
+    let mut after = query.split('&').filter_map(|parameter| parameter.strip_prefix("after="));
+    ["/v1/changes", "/v1/backup"].contains(&route) && after.any(is_cursor)
 }
 
 /// Logs that a Redis client clears a post.

@@ -370,6 +370,11 @@ impl Node {
     pub fn find_log(&self, is_wanted: impl Fn(&str) -> bool) -> Option<String> {
         self.log.from(0).iter().map(|line| line.to_lowercase()).find(|line| is_wanted(line))
     }
+
+    /// How many lines of the log so far are wanted.
+    pub fn count_log(&self, is_wanted: impl Fn(&str) -> bool) -> usize {
+        self.log.from(0).iter().filter(|line| is_wanted(line)).count()
+    }
 }
 
 impl Drop for Node {

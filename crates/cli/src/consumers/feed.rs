@@ -13,8 +13,8 @@ use crate::consumers::note;
 use crate::consumers::retries::{RETRY_TIME_MAX, Retries};
 use crate::top::wording::sanitized;
 
-/// The entries of a page: the most that a node allows.
-const PAGE_ENTRIES: u32 = 10_000;
+/// The entries of a page. For larger ones, a node takes fresh memory from the kernel each time.
+const PAGE_ENTRIES: u32 = 2_500;
 
 /// How long a node may wait for a change. An idle consumer gets an empty page this often.
 const WAIT: Duration = Duration::from_secs(5);

@@ -274,6 +274,19 @@ fn retained_changes_outlast_snapshots_but_not_an_erasure() {
 }
 
 #[test]
+fn the_audit_log_has_only_the_first_request_of_a_consumer() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Node::start(folder.path(), &[]);
+    assert!(Consumer::default().catch_up(&node).len() == 1, "the sweep is on the second page");
+    assert_eq!(client(&node).get("/v1/changes?after=%73tart").status, 200);
+    write(&node, &["DELETE posts/last"]);
+    wait_until("the log has the deletion", TIMEOUT, || {
+        check(node.find_log(|line| line.contains("/v1/posts/last")).is_some(), String::new)
+    });
+    assert_eq!(node.count_log(|line| line.contains("/v1/changes")), 2);
+}
+
+#[test]
 fn wrong_parameters_and_cursors_are_refused_with_the_reason() {
     let (one, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let node = Node::start(one.path(), &[]);

@@ -128,7 +128,7 @@ fn read(url: &str, cursor: Option<&str>) -> usize {
     let (mut after, mut likes) = (cursor.map(str::to_owned), 0);
     loop {
         let cursor = after.map(|cursor| format!("&after={cursor}")).unwrap_or_default();
-        let page = fetch(&format!("{url}/v1/changes?limit=10000{cursor}"));
+        let page = fetch(&format!("{url}/v1/changes?limit=2500{cursor}"));
         let (status, page) = page.expect("the node serves the feed");
         assert_eq!(status, 200, "{page}");
         likes += page.matches(r#""type":"like""#).count();

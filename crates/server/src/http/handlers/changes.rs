@@ -1,7 +1,7 @@
 //! `GET /v1/changes`: the change feed as JSON. [`pages`] is what it shares with the pages of a backup.
 
 use std::borrow::Cow;
-use std::fmt::Display;
+use std::fmt::Write;
 
 use axum::extract::State;
 use axum::http::Uri;
@@ -9,9 +9,10 @@ use axum::response::Response;
 use likewise_changes::page::{Item, Page};
 use likewise_changes::question::{Source, Wanted};
 use likewise_node::node::PAGE_WORK;
-use likewise_state::removals::Removal;
+use likewise_state::removals::{LikeId, Removal};
 use likewise_state::state::State as Likes;
-use serde::{Deserialize, Serialize};
+use serde::ser::SerializeSeq;
+use serde::{Deserialize, Serialize, Serializer};
 use utoipa::ToSchema;
 
 use crate::api::Api;
@@ -33,21 +34,24 @@ const ONLY: Parameter = query(
 parameters!(ToRead: AFTER, ENTRIES, WAIT, ONLY, PATIENCE);
 
 /// A page of the change feed.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Serialize, ToSchema)]
 #[schema(as = ChangesPage)]
-pub struct ChangesAnswer<'a> {
+pub(crate) struct ChangesAnswer<'a> {
     /// What to do. Each like and count is there at most once. A sweep is the last item; the order of the others is irrelevant.
-    #[serde(borrow)]
-    pub changes: Vec<Change<'a>>,
+    #[schema(value_type = Vec<Change<'static>>)]
+    changes: Items<'a>,
     /// The cursor for the next request. Save it with the changes, also if there are none.
-    pub next: String,
+    next: String,
     /// Whether another page is ready.
-    pub more: bool,
+    more: bool,
     /// Whether a replay has begun whose sweep is still to come.
-    pub replaying: bool,
+    replaying: bool,
     /// The shards that the feed waits for. A cluster without shards has one, named `0`.
-    pub unavailable: Vec<String>,
+    unavailable: Vec<String>,
 }
+
+/// The items of a page. They are written one by one, because a list of them would take megabytes.
+struct Items<'a>(&'a Page, &'a Likes);
 
 /// An item of the change feed. Skip those of an unknown `type`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -143,9 +147,9 @@ pub(crate) async fn read(State(api): State<Api>, uri: Uri) -> Result<Response, A
     Ok(api.node.scan(work, move |state| json(&answer(&page, unavailable, state))).await)
 }
 
-fn answer<'a>(page: &'a Page, unavailable: Vec<String>, state: &Likes) -> ChangesAnswer<'a> {
+fn answer<'a>(page: &'a Page, unavailable: Vec<String>, state: &'a Likes) -> ChangesAnswer<'a> {
     ChangesAnswer {
-        changes: page.items().map(|item| change(item, state)).collect(),
+        changes: Items(page, state),
         next: page.cursor.seal(state),
         more: page.more,
         replaying: page.is_replaying(),
@@ -153,10 +157,38 @@ fn answer<'a>(page: &'a Page, unavailable: Vec<String>, state: &Likes) -> Change
     }
 }
 
-fn change<'a>(item: Item<'a>, state: &Likes) -> Change<'a> {
+impl Serialize for Items<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let (mut items, mut texts) = (serializer.serialize_seq(None)?, Texts::default());
+        for item in self.0.items() {
+            items.serialize_element(&change(item, self.1, &mut texts))?;
+        }
+        items.end()
+    }
+}
+
+/// The id and the source of the current item, as text.
+#[derive(Default)]
+struct Texts {
+    id: String,
+    source: Option<(Source, String)>,
+}
+
+fn text_of_id(text: &mut String, id: LikeId) -> Cow<'_, str> {
+    text.clear();
+    write!(text, "{id}").expect("a string takes any text");
+    text.as_str().into()
+}
+
+fn text_of_source(last: &mut Option<(Source, String)>, source: Source) -> Cow<'_, str> {
+    last.take_if(|(last, _)| *last != source);
+    last.get_or_insert_with(|| (source, source.to_string())).1.as_str().into()
+}
+
+fn change<'a>(item: Item<'a>, state: &Likes, texts: &'a mut Texts) -> Change<'a> {
     match item {
         Item::Like { like, value, is_replay, source } => Change::Like {
-            id: text(state.like_id(like)),
+            id: text_of_id(&mut texts.id, state.like_id(like)),
             post: like.post.as_str().into(),
             kind: like.kind.as_str().into(),
             user: like.user.as_str().into(),
@@ -164,10 +196,10 @@ fn change<'a>(item: Item<'a>, state: &Likes) -> Change<'a> {
             version: value.length().value(),
             at: value.at().map(At),
             replay: is_replay,
-            source: text(source),
+            source: text_of_source(&mut texts.source, source),
         },
         Item::Removed(Removal { post, kind, id, length }) => Change::Removed {
-            id: id.map(text),
+            id: id.map(|id| text_of_id(&mut texts.id, id)),
             post: post.as_str().into(),
             kind: kind.as_str().into(),
             version: length.value(),
@@ -176,14 +208,10 @@ fn change<'a>(item: Item<'a>, state: &Likes) -> Change<'a> {
             post: post.as_str().into(),
             kind: kind.as_str().into(),
             likes,
-            source: text(source),
+            source: text_of_source(&mut texts.source, source),
         },
         Item::Sweep(keep) => {
-            Change::Sweep { keep: keep.iter().copied().map(text::<Source>).collect() }
+            Change::Sweep { keep: keep.iter().map(|source| source.to_string().into()).collect() }
         }
     }
-}
-
-fn text<T: Display>(value: T) -> Cow<'static, str> {
-    value.to_string().into()
 }

@@ -181,7 +181,7 @@ fn a_client_that_was_away_for_a_bulk_write_receives_all_of_it_from_all_shards() 
     let Sharded { nodes, _folder } = Sharded::start(&["a1", "b1"]);
     let _other = open(&nodes[0], "/v1/events");
     let stream = open(&nodes[0], &named(""));
-    let id = repeat_with(|| stream.next()).take(POSTS.len()).filter_map(|event| event.id).last();
+    let id = repeat_with(|| stream.next()).find_map(|event| event.id);
     drop(stream);
     bulk(&mut Client::connect(address(&nodes[1])), POSTS.len() as u32, 0..5_000);
     let stream = Stream::resume(address(&nodes[0]), &named(""), id.as_deref());

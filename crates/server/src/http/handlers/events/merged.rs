@@ -109,6 +109,10 @@ impl MergedStream {
         let mut first = BTreeMap::new();
         while let Ok(Some(asked)) = timeout_at(end, self.rounds.join_next()).await {
             let (shard, round) = asked.expect("a panic ends the process");
+            // So that already the first id has all shards.
+            if let Ok(streams::Round { position: Position::Log { log, offset }, .. }) = round {
+                self.id.0[usize::from(shard.0)] = Some(Cursor { log, offset });
+            }
             first.insert(shard, round);
         }
         for shard in shards {
