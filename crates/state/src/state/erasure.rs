@@ -19,6 +19,7 @@ use crate::algebra::life::CLOCK_MAX;
 use crate::algebra::value::Value;
 use crate::encoding::codec::Format;
 use crate::encoding::digest::Digest;
+use crate::mistake;
 use crate::state::entry_ref::EntryRef;
 use crate::state::{OnChange, Raised, State};
 use crate::storage::clean_snapshots::UNKNOWN;
@@ -243,6 +244,9 @@ impl State {
 
     /// Likes from before may still wait for the journal, and get behind the beginning of the next snapshot.
     fn next_clean_snapshot(&self) -> u64 {
-        self.snapshot.load(Ordering::SeqCst) + 2
+        // A recovery learns the number of its snapshot only at its end.
+        let is_recovering = self.pending.is_recovering.load(Ordering::Relaxed)
+            && !mistake!("a recovery counts snapshots from 0");
+        if is_recovering { UNKNOWN } else { self.snapshot.load(Ordering::SeqCst) + 2 }
     }
 }
