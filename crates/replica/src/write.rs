@@ -341,8 +341,14 @@ impl Writes {
     ) -> Result<Raised, Refusal> {
         let is_anew = matches!(change, Change::Anew { .. });
         let floors = if is_anew { state.floors_of(like) } else { Floors::default() };
+        // Its round would be that of a choice that the user has made since, and their names would decide.
+        let is_superseded = is_anew
+            && state.rival_entry(like).likes().any(|(_, rival)| floors.counts(rival.length()));
         let mut refusal = None;
         let target = |held| {
+            if is_superseded {
+                return None;
+            }
             let target =
                 change.target(held, floors, self.now).and_then(|it| memory.admit(held, it));
             target.map_err(|why| refusal = Some(why)).ok()
