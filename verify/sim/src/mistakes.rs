@@ -208,6 +208,11 @@ pub const MISTAKES: &[Mistake] = &[
         seed: 146,
         found_by: &["a switch leaves a choice"],
     },
+    Mistake {
+        name: "a recovery counts snapshots from 0",
+        seed: 6846,
+        found_by: &["an erased id leaves"],
+    },
     // The change feed.
     Mistake { name: "there is no sweep", seed: 6, found_by: CONSUMER },
     Mistake { name: "the sweep comes early", seed: 6, found_by: &["a sweep keeps"] },

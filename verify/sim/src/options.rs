@@ -185,8 +185,9 @@ impl Options {
 
     /// A consumer follows journals. The log that stands in for a missing one is part of the node, which is not simulated.
     fn with_journals(mut self) -> Self {
-        if self.has_feed() {
-            self.durability.iter_mut().for_each(|it| _ = it.get_or_insert(Durability::Never));
+        let (voters, has_feed) = (self.voters(), self.has_feed());
+        for (machine, it) in self.durability.iter_mut().enumerate().filter(|_| has_feed) {
+            it.get_or_insert(if machine < voters { Durability::Always } else { Durability::Never });
         }
         // Some consumers follow a journal that loses its end, and some only journals that never do.
         match self.seed % 40 {

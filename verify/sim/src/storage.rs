@@ -132,7 +132,8 @@ impl Storage {
         users.iter().filter(|user| UserId::new(user).is_ok_and(is_gone)).find_map(|user| {
             let has_id = |bytes: Vec<u8>| bytes.windows(user.len()).any(|it| it == user.as_bytes());
             let name = names.iter().find(|name| self.disk.bytes(name).is_some_and(has_id))?;
-            Some(format!("{name} has {user}"))
+            let clean = UserId::new(user).map(|user| self.state.clean_snapshot_of(user)).ok()?;
+            Some(format!("{name} has {user}, who left before snapshot {clean}; files: {names:?}"))
         })
     }
 
