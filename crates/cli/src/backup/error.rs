@@ -20,7 +20,7 @@ pub enum TargetError {
     },
     /// No full backup in the target was finished.
     #[error(
-        "{target} has no complete backup; check the address, and that `likewise backup --follow` has finished its first one"
+        "{target} has no complete backup; check that this is the address that the follower has, not a series in it, and that it has finished its first one"
     )]
     Empty {
         /// The target.

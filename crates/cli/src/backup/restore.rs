@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 use crate::args::backup::RestoreArgs;
 use crate::backup::anew;
 use crate::backup::error::TargetError;
+use crate::backup::piece::Piece;
 use crate::backup::s3::S3;
 use crate::backup::s3::transfer::Download;
 use crate::backup::selection::Selection;
@@ -66,6 +67,12 @@ fn from_file(
 ) -> Result<(), ClientError> {
     refuse_until(args)?;
     let name = args.file.display().to_string();
+    if args.file.file_name().and_then(|name| Piece::parse(name.to_str()?)).is_some() {
+        let _ = writeln!(
+            io::stderr(),
+            "warning: {name} is only a piece of a continuous backup; for all of it, name the target, two levels above"
+        );
+    }
     if let Some(client) = client.filter(|_| args.anew) {
         return anew::run(args, client, |visit| {
             for_each_part(&name, &mut progress(size).wrap_read(file), |part| {
@@ -98,8 +105,8 @@ fn from_target(
     client: Option<&Client>,
     target: &Target,
 ) -> Result<(), ClientError> {
-    // With `--anew`, the cluster has the later erasures itself.
-    let selection = Selection::of(target, args.until, !args.skip_erasures && !args.anew)?;
+    // An erasure may be the very mistake that `--user` undoes.
+    let selection = Selection::of(target, args.until, !args.skip_erasures && args.user.is_empty())?;
     if let Some(client) = client.filter(|_| args.anew) {
         return anew::run(args, client, |visit| {
             selection.for_each_entry(|entry, value| {
@@ -246,7 +253,7 @@ impl<'a> Sent<'a> {
         if void > 0 {
             let _ = writeln!(
                 io::stderr(),
-                "later clears or deletions keep {} away; to undo one, add --anew with --post or --user",
+                "later clears, deletions or erasures keep {} away; to undo one, add --anew with --post or --user",
                 counted(void, "like")
             );
         }

@@ -1,7 +1,9 @@
-//! A client of several nodes, for commands that run for a long time: it stays at one node until that fails.
+//! A client of several nodes, for commands that run for a long time: it stays at one node until that fails, or is cut
+//! off from the others.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use likewise_server::http::handlers::changes::ALONE;
 use ureq::http::{HeaderMap, StatusCode};
 
 use super::{Client, ClientError, refused};
@@ -13,6 +15,9 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
 /// The largest answer in bytes. A page of 10,000 changes with the longest ids, all of them escaped, has half as many.
 const ANSWER_BYTES_MAX: u64 = 128 << 20;
 
+/// The time between two searches for a better node than one that is alone. A search may take the timeouts of dead nodes.
+const SEARCH_INTERVAL: Duration = Duration::from_secs(30);
+
 /// The first wait between two attempts. Each further one is twice as long.
 const BACKOFF_MIN: Duration = Duration::from_millis(100);
 
@@ -23,6 +28,8 @@ const BACKOFF_MAX: Duration = Duration::from_secs(5);
 pub struct Failover {
     /// The one that answered last comes first.
     clients: Vec<Client>,
+    /// When a search has last found only nodes that are alone or down.
+    searched: Option<Instant>,
 }
 
 /// A successful response.
@@ -45,15 +52,34 @@ impl Failover {
     /// If a URL is invalid, or the certificates or the token can't be read.
     pub fn of(nodes: &NodeArgs) -> Result<Self, ClientError> {
         let client = |url: &str| Client::of(&NodeArgs { url: url.trim().into(), ..nodes.clone() });
-        Ok(Self { clients: nodes.url.split(',').map(client).collect::<Result<_, _>>()? })
+        let clients = nodes.url.split(',').map(client).collect::<Result<_, _>>()?;
+        Ok(Self { clients, searched: None })
     }
 
-    /// GET at each node in turn, until one answers. `wait` is how long the request lets the node wait.
+    /// GET at each node in turn, until one answers. A node that has no link to any other answers only if no better one
+    /// does. `wait` is how long the request lets the node wait.
     ///
     /// # Errors
     /// A refusal that other nodes would repeat, or else the error of the last node, which [is
     /// transient](ClientError::is_transient).
     pub fn get(&mut self, path: &str, wait: Duration) -> Result<Fetched, ClientError> {
+        let fetched = self.get_anywhere(path, wait)?;
+        let may_search = self.searched.is_none_or(|at| at.elapsed() >= SEARCH_INTERVAL);
+        if !fetched.is_alone() || !may_search {
+            return Ok(fetched);
+        }
+        for other in 1..self.clients.len() {
+            let answer = fetch(&self.clients[other], path, wait + ANSWER_TIMEOUT);
+            if let Some(better) = answer.ok().filter(|it| !it.is_alone()) {
+                self.clients.rotate_left(other);
+                return Ok(better);
+            }
+        }
+        self.searched = Some(Instant::now());
+        Ok(fetched)
+    }
+
+    fn get_anywhere(&mut self, path: &str, wait: Duration) -> Result<Fetched, ClientError> {
         let mut untried = self.clients.len();
         loop {
             match fetch(&self.clients[0], path, wait + ANSWER_TIMEOUT) {
@@ -67,6 +93,12 @@ impl Failover {
                 result => return result,
             }
         }
+    }
+}
+
+impl Fetched {
+    fn is_alone(&self) -> bool {
+        self.headers.contains_key(ALONE)
     }
 }
 

@@ -125,7 +125,9 @@ impl Feed {
         if shards != before {
             let patience = humantime::format_duration(self.patience);
             let shards = names(shards);
-            note(&format!("waiting for shard {shards}; after {patience}, another node replays it"));
+            note(&format!(
+                "waiting for shard {shards}; after {patience} (--patience), another node replays it"
+            ));
         }
         if !self.follows && since.elapsed() > self.patience.saturating_add(RETRY_TIME_MAX) {
             return Err(ConsumerError::Unavailable { shards: names(shards) });

@@ -38,7 +38,7 @@ const IDLE_COMMIT_INTERVAL: Duration = Duration::from_secs(9);
 struct Mirror<'a> {
     args: &'a MirrorArgs,
     database: Database,
-    /// The request of a failed session may still be open. The lock makes the next session wait for its end.
+    /// Each session has its own, because the request of a failed one may still wait for a change.
     feed: Arc<Mutex<Feed>>,
     retries: Retries,
     progress: Progress,
@@ -55,7 +55,7 @@ pub(crate) fn run(args: &MirrorArgs) -> Result<(), ClientError> {
     let mut mirror = Mirror {
         args,
         database: settings.and_then(Database::of).map_err(ConsumerError::Settings)?,
-        feed: Arc::new(Mutex::new(Feed::of(&args.feed, !args.rows, !args.once)?)),
+        feed: feed_of(args)?,
         retries: Retries::new(!args.once),
         progress: Progress::new(Instant::now()),
     };
@@ -76,6 +76,10 @@ pub(crate) fn run(args: &MirrorArgs) -> Result<(), ClientError> {
     ended
 }
 
+fn feed_of(args: &MirrorArgs) -> Result<Arc<Mutex<Feed>>, ClientError> {
+    Ok(Arc::new(Mutex::new(Feed::of(&args.feed, !args.rows, !args.once)?)))
+}
+
 impl Mirror<'_> {
     async fn run(&mut self) -> Result<(), ClientError> {
         loop {
@@ -91,6 +95,7 @@ impl Mirror<'_> {
             };
             let wait = self.retries.fail(&format!("PostgreSQL at {target}: {problem}"));
             tokio::time::sleep(wait.ok_or(error)?).await;
+            self.feed = feed_of(self.args)?;
         }
     }
 

@@ -5,10 +5,11 @@ use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
 
 use likewise_harness::binary;
+use likewise_harness::cluster::Cluster;
 use likewise_harness::log::Log;
-use likewise_harness::node::Node;
+use likewise_harness::node::{FAULTS, Node};
 use likewise_harness::process::Process;
-use likewise_harness::wait::TIMEOUT;
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -112,6 +113,29 @@ fn a_follower_outlasts_a_restart_and_has_its_file_to_itself() {
     wait_for("\"bob\"");
     drop(follower);
     assert!(!feed.items(&[]).contains(&"like ann".to_owned()));
+}
+
+#[test]
+fn a_node_that_is_cut_off_is_left_for_another_unless_it_is_the_last() {
+    let mut cluster = Cluster::start_with(3, &[FAULTS]);
+    cluster.nodes.iter().for_each(Node::wait_until_ready);
+    let (feed, urls) = (Feed::start(), cluster.urls());
+    let flags = ["--url", &urls.join(","), "--patience", "0s"];
+    assert_eq!(feed.items(&flags), ["sweep"]);
+    let addresses = Vec::from_iter(cluster.nodes.iter().map(|it| it.address.clone()));
+    cluster.nodes[0].cut(&[&addresses[1], &addresses[2]]);
+    cluster.nodes[1..].iter_mut().for_each(|node| node.cut(&[&addresses[0]]));
+    let like = |url: &str, user| ureq::put(format!("{url}/v1/posts/p/likes/{user}")).send_empty();
+    like(&urls[1], "bob").unwrap();
+    let wait_for = |item: &str| {
+        wait_until(item, TIMEOUT, || {
+            check(feed.items(&flags).iter().any(|it| it == item), String::new)
+        });
+    };
+    wait_for("like bob");
+    cluster.nodes[1..].iter_mut().for_each(Node::kill);
+    like(&urls[0], "carl").unwrap();
+    wait_for("like carl");
 }
 
 #[test]

@@ -163,6 +163,26 @@ fn a_deleted_post_comes_back_as_it_was() {
     assert_eq!(users(&site.node, "p", "like"), ["ann", "dora"]);
     assert_eq!(users(&site.node, "p", "vote:down"), ["ann"]);
     assert_eq!([users(&site.node, "p", "vote:up"), users(&site.node, "q", "like")], [[""; 0]; 2]);
+
+    let other = site.restored(&["--anew", "--post", "p", "--until", &before]);
+    assert_eq!(users(&other, "p", "like"), ["ann", "dora"], "carl was erased later");
+}
+
+#[test]
+fn a_choice_that_a_user_has_made_since_a_clear_stays() {
+    let site = Site::new();
+    let follower = site.follow(&[]);
+    let votes =
+        ["like p ann --kind vote:up", "like p bob --kind vote:down", "like p carl --kind vote:up"];
+    let before = site.save(&follower, &votes);
+    site.write(&[
+        "delete p --likes --kind vote:",
+        "like p ann --kind vote:down",
+        "like p bob --kind vote:up",
+    ]);
+    output(&site.node.url, &["restore", &site.target, "--anew", "--post", "p", "--until", &before]);
+    assert_eq!(users(&site.node, "p", "vote:down"), ["ann"]);
+    assert_eq!(users(&site.node, "p", "vote:up"), ["bob", "carl"]);
 }
 
 #[test]
@@ -179,6 +199,7 @@ fn wrong_usage_is_explained() {
         (&["restore", target, "--until", "2026-03-01 08:15"], 2, "with an offset"),
         (&["restore", target, "--until", "1h"], 1, "set --until to 20"),
         (&["restore", piece.to_str().unwrap(), "--until", "1s"], 2, "is a single backup"),
+        (&["restore", piece.to_str().unwrap()], 0, "only a piece"),
         (&["restore", parent], 1, "has no complete backup"),
     ] {
         let ended = run(&site.node.url, arguments);

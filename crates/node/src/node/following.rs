@@ -35,6 +35,12 @@ impl Node {
         names.map_or_else(|| vec![ONLY_SHARD], Iterator::collect)
     }
 
+    /// Whether it has a link with any other node.
+    #[must_use]
+    pub fn has_links(&self) -> bool {
+        !self.0.cluster.lock().peers.is_empty()
+    }
+
     /// Asks all shards for the next page of a consumer. `is_standalone` tells that there is no other node to wait for.
     pub async fn read_page(&self, request: Request, is_standalone: bool) -> Page {
         let mut asked = JoinSet::new();

@@ -103,7 +103,8 @@ async fn page<const N: usize>(
         bytes
     };
     let bytes = api.node.scan(PAGE_WORK, write).await;
-    Ok((AppendHeaders(fields.into_iter().flatten()), Body::from(bytes)).into_response())
+    Ok((AppendHeaders(fields.into_iter().flatten()), pages::alone(api), Body::from(bytes))
+        .into_response())
 }
 
 /// Fails if this node may lack many likes: a copy of it would look complete. A node whose disk has failed is exempt,

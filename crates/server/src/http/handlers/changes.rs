@@ -5,7 +5,7 @@ use std::fmt::Write;
 
 use axum::extract::State;
 use axum::http::Uri;
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use likewise_changes::page::{Item, Page};
 use likewise_changes::question::{Source, Wanted};
 use likewise_node::node::PAGE_WORK;
@@ -24,6 +24,9 @@ use crate::timestamp::At;
 pub(super) mod pages;
 
 use pages::{AFTER, ENTRIES, PATIENCE, WAIT};
+
+/// The header of a page from a node of a cluster that has no link to any other node.
+pub const ALONE: &str = "likewise-alone";
 
 const ONLY: Parameter = query(
     "only",
@@ -129,6 +132,8 @@ pub enum Change<'a> {
 /// The feed has the latest value of every like and count at least once, at any node, with shards, and across restarts and
 /// lost nodes. Values in between may be skipped. If the node that a cursor follows is lost, or no longer has the changes, the
 /// feed replays the likes of that shard, and ends with a `sweep`. Apply each page and save `next` in one transaction.
+///
+/// A node of a cluster that has no link to any other node adds the header `Likewise-Alone: true`. Prefer a node without it.
 #[utoipa::path(
     get, path = "/v1/changes", operation_id = "listChanges", tag = "likes",
     params(ToRead),
@@ -144,7 +149,8 @@ pub(crate) async fn read(State(api): State<Api>, uri: Uri) -> Result<Response, A
     let (page, _permit) = pages::read(&api, &parameters, wanted).await?;
     let unavailable = pages::unavailable(&api, &page);
     let work = if page.is_idle() { 0 } else { PAGE_WORK };
-    Ok(api.node.scan(work, move |state| json(&answer(&page, unavailable, state))).await)
+    let response = api.node.scan(work, move |state| json(&answer(&page, unavailable, state))).await;
+    Ok((pages::alone(&api), response).into_response())
 }
 
 fn answer<'a>(page: &'a Page, unavailable: Vec<String>, state: &'a Likes) -> ChangesAnswer<'a> {

@@ -41,9 +41,7 @@ pub(crate) enum ApiError {
     Parameter { name: &'static str, problem: String },
     #[error("{}", unknown_parameter(name, known))]
     UnknownParameter { name: String, known: Vec<&'static str> },
-    #[error(
-        "parameter \"after\" {0}; send the last cursor as it is, or begin again with after=start"
-    )]
+    #[error("parameter \"after\" {0}; send the last cursor as it is, or begin again without one")]
     Cursor(String),
     #[error("invalid body: {0}")]
     Body(String),
