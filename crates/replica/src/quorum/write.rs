@@ -199,8 +199,7 @@ impl Quorum {
             entries.append(&mut rival);
         } else if value.length() > floors.length() {
             // The choice that implied the length may have been displaced by now, by this very kind.
-            let is_choice = like.kind.group().is_some()
-                && !mistake!("voters confirm an implied length as an unlike");
+            let is_choice = like.kind.group().is_some();
             entries.push(like, if is_choice { value.max(held) } else { value });
             replication.write_target(like, value, trace);
         }
