@@ -67,7 +67,8 @@ fn from_file(
 ) -> Result<(), ClientError> {
     refuse_until(args)?;
     let name = args.file.display().to_string();
-    if args.file.file_name().and_then(|name| Piece::parse(name.to_str()?)).is_some() {
+    let piece = args.file.file_name().and_then(|name| Piece::parse(name.to_str()?));
+    if piece.is_some() && !args.check {
         let _ = writeln!(
             io::stderr(),
             "warning: {name} is only a piece of a continuous backup; for all of it, name the target, two levels above"

@@ -1,6 +1,7 @@
 //! Quorum requests: consistency, cost, write pauses, and requests without a majority.
 
 mod identities;
+mod choices;
 
 use likewise_replica::limits::Bounds;
 use likewise_replica::message::Message;
