@@ -1,14 +1,17 @@
 //! The change feed: how fast consumers read it, and what it costs a node.
 
-use std::io::Write;
+use std::io::{Read, Write};
 use std::ops::Range;
 use std::path::Path;
 use std::process::Stdio;
+use std::sync::mpsc;
+use std::thread;
 use std::time::{Duration, Instant};
 
 use likewise_harness::binary;
-use likewise_harness::client::{fetch, get};
+use likewise_harness::client::{agent, get};
 use likewise_harness::node::Setup;
+use likewise_harness::wait::TIMEOUT;
 
 use crate::Scale;
 use crate::competitors::find_postgres;
@@ -27,6 +30,9 @@ const LIKES_PER_POST: u32 = 10;
 
 /// The average number of posts that a user likes.
 const POSTS_PER_USER: u32 = 20;
+
+/// Room for a page of the feed.
+const PAGE_BYTES: usize = 1 << 20;
 
 pub(crate) fn run(folder: &Path, scale: Scale) {
     reading(folder, scale);
@@ -123,19 +129,30 @@ fn cursor_of_now(node: &Node) -> String {
         .to_owned()
 }
 
-/// Reads the feed until it has caught up, and returns the number of likes. It parses only the end of each page.
+/// Reads the feed until it has caught up, and returns the number of likes. As the mirror does, it asks for the next page
+/// before it works on one.
 fn read(url: &str, cursor: Option<&str>) -> usize {
-    let (mut after, mut likes) = (cursor.map(str::to_owned), 0);
+    let (sender, pages) = mpsc::sync_channel(1);
+    thread::scope(|scope| {
+        scope.spawn(move || fetch_pages(url, cursor, &sender));
+        pages.iter().map(|page| page.matches(r#""type":"like""#).count()).sum()
+    })
+}
+
+fn fetch_pages(url: &str, cursor: Option<&str>, to: &mpsc::SyncSender<String>) {
+    let agent = agent(TIMEOUT);
+    let mut after = cursor.unwrap_or("start").to_owned();
     loop {
-        let cursor = after.map(|cursor| format!("&after={cursor}")).unwrap_or_default();
-        let page = fetch(&format!("{url}/v1/changes?limit=2500{cursor}"));
-        let (status, page) = page.expect("the node serves the feed");
-        assert_eq!(status, 200, "{page}");
-        likes += page.matches(r#""type":"like""#).count();
+        let response = agent.get(format!("{url}/v1/changes?limit=2500&after={after}")).call();
+        let mut page = String::with_capacity(PAGE_BYTES);
+        let mut body = response.expect("the node serves the feed").into_body().into_reader();
+        body.read_to_string(&mut page).expect("the page is complete");
         let (_, end) = page.rsplit_once(r#""next":""#).expect("a page has a cursor");
-        if end.contains(r#""more":false,"replaying":false"#) {
-            return likes;
+        let has_caught_up = end.contains(r#""more":false,"replaying":false"#);
+        after = end.split('"').next().unwrap_or_default().to_owned();
+        to.send(page).expect("the pages are read");
+        if has_caught_up {
+            return;
         }
-        after = end.split('"').next().map(str::to_owned);
     }
 }
