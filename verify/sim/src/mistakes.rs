@@ -125,7 +125,7 @@ pub const MISTAKES: &[Mistake] = &[
     // Deletions of posts and users. The first mistake is the rule of release 0.2.0.
     Mistake {
         name: "a deletion is a floor at the clock",
-        seed: 119,
+        seed: 39,
         found_by: &[DELETED, ERASED, STAYS, REMOVED],
     },
     Mistake { name: "an entry does not prove its lives", seed: 39, found_by: &[DELETED, ERASED] },
@@ -146,7 +146,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a floor is forgotten by a snapshot",
-        seed: 39,
+        seed: 49,
         found_by: &[STAYS, REMOVED, "all nodes converge"],
     },
     Mistake {
@@ -173,7 +173,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a chunk brings an erased user back",
-        seed: 159,
+        seed: 197,
         found_by: &[DELETED, ERASED, AGREE, REMOVED],
     },
     Mistake {
@@ -254,15 +254,15 @@ pub const MISTAKES: &[Mistake] = &[
         found_by: &[POST, LIKE],
     },
     Mistake { name: "voters reply before the sync", seed: 230, found_by: &[POST, LIKE] },
-    Mistake { name: "replies of replaced voters count", seed: 321, found_by: &[POST, LIKE] },
-    Mistake { name: "readers join a round that has started", seed: 37, found_by: &[POST] },
+    Mistake { name: "replies of replaced voters count", seed: 3371, found_by: &[POST, LIKE] },
+    Mistake { name: "readers join a round that has started", seed: 19, found_by: &[POST] },
     Mistake {
         name: "a write without a target starts with a guess",
         seed: 2,
         found_by: &[POST, LIKE],
     },
     Mistake { name: "a list is not the agreed one", seed: 18, found_by: &[POST] },
-    Mistake { name: "the length of a like is not written back", seed: 86, found_by: &[LIKE] },
+    Mistake { name: "the length of a like is not written back", seed: 148, found_by: &[LIKE] },
     // Shards.
     Mistake {
         name: "a write without a version is sent again",
@@ -291,7 +291,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "the floors of a user differ between shards",
-        seed: 525,
+        seed: 1311,
         found_by: &["no like after a deletion is lost"],
     },
     Mistake {
