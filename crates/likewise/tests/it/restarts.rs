@@ -30,7 +30,11 @@ fn a_folder_with_shards_takes_a_rotated_key_but_no_other_digest_key() {
         text.lines().find(|line| line.starts_with(name)).unwrap().to_owned()
     };
     let rotated = [line(&other, "key"), line(&first, "digests")].join("\n");
+    // Each node runs alone from here on. Shards that meet exchange their pseudonyms of eve, which changes their digests.
+    nodes.iter_mut().for_each(Node::kill);
     for node in &mut nodes {
+        fs::write(&files[0], &first).unwrap();
+        node.restart();
         let digest = node.view().unwrap().digest;
         let file = node.setup.data.join("shards");
         let version_2 = fs::read_to_string(&file).unwrap();
@@ -48,6 +52,7 @@ fn a_folder_with_shards_takes_a_rotated_key_but_no_other_digest_key() {
             assert_eq!(node.view().unwrap().digest, digest);
             assert_eq!(fs::read_to_string(&file).unwrap(), version_2);
         }
+        node.kill();
     }
 }
 
