@@ -167,7 +167,7 @@ impl Prefixes {
     fn find(&self, prefix: &str) -> Option<u8> {
         for position in positions(prefix) {
             // Prefixes are never removed, so the prefix can't come after a free position.
-            if **self.0[position].get()? == *prefix {
+            if is_same(self.0[position].get()?, prefix) {
                 return Some(position as u8);
             }
         }
@@ -176,9 +176,15 @@ impl Prefixes {
 
     fn find_or_add(&self, prefix: &str) -> Option<u8> {
         let is_own =
-            |&position: &usize| **self.0[position].get_or_init(|| prefix.into()) == *prefix;
+            |&position: &usize| is_same(self.0[position].get_or_init(|| prefix.into()), prefix);
         positions(prefix).find(is_own).map(|position| position as u8)
     }
+}
+
+/// Compares prefixes. That of a plain number is empty, and its box points to no page. With AVX-512, `memcmp` takes 100 ns
+/// to ignore such an address.
+fn is_same(stored: &str, prefix: &str) -> bool {
+    stored.len() == prefix.len() && (prefix.is_empty() || stored == prefix)
 }
 
 /// The positions that a prefix can take, in the order in which they are tried. A client that causes collisions on
