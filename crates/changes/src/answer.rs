@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits::{LIMIT_MAX, PAGE_BYTES};
 use crate::log::Log;
-use crate::question::{Followed, Progress, Read, Source, Start, Wanted, hash};
+use crate::question::{Followed, Progress, Read, Start, Wanted, hash};
 use crate::scan::Scan;
 
 /// An answer that must wait at a barrier.
@@ -136,8 +136,11 @@ impl Changes {
             });
             counts.extend(kinds);
         } else {
-            for named in state.prefetch(named.iter().copied()) {
-                counts.extend(changes.add(named, wanted, state));
+            let add = |named| changes.add(named, wanted, state);
+            // What the scan has just read is in the cache.
+            match entries.is_empty() {
+                true => counts.extend(named.iter().copied().filter_map(add)),
+                false => counts.extend(state.prefetch(named.iter().copied()).filter_map(add)),
             }
         }
         if wanted != Wanted::Entries {
@@ -242,12 +245,6 @@ impl Answer {
             counts: Packed::decode(counts, |likes| likes <= CausalLength::MAX.value()).ok()?,
         };
         Some(Self { head, changes })
-    }
-
-    /// The source of its rows.
-    #[must_use]
-    pub const fn source(&self) -> Source {
-        self.head.progress.source
     }
 
     /// How far the consumer has come with it.

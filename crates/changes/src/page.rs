@@ -66,6 +66,15 @@ impl Page {
         self.answers.iter().flat_map(Answer::items).chain(self.sweep.as_deref().map(Item::Sweep))
     }
 
+    /// How many items there are, without the sweep. O(shards).
+    #[must_use]
+    pub fn items_len(&self) -> usize {
+        let changes = self.answers.iter().map(|answer| &answer.changes);
+        changes
+            .map(|it| it.logged.len() + it.replayed.len() + it.removals.len() + it.counts.len())
+            .sum()
+    }
+
     /// The entries for a backup.
     pub fn entries(&self) -> impl Iterator<Item = (Entry<'_>, Value)> {
         let changes = self.answers.iter().map(|answer| &answer.changes);
@@ -95,7 +104,7 @@ impl Page {
 impl Answer {
     /// The items of this shard.
     pub fn items(&self) -> impl Iterator<Item = Item<'_>> {
-        let (source, changes) = (self.source(), &self.changes);
+        let (source, changes) = (self.progress().source(), &self.changes);
         let lists = [(&changes.logged, false), (&changes.replayed, true)];
         let likes = lists.into_iter().flat_map(move |(list, is_replay)| {
             list.likes().map(move |(like, value)| Item::Like { like, value, is_replay, source })

@@ -1,37 +1,58 @@
 //! `likewise changes`: prints the feed as lines of JSON, each item at least once.
 
+use std::sync::mpsc::{self, Receiver};
+use std::thread;
+
 use crate::client::ClientError;
 use crate::consumers::args::{ChangesArgs, Only};
 use crate::consumers::changes::cursor_file::CursorFile;
 use crate::consumers::changes::output::Output;
-use crate::consumers::feed::{Feed, Position};
+use crate::consumers::feed::{Feed, Page, Position};
 
 mod cursor_file;
 mod output;
 
 /// Runs until the feed has caught up, or with `--follow` until the reader of the output stops.
 pub(crate) fn run(args: &ChangesArgs) -> Result<(), ClientError> {
-    let mut feed = Feed::of(&args.feed, args.only == Some(Only::Counts), args.follow)?;
+    let feed = Feed::of(&args.feed, args.only == Some(Only::Counts), args.follow)?;
     let file = args.cursor_file.as_deref().map(CursorFile::lock).transpose()?;
     let saved = file.as_ref().map(CursorFile::load).transpose()?.flatten();
-    let mut position = Position::at(saved.or_else(|| args.from_now.then(|| "now".to_owned())));
+    let position = Position::at(saved.or_else(|| args.from_now.then(|| "now".to_owned())));
     let failed = || ClientError::file("write to standard output");
     let mut output = Output::open().map_err(failed())?;
-    loop {
-        let page = feed.fetch(&position).map_err(|error| match &file {
+    for page in prefetch(feed, position, args.follow) {
+        let page = page.map_err(|error| match &file {
             Some(file) => file.explain(error),
             None => error,
         })?;
-        let lines = String::from_iter(page.changes.iter().flat_map(|item| [item.get(), "\n"]));
+        let lines = String::from_iter(page.changes()?.iter().flat_map(|item| [item.get(), "\n"]));
         if !output.deliver(&lines).map_err(failed())? {
-            return Ok(());
+            break;
         }
         if let Some(file) = &file {
             file.save(&page.next)?;
         }
-        if page.has_caught_up() && !args.follow {
-            return Ok(());
-        }
-        position = page.end();
     }
+    Ok(())
+}
+
+/// Fetches pages on another thread, so that the node prepares the next one while this one is printed.
+fn prefetch(
+    mut feed: Feed,
+    mut position: Position,
+    follows: bool,
+) -> Receiver<Result<Page, ClientError>> {
+    let (sender, pages) = mpsc::sync_channel(0);
+    thread::spawn(move || {
+        loop {
+            let page = feed.fetch(&position);
+            let goes_on = page.as_ref().ok().filter(|page| follows || !page.has_caught_up());
+            let next = goes_on.map(Page::end);
+            match (sender.send(page), next) {
+                (Ok(()), Some(next)) => position = next,
+                _ => return,
+            }
+        }
+    });
+    pages
 }

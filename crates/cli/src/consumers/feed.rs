@@ -42,13 +42,14 @@ pub(super) struct Position {
     is_idle: bool,
 }
 
-/// A page. Its items stay JSON, so that they keep the fields of a newer release.
+/// A page. Its items are parsed on demand, so that the request for the next page need not wait for that.
 #[derive(Deserialize)]
 pub(super) struct Page {
     /// The node that has answered.
     #[serde(skip)]
     pub(super) url: String,
-    pub(super) changes: Vec<Box<RawValue>>,
+    #[serde(skip)]
+    json: String,
     pub(super) next: String,
     more: bool,
     pub(super) replaying: bool,
@@ -85,12 +86,9 @@ impl Feed {
         }
         let begun = Instant::now();
         let Fetched { url, body, .. } = self.fetch_with_retries(&path)?;
-        let Ok(page) = serde_json::from_slice(&body) else {
-            return Err(ClientError::Answer { url, answer: String::from_utf8_lossy(&body).into() });
-        };
-        let page = Page { url, ..page };
+        let page = Page::parse(url, body)?;
         self.track_unavailable(&page.unavailable)?;
-        if !page.unavailable.is_empty() && page.changes.is_empty() && !page.more {
+        if !page.unavailable.is_empty() && !page.more && page.changes()?.is_empty() {
             std::thread::sleep(UNAVAILABLE_INTERVAL.saturating_sub(begun.elapsed()));
         }
         Ok(page)
@@ -144,6 +142,29 @@ impl Position {
 }
 
 impl Page {
+    /// Reads the fields other than the items.
+    pub(super) fn parse(url: String, body: Vec<u8>) -> Result<Self, ClientError> {
+        let json = String::from_utf8(body);
+        let json = json.unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into());
+        // A node writes these fields last. A quote within a text has a backslash, so no id can imitate them.
+        let end = json.rsplit_once(r#"],"next":"#).map(|(_, end)| format!(r#"{{"next":{end}"#));
+        match serde_json::from_str(end.as_ref().unwrap_or(&json)) {
+            Ok(page) => Ok(Self { url, json, ..page }),
+            Err(_) => Err(ClientError::Answer { url, answer: json }),
+        }
+    }
+
+    /// The items. They stay JSON, so that they keep the fields of a newer release.
+    pub(super) fn changes(&self) -> Result<Vec<&RawValue>, ClientError> {
+        #[derive(Deserialize)]
+        struct Items<'a> {
+            #[serde(borrow)]
+            changes: Vec<&'a RawValue>,
+        }
+        let invalid = |_| ClientError::Answer { url: self.url.clone(), answer: self.json.clone() };
+        serde_json::from_str(&self.json).map(|Items { changes }| changes).map_err(invalid)
+    }
+
     /// The position after this page.
     pub(super) fn end(&self) -> Position {
         Position { cursor: Some(self.next.clone()), is_idle: !self.more }

@@ -114,14 +114,14 @@ impl Mirror<'_> {
             fetching = self.fetch(page.end(), tables.charset);
             let is_last = self.args.once && page.has_caught_up();
             let is_due = committed.is_none_or(|time| time.elapsed() >= IDLE_COMMIT_INTERVAL);
-            if !page.changes.is_empty() || is_due || is_last {
+            if batch.items > 0 || is_due || is_last {
                 tables.commit(&batch, &page).await?;
                 committed = Some(Instant::now());
-                if !page.changes.is_empty() || page.has_caught_up() {
+                if batch.items > 0 || page.has_caught_up() {
                     self.retries.succeed();
                 }
             }
-            if let Some(line) = self.progress.add(&page, Instant::now()) {
+            if let Some(line) = self.progress.add(&page, batch.items, Instant::now()) {
                 note(&line);
             }
             if is_last {

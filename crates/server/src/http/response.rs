@@ -26,6 +26,11 @@ pub(crate) mod download;
 pub(crate) fn json<T: Serialize>(value: &T) -> Response {
     let mut bytes = Vec::with_capacity(256);
     serde_json::to_writer(&mut bytes, value).expect("response types serialize to JSON");
+    written_json(bytes)
+}
+
+/// The same with JSON that is already written.
+pub(crate) fn written_json(mut bytes: Vec<u8>) -> Response {
     if bytes.len() > SMALL_BYTES_MAX {
         // The budget of bytes counts the length.
         bytes.shrink_to_fit();

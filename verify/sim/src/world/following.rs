@@ -62,10 +62,10 @@ impl World {
         if let Some(item) = answer.items().find(is_void) {
             return self.fail("no removed like leaves a node", format!("n{machine}: {item:?}"));
         }
-        self.check_rows(machine, answer.source(), &state);
+        self.check_rows(machine, answer.progress().source(), &state);
         let likes = likes_in(&state, self.model.slots());
         let feed = self.feed.as_mut().expect("the run has a consumer");
-        let held = feed.held.entry(answer.source()).or_insert_with(|| likes.clone());
+        let held = feed.held.entry(answer.progress().source()).or_insert_with(|| likes.clone());
         held.retain(|like, version| !state.is_erasing() && likes.get(like) == Some(version));
         let digest = self.model.digest(Format::V2, &state);
         self.wait_at_barrier(machine, Waiting::Draft(Box::new(draft), digest, asker));

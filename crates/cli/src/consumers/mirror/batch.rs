@@ -22,6 +22,8 @@ pub(super) enum Charset {
 /// The items of a page.
 #[derive(Default)]
 pub(super) struct Batch {
+    /// How many items the page has.
+    pub(super) items: usize,
     /// Counts above zero.
     pub(super) counted: Columns,
     /// Counts of zero.
@@ -78,8 +80,9 @@ impl Charset {
 impl Batch {
     /// Converts a page. It skips items of the types that a newer release has added.
     pub(super) fn of(page: &Page, charset: Charset) -> Result<Self, ClientError> {
-        let mut batch = Self::default();
-        for item in page.changes.iter().map(|item| item.get()) {
+        let changes = page.changes()?;
+        let mut batch = Self { items: changes.len(), ..Self::default() };
+        for item in changes.iter().map(|item| item.get()) {
             match serde_json::from_str(item) {
                 Ok(change) => batch.push(change, charset),
                 Err(_) if has_unknown_type(item) => {}
@@ -153,7 +156,7 @@ mod tests {
             let page = format!(
                 r#"{{"changes":[{item}],"next":"","more":false,"replaying":false,"unavailable":[]}}"#
             );
-            Batch::of(&serde_json::from_str(&page).unwrap(), Charset::Unicode)
+            Batch::of(&Page::parse(String::new(), page.into()).unwrap(), Charset::Unicode)
         };
         assert!(convert(r#"{"type":"renamed","post":"p"}"#).is_ok());
         assert!(convert(r#"{"type":"count","post":"p"}"#).is_err());

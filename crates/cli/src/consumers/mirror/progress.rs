@@ -32,8 +32,8 @@ impl Progress {
     }
 
     /// Counts an applied page, and returns a line if one is due.
-    pub(super) fn add(&mut self, page: &Page, now: Instant) -> Option<String> {
-        self.changes += page.changes.len() as u64;
+    pub(super) fn add(&mut self, page: &Page, items: usize, now: Instant) -> Option<String> {
+        self.changes += items as u64;
         let state = match (page.has_caught_up(), page.replaying) {
             (true, _) => State::CaughtUp,
             (false, true) => State::Replaying,
@@ -83,10 +83,10 @@ mod tests {
             (35, 1, false, false, None),
         ] {
             let page = json!({
-                "changes": vec![0; changes], "next": "", "more": more, "replaying": replaying, "unavailable": [],
+                "changes": [], "next": "", "more": more, "replaying": replaying, "unavailable": [],
             });
-            let page = serde_json::from_str(&page.to_string()).unwrap();
-            let line = progress.add(&page, start + Duration::from_secs(seconds));
+            let page = Page::parse(String::new(), page.to_string().into()).unwrap();
+            let line = progress.add(&page, changes, start + Duration::from_secs(seconds));
             assert_eq!(line.as_deref(), expected, "after {seconds} s");
         }
     }

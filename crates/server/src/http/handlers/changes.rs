@@ -1,32 +1,33 @@
 //! `GET /v1/changes`: the change feed as JSON. [`pages`] is what it shares with the pages of a backup.
 
 use std::borrow::Cow;
-use std::fmt::Write;
 
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
-use likewise_changes::page::{Item, Page};
-use likewise_changes::question::{Source, Wanted};
+use likewise_changes::page::Page;
+use likewise_changes::question::Wanted;
 use likewise_node::node::PAGE_WORK;
-use likewise_state::removals::{LikeId, Removal};
 use likewise_state::state::State as Likes;
-use serde::ser::SerializeSeq;
-use serde::{Deserialize, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::http::request::parameter::{Form, Parameter, parameters, query};
 use crate::http::response::error::ApiError;
-use crate::http::response::json;
+use crate::http::response::written_json;
 use crate::timestamp::At;
 
 pub(super) mod pages;
+mod items;
 
 use pages::{AFTER, ENTRIES, PATIENCE, WAIT};
 
 /// The header of a page from a node of a cluster that has no link to any other node.
 pub const ALONE: &str = "likewise-alone";
+
+/// The usual size of an item in JSON. A buffer that has to grow is copied.
+const ITEM_BYTES: usize = 160;
 
 const ONLY: Parameter = query(
     "only",
@@ -41,8 +42,7 @@ parameters!(ToRead: AFTER, ENTRIES, WAIT, ONLY, PATIENCE);
 #[schema(as = ChangesPage)]
 pub(crate) struct ChangesAnswer<'a> {
     /// What to do. Each like and count is there at most once. A sweep is the last item; the order of the others is irrelevant.
-    #[schema(value_type = Vec<Change<'static>>)]
-    changes: Items<'a>,
+    changes: Vec<Change<'a>>,
     /// The cursor for the next request. Save it with the changes, also if there are none.
     next: String,
     /// Whether another page is ready.
@@ -52,9 +52,6 @@ pub(crate) struct ChangesAnswer<'a> {
     /// The shards that the feed waits for. A cluster without shards has one, named `0`.
     unavailable: Vec<String>,
 }
-
-/// The items of a page. They are written one by one, because a list of them would take megabytes.
-struct Items<'a>(&'a Page, &'a Likes);
 
 /// An item of the change feed. Skip those of an unknown `type`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -149,75 +146,24 @@ pub(crate) async fn read(State(api): State<Api>, uri: Uri) -> Result<Response, A
     let (page, _permit) = pages::read(&api, &parameters, wanted).await?;
     let unavailable = pages::unavailable(&api, &page);
     let work = if page.is_idle() { 0 } else { PAGE_WORK };
-    let response = api.node.scan(work, move |state| json(&answer(&page, unavailable, state))).await;
-    Ok((pages::alone(&api), response).into_response())
+    let json = api.node.scan(work, move |state| answer(&page, unavailable, state)).await;
+    Ok((pages::alone(&api), written_json(json)).into_response())
 }
 
-fn answer<'a>(page: &'a Page, unavailable: Vec<String>, state: &'a Likes) -> ChangesAnswer<'a> {
-    ChangesAnswer {
-        changes: Items(page, state),
+/// The JSON of a page.
+fn answer(page: &Page, unavailable: Vec<String>, state: &Likes) -> Vec<u8> {
+    let without_items = ChangesAnswer {
+        changes: Vec::new(),
         next: page.cursor.seal(state),
         more: page.more,
         replaying: page.is_replaying(),
         unavailable,
-    }
-}
-
-impl Serialize for Items<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let (mut items, mut texts) = (serializer.serialize_seq(None)?, Texts::default());
-        for item in self.0.items() {
-            items.serialize_element(&change(item, self.1, &mut texts))?;
-        }
-        items.end()
-    }
-}
-
-/// The id and the source of the current item, as text.
-#[derive(Default)]
-struct Texts {
-    id: String,
-    source: Option<(Source, String)>,
-}
-
-fn text_of_id(text: &mut String, id: LikeId) -> Cow<'_, str> {
-    text.clear();
-    write!(text, "{id}").expect("a string takes any text");
-    text.as_str().into()
-}
-
-fn text_of_source(last: &mut Option<(Source, String)>, source: Source) -> Cow<'_, str> {
-    last.take_if(|(last, _)| *last != source);
-    last.get_or_insert_with(|| (source, source.to_string())).1.as_str().into()
-}
-
-fn change<'a>(item: Item<'a>, state: &Likes, texts: &'a mut Texts) -> Change<'a> {
-    match item {
-        Item::Like { like, value, is_replay, source } => Change::Like {
-            id: text_of_id(&mut texts.id, state.like_id(like)),
-            post: like.post.as_str().into(),
-            kind: like.kind.as_str().into(),
-            user: like.user.as_str().into(),
-            liked: value.liked(),
-            version: value.length().value(),
-            at: value.at().map(At),
-            replay: is_replay,
-            source: text_of_source(&mut texts.source, source),
-        },
-        Item::Removed(Removal { post, kind, id, length }) => Change::Removed {
-            id: id.map(|id| text_of_id(&mut texts.id, id)),
-            post: post.as_str().into(),
-            kind: kind.as_str().into(),
-            version: length.value(),
-        },
-        Item::Count { post, kind, likes, source } => Change::Count {
-            post: post.as_str().into(),
-            kind: kind.as_str().into(),
-            likes,
-            source: text_of_source(&mut texts.source, source),
-        },
-        Item::Sweep(keep) => {
-            Change::Sweep { keep: keep.iter().map(|source| source.to_string().into()).collect() }
-        }
-    }
+    };
+    let frame = serde_json::to_vec(&without_items).expect("response types serialize to JSON");
+    let (start, end) = frame.split_at(r#"{"changes":["#.len());
+    let mut json = Vec::with_capacity(frame.len() + page.items_len() * ITEM_BYTES);
+    json.extend_from_slice(start);
+    items::write(&mut json, page.items(), state);
+    json.extend_from_slice(end);
+    json
 }
