@@ -16,7 +16,7 @@ use likewise_harness::wait::TIMEOUT;
 use crate::Scale;
 use crate::competitors::find_postgres;
 use crate::cores::Cores;
-use crate::figures::{grouped, median, megabytes, print_head, print_row};
+use crate::figures::{grouped, median, median_by, megabytes, print_head, print_row};
 use crate::http::bulk;
 use crate::likes::scattered;
 use crate::load::in_bulk;
@@ -48,7 +48,7 @@ fn reading(folder: &Path, scale: Scale) {
     let cores = Cores::divide();
     let names =
         ["bulk writes", "reading the journal", "reading a replay", "`likewise changes`, a replay"];
-    let runs = Vec::from_iter((0..scale.runs).map(|run| {
+    let runs = Vec::from_iter((0..2 * scale.runs - 1).map(|run| {
         let setup = Setup::single(&folder.join(format!("reading-{run}")));
         let node = cores.start_server(|| Node::start(setup, Durability::Never));
         let timed = |work: &dyn Fn()| {
@@ -69,10 +69,11 @@ fn reading(folder: &Path, scale: Scale) {
     }));
     let seconds = |row: usize| median(runs.iter().map(|run| run[row]).collect()).as_secs_f64();
     let title = format!("The feed of {} likes: {cores}", grouped(scale.likes));
-    print_head(&title, &["", "likes a second", "relative"]);
+    print_head(&title, &["", "likes a second", "median of the ratios"]);
     for (row, name) in names.into_iter().enumerate() {
         let rate = grouped(f64::from(scale.likes) / seconds(row));
-        print_row(name, &[rate, format!("{:.2}", seconds(0) / seconds(row))]);
+        let ratio = |run: &[Duration; 4]| run[0].div_duration_f64(run[row]);
+        print_row(name, &[rate, format!("{:.2}", ratio(&median_by(runs.clone(), ratio)))]);
     }
 }
 
