@@ -10,7 +10,7 @@
 //!
 //! In reading order: [`permission`] (permissions), [`tokens`], [`jwt`] with [`jwks`], [`jwks_url`], [`provider`] and
 //! [`signature`], [`anonymous`], [`visitors`] (what they see) with [`kinds`], [`denial`] and [`file_error`] (the errors),
-//! [`reload`] (changed files). On an [open](AccessSettings::is_open) node, all routes are public and tokens are not checked.
+//! [`reload`] (changed files) with [`text`]. On an [open](AccessSettings::is_open) node, all routes are public and tokens are not checked.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -40,6 +40,7 @@ pub mod kinds;
 pub mod denial;
 pub mod file_error;
 pub mod reload;
+pub mod text;
 
 /// The files and settings of access control.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

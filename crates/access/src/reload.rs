@@ -37,9 +37,6 @@ pub(crate) const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// Bytes of a file. A longer one is an error, so that a wrong path can't fill the memory.
 pub(crate) const FILE_BYTES_MAX: u64 = 1 << 20;
 
-/// The byte order mark of UTF-8.
-const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
-
 /// The last valid version of a file's contents. Cheap to clone and to read.
 pub struct Reloaded<T>(Arc<RwLock<Arc<T>>>);
 
@@ -251,7 +248,7 @@ fn mark(file: &Path) -> Mark {
     ])
 }
 
-/// Reads a file of at most [`FILE_BYTES_MAX`] bytes. Skips a byte order mark, which some editors write.
+/// Reads a file of at most [`FILE_BYTES_MAX`] bytes. Text becomes UTF-8 without a byte order mark.
 ///
 /// # Errors
 /// If it can't be read or is longer.
@@ -262,10 +259,7 @@ pub fn bytes(file: &Path) -> io::Result<Vec<u8>> {
         let message = format!("the file is longer than the limit of {FILE_BYTES_MAX} bytes");
         return Err(io::Error::other(message));
     }
-    if bytes.starts_with(BYTE_ORDER_MARK) {
-        bytes.drain(..BYTE_ORDER_MARK.len());
-    }
-    Ok(bytes)
+    Ok(crate::text::as_utf8(bytes))
 }
 
 #[cfg(test)]

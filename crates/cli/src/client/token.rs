@@ -6,6 +6,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use likewise_access::is_token;
+use likewise_access::text::as_utf8;
 use thiserror::Error;
 use ureq::http::{HeaderValue, Request, Response, header};
 use ureq::middleware::{Middleware, MiddlewareNext};
@@ -52,11 +53,12 @@ impl Token {
     /// If the file can't be read, or the token is invalid.
     pub(crate) fn find(file: Option<&Path>) -> Result<Option<Self>, TokenError> {
         if let Some(file) = file {
-            let mut text = String::new();
+            let mut text = Vec::new();
             let read = File::open(file)
-                .and_then(|opened| opened.take(FILE_BYTES_MAX + 1).read_to_string(&mut text));
+                .and_then(|opened| opened.take(FILE_BYTES_MAX + 1).read_to_end(&mut text));
             let bytes =
                 read.map_err(|source| TokenError::Read { file: file.to_owned(), source })?;
+            let text = String::from_utf8(as_utf8(text)).unwrap_or_default();
             let token = Self::of_text(&text).filter(|_| bytes as u64 <= FILE_BYTES_MAX);
             return token.map(Some).ok_or_else(|| TokenError::File { file: file.to_owned() });
         }

@@ -376,7 +376,8 @@ impl Settings {
     /// # Errors
     /// If the file can't be read, is not valid TOML or has an unknown key.
     pub fn from_file(file: &Path) -> Result<Self, ConfigError> {
-        let text = std::fs::read_to_string(file)
+        let text = std::fs::read(file)
+            .and_then(|bytes| std::io::read_to_string(&likewise_access::text::as_utf8(bytes)[..]))
             .map_err(|source| ConfigError::Read { file: file.to_owned(), source })?;
         Self::parse(file, &text)
     }

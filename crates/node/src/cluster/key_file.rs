@@ -117,6 +117,12 @@ impl KeyFile {
         if bytes.len() as u64 > FILE_BYTES_MAX {
             return Err(whole("is longer than any key file: check the path"));
         }
+        if matches!(
+            bytes,
+            [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [_, 0, _, 0, ..] | [0, _, 0, _, ..]
+        ) {
+            return Err(whole("is in UTF-16: save it as UTF-8"));
+        }
         let Ok(text) = std::str::from_utf8(bytes) else {
             return Err(whole("is not text: check the path"));
         };

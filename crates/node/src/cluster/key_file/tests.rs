@@ -60,7 +60,9 @@ fn a_path_to_another_file_is_reported() {
     let long = folder.path().join("long");
     std::fs::write(&long, vec![b'#'; 70 << 10]).unwrap();
     assert!(KeyFile::read(&long).err().unwrap().to_string().contains("longer than any key file"));
-    std::fs::write(&long, [0xff, 0xfe]).unwrap();
+    std::fs::write(&long, b"\xff\xfek\0e\0").unwrap();
+    assert!(KeyFile::read(&long).err().unwrap().to_string().contains("is in UTF-16"));
+    std::fs::write(&long, [0xff, 0x80]).unwrap();
     assert!(KeyFile::read(&long).err().unwrap().to_string().contains("is not text"));
 }
 
