@@ -5,15 +5,16 @@ use std::path::PathBuf;
 
 use clap::Subcommand;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use encoding_rs::Encoding;
 use likewise_access::permission::Permission;
 
 use crate::consumers::args::{ChangesArgs, MirrorArgs};
 
 pub mod backup;
+pub mod import;
 pub mod reads;
 
 use backup::{BackupArgs, RestoreArgs};
+use import::ImportArgs;
 use reads::{
     CountArgs, HistoryArgs, LikesArgs, ReceivedArgs, TopArgs, TotalArgs, UsersArgs, WatchArgs,
 };
@@ -175,53 +176,6 @@ pub struct EraseArgs {
     /// The node.
     #[command(flatten)]
     pub node: NodeArgs,
-}
-
-/// `likewise import`
-///
-/// Likes that users have removed since the export stay removed, so an import can be repeated.
-#[derive(Debug, clap::Args)]
-pub struct ImportArgs {
-    /// The file, or `-` for standard input: a table with a header, or JSON; also compressed by gzip
-    pub file: PathBuf,
-    /// Column of the post, if its name is not like `post` or `post_id`
-    #[arg(long, value_name = "COLUMN")]
-    pub post: Option<String>,
-    /// Column of the user, if its name is not like `user` or `user_id`
-    #[arg(long, value_name = "COLUMN")]
-    pub user: Option<String>,
-    /// Column of the time of the like, if its name is not like `at` or `created_at`; UTC unless it has an offset
-    #[arg(long, value_name = "COLUMN")]
-    pub at: Option<String>,
-    /// Order of day and month in dates such as 03/04/2024, if the file does not show it
-    #[arg(long, value_name = "ORDER")]
-    pub dates: Option<DateOrder>,
-    /// Encoding of the file, such as windows-1252, if it is neither UTF-8 nor UTF-16
-    #[arg(long, value_name = "NAME", value_parser = encoding)]
-    pub encoding: Option<&'static Encoding>,
-    /// Give likes again that a clear or a deletion has removed; posts and users must not be deleted any more
-    #[arg(long)]
-    pub anew: bool,
-    /// Print the result as JSON
-    #[arg(long)]
-    pub json: bool,
-    /// The node.
-    #[command(flatten)]
-    pub node: NodeArgs,
-}
-
-/// Whether `03/04/2024` is in April or in March.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum DateOrder {
-    /// 3 April 2024
-    DayFirst,
-    /// March 4, 2024
-    MonthFirst,
-}
-
-fn encoding(name: &str) -> Result<&'static Encoding, String> {
-    let found = Encoding::for_label(name.as_bytes());
-    found.ok_or_else(|| "use a name such as windows-1252, shift_jis or gbk".to_owned())
 }
 
 /// `likewise export`

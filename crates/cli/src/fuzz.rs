@@ -4,7 +4,7 @@ use likewise_server::http::handlers::cluster::ClusterAnswer;
 
 use crate::client::ClientError;
 use crate::client::answer::Answer;
-use crate::import::progress::Imported;
+use crate::import::write::Imported;
 use crate::{commands, import};
 
 /// Reads a file to import, and returns the requests for it: the number of lines of each, and its bytes.
@@ -24,7 +24,7 @@ pub fn import_errors(response: &str) -> Result<Vec<(u64, String)>, ClientError> 
     let mut imported = Imported::default();
     imported.add(&answer, &[1, 2]);
     imported.add(&answer, &[3, 4]);
-    Ok(imported.errors)
+    Ok(imported.rejected.shown)
 }
 
 /// The number of members in a response, and the output of `likewise members`.

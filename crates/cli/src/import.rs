@@ -1,234 +1,121 @@
 //! `likewise import`: reads likes as databases and people export them, and writes them to a node.
 //!
 //! ```text
-//! file ──> source: UTF-8 text ──> rows: columns and values ──> like: a line of `POST /v1/likes` ──> node
+//!                                 ┌─ look:  survey of the columns ──> plan, or doubts ──> preview
+//! file ──> source ──> rows ───────┤                                     │
+//!          UTF-8      table, json └─ then:  like ──> history ──> write to a node, or verify
 //! ```
 //!
-//! Everything is streamed, so memory use does not depend on the size of the file. Only to find out whether its dates
-//! have the day or the month first, the whole file is read twice.
+//! Nothing is written before the whole file has been read once. Each pass streams, so memory does not grow with the file.
 
-use std::io::BufRead;
-use std::path::Path;
+use std::io::{self, Write};
 
-use likewise_server::http::response::bulk::BulkAnswer;
+use crate::args::import::{ImportArgs, Reading};
+use crate::client::{Client, ClientError};
+use crate::commands::print_and_go_on;
+use crate::import::look::Look;
+use crate::import::source::Source;
 
-use crate::args::{DateOrder, ImportArgs};
-use crate::client::{Client, ClientError, counted};
-use crate::import::columns::{Named, Shapes};
-use crate::import::date::{Evidence, Written};
-use crate::import::layout::Layout;
-use crate::import::like::{Read, Versions};
-use crate::import::progress::Imported;
-use crate::import::rows::{Row, Rows};
-use crate::import::source::{Source, Text};
-use crate::transfer::{is_dash, progress as progress_bar};
-
+// From bytes to rows.
 mod source;
 mod layout;
-pub(crate) mod rows;
-mod numbered;
+mod row;
+mod rows;
 mod table;
 mod json;
-mod columns;
+// From cells to values.
+mod words;
+mod id;
 mod date;
+// From rows to a plan.
+mod look;
+mod survey;
+mod names;
+mod template;
+mod plan;
+mod doubt;
+mod summary;
+mod preview;
+// From rows to likes.
 mod like;
-pub(crate) mod progress;
+mod history;
+pub(crate) mod write;
+mod verify;
 
 /// The size of one request, in bytes: small enough for a smooth progress bar, large enough to make the round trip
 /// negligible.
 pub(crate) const REQUEST_BYTES_MAX: usize = 8 << 20;
 
-/// The longest line that is sent, in bytes. Longer ones are far over the node's limit.
-const LINE_BYTES_MAX: usize = 64 << 10;
+/// What is wrong with a whole file, and what to do.
+#[derive(Debug)]
+struct Fault(String);
 
 /// Runs `likewise import`.
 ///
 /// # Errors
-/// If the file can't be read or has no likes, the node can't be reached or refuses the request, or lines were rejected.
+/// If the file can't be read, has no likes or leaves a doubt, the node can't be reached or refuses the request, or lines
+/// were rejected.
 pub(crate) fn run(args: &ImportArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
-    let bar = progress_bar(size(&args.file));
-    let named = Named { post: args.post.clone(), user: args.user.clone(), at: args.at.clone() };
-    let (source, text) = Source::open(&args.file, args.encoding, &bar)?;
-    let mut imported = Imported::default();
-    let file = source.name.clone();
-    let path = if args.anew { "/v1/likes?anew=all" } else { "/v1/likes" };
-    let result = Import::new(source, text, named, args.dates).and_then(|(mut import, text)| {
-        let result =
-            import.all(text, &mut imported, |batch| client.write_lines(path, &batch.lines));
-        imported.ignored = import.shapes.ignored();
-        result.map_err(|cause| match imported.lines {
-            0 => cause,
-            lines => ClientError::Interrupted {
-                after: format!(
-                    "{} of {} were imported",
-                    counted(lines, "line"),
-                    import.source.name
-                ),
-                cause: Box::new(cause),
-            },
-        })
-    });
-    bar.finish_and_clear();
-    if imported.lines > 0 || args.json {
-        imported.report(args.json)?;
+    let source = Source::open(&args.file, args.reading.encoding)?;
+    let unusable = |fault| source.unusable(fault);
+    let command =
+        Vec::from_iter(std::env::args_os().map(|word| word.to_string_lossy().into_owned()));
+    let mut look = Look::at(&source, &args.reading, &command).map_err(unusable)?;
+    let plan = match args.dry_run && args.json {
+        true => preview::json(&look, &source).map(|json| format!("{json}\n")),
+        false => preview::text(&look, &source),
+    };
+    let plan = plan.map_err(unusable)?;
+    if args.dry_run {
+        source.bar.finish_and_clear();
+        return end_dry_run(&plan, &look, &source);
     }
-    result?;
-    match imported.rejected {
-        0 if imported.void == imported.lines => {
-            let problem =
-                "clears or deletions keep all its likes away; to give them again, add --anew";
-            Err(ClientError::Unusable { file, problem: problem.to_owned() })
-        }
-        0 => Ok(()),
-        lines => Err(ClientError::Rejected { lines }),
+    source.bar.suspend(|| note(&plan));
+    match args.verify {
+        true => verify::run(&client, &source, &mut look, args.json),
+        false => write::run(args, &client, &source, &mut look),
     }
 }
 
-/// The size of a file, for the progress bar.
-fn size(path: &Path) -> Option<u64> {
-    let metadata = if is_dash(path) { None } else { std::fs::metadata(path).ok() };
-    metadata.filter(std::fs::Metadata::is_file).map(|metadata| metadata.len())
+fn end_dry_run(plan: &str, look: &Look, source: &Source) -> Result<(), ClientError> {
+    print_and_go_on(plan)?;
+    let rejected = &look.pass.summary.rejected;
+    note(&rejected.text(look.layout.unit()));
+    match rejected.count {
+        0 => Ok(()),
+        count => Err(source.unusable(Fault(format!(
+            "{count} of its rows would be rejected; an import takes the others"
+        )))),
+    }
+}
+
+/// Writes to standard error. If that is closed, the import still matters.
+fn note(text: &str) {
+    let _ = io::stderr().write_all(text.as_bytes());
 }
 
 /// The requests for a file: the number of lines of each, and its bytes.
 pub(crate) fn requests(file: &[u8]) -> Result<Vec<(usize, Vec<u8>)>, ClientError> {
-    let (source, text) = Source::of_bytes(file)?;
-    let (mut import, text) = Import::new(source, text, Named::default(), None)?;
+    let source = Source::of_bytes(file, None);
+    let look = Look::at(&source, &Reading::default(), &[]);
     let mut requests = Vec::new();
-    import.all(text, &mut Imported::default(), |batch| {
-        requests.push((batch.numbers.len(), batch.lines.clone()));
-        Ok(BulkAnswer::default())
+    write::for_each_batch(&source, &mut look.map_err(|it| source.unusable(it))?, false, |batch| {
+        requests.push((batch.numbers.len(), batch.lines));
+        true
     })?;
     Ok(requests)
 }
 
-/// The lines of one request, with their numbers in the file.
-#[derive(Debug, Default)]
-struct Batch {
-    lines: Vec<u8>,
-    numbers: Vec<u64>,
+impl From<&str> for Fault {
+    fn from(problem: &str) -> Self {
+        Self(problem.to_owned())
+    }
 }
 
-/// The state of one import.
-struct Import {
-    source: Source,
-    layout: Layout,
-    shapes: Shapes,
-    order: Option<DateOrder>,
-    versions: Versions,
-}
-
-impl Import {
-    /// Judges the form of a text.
-    fn new(
-        mut source: Source,
-        mut text: Text,
-        named: Named,
-        order: Option<DateOrder>,
-    ) -> Result<(Self, Text), ClientError> {
-        let layout = Layout::of(&text.head, &named).map_err(|problem| source.unusable(problem))?;
-        if !matches!(layout, Layout::Lines) {
-            // Such a file can have dates that only the whole file explains.
-            text = source.keep(text)?;
-        }
-        let (shapes, versions) = (Shapes::new(named), Versions::default());
-        Ok((Self { source, layout, shapes, order, versions }, text))
-    }
-
-    /// Reads the whole text, and passes its likes to `send`, which returns the answer of the node.
-    fn all(
-        &mut self,
-        text: Text,
-        imported: &mut Imported,
-        mut send: impl FnMut(&Batch) -> Result<BulkAnswer, ClientError>,
-    ) -> Result<(), ClientError> {
-        let mut rows = Rows::new(&self.layout, text.whole);
-        imported.unit = rows.unit();
-        let mut batch = Batch::default();
-        let mut send = |batch: &mut Batch, imported: &mut Imported| {
-            imported.add(&send(batch)?, &batch.numbers);
-            batch.lines.clear();
-            batch.numbers.clear();
-            Ok::<_, ClientError>(())
-        };
-        while let Some(row) = rows.next()? {
-            self.add(row, &mut batch, imported)?;
-            if batch.lines.len() > REQUEST_BYTES_MAX - LINE_BYTES_MAX {
-                send(&mut batch, imported)?;
-            }
-        }
-        if !batch.numbers.is_empty() {
-            send(&mut batch, imported)?;
-        }
-        match imported.lines {
-            0 => Err(self.source.unusable(imported.without_likes())),
-            _ => Ok(()),
-        }
-    }
-
-    /// Adds the like of a row to the batch, or rejects it.
-    fn add(
-        &mut self,
-        row: Row<'_>,
-        batch: &mut Batch,
-        imported: &mut Imported,
-    ) -> Result<(), ClientError> {
-        let number = row.number;
-        let read = row.fields.and_then(|fields| {
-            let columns = self.shapes.of(&fields)?;
-            let read = like::read(fields, &columns, self.order, &mut self.versions)?;
-            Ok((columns, read))
-        });
-        let read = match read {
-            Ok((columns, Read::Undated(fields))) => {
-                let order = self.date_order()?;
-                self.order = Some(order);
-                like::read(fields, &columns, self.order, &mut self.versions)
-            }
-            read => read.map(|(_, read)| read),
-        };
-        match read {
-            Ok(Read::Like(like)) => {
-                let start = batch.lines.len();
-                serde_json::to_writer(&mut batch.lines, &like).expect("likes serialize to JSON");
-                if batch.lines.len() - start < LINE_BYTES_MAX {
-                    batch.lines.push(b'\n');
-                    batch.numbers.push(number);
-                } else {
-                    batch.lines.truncate(start);
-                    imported.reject(number, "its post or user is too long".to_owned());
-                }
-            }
-            Ok(Read::Removed | Read::Undated(_)) => imported.removed += 1,
-            Err(problem) => imported.reject(number, problem),
-        }
-        Ok(())
-    }
-
-    /// Whether the dates of the file have the day or the month first. That takes all of them.
-    fn date_order(&mut self) -> Result<DateOrder, ClientError> {
-        let Some(text) = self.source.reopen()? else {
-            let problem = "its dates can have the day or the month first; say which with --dates day-first or --dates month-first";
-            return Err(self.source.unusable(problem));
-        };
-        let mut rows = Rows::new(&self.layout, text.whole);
-        let evidence = self.evidence(&mut rows)?;
-        evidence.order(rows.unit()).map_err(|problem| self.source.unusable(problem))
-    }
-
-    fn evidence(&mut self, rows: &mut Rows<impl BufRead>) -> Result<Evidence, ClientError> {
-        let mut evidence = Evidence::default();
-        while let Some(row) = rows.next()? {
-            let Ok(fields) = row.fields else { continue };
-            let Ok(Some(at)) = self.shapes.of(&fields).map(|columns| columns.at) else { continue };
-            if let Ok(Some(text)) = like::time_text(&fields[at].1)
-                && let Ok(Written::Numbers(numbers)) = date::read(&text)
-            {
-                evidence.add(row.number, &text, numbers);
-            }
-        }
-        Ok(evidence)
+impl From<io::Error> for Fault {
+    fn from(error: io::Error) -> Self {
+        Self(format!("it can't be read to its end: {error}"))
     }
 }
 

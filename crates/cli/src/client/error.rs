@@ -94,6 +94,18 @@ pub enum ClientError {
         /// How many.
         lines: u64,
     },
+    /// A file and the cluster don't have the same likes.
+    #[error(
+        "found {}, and could not read {}; while users write, compare a fresh file and look at what stays",
+        counted(*differences, "difference"),
+        counted(*rejected, "line")
+    )]
+    Different {
+        /// The likes that only one of them has.
+        differences: u64,
+        /// The lines of the file that are no likes.
+        rejected: u64,
+    },
     /// A file has nothing to import, or not in a form that can be read.
     #[error("can't import {file}: {problem}")]
     Unusable {

@@ -1,271 +1,272 @@
-//! Times as databases, programs and spreadsheets write them. Without an offset they are in UTC.
+//! Times as databases, programs and spreadsheets write them. Without a zone they are in UTC.
+//!
+//! `jiff` parses all of them. This file only divides a text into date, time of day and zone, and lists their formats.
 
-use jiff::Timestamp;
-use jiff::civil::{Date, DateTime, Time};
-use jiff::tz::Offset;
+use jiff::civil::{Date, Time};
+use jiff::fmt::temporal::{DateTimeParser, Pieces};
+use jiff::tz::{Offset, TimeZone};
+use jiff::{SignedDuration, Timestamp};
 
-use crate::args::DateOrder;
+use crate::args::import::DateOrder;
+use crate::import::doubt::{Doubt, excerpt};
+use crate::import::words::{is_any, is_digits, is_negative};
 
-/// A time in a file.
-#[derive(Debug, PartialEq)]
-pub(crate) enum Written {
-    /// The text says which time it is.
-    Clear(Timestamp),
-    /// The date is two numbers and a year, so it depends on their order.
-    Numbers(Numbers),
+/// Formats of dates: those that begin with the year, and those with the name of a month.
+const YEAR_FIRST: &[&str] = &["%Y-%m-%d", "%Y/%m/%d", "%Y.%m.%d", "%Y-%b-%d"];
+const NAMED: &[&str] =
+    &["%b %d %Y", "%d %b %Y", "%B %d %Y", "%d %B %Y", "%d-%b-%y", "%d-%b-%Y", "%d/%b/%Y"];
+
+/// Formats of dates that have only numbers. Dots mean the day first in all countries that write them.
+const DOTTED: &[&str] = &["%d.%m.%y", "%d.%m.%Y"];
+const DAY_FIRST: &[&str] = &["%d/%m/%Y", "%d-%m-%Y", "%d/%m/%y"];
+const MONTH_FIRST: &[&str] = &["%m/%d/%Y", "%m-%d-%Y", "%m/%d/%y"];
+
+/// Formats of a time of day, without spaces.
+const CLOCKS: &[&str] = &["%H:%M:%S%.f", "%H:%M", "%I:%M:%S%.f%p", "%I:%M%p"];
+
+const WEEKDAYS: &[&str] = &[
+    "mon",
+    "tue",
+    "wed",
+    "thu",
+    "fri",
+    "sat",
+    "sun",
+    "monday",
+    "tuesday",
+    "wednesday",
+    "thursday",
+    "friday",
+    "saturday",
+    "sunday",
+];
+
+/// Abbreviations of zones with their hours, which the database of zones can't look up. CST, IST and BST have several meanings.
+const ABBREVIATIONS: &[(i8, &[&str])] = &[
+    (0, &["Z", "UT", "UTC", "GMT", "WET"]),
+    (1, &["CET", "WEST"]),
+    (2, &["CEST", "EET"]),
+    (3, &["EEST", "MSK"]),
+    (8, &["HKT", "SGT", "AWST"]),
+    (9, &["JST", "KST"]),
+    (10, &["AEST"]),
+    (11, &["AEDT"]),
+    (12, &["NZST"]),
+    (13, &["NZDT"]),
+    (-4, &["EDT"]),
+    (-5, &["EST", "CDT"]),
+    (-6, &["MDT"]),
+    (-7, &["MST", "PDT"]),
+    (-8, &["PST"]),
+];
+
+/// A time that was read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Written {
+    pub(super) time: Timestamp,
+    has_zone: bool,
 }
 
-/// A date such as `03/04/2024`, with its time of day.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct Numbers {
-    first: i8,
-    second: i8,
-    year: i16,
-    time: Time,
-}
-
-/// Formats of a time of day beside such a date.
-const CLOCKS: [&str; 4] = ["%H:%M", "%H:%M:%S%.f", "%I:%M %p", "%I:%M:%S %p"];
-
-/// Reads a time.
-pub(crate) fn read(text: &str) -> Result<Written, String> {
-    let text = text.trim();
-    if let Ok(time) = text.parse() {
-        return Ok(Written::Clear(time));
+impl Written {
+    /// Whether it is after `now`, beyond the error of a clock. A local time can be 14 hours ahead of UTC.
+    pub(super) fn is_future(self, now: Timestamp) -> bool {
+        let slack = SignedDuration::from_mins(if self.has_zone { 10 } else { 14 * 60 + 10 });
+        self.time.duration_since(now) > slack
     }
-    let invalid = || format!("{text:?} is not a time; write it like 2026-03-01T08:15:00Z");
+}
+
+/// Reads a time. `None` for a placeholder, such as 0, 0001-01-01 or 9999-12-31.
+pub(super) fn read(text: &str, order: DateOrder) -> Result<Option<Written>, String> {
+    if is_placeholder(text) {
+        return Ok(None);
+    }
     // Databases add a fraction to seconds since 1970. Times of likes are whole seconds.
-    let whole = match text.split_once('.') {
-        Some((whole, fraction)) if is_digits(fraction) => whole,
+    let whole = text.split_once('.').filter(|(_, it)| is_digits(it)).map_or(text, |it| it.0);
+    let written = match is_digits(whole) {
+        true => digits(whole),
+        false => iso(text).or_else(|| in_parts(text, order)),
+    };
+    let invalid = || {
+        let shown = excerpt(text);
+        match text.split(' ').find(|word| matches!(*word, "CST" | "IST" | "BST" | "AST")) {
+            Some(zone) => {
+                format!("{zone} in {shown} is the name of several zones; write an offset")
+            }
+            None => format!("{shown} is not a time; write it like 2026-03-01T08:15:00Z"),
+        }
+    };
+    Ok(Some(written.ok_or_else(invalid)?).filter(|written| written.time.as_second() > 0))
+}
+
+/// Whether this stands for "unknown" without being a time up to 1970.
+fn is_placeholder(text: &str) -> bool {
+    const STARTS: &[&str] = &[
+        "0000-00-00",
+        "0001-01-01",
+        "1/1/0001",
+        "01/01/0001",
+        "9999-12-3",
+        "12/31/9999",
+        "31/12/9999",
+        "31.12.9999",
+    ];
+    STARTS.iter().any(|start| text.starts_with(start))
+        || is_negative(text)
+        || is_any(text, &["0", "-", "?", "unknown", "false", "infinity", "-infinity"])
+}
+
+/// A number of seconds or their parts since 1970, or a date without punctuation. Their lengths differ for all times since
+/// 1973 (seconds) or 2001 (the others).
+fn digits(text: &str) -> Option<Written> {
+    let seconds = |digits: &str| Timestamp::from_second(digits.parse().ok()?).ok();
+    let time = match text.len() {
+        9 => seconds(text)?,
+        10 | 13 | 16 | 19 => seconds(&text[..10])?,
+        8 => return iso(text),
+        14 => return iso(&format!("{}T{}", &text[..8], &text[8..])),
+        _ => return None,
+    };
+    Some(Written { time, has_zone: true })
+}
+
+/// ISO 8601, also with a zone in brackets.
+fn iso(text: &str) -> Option<Written> {
+    let pieces = Pieces::parse(text).ok()?;
+    let time = pieces.date().to_datetime(pieces.time().unwrap_or_default());
+    let zone = match pieces.to_numeric_offset() {
+        Some(offset) => Some(TimeZone::fixed(offset)),
+        None => pieces.to_time_zone().ok()?,
+    };
+    in_zone(time, zone)
+}
+
+fn in_zone(time: jiff::civil::DateTime, zone: Option<TimeZone>) -> Option<Written> {
+    let has_zone = zone.is_some();
+    Some(Written { time: zone.unwrap_or(TimeZone::UTC).to_timestamp(time).ok()?, has_zone })
+}
+
+/// A date, a time of day and a zone in any order, such as `Fri Mar 01 08:15:00 +0000 2024`.
+fn in_parts(text: &str, order: DateOrder) -> Option<Written> {
+    // JavaScript adds the long name of the zone in parentheses.
+    let text = text.split(" (").next()?;
+    let text = match text.split_once('T') {
+        Some((date, rest))
+            if date.ends_with(|it: char| it.is_ascii_digit()) && !date.contains(' ') =>
+        {
+            &format!("{date} {rest}")
+        }
         _ => text,
     };
-    if is_digits(whole) {
-        return digits(whole).map(Written::Clear).ok_or_else(invalid);
-    }
-    if let Some((numbers, has_dots)) = numbers(text) {
-        if !has_dots {
-            return Ok(Written::Numbers(numbers));
+    let (mut date, mut clock, mut zones) = (Vec::new(), String::new(), Vec::new());
+    for word in text.split(|it: char| it.is_whitespace() || it == ',').filter(|it| !it.is_empty()) {
+        if word.starts_with(|it: char| it.is_ascii_digit())
+            && word.contains(':')
+            && clock.is_empty()
+        {
+            let (time, zone) =
+                word.split_at(word.find(['+', '-', 'Z', 'U', 'G']).unwrap_or(word.len()));
+            clock = time.to_owned();
+            zones.extend(Some(zone).filter(|zone| !zone.is_empty()));
+        } else if is_any(word, &["am", "pm"]) {
+            clock += word;
+        } else if (!clock.is_empty() && !is_digits(word)) || zone(word).is_some() {
+            zones.push(word);
+        } else if !is_any(word, WEEKDAYS) && word != "at" {
+            date.push(word);
         }
-        // Dates with dots have the day first in all countries that write them.
-        return numbers.in_order(DateOrder::DayFirst).map(Written::Clear).ok_or_else(invalid);
     }
-    let utc = text.strip_suffix("UTC").or_else(|| text.strip_suffix("GMT")).unwrap_or(text).trim();
-    // Years first, with slashes.
-    let dashed = match utc.as_bytes() {
-        [_, _, _, _, b'/', ..] => utc.replacen('/', "-", 2),
-        _ => utc.to_owned(),
+    let time = match clock.as_str() {
+        "" => Time::midnight(),
+        clock => CLOCKS.iter().find_map(|format| Time::strptime(format, clock).ok())?,
     };
-    // Some programs write a space before the offset.
-    let joined = dashed.replace(" +", "+").replace(" -", "-");
-    let time = joined.parse().ok().or_else(|| in_utc(dashed.parse().ok()?));
-    let time = time.or_else(|| year_first(&dashed));
-    time.map(Written::Clear).ok_or_else(invalid)
+    // Go writes an offset and then an abbreviation, which may have several meanings.
+    let zone = match zones[..] {
+        [] => None,
+        [only] => Some(zone(only)?),
+        [offset, _] if offset.starts_with(['+', '-']) => Some(zone(offset)?),
+        _ => return None,
+    };
+    in_zone(day(&date.join(" "), order)?.to_datetime(time), zone)
 }
 
-fn in_utc(time: DateTime) -> Option<Timestamp> {
-    Offset::UTC.to_timestamp(time).ok()
+fn day(text: &str, order: DateOrder) -> Option<Date> {
+    let formats = match order {
+        _ if text.bytes().take_while(u8::is_ascii_digit).count() == 4 => YEAR_FIRST,
+        _ if text.contains(char::is_alphabetic) => NAMED,
+        _ if text.contains('.') => DOTTED,
+        DateOrder::DayFirst => DAY_FIRST,
+        DateOrder::MonthFirst => MONTH_FIRST,
+    };
+    // %Y also takes a year of two digits.
+    let mut dates = formats.iter().filter_map(|format| Date::strptime(format, text).ok());
+    dates.find(|date| date.year() >= 1000)
 }
 
-fn is_digits(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
-}
-
-/// A number of seconds, milliseconds or microseconds since 1970, or a date without punctuation. Their lengths differ
-/// for all times since 1973 (seconds) or 2001 (the others).
-fn digits(text: &str) -> Option<Timestamp> {
-    let number: i64 = text.parse().ok()?;
-    match text.len() {
-        9 | 10 => Timestamp::from_second(number).ok(),
-        13 => Timestamp::from_millisecond(number).ok(),
-        16 => Timestamp::from_microsecond(number).ok(),
-        8 => in_utc(Date::strptime("%Y%m%d", text).ok()?.into()),
-        14 => in_utc(DateTime::strptime("%Y%m%d%H%M%S", text).ok()?),
-        _ => None,
+/// An abbreviation, an offset such as `+01`, `GMT+0100` or `UTC+1`, or a name such as `Europe/Berlin`.
+fn zone(word: &str) -> Option<TimeZone> {
+    if let Some((hours, _)) = ABBREVIATIONS.iter().find(|(_, names)| is_any(word, names)) {
+        return Some(TimeZone::fixed(Offset::constant(*hours)));
+    }
+    let word = word.strip_prefix("GMT").or_else(|| word.strip_prefix("UTC")).unwrap_or(word);
+    let is_name = word.starts_with(char::is_alphabetic) && word.contains('/');
+    match word.parse() {
+        _ if !is_name && !word.starts_with(['+', '-']) => None,
+        Ok(hours) if word.len() == 2 => Offset::from_hours(hours).ok().map(TimeZone::fixed),
+        _ => DateTimeParser::new().parse_time_zone(word).ok(),
     }
 }
 
-/// Splits a date that has its year last, such as `1.3.2024 8:15` or `3/1/2024, 8:15:00 AM`, and says whether it has
-/// dots.
-fn numbers(text: &str) -> Option<(Numbers, bool)> {
-    let (date, clock) = text.split_once([' ', ',', 'T']).unwrap_or((text, ""));
-    let separator = date.chars().find(|c| !c.is_ascii_digit())?;
-    let mut parts = date.split(separator);
-    let (first, second, year) = (parts.next()?, parts.next()?, parts.next()?);
-    if !matches!(separator, '.' | '/' | '-') || year.len() != 4 || parts.next().is_some() {
-        return None;
-    }
-    let time = time_of_day(clock)?;
-    let (first, second, year) = (first.parse().ok()?, second.parse().ok()?, year.parse().ok()?);
-    Some((Numbers { first, second, year, time }, separator == '.'))
-}
-
-/// Reads a date that has its year first and is not ISO 8601, such as `2024-3-1 8:15 AM`.
-fn year_first(text: &str) -> Option<Timestamp> {
-    let (date, clock) = text.split_once(' ').unwrap_or((text, ""));
-    let date = Date::strptime("%Y-%m-%d", date).ok().filter(|_| date.find('-') == Some(4))?;
-    in_utc(date.to_datetime(time_of_day(clock)?))
-}
-
-fn time_of_day(text: &str) -> Option<Time> {
-    let clock = text.split_whitespace().collect::<Vec<_>>().join(" ").to_uppercase();
-    match clock.as_str() {
-        "" => Some(Time::midnight()),
-        clock => CLOCKS.iter().find_map(|format| Time::strptime(format, clock).ok()),
-    }
-}
-
-impl Numbers {
-    /// The time, if the date has this order.
-    pub(crate) fn in_order(self, order: DateOrder) -> Option<Timestamp> {
-        let (day, month) = match order {
-            DateOrder::DayFirst => (self.first, self.second),
-            DateOrder::MonthFirst => (self.second, self.first),
-        };
-        let date = Date::new(self.year, month, day).ok()?;
-        in_utc(date.to_datetime(self.time))
-    }
-}
-
-/// What the dates of a whole file say about their order.
+/// What all dates of a column say about their order. Each example has its row.
 #[derive(Debug, Default)]
-pub(crate) struct Evidence {
-    /// The first date that has only the day first, and its row.
+pub(super) struct Evidence {
     day_first: Option<(u64, String)>,
-    /// The first date that has only the month first.
     month_first: Option<(u64, String)>,
-    /// The first date that can have either order.
     either: Option<(u64, String)>,
+    /// A date such as 13/04/24, which can even have the year first.
+    short: Option<(u64, String)>,
 }
 
 impl Evidence {
-    /// Adds a date.
-    pub(crate) fn add(&mut self, row: u64, text: &str, numbers: Numbers) {
-        let orders = [DateOrder::DayFirst, DateOrder::MonthFirst];
-        let place = match orders.map(|order| numbers.in_order(order)) {
-            [Some(_), None] => &mut self.day_first,
-            [None, Some(_)] => &mut self.month_first,
-            [Some(day_first), Some(month_first)] if day_first != month_first => &mut self.either,
+    /// Adds a value, which need not be a date.
+    pub(super) fn add(&mut self, row: u64, text: &str) {
+        if !text.bytes().take(3).any(|byte| matches!(byte, b'/' | b'-')) {
+            return;
+        }
+        let mut numbers = text.split(|it: char| !it.is_ascii_digit());
+        let [first, second] = [(); 2].map(|()| numbers.next().and_then(|it| it.parse::<u8>().ok()));
+        let place = match (first, second, numbers.next().map(str::len)) {
+            (Some(_), Some(_), Some(2)) => &mut self.short,
+            (Some(13..=31), Some(1..=12), Some(4)) => &mut self.day_first,
+            (Some(1..=12), Some(13..=31), Some(4)) => &mut self.month_first,
+            (Some(1..=12), Some(1..=12), Some(4)) if first != second => &mut self.either,
             _ => return,
         };
-        place.get_or_insert_with(|| (row, text.to_owned()));
+        place.get_or_insert_with(|| (row, excerpt(text)));
     }
 
     /// The order of all dates, or why there is none.
-    pub(crate) fn order(&self, unit: &str) -> Result<DateOrder, String> {
-        let remedy = "say which with --dates day-first or --dates month-first";
-        match (&self.day_first, &self.month_first, &self.either) {
-            (Some((row, date)), Some((other_row, other)), _) => Err(format!(
-                "{date:?} in {unit} {row} has the day first, and {other:?} in {unit} {other_row} the month; \
+    pub(super) fn order(&self, unit: &str) -> Result<DateOrder, Doubt> {
+        let doubt = |problem: String| {
+            let order = |name: &str| [("--dates", name.to_owned())];
+            let doubt = Doubt::new(problem).remedy("if the day is first", order("day-first"));
+            Err(doubt.remedy("if the month is", order("month-first")))
+        };
+        match (&self.day_first, &self.month_first, &self.either, &self.short) {
+            (Some((row, date)), Some((other_row, other)), ..) => Err(Doubt::new(format!(
+                "{date} in {unit} {row} has the day first, and {other} in {unit} {other_row} the month; \
                  write all dates like 2026-03-01"
+            ))),
+            (None, None, Some((row, date)), _) => doubt(format!(
+                "{date} in {unit} {row} can have the day or the month first, and so can all other dates"
             )),
-            (None, None, Some((row, date))) => Err(format!(
-                "{date:?} in {unit} {row} can have the day or the month first, and so can all other dates; {remedy}"
-            )),
-            (None, Some(_), _) => Ok(DateOrder::MonthFirst),
+            (None, None, None, Some((row, date))) => {
+                doubt(format!("{date} in {unit} {row} does not show which number is the day"))
+            }
+            (None, Some(_), ..) => Ok(DateOrder::MonthFirst),
             _ => Ok(DateOrder::DayFirst),
         }
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn shown(text: &str, order: DateOrder) -> Option<String> {
-        match read(text).ok()? {
-            Written::Clear(time) => Some(time.to_string()),
-            Written::Numbers(numbers) => numbers.in_order(order).map(|time| time.to_string()),
-        }
-    }
-
-    #[test]
-    fn times_are_read_as_programs_write_them() {
-        for text in [
-            "2024-03-01T08:15:00Z",
-            "2024-03-01 08:15:00+00",
-            "2024-03-01 13:45:00+05:30",
-            "2024-03-01 09:15:00 +0100",
-            "2024-03-01 08:15:00",
-            "2024-03-01 08:15:00 UTC",
-            "2024-03-01 08:15",
-            "2024/03/01 08:15:00",
-            "1709280900",
-            "1709280900000",
-            "20240301081500",
-            "01.03.2024 08:15",
-            "1/3/2024 8:15",
-            "01/03/2024, 08:15:00",
-            "1-3-2024 8:15:00 am",
-        ] {
-            let time = shown(text, DateOrder::DayFirst);
-            assert_eq!(time.as_deref(), Some("2024-03-01T08:15:00Z"), "{text}");
-        }
-        assert_eq!(shown("3/1/2024", DateOrder::MonthFirst).unwrap(), "2024-03-01T00:00:00Z");
-        for text in [
-            "today",
-            "",
-            "45352.34",
-            "45352",
-            "1/3/24",
-            "31/02/2024",
-            "03.13.2024",
-            "1/3/2024 25:00",
-        ] {
-            assert_eq!(shown(text, DateOrder::DayFirst), None, "{text}");
-        }
-    }
-
-    #[test]
-    fn times_are_read_as_databases_and_spreadsheets_print_them() {
-        for (text, program) in [
-            ("2024-03-01 08:15:00.9+00", "PostgreSQL: timestamptz"),
-            ("2024-03-01 13:45:00+05:30", "PostgreSQL: timestamptz"),
-            ("2024-03-01 08:15:00", "PostgreSQL: timestamp; MySQL: datetime; SQLite: datetime()"),
-            ("1709280900.000000", "PostgreSQL: extract(epoch from …); MySQL: UNIX_TIMESTAMP(…)"),
-            ("1709280900000.000000", "PostgreSQL: 1000 * extract(epoch from …)"),
-            ("1709280900.98765", "PostgreSQL before 14"),
-            ("2024-03-01 08:15:00.000000", "MySQL: datetime(6)"),
-            ("20240301081500.000000", "MySQL: datetime(6) + 0"),
-            ("1709280900", "SQLite: strftime('%s')"),
-            ("1709280900.123", "SQLite: unixepoch('subsec')"),
-            ("2024-03-01 8:15:00", "Google Sheets"),
-            ("2024/3/1 8:15", "Excel in Japan and China"),
-            ("2024-03-01 8:15:00 AM", "Excel in Canada"),
-            ("3/1/2024 8:15:00", "Google Sheets in the USA"),
-        ] {
-            let time = shown(text, DateOrder::MonthFirst).unwrap_or_else(|| panic!("{program}"));
-            assert_eq!(&time[..19], "2024-03-01T08:15:00", "{program}");
-        }
-        for text in
-            ["1709280900.", ".1709280900", "1709280900.1.2", "1709280900.5 s", "2024-3", "24-3-1"]
-        {
-            assert_eq!(shown(text, DateOrder::MonthFirst), None, "{text}");
-        }
-    }
-
-    fn order(dates: &[&str]) -> Result<DateOrder, String> {
-        let mut evidence = Evidence::default();
-        for (row, date) in (2..).zip(dates) {
-            let Ok(Written::Numbers(numbers)) = read(date) else { panic!("{date}") };
-            evidence.add(row, date, numbers);
-        }
-        evidence.order("line")
-    }
-
-    #[test]
-    fn the_whole_file_decides_the_order_of_its_dates() {
-        assert_eq!(order(&["03/04/2024", "13/04/2024"]), Ok(DateOrder::DayFirst));
-        assert_eq!(order(&["03/04/2024", "04/13/2024"]), Ok(DateOrder::MonthFirst));
-        assert_eq!(order(&["03/03/2024"]), Ok(DateOrder::DayFirst));
-        assert_eq!(
-            order(&["03/03/2024", "03/04/2024"]).unwrap_err(),
-            "\"03/04/2024\" in line 3 can have the day or the month first, and so can all other dates; \
-             say which with --dates day-first or --dates month-first"
-        );
-        assert_eq!(
-            order(&["13/04/2024", "04/13/2024"]).unwrap_err(),
-            "\"13/04/2024\" in line 2 has the day first, and \"04/13/2024\" in line 3 the month; \
-             write all dates like 2026-03-01"
-        );
-    }
-}
+mod tests;

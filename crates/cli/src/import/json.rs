@@ -1,278 +1,230 @@
 //! JSON: one object a line, or an array of objects, or objects over several lines.
+//!
+//! Each path of keys, such as `subject.uri`, is a column. Numbers stay text, so that no digit is lost.
 
 use std::borrow::Cow;
+use std::collections::HashMap;
 use std::fmt;
-use std::io::{self, BufRead, Read};
+use std::io::BufRead;
 
-use serde::de::{Deserialize, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use serde::de::{Deserializer, Error, MapAccess, Visitor};
+use serde_json::value::RawValue;
 
-use crate::client::ClientError;
-use crate::import::rows::{Cell, Fields, ROW_BYTES_MAX, Row};
+use crate::import::Fault;
+use crate::import::row::{COLUMNS_MAX, Form, ROW_BYTES_MAX, Row};
+use crate::import::source::{Line, Text};
 
-/// What to do with text in another encoding.
-const NOT_UTF_8: &str =
-    "it is not UTF-8; name the encoding of the file, as in --encoding windows-1252";
+/// The longest path of a column, in bytes. Longer ones are ignored, which also bounds the nesting.
+const PATH_BYTES_MAX: usize = 255;
 
-/// Objects, one a line. An invalid line does not affect the others.
-pub(crate) struct Lines<R> {
-    input: R,
-    line: Vec<u8>,
-    number: u64,
+/// What to do with likes that are lists within objects.
+pub(super) const JQ: &str =
+    "if it holds a list of likes, give each a line of its own, as with jq -c '.likes[]'";
+
+/// Reads objects.
+#[derive(Default)]
+pub(super) struct Objects {
+    /// The paths, in the order in which they first appear.
+    pub(super) names: Vec<String>,
+    columns: HashMap<String, usize>,
+    /// The column that the next value probably has, because most objects have the same keys.
+    expected: usize,
+    path: String,
+    /// For [`Self::read_value`]: the bytes of an object, how many were read, and how many arrays are open.
+    object: Vec<u8>,
+    items: u64,
+    depth: u64,
 }
 
-impl<R: BufRead> Lines<R> {
-    pub(crate) const fn new(input: R) -> Self {
-        Self { input, line: Vec::new(), number: 0 }
+impl Objects {
+    /// Reads the next line that is not blank. An invalid line does not affect the others. Returns `false` at the end.
+    pub(super) fn read_line(&mut self, text: &mut Text, row: &mut Row) -> Result<bool, Fault> {
+        row.clear();
+        let read = loop {
+            match text.line()? {
+                None => return Ok(false),
+                Some(Line::TooLong) => break Err(too_long()),
+                // Joined files have several marks. Some programs end each line but the last with a comma.
+                Some(Line::Whole(line)) => match line.trim_start_matches('\u{feff}').trim_ascii() {
+                    "" => {}
+                    line => break self.fill(line.strip_suffix(',').unwrap_or(line), row),
+                },
+            }
+        };
+        // serde_json counts lines within this line, which would confuse readers.
+        row.problem = read.err().map(|it| it.replace(" at line 1 column ", " at column "));
+        row.number = text.number;
+        Ok(true)
     }
 
-    pub(crate) fn next(&mut self) -> Result<Option<Row<'_>>, ClientError> {
-        let unread = |error| ClientError::file("read the lines")(error);
+    /// Reads the next object in an array, or after the last one. Returns `false` at the end.
+    pub(super) fn read_value(&mut self, text: &mut Text, row: &mut Row) -> Result<bool, Fault> {
+        row.clear();
+        row.number = self.items + 1;
+        let invalid = |problem| Fault(format!("item {} is invalid: {problem}", self.items + 1));
         loop {
-            self.line.clear();
-            let mut limited = self.input.by_ref().take(ROW_BYTES_MAX);
-            if limited.read_until(b'\n', &mut self.line).map_err(unread)? == 0 {
-                return Ok(None);
+            match text.input.fill_buf()?.first() {
+                None if self.depth == 0 => return Ok(false),
+                None => return Err(INCOMPLETE.into()),
+                Some(b'[') => self.depth += 1,
+                Some(b']') => self.depth = self.depth.saturating_sub(1),
+                Some(b',' | b' ' | b'\t' | b'\r' | b'\n') => {}
+                Some(b'{') => break,
+                Some(_) => return Err(invalid("it is not an object".to_owned())),
             }
-            self.number += 1;
-            if self.line.len() as u64 == ROW_BYTES_MAX && self.line.last() != Some(&b'\n') {
-                self.input.skip_until(b'\n').map_err(unread)?;
-                return Ok(Some(Row { number: self.number, fields: Err(too_long()) }));
-            }
-            if !self.line.trim_ascii().is_empty() {
-                break;
-            }
+            text.input.consume(1);
         }
-        Ok(Some(Row { number: self.number, fields: object(&self.line) }))
+        let mut object = std::mem::take(&mut self.object);
+        if !take_object(&mut text.input, &mut object)? {
+            return Err(invalid(too_long()));
+        }
+        self.items += 1;
+        match self.fill(text.checked(&object, "item", row.number)?, row) {
+            Err(problem) if problem == EMPTY => row.problem = Some(problem),
+            // The end of a broken object is uncertain, and so is the beginning of the next one.
+            Err(problem) => {
+                return Err(Fault(format!("item {} is invalid: {problem}", row.number)));
+            }
+            Ok(()) => {}
+        }
+        self.object = object;
+        Ok(true)
+    }
+
+    /// Fills a row with an object.
+    fn fill(&mut self, json: &str, row: &mut Row) -> Result<(), String> {
+        if json.starts_with('[') {
+            return Err("expected a JSON object, found an array".to_owned());
+        }
+        self.expected = 0;
+        self.path.clear();
+        self.add_object(json, row).map_err(|error| error.to_string())?;
+        if row.len() == 0 { Err(EMPTY.to_owned()) } else { Ok(()) }
+    }
+
+    fn add_object(&mut self, json: &str, row: &mut Row) -> serde_json::Result<()> {
+        let mut parser = serde_json::Deserializer::from_str(json);
+        parser.deserialize_map(Members { objects: self, row })?;
+        parser.end()
+    }
+
+    fn add_member(&mut self, key: &str, json: &str, row: &mut Row) -> serde_json::Result<()> {
+        let parent = self.path.len();
+        // MongoDB wraps a value in its type, as in `{"$oid":"65e1"}`, and Firestore a time in its parts.
+        let is_wrapper =
+            parent > 0 && (key.starts_with('$') || matches!(key, "_seconds" | "seconds"));
+        if !is_wrapper {
+            self.path.extend([if parent > 0 { "." } else { "" }, key]);
+        }
+        let (form, text) = match json.as_bytes()[0] {
+            b'{' => {
+                // A wrapper within a wrapper adds nothing to the path, so its own length has to bound the nesting.
+                let length = if is_wrapper { json.len() } else { self.path.len() };
+                if length < PATH_BYTES_MAX && !self.path.is_empty() {
+                    self.add_object(json, row)?;
+                }
+                self.path.truncate(parent);
+                return Ok(());
+            }
+            b'"' => (Form::Quoted, string(json)?),
+            b'[' => (Form::List, "[…]".into()),
+            b'n' => (Form::Null, "".into()),
+            b't' | b'f' => (Form::Flag, json.into()),
+            _ => (Form::Number, json.into()),
+        };
+        if let Some(column) = self.column(parent > 0) {
+            row.append(&text);
+            row.finish(column, form);
+        }
+        self.path.truncate(parent);
+        Ok(())
+    }
+
+    /// The column of the present path, unless there are too many.
+    fn column(&mut self, is_nested: bool) -> Option<usize> {
+        // An object whose keys are ids must leave room for the keys at the top.
+        let room = if is_nested { COLUMNS_MAX / 2 } else { COLUMNS_MAX };
+        let column = if self.names.get(self.expected) == Some(&self.path) {
+            self.expected
+        } else if let Some(&column) = self.columns.get(&self.path) {
+            column
+        } else if self.names.len() < room && self.path.len() <= PATH_BYTES_MAX {
+            self.columns.insert(self.path.clone(), self.names.len());
+            self.names.push(self.path.clone());
+            self.names.len() - 1
+        } else {
+            return None;
+        };
+        self.expected = column + 1;
+        Some(column)
     }
 }
+
+const EMPTY: &str = "it is empty";
+const INCOMPLETE: &str = "its JSON has no end, so the file is incomplete; export it again";
 
 fn too_long() -> String {
-    format!("it is longer than {ROW_BYTES_MAX} bytes; leave out columns that are not needed")
+    format!("it is longer than {ROW_BYTES_MAX} bytes; {JQ}")
 }
 
-/// Parses a line. Some programs end each line but the last with a comma.
-pub(crate) fn object(line: &[u8]) -> Result<Fields<'_>, String> {
-    let line = line.trim_ascii();
-    let line = line.strip_suffix(b",").unwrap_or(line);
-    if line.starts_with(b"[") {
-        return Err("expected a JSON object, found an array".to_owned());
+/// The text of a valid JSON string.
+fn string(json: &str) -> serde_json::Result<Cow<'_, str>> {
+    match json.bytes().any(|byte| byte == b'\\') {
+        true => serde_json::from_str(json).map(Cow::Owned),
+        false => Ok(json[1..json.len() - 1].into()),
     }
-    let parsed = serde_json::from_slice(line);
-    parsed.map(|Object(fields)| fields).map_err(|error| {
-        if std::str::from_utf8(line).is_err() {
-            return NOT_UTF_8.to_owned();
+}
+
+/// Moves the object at the front of the input to `object`. Returns `false` if it is too long.
+///
+/// serde_json parses a slice several times as fast as a reader.
+fn take_object(input: &mut impl BufRead, object: &mut Vec<u8>) -> Result<bool, Fault> {
+    object.clear();
+    let (mut depth, mut is_in_string, mut is_escaped) = (0_usize, false, false);
+    while object.len() <= ROW_BYTES_MAX {
+        let bytes = input.fill_buf()?;
+        if bytes.is_empty() {
+            return Err(INCOMPLETE.into());
         }
-        // serde_json counts lines within this line, which would confuse readers.
-        error.to_string().replace(" at line 1 column ", " at column ")
-    })
-}
-
-/// Objects in an array, or one after the other, over any number of lines.
-pub(crate) struct Values<R> {
-    input: R,
-    number: u64,
-    /// The number of arrays that are open.
-    depth: u32,
-}
-
-impl<R: BufRead> Values<R> {
-    pub(crate) const fn new(input: R) -> Self {
-        Self { input, number: 0, depth: 0 }
-    }
-
-    pub(crate) fn next(&mut self) -> Result<Option<Row<'_>>, ClientError> {
-        let unread = |error| ClientError::file("read the JSON")(error);
-        let first = loop {
-            let Some(&byte) = self.input.fill_buf().map_err(unread)?.first() else {
-                if self.depth == 0 {
-                    return Ok(None);
-                }
-                let error = "its array has no end, so the file is incomplete; export it again";
-                return Err(unread(io::Error::new(io::ErrorKind::UnexpectedEof, error)));
-            };
+        let end = bytes.iter().position(|&byte| {
             match byte {
-                b'[' => self.depth += 1,
-                b']' => self.depth = self.depth.saturating_sub(1),
-                b',' | b' ' | b'\t' | b'\r' | b'\n' => {}
-                _ => break byte,
+                _ if is_escaped => is_escaped = false,
+                b'\\' => is_escaped = true,
+                b'"' => is_in_string = !is_in_string,
+                b'{' if !is_in_string => depth += 1,
+                b'}' if !is_in_string => depth -= 1,
+                _ => {}
             }
-            self.input.consume(1);
-        };
-        self.number += 1;
-        let mut limited = self.input.by_ref().take(ROW_BYTES_MAX);
-        if first != b'{' {
-            return Err(unread(invalid(self.number, "it is not an object")));
-        }
-        let parsed = Object::deserialize(&mut serde_json::Deserializer::from_reader(&mut limited));
-        match parsed {
-            Ok(Object(fields)) => Ok(Some(Row { number: self.number, fields: Ok(fields) })),
-            Err(_) if limited.limit() == 0 => Err(unread(invalid(self.number, &too_long()))),
-            Err(error) if error.to_string().starts_with("invalid unicode") => {
-                Err(unread(invalid(self.number, NOT_UTF_8)))
-            }
-            // The end of a broken object is unknown, and so is the beginning of the next one.
-            Err(error) => Err(unread(invalid(self.number, &error.to_string()))),
+            depth == 0
+        });
+        let taken = end.map_or(bytes.len(), |end| end + 1);
+        object.extend_from_slice(&bytes[..taken]);
+        input.consume(taken);
+        if end.is_some() {
+            return Ok(true);
         }
     }
+    Ok(false)
 }
 
-fn invalid(number: u64, problem: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, format!("item {number} is invalid: {problem}"))
+/// Adds the members of an object to a row.
+struct Members<'a> {
+    objects: &'a mut Objects,
+    row: &'a mut Row,
 }
 
-/// An object with its keys in their order.
-#[derive(Debug)]
-struct Object<'a>(Fields<'a>);
-
-impl<'de> Deserialize<'de> for Object<'de> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(ObjectVisitor)
-    }
-}
-
-struct ObjectVisitor;
-
-impl<'de> Visitor<'de> for ObjectVisitor {
-    type Value = Object<'de>;
+impl<'de> Visitor<'de> for Members<'_> {
+    type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a JSON object")
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-        let mut fields = Vec::with_capacity(6);
-        while let Some(Text(name)) = map.next_key()? {
-            fields.push((name, map.next_value()?));
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
+        while let Some((key, value)) = map.next_entry::<&RawValue, &RawValue>()? {
+            let key = string(key.get()).map_err(A::Error::custom)?;
+            self.objects.add_member(&key, value.get(), self.row).map_err(A::Error::custom)?;
         }
-        Ok(Object(fields))
-    }
-}
-
-/// A string, borrowed unless it contains escapes.
-struct Text<'a>(Cow<'a, str>);
-
-impl<'de> Deserialize<'de> for Text<'de> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        match Cell::deserialize(deserializer)? {
-            Cell::Text(text) => Ok(Self(text)),
-            _ => Err(D::Error::custom("expected a string")),
-        }
-    }
-}
-
-impl<'de> Deserialize<'de> for Cell<'de> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(CellVisitor)
-    }
-}
-
-struct CellVisitor;
-
-impl<'de> Visitor<'de> for CellVisitor {
-    type Value = Cell<'de>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a JSON value")
-    }
-
-    fn visit_unit<E: Error>(self) -> Result<Self::Value, E> {
-        Ok(Cell::Null)
-    }
-
-    fn visit_bool<E: Error>(self, value: bool) -> Result<Self::Value, E> {
-        Ok(Cell::Bool(value))
-    }
-
-    fn visit_u64<E: Error>(self, value: u64) -> Result<Self::Value, E> {
-        Ok(Cell::Number(value.into()))
-    }
-
-    fn visit_i64<E: Error>(self, value: i64) -> Result<Self::Value, E> {
-        Ok(Cell::Number(value.into()))
-    }
-
-    fn visit_f64<E: Error>(self, value: f64) -> Result<Self::Value, E> {
-        Ok(serde_json::Number::from_f64(value).map_or(Cell::Null, Cell::Number))
-    }
-
-    fn visit_borrowed_str<E: Error>(self, text: &'de str) -> Result<Self::Value, E> {
-        Ok(Cell::Text(Cow::Borrowed(text)))
-    }
-
-    fn visit_str<E: Error>(self, text: &str) -> Result<Self::Value, E> {
-        Ok(Cell::Text(Cow::Owned(text.to_owned())))
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Self::Value, A::Error> {
-        while items.next_element::<IgnoredAny>()?.is_some() {}
-        Ok(Cell::Nested)
-    }
-
-    /// MongoDB exports a value with its type, as in `{"$oid":"65e1"}` and `{"$date":"2024-03-01T08:15:00Z"}`.
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-        let mut value = Cell::Nested;
-        while let Some(Text(name)) = map.next_key()? {
-            if name.starts_with('$') {
-                value = map.next_value()?;
-            } else {
-                map.next_value::<IgnoredAny>()?;
-            }
-        }
-        Ok(value)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn values(text: &str) -> Result<Vec<Fields<'static>>, String> {
-        let mut values = Values::new(text.as_bytes());
-        let mut found = Vec::new();
-        while let Some(row) = values.next().map_err(|error| error.to_string())? {
-            let owned = |cell| match cell {
-                Cell::Text(text) => Cell::Text(Cow::Owned(text.into_owned())),
-                Cell::Number(number) => Cell::Number(number),
-                _ => Cell::Nested,
-            };
-            let fields = row.fields.unwrap().into_iter();
-            found.push(
-                fields.map(|(name, cell)| (Cow::Owned(name.into_owned()), owned(cell))).collect(),
-            );
-        }
-        Ok(found)
-    }
-
-    #[test]
-    fn objects_are_found_in_arrays_and_one_after_the_other() {
-        let two = values(r#"[{"a":1},{"a":{"$date":"x"}}]"#).unwrap();
-        assert_eq!(two[0], [("a".into(), Cell::Number(1.into()))]);
-        assert_eq!(two[1], [("a".into(), Cell::Text("x".into()))]);
-        for text in [
-            "[\n{\"a\":1},\n{\"a\":{\"$date\":\"x\"}},\n]\n",
-            "{\n\"a\":1}\n{\"a\":{\"$date\":\"x\"}}",
-            "[{\"a\":1}]\n[{\"a\":{\"$date\":\"x\"}}]",
-        ] {
-            assert_eq!(values(text).unwrap(), two, "{text}");
-        }
-    }
-
-    #[test]
-    fn an_incomplete_or_broken_array_is_an_error() {
-        for (text, expected) in [
-            ("[{\"a\":1}", "its array has no end, so the file is incomplete; export it again"),
-            ("[{\"a\":1},2]", "item 2 is invalid: it is not an object"),
-            ("[{\"a\" 1}]", "item 1 is invalid: expected `:` at line 1 column 6"),
-        ] {
-            assert_eq!(values(text).unwrap_err(), format!("can't read the JSON: {expected}"));
-        }
-    }
-
-    #[test]
-    fn only_an_object_is_a_line() {
-        let error = object(br#"["ann","hello-post"]"#).unwrap_err();
-        assert_eq!(error, "expected a JSON object, found an array");
-        assert!(object(b"7").unwrap_err().contains("expected a JSON object"));
-        assert_eq!(object(b" {}, ").unwrap(), []);
+        Ok(())
     }
 }

@@ -1,15 +1,17 @@
-//! How the text of a file is arranged, judged by its beginning.
+//! How the text of a file is arranged: as a table, as JSON, or in a way that an import can only name.
 
 use serde::de::IgnoredAny;
 
-use crate::import::columns::Named;
-use crate::import::table::Form;
+use crate::args::import::Reading;
+use crate::import::Fault;
+use crate::import::source::Source;
+use crate::import::table::Table;
 
 /// The arrangement of a file.
 #[derive(Debug)]
-pub(crate) enum Layout {
+pub(super) enum Layout {
     /// A header and rows, such as CSV.
-    Table(Form),
+    Table(Table),
     /// One JSON object a line.
     Lines,
     /// JSON objects in an array or over several lines.
@@ -17,14 +19,12 @@ pub(crate) enum Layout {
 }
 
 impl Layout {
-    /// Judges the beginning of a text.
-    ///
-    /// # Errors
-    /// If the text has no likes, or not in a form that can be read.
-    pub(crate) fn of(head: &[u8], named: &Named) -> Result<Self, String> {
+    /// Judges a text.
+    pub(super) fn of(source: &Source, reading: &Reading) -> Result<Self, Fault> {
+        let head = source.text()?.head;
         let text = head.trim_ascii_start();
         if text.is_empty() {
-            return Err("it is empty".to_owned());
+            return Err("it is empty".into());
         }
         let is_object = |line: &[u8]| {
             let line = line.trim_ascii();
@@ -45,13 +45,21 @@ impl Layout {
             }
             // A line that is no object does not affect the others.
             [b'[', ..] => return Ok(Self::Lines),
-            _ if text.split(|&byte| byte == b'\n').any(is_object) => return Ok(Self::Lines),
             _ => {}
         }
-        match foreign_text(text) {
-            Some(problem) => Err(problem.to_owned()),
-            None => Form::find(head, named).map(Self::Table),
+        let table = match foreign_text(text) {
+            Some(problem) => Err(problem.into()),
+            None => Table::of(source, reading),
+        };
+        match table {
+            Err(_) if text.split(|&byte| byte == b'\n').any(is_object) => Ok(Self::Lines),
+            table => table.map(Self::Table),
         }
+    }
+
+    /// What the numbers of rows count.
+    pub(super) const fn unit(&self) -> &'static str {
+        if matches!(self, Self::Values) { "item" } else { "line" }
     }
 }
 
@@ -73,7 +81,7 @@ fn foreign_text(text: &[u8]) -> Option<&'static str> {
 const REDIS: &str = "it is a Redis dump; start redis-server with it, and export the likes with redis-cli as docs/migration.md shows";
 
 /// What to do with a binary file of another program.
-pub(crate) fn foreign_file(head: &[u8]) -> Option<&'static str> {
+pub(super) fn foreign_file(head: &[u8]) -> Option<&'static str> {
     let has = |part: &[u8]| head.windows(part.len()).any(|found| found == part);
     if head.starts_with(b"PK\x03\x04") {
         return Some(if has(b"[Content_Types].xml") || has(b"xl/") {

@@ -1,135 +1,189 @@
-//! Opens a file as UTF-8 text, whatever its compression, encoding and line ends.
+//! Opens a file as UTF-8 text, as often as needed, whatever its compression, encoding and line ends.
 
 use std::fs::File;
-use std::io::{self, BufReader, Cursor, Read};
+use std::io::{self, BufRead, BufReader, Cursor, Read, Seek};
 use std::path::Path;
 
-use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
+use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use flate2::read::MultiGzDecoder;
 use indicatif::ProgressBar;
 
 use crate::client::ClientError;
+use crate::import::Fault;
 use crate::import::layout::foreign_file;
-use crate::transfer::{BLOCK_BYTES, is_dash};
+use crate::import::row::ROW_BYTES_MAX;
+use crate::transfer::{BLOCK_BYTES, is_dash, progress};
 
 /// The beginning of a text from which its form is judged, in bytes.
 const HEAD_BYTES: usize = 64 << 10;
 
-/// A text with its beginning.
-pub(crate) struct Text {
-    pub(crate) head: Vec<u8>,
-    pub(crate) whole: BufReader<Box<dyn Read>>,
+/// Where a text comes from.
+pub(super) struct Source {
+    /// Its name for messages.
+    pub(super) name: String,
+    /// Its size when it was opened. What is appended later is never read, because it would be written unchecked.
+    pub(super) bytes: u64,
+    /// Shows how much of the present pass is done.
+    pub(super) bar: ProgressBar,
+    encoding: Option<&'static Encoding>,
+    open: Box<dyn Fn() -> io::Result<Box<dyn Read>>>,
 }
 
-/// Opens a file.
-type Open = Box<dyn Fn() -> io::Result<Box<dyn Read>>>;
+/// One pass over a text.
+pub(super) struct Text {
+    pub(super) head: Vec<u8>,
+    pub(super) encoding: &'static Encoding,
+    pub(super) is_compressed: bool,
+    pub(super) input: BufReader<Box<dyn Read>>,
+    /// The number of the last line that was read.
+    pub(super) number: u64,
+    line: Vec<u8>,
+}
 
-/// Where a text comes from.
-pub(crate) struct Source {
-    /// Its name for messages.
-    pub(crate) name: String,
-    encoding: Option<&'static Encoding>,
-    /// Opens it once more from its beginning, which a pipe does not allow.
-    again: Option<Open>,
+/// A line of a text.
+pub(super) enum Line<'a> {
+    /// With its line end, which only the last line can lack.
+    Whole(&'a str),
+    /// It has more than [`ROW_BYTES_MAX`] bytes, and was skipped.
+    TooLong,
 }
 
 impl Source {
-    /// Opens a file, or standard input if its name is `-`. The bar counts the bytes that are read.
-    pub(crate) fn open(
+    /// Opens a file, or standard input if its name is `-`. A pipe is copied to a temporary file.
+    pub(super) fn open(
         path: &Path,
         encoding: Option<&'static Encoding>,
-        bar: &ProgressBar,
-    ) -> Result<(Self, Text), ClientError> {
-        if is_dash(path) {
-            let source = Self { name: "standard input".to_owned(), encoding, again: None };
-            let text = source.text(Box::new(bar.wrap_read(io::stdin())))?;
-            return Ok((source, text));
-        }
-        let name = path.display().to_string();
-        let failed = || ClientError::file(format!("open {name}"));
-        let file = File::open(path).map_err(failed())?;
-        let metadata = file.metadata().map_err(failed())?;
-        let mut source = Self { name: name.clone(), encoding, again: None };
-        if metadata.is_file() {
-            let path = path.to_owned();
-            source.again = Some(Box::new(move || Ok(Box::new(File::open(&path)?))));
-        }
-        let text = source.text(Box::new(bar.wrap_read(file)))?;
-        Ok((source, text))
+    ) -> Result<Self, ClientError> {
+        let (name, mut file) = if is_dash(path) {
+            ("standard input".to_owned(), kept(io::stdin().lock())?)
+        } else {
+            let name = path.display().to_string();
+            let file = File::open(path).map_err(ClientError::file(format!("open {name}")))?;
+            let is_pipe = file.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir());
+            (name, if is_pipe { kept(file)? } else { file })
+        };
+        let size = file.rewind().and_then(|()| file.metadata());
+        let bytes = size.map_err(ClientError::file(format!("read {name}")))?.len();
+        let open = move || -> io::Result<Box<dyn Read>> {
+            let mut file = file.try_clone()?;
+            file.rewind()?;
+            Ok(Box::new(file.take(bytes)))
+        };
+        Ok(Self { name, bytes, bar: progress(Some(bytes)), encoding, open: Box::new(open) })
     }
 
     /// A text in memory.
-    pub(crate) fn of_bytes(bytes: &[u8]) -> Result<(Self, Text), ClientError> {
-        let kept = bytes.to_vec();
-        let again: Open = Box::new(move || Ok(Box::new(Cursor::new(kept.clone()))));
-        let source = Self { name: "the text".to_owned(), encoding: None, again: Some(again) };
-        let text = source.text(Box::new(Cursor::new(bytes.to_vec())))?;
-        Ok((source, text))
+    pub(super) fn of_bytes(bytes: &[u8], encoding: Option<&'static Encoding>) -> Self {
+        let kept = std::sync::Arc::<[u8]>::from(bytes);
+        let open = move || -> io::Result<Box<dyn Read>> { Ok(Box::new(Cursor::new(kept.clone()))) };
+        let (name, bar) = ("the text".to_owned(), ProgressBar::hidden());
+        Self { name, bytes: bytes.len() as u64, bar, encoding, open: Box::new(open) }
     }
 
-    /// Opens the text once more from its beginning. `None` if it comes from a pipe.
-    pub(crate) fn reopen(&self) -> Result<Option<Text>, ClientError> {
-        let Some(again) = &self.again else { return Ok(None) };
-        let file = again().map_err(self.unread())?;
-        self.text(file).map(Some)
-    }
-
-    /// Copies the text of a pipe to a temporary file, so that it can be read twice.
-    pub(crate) fn keep(&mut self, mut text: Text) -> Result<Text, ClientError> {
-        if self.again.is_some() {
-            return Ok(text);
-        }
-        let failed = || ClientError::file("copy standard input to a temporary file");
-        let mut copy = tempfile::NamedTempFile::new().map_err(failed())?;
-        io::copy(&mut text.whole, &mut copy).map_err(failed())?;
-        let whole = copy.reopen().map_err(failed())?;
-        // The copy is UTF-8.
-        self.encoding = None;
-        self.again = Some(Box::new(move || Ok(Box::new(copy.reopen()?))));
-        Ok(Text { head: text.head, whole: buffered(Box::new(whole)) })
-    }
-
-    /// The text of a file.
-    fn text(&self, file: Box<dyn Read>) -> Result<Text, ClientError> {
-        let (mut head, mut file) = self.peek(file)?;
-        if head.starts_with(b"\x1f\x8b") {
-            (head, file) = self.peek(Box::new(MultiGzDecoder::new(file)))?;
+    /// Begins a pass. It ends any earlier one, because all passes share one position in the file.
+    pub(super) fn text(&self) -> Result<Text, Fault> {
+        self.bar.reset();
+        let (mut head, mut file) = peek(Box::new(self.bar.wrap_read((self.open)()?)))?;
+        let is_compressed = head.starts_with(b"\x1f\x8b");
+        if is_compressed {
+            (head, file) = peek(Box::new(MultiGzDecoder::new(file)))?;
         }
         if let Some(problem) = foreign_file(&head) {
-            return Err(self.unusable(problem));
+            return Err(problem.into());
         }
+        let marked = Encoding::for_bom(&head).map(|(encoding, _)| encoding);
+        let encoding = marked.or(self.encoding).or_else(|| utf_16_without_mark(&head));
+        let encoding = encoding.unwrap_or(UTF_8);
         let mut decoder = DecodeReaderBytesBuilder::new();
-        decoder.encoding(self.encoding.or_else(|| utf_16_without_mark(&head)));
+        // A decoder for UTF-8 would replace invalid bytes.
+        decoder.encoding(Some(encoding).filter(|&it| it != UTF_8));
         decoder.bom_override(true).strip_bom(true).utf8_passthru(true);
-        let (mut head, mut text) = self.peek(Box::new(decoder.build(file)))?;
+        let (mut head, mut text) = peek(Box::new(decoder.build(file)))?;
         if head.contains(&b'\r') && !head.contains(&b'\n') {
-            (head, text) = self.peek(Box::new(LineFeeds(text)))?;
+            (head, text) = peek(Box::new(LineFeeds(text)))?;
         }
-        Ok(Text { head, whole: buffered(text) })
+        let input = BufReader::with_capacity(BLOCK_BYTES, text);
+        Ok(Text { head, encoding, is_compressed, input, number: 0, line: Vec::new() })
     }
 
-    /// Reads the beginning, and returns it with a reader of everything.
-    fn peek(&self, mut file: Box<dyn Read>) -> Result<(Vec<u8>, Box<dyn Read>), ClientError> {
-        let mut head = Vec::new();
-        let limited = &mut file.by_ref().take(HEAD_BYTES as u64);
-        limited.read_to_end(&mut head).map_err(self.unread())?;
-        let whole = Cursor::new(head.clone()).chain(file);
-        Ok((head, Box::new(whole)))
-    }
-
-    fn unread(&self) -> impl FnOnce(io::Error) -> ClientError + use<> {
-        ClientError::file(format!("read {}", self.name))
-    }
-
-    /// The error for a file without likes that can be imported.
-    pub(crate) fn unusable(&self, problem: impl Into<String>) -> ClientError {
-        ClientError::Unusable { file: self.name.clone(), problem: problem.into() }
+    /// The error for a fault of this file.
+    pub(super) fn unusable(&self, Fault(problem): Fault) -> ClientError {
+        ClientError::Unusable { file: self.name.clone(), problem }
     }
 }
 
-fn buffered(text: Box<dyn Read>) -> BufReader<Box<dyn Read>> {
-    BufReader::with_capacity(BLOCK_BYTES, text)
+impl Drop for Source {
+    fn drop(&mut self) {
+        self.bar.finish_and_clear();
+    }
+}
+
+impl Text {
+    /// The next line, unless the text has ended.
+    pub(super) fn line(&mut self) -> Result<Option<Line<'_>>, Fault> {
+        self.line.clear();
+        let mut limited = self.input.by_ref().take(ROW_BYTES_MAX as u64);
+        if limited.read_until(b'\n', &mut self.line)? == 0 {
+            return Ok(None);
+        }
+        self.number += 1;
+        if self.line.len() == ROW_BYTES_MAX && self.line.last() != Some(&b'\n') {
+            self.input.skip_until(b'\n')?;
+            return Ok(Some(Line::TooLong));
+        }
+        self.checked(&self.line, "line", self.number).map(|line| Some(Line::Whole(line)))
+    }
+
+    /// Whether only white space is left.
+    pub(super) fn has_ended(&mut self) -> Result<bool, Fault> {
+        Ok(self.input.fill_buf()?.trim_ascii().is_empty())
+    }
+
+    /// A part of the text as a string. One part in another encoding casts doubt on all others.
+    pub(super) fn checked<'a>(
+        &self,
+        bytes: &'a [u8],
+        unit: &str,
+        number: u64,
+    ) -> Result<&'a str, Fault> {
+        let before = match str::from_utf8(bytes) {
+            Ok(text) if self.encoding == UTF_8 => return Ok(text),
+            // The decoder has put this character in place of invalid bytes.
+            Ok(text) => match text.find(char::REPLACEMENT_CHARACTER) {
+                Some(at) => at,
+                None => return Ok(text),
+            },
+            Err(error) => error.valid_up_to(),
+        };
+        let near = &bytes[before.saturating_sub(20)..bytes.len().min(before + 20)];
+        Err(Fault(format!(
+            "{unit} {number} is not {}, near {:?}; name the encoding of the file, as in --encoding windows-1252",
+            self.encoding.name(),
+            String::from_utf8_lossy(near).trim_end()
+        )))
+    }
+}
+
+/// Copies a pipe to a file without a name.
+fn kept(pipe: impl Read) -> Result<File, ClientError> {
+    let folder = std::env::temp_dir();
+    let what = format!("copy the input to {} (TMPDIR names another folder)", folder.display());
+    let bar = progress(None);
+    let copied = tempfile::tempfile_in(folder).and_then(|mut file| {
+        let mut pipe = BufReader::with_capacity(BLOCK_BYTES, bar.wrap_read(pipe));
+        io::copy(&mut pipe, &mut file).map(|_| file)
+    });
+    bar.finish_and_clear();
+    copied.map_err(ClientError::file(what))
+}
+
+/// Reads the beginning, and returns it with a reader of everything.
+fn peek(mut file: Box<dyn Read>) -> io::Result<(Vec<u8>, Box<dyn Read>)> {
+    let mut head = Vec::new();
+    file.by_ref().take(HEAD_BYTES as u64).read_to_end(&mut head)?;
+    let whole = Cursor::new(head.clone()).chain(file);
+    Ok((head, Box::new(whole)))
 }
 
 /// Recognizes UTF-16 without a byte-order mark by the zeros in its first characters, which are ASCII in all formats.

@@ -43,7 +43,9 @@ pub(crate) fn run(url: &str, arguments: &[&str]) -> Ended {
 /// Runs a command that must succeed without errors, and returns its output.
 pub(crate) fn output(url: &str, arguments: &[&str]) -> String {
     let ended = run(url, arguments);
-    assert_eq!((ended.code, ended.stderr.as_str()), (Some(0), ""), "{arguments:?}: {ended:?}");
+    // An import prints its plan there.
+    let errors = if arguments.first() == Some(&"import") { "" } else { &ended.stderr };
+    assert_eq!((ended.code, errors), (Some(0), ""), "{arguments:?}: {ended:?}");
     ended.stdout
 }
 

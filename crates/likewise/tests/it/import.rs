@@ -9,6 +9,9 @@ use serde_json::{Value, json};
 
 use crate::cli::{output, run, run_with_input};
 
+mod harder;
+mod verify;
+
 /// The likes on a node: post, user, version and time.
 fn likes(url: &str) -> Vec<(String, String, u64, String)> {
     let export = output(url, &["export", "-"]);
@@ -39,7 +42,7 @@ fn every_sample_gives_the_same_likes_also_when_imported_twice() {
         ("excel-semicolon-bom.csv", ""),
         ("lines-bom.ndjson", ""),
         ("lines-numeric.ndjson", ""),
-        ("lines-other-names.ndjson", "ignored columns: id, ip\n"),
+        ("lines-other-names.ndjson", "id, ip"),
         ("lines.ndjson.gz", ""),
         ("postgres.csv", ""),
         ("postgres.tsv", ""),
@@ -50,7 +53,12 @@ fn every_sample_gives_the_same_likes_also_when_imported_twice() {
         let sample = samples.join(name);
         let sample = sample.to_str().unwrap();
         let ended = run(&node.url, &["import", sample]);
-        assert_eq!((ended.code, ended.stderr.as_str()), (Some(0), ignored), "{name}: {ended:?}");
+        let named = ended.stderr.lines().find_map(|line| line.strip_prefix("  ignored columns: "));
+        assert_eq!(
+            (ended.code, named.unwrap_or_default()),
+            (Some(0), ignored),
+            "{name}: {ended:?}"
+        );
         assert_eq!(ended.stdout, "imported 4 lines: 4 changes, 0 rejected\n", "{name}");
         let found = likes(&node.url);
         for ((post, user, version, at), expected) in found.iter().zip(expected) {
@@ -86,7 +94,7 @@ fn a_file_without_likes_writes_nothing_and_fails() {
         ),
         (
             "id,article_id,member_id\n1,42,7\n",
-            "no column is named like the post and the user; choose from id, article_id, member_id with --post COLUMN and --user COLUMN; the first line must have the names of the columns",
+            "no column is named like the post and the user; choose from id, article_id, member_id with --post COLUMN and --user COLUMN; without a header, give the numbers of the columns, as in --post 1 --user 2",
         ),
     ] {
         let ended = run_with_input(&node.url, &["import", "-"], input);
@@ -97,7 +105,7 @@ fn a_file_without_likes_writes_nothing_and_fails() {
     let table = "id,article_id,member_id\n1,42,7\n";
     let options = ["import", "-", "--post", "article_id", "--user", "member_id"];
     let ended = run_with_input(&node.url, &options, table);
-    assert_eq!((ended.code, ended.stderr.as_str()), (Some(0), "ignored columns: id\n"));
+    assert!(ended.code == Some(0) && ended.stderr.contains("ignored columns: id\n"), "{ended:?}");
     assert_eq!(output(&node.url, &["users", "42"]), "7\n");
 }
 
@@ -129,4 +137,52 @@ fn a_file_of_only_rejected_likes_names_each_of_them() {
         let lines = report["errors"].as_array().unwrap().iter().map(|error| &error["line"]);
         assert!(lines.eq([&json!(2), &json!(4)]), "{report}");
     }
+}
+
+#[test]
+fn a_dry_run_prints_the_plan_of_the_manual_and_needs_no_node() {
+    let manual = include_str!("../../../../docs/import.md");
+    let (plan, _) = manual.split_once("```text\n").unwrap().1.split_once("```").unwrap();
+    let table = include_str!("../../../cli/tests/imports/harder/votes-score.csv");
+    let flags = ["import", "-", "--dry-run", "--user", "person_id", "--kind", "score", "--map"];
+    let dry_run =
+        |more: &[&str]| run_with_input("http://127.0.0.1:1", &[&flags, more].concat(), table);
+    let ended = dry_run(&["1=vote:up,-1=vote:down"]);
+    assert_eq!((ended.code, ended.stdout), (Some(0), plan.replace("votes.csv", "standard input")));
+    let ended = dry_run(&["-1=vote:down", "--json"]);
+    let report: Value = serde_json::from_str(&ended.stdout).unwrap();
+    assert_eq!((ended.code, &report["kinds"]), (Some(1), &json!({ "vote:down": 1 })));
+    assert_eq!(report["errors"], json!([{ "line": 2, "detail": "--map has no kind for \"1\"" }]));
+}
+
+#[test]
+fn a_fault_after_the_first_request_still_writes_nothing() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Node::start(folder.path(), &["--in-memory"]);
+    let rows = format!("{},7\n", "p".repeat(500)).repeat(17_000);
+    let ended = run_with_input(&node.url, &["import", "-"], &format!("post,user\n{rows}\"p,8\n"));
+    assert!(
+        ended.code == Some(1) && ended.stderr.contains("line 17002 is never closed"),
+        "{ended:?}"
+    );
+    assert_eq!(output(&node.url, &["export", "-"]), "");
+}
+
+#[test]
+fn settings_and_tokens_can_be_in_utf_16() {
+    let folder = tempfile::tempdir().unwrap();
+    let save = |name: &str, text: &str| {
+        let file = folder.path().join(name);
+        let text = format!("\u{feff}{text}\r\n");
+        std::fs::write(&file, Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes)))
+            .unwrap();
+        file.to_str().unwrap().to_owned()
+    };
+    let made = binary::run(&["token", "write"]);
+    let token = save("token", str::from_utf8(&made.stdout).unwrap().trim());
+    let tokens = save("tokens", str::from_utf8(&made.stderr).unwrap());
+    let settings = save("likewise.toml", &format!("tokens-file = {tokens:?}"));
+    let node = Node::start(&folder.path().join("data"), &["--config", &settings]);
+    assert_eq!(run(&node.url, &["like", "p", "ann"]).code, Some(1));
+    output(&node.url, &["like", "p", "ann", "--token-file", &token]);
 }

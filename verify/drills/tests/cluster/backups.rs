@@ -11,7 +11,9 @@ use super::voters::{LINEARIZABLE, cluster, linearizable, request};
 /// Runs a command that must succeed without errors, and returns its output.
 fn output(arguments: &[&str]) -> String {
     let output = run(arguments);
-    assert!(output.status.success() && output.stderr.is_empty(), "{arguments:?}: {output:?}");
+    // An import prints its plan there.
+    let has_errors = !output.stderr.is_empty() && arguments[0] != "import";
+    assert!(output.status.success() && !has_errors, "{arguments:?}: {output:?}");
     String::from_utf8(output.stdout).unwrap()
 }
 

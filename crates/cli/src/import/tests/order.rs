@@ -1,0 +1,36 @@
+//! Several rows for one like.
+
+use super::*;
+
+#[test]
+fn rows_without_versions_count_from_zero() {
+    let rows = ["t", "t", "f", "f", "t", "t", "f"].map(|liked| format!("p,ann,{liked}\n"));
+    let found = likes(format!("post,user,liked\n{}p,bob,t\n", rows.concat()), "");
+    let ann =
+        ["", "", " unliked seen 1", " unliked seen 2", " seen 2", " seen 2", " unliked seen 3"];
+    assert_eq!(found[..7], ann.map(|rest| format!("p<ann{rest}")));
+    assert_eq!(found[7..], ["p<bob"]);
+}
+
+#[test]
+fn only_the_column_liked_removes_a_like_that_the_file_has_not_given() {
+    let found = likes("post,user,is_like\np,ann,f\np,bob,t\np,bob,f\n", "");
+    assert_eq!(found, ["p<bob", "p<bob unliked seen 1"]);
+}
+
+#[test]
+fn a_later_choice_replaces_an_earlier_one() {
+    let table = "post,user,score\np,ann,1\np,bob,-1\np,ann,-1\np,ann,-1\n";
+    let found = likes(table, "--kind score --map 1=vote:up,-1=vote:down");
+    assert_eq!(
+        found,
+        ["p<ann vote:up", "p<bob vote:down", "p<ann vote:down seen 2", "p<ann vote:down seen 2"]
+    );
+}
+
+#[test]
+fn the_newest_row_wins_in_a_file_that_has_it_first() {
+    let log = "post,user,action,at\np,ann,unlike,2024-03-02\np,ann,like,2024-03-01\n\
+        p,bob,like,2024-03-03\np,bob,unlike,2024-03-02\n";
+    assert_eq!(likes(log, ""), ["p<bob 2024-03-03"]);
+}

@@ -1,0 +1,230 @@
+//! `likewise import --verify`: compares the likes of a file with those of the cluster.
+//!
+//! Both are divided among temporary files by a hash of post and user, and compared one file at a time.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+use std::io::{self, BufRead, BufReader, BufWriter, Read, Seek, Write};
+use std::ops::Bound::{Included, Unbounded};
+
+use likewise_server::timestamp::At;
+
+use crate::client::{Client, ClientError, counted};
+use crate::commands::print_and_go_on;
+use crate::import::like::Line;
+use crate::import::look::Look;
+use crate::import::note;
+use crate::import::source::Source;
+use crate::top::wording::sanitized;
+use crate::transfer::BLOCK_BYTES;
+
+/// The temporary files. A billion likes then take about 2 GB of memory. macOS allows 256 open files by default.
+const PARTS: usize = 200;
+
+/// The longest line of an export, in bytes, and then some.
+const LINE_BYTES_MAX: u64 = 16 << 10;
+
+/// An application that writes to both databases gets times that differ by less than this, in seconds.
+const TIME_DIFFERENCE_MAX: u32 = 60;
+
+/// The first byte of a line in a part.
+#[derive(Clone, Copy)]
+enum Side {
+    File = 0,
+    Cluster = 1,
+}
+
+struct Parts(Vec<BufWriter<File>>);
+
+/// The counts of a comparison.
+#[derive(Default)]
+struct Tally {
+    equal: u64,
+    only_in_file: u64,
+    /// Those of them that a user has removed or switched in Likewise.
+    removed: u64,
+    only_in_cluster: u64,
+    other_times: u64,
+    /// Likes of the cluster whose kind or prefix the file does not have.
+    apart: u64,
+}
+
+/// Prints the differences, and fails if there are any.
+pub(super) fn run(
+    client: &Client,
+    source: &Source,
+    look: &mut Look,
+    as_json: bool,
+) -> Result<(), ClientError> {
+    let mut parts = Parts::new().map_err(unwritten)?;
+    let unusable = |fault| source.unusable(fault);
+    look.for_each_line(source, unusable, |_, line| parts.add(Side::File, &line))?;
+    source.bar.finish_and_clear();
+    let mut tally = Tally { apart: add_cluster(client, look, &mut parts)?, ..Tally::default() };
+    for part in parts.0 {
+        let bytes = read(part).map_err(unwritten)?;
+        print_and_go_on(tally.compare(&bytes, as_json))?;
+    }
+    let rejected = &look.pass.summary.rejected;
+    note(&rejected.text(look.layout.unit()));
+    if as_json {
+        note(&tally.text());
+    } else {
+        print_and_go_on(tally.text())?;
+    }
+    match (tally.only_in_file + tally.only_in_cluster, rejected.count) {
+        (0, 0) => Ok(()),
+        (differences, rejected) => Err(ClientError::Different { differences, rejected }),
+    }
+}
+
+/// Adds the export of the cluster. Returns how many of its likes can't be from this file.
+fn add_cluster(client: &Client, look: &Look, parts: &mut Parts) -> Result<u64, ClientError> {
+    let (summary, prefix) = (&look.pass.summary, look.plan.post.prefix());
+    let is_compared = |line: &Line<'_>| {
+        let group = line.group();
+        let mut later = summary.kinds.range::<str, _>((Included(group), Unbounded));
+        let has_group = later.next().is_some_and(|(kind, _)| {
+            kind == group || (group != line.kind() && kind.starts_with(group))
+        });
+        line.post.starts_with(prefix)
+            && (has_group || summary.has_more_kinds || look.plan.is_export)
+    };
+    let mut export = BufReader::with_capacity(BLOCK_BYTES, client.stream("/v1/export")?);
+    let (mut bytes, mut apart) = (Vec::new(), 0);
+    loop {
+        bytes.clear();
+        let read = export.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut bytes);
+        if read.map_err(|error| client.disconnected(error))? == 0 {
+            return Ok(apart);
+        }
+        let Ok(line) = serde_json::from_slice::<Line<'_>>(&bytes) else {
+            let answer = String::from_utf8_lossy(&bytes).into();
+            return Err(ClientError::Answer { url: client.url().to_owned(), answer });
+        };
+        if is_compared(&line) {
+            parts.add(Side::Cluster, &line)?;
+        } else {
+            apart += u64::from(line.liked);
+        }
+    }
+}
+
+impl Parts {
+    fn new() -> io::Result<Self> {
+        (0..PARTS)
+            .map(|_| tempfile::tempfile().map(BufWriter::new))
+            .collect::<Result<_, _>>()
+            .map(Self)
+    }
+
+    fn add(&mut self, side: Side, line: &Line<'_>) -> Result<(), ClientError> {
+        // Without a random key, two runs list their differences in the same order.
+        let hash =
+            BuildHasherDefault::<DefaultHasher>::default().hash_one([&line.post, &line.user]);
+        let part = &mut self.0[hash as usize % PARTS];
+        let mut write = || {
+            part.write_all(&[side as u8])?;
+            serde_json::to_writer(&mut *part, line)?;
+            part.write_all(b"\n")
+        };
+        write().map_err(unwritten)
+    }
+}
+
+fn read(part: BufWriter<File>) -> io::Result<Vec<u8>> {
+    let (mut file, mut bytes) = (part.into_inner()?, Vec::new());
+    file.rewind()?;
+    file.read_to_end(&mut bytes).map(|_| bytes)
+}
+
+fn unwritten(source: io::Error) -> ClientError {
+    let folder = std::env::temp_dir();
+    ClientError::file(format!(
+        "use {} for the comparison (TMPDIR names another folder)",
+        folder.display()
+    ))(source)
+}
+
+/// The version that a line gives a like.
+fn version(line: &Line<'_>) -> u64 {
+    let seen = line.seen.unwrap_or_default();
+    seen.saturating_add(u64::from((seen % 2 == 1) != line.liked))
+}
+
+/// Of the lines for one post, group and user, a node keeps the one with the highest rank.
+fn rank<'a>(line: &'a Line<'_>) -> (u64, &'a str, u64) {
+    (version(line).div_ceil(2), line.kind(), version(line))
+}
+
+impl Tally {
+    /// Compares the lines of one part. Returns the differences as text, or as lines that would remove them.
+    fn compare(&mut self, part: &[u8], as_json: bool) -> String {
+        let records = part.split(|&byte| byte == b'\n').filter_map(<[u8]>::split_first);
+        let parse =
+            |json| serde_json::from_slice::<Line<'_>>(json).expect("this process wrote the line");
+        let lines = Vec::from_iter(records.map(|(&side, json)| (usize::from(side), parse(json))));
+        let mut likes = BTreeMap::<_, [Option<&Line<'_>>; 2]>::new();
+        for (side, line) in &lines {
+            let kept = &mut likes.entry((&line.post, &line.user, line.group())).or_default()[*side];
+            *kept = Some(kept.filter(|kept| rank(kept) > rank(line)).unwrap_or(line));
+        }
+        let mut text = String::new();
+        for [file, cluster] in likes.into_values() {
+            let seen = cluster.map_or(0, version);
+            let [wanted, found] = [file, cluster].map(|line| line.filter(|line| line.liked));
+            if let Some((wanted, found)) = wanted.zip(found).filter(|(a, b)| a.kind() == b.kind()) {
+                let apart =
+                    wanted.at.zip(found.at).map(|(At(a), At(b))| a.seconds().abs_diff(b.seconds()));
+                self.other_times += u64::from(apart > Some(TIME_DIFFERENCE_MAX));
+                self.equal += 1;
+                continue;
+            }
+            if let Some(found) = found {
+                self.only_in_cluster += 1;
+                text += &difference("only in Likewise", found, (false, seen), as_json);
+            }
+            if let Some(wanted) = wanted {
+                self.only_in_file += 1;
+                self.removed += u64::from(seen > 0);
+                let place = if seen > 0 { "removed in Likewise" } else { "only in the file" };
+                text += &difference(place, wanted, (true, seen.next_multiple_of(2)), as_json);
+            }
+        }
+        text
+    }
+
+    fn text(&self) -> String {
+        let Self { equal, only_in_file, removed, only_in_cluster, other_times, apart } = *self;
+        let mut text = format!(
+            "compared: {} in both, {only_in_file} only in the file, {only_in_cluster} only in Likewise\n",
+            counted(equal, "like")
+        );
+        for (count, remark) in [
+            (
+                removed,
+                "removed or switched in Likewise; if the file is right, import it with --again",
+            ),
+            (other_times, "in both with times that differ by more than a minute"),
+            (apart, "in Likewise not compared, because the file has no such kinds or prefixes"),
+        ] {
+            if count > 0 {
+                text += &format!("{} {remark}\n", counted(count, "like"));
+            }
+        }
+        text
+    }
+}
+
+/// A difference as text, or as a line of a bulk write with this `liked` and `seen`.
+fn difference(place: &str, line: &Line<'_>, (liked, seen): (bool, u64), as_json: bool) -> String {
+    let (post, user) = (line.post.as_ref().into(), line.user.as_ref().into());
+    let (kind, at) = (line.kind.as_deref().map(Into::into), line.at.filter(|_| liked));
+    if as_json {
+        let remedy = Line { post, user, kind, liked, seen: Some(seen), at };
+        return serde_json::to_string(&remedy).expect("likes serialize to JSON") + "\n";
+    }
+    let [post, user] = [post, user].map(serde_json::Value::from);
+    sanitized(&format!("{place}: {} of post {post} by user {user}", line.kind())) + "\n"
+}

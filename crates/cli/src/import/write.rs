@@ -1,0 +1,170 @@
+//! The second pass: writes the likes of a file to a node, and reports what the node has made of them.
+
+use std::sync::mpsc;
+use std::thread;
+
+use likewise_server::http::response::bulk::BulkAnswer;
+use serde_json::json;
+
+use crate::args::import::ImportArgs;
+use crate::client::{Client, ClientError, counted};
+use crate::commands::print_and_go_on;
+use crate::import::like::Line;
+use crate::import::look::Look;
+use crate::import::source::Source;
+use crate::import::summary::Rejected;
+use crate::import::{REQUEST_BYTES_MAX, note};
+
+/// More than the longest line, in bytes: valid ids and a kind of which every character is escaped.
+const LINE_BYTES_MAX: usize = 16 << 10;
+
+/// The lines of one request, with their numbers in the file.
+#[derive(Debug, Default)]
+pub(super) struct Batch {
+    pub(super) lines: Vec<u8>,
+    pub(super) numbers: Vec<u64>,
+}
+
+/// The answers so far.
+#[derive(Debug, Default)]
+pub(crate) struct Imported {
+    /// The lines that a node has answered.
+    lines: u64,
+    accepted: u64,
+    changed: u64,
+    /// The accepted lines that a clear or a deletion keeps away.
+    void: u64,
+    pub(crate) rejected: Rejected,
+}
+
+/// Writes the likes, and prints the result.
+pub(super) fn run(
+    args: &ImportArgs,
+    client: &Client,
+    source: &Source,
+    look: &mut Look,
+) -> Result<(), ClientError> {
+    let path = if args.anew { "/v1/likes?anew=all" } else { "/v1/likes" };
+    let mut imported =
+        Imported { rejected: look.pass.summary.rejected.clone(), ..Imported::default() };
+    // The next request is prepared while the node works on this one. One thread sends all, so they stay in order.
+    let (sender, batches) = mpsc::sync_channel::<Batch>(0);
+    let result = thread::scope(|scope| {
+        let sending = scope.spawn(|| {
+            batches.into_iter().try_for_each(|batch| {
+                imported.add(&client.write_lines(path, &batch.lines)?, &batch.numbers);
+                Ok(())
+            })
+        });
+        let read =
+            for_each_batch(source, look, args.again, move |batch| sender.send(batch).is_ok());
+        sending.join().expect("a panic aborts the process").and(read)
+    });
+    source.bar.finish_and_clear();
+    if imported.lines > 0 || args.json {
+        imported.report(look.layout.unit(), args.json)?;
+    }
+    result.map_err(|cause| match imported.lines {
+        0 => cause,
+        lines => ClientError::Interrupted {
+            after: format!("{} of {} were imported", counted(lines, "line"), source.name),
+            cause: Box::new(cause),
+        },
+    })?;
+    match imported.rejected.count {
+        0 if imported.void > 0 && imported.void == imported.lines => Err(source.unusable(
+            "clears or deletions keep all its likes away; to give them again, add --anew".into(),
+        )),
+        0 => Ok(()),
+        lines => Err(ClientError::Rejected { lines }),
+    }
+}
+
+/// Passes the requests for a file to `send`, until that returns `false`. Likes are written `again` by omitting their versions.
+pub(super) fn for_each_batch(
+    source: &Source,
+    look: &mut Look,
+    again: bool,
+    mut send: impl FnMut(Batch) -> bool,
+) -> Result<(), ClientError> {
+    let mut batch = Batch::default();
+    // `Err(None)` is the end of the sender, which has its own error.
+    let read = look.for_each_line(source, Some, |number, line| {
+        let line = Line { seen: line.seen.filter(|_| !again), ..line };
+        serde_json::to_writer(&mut batch.lines, &line).expect("likes serialize to JSON");
+        batch.lines.push(b'\n');
+        batch.numbers.push(number);
+        let is_full = batch.lines.len() > REQUEST_BYTES_MAX - LINE_BYTES_MAX;
+        if is_full && !send(std::mem::take(&mut batch)) { Err(None) } else { Ok(()) }
+    });
+    match read {
+        Err(Some(fault)) => return Err(source.unusable(fault)),
+        Ok(()) if !batch.numbers.is_empty() => _ = send(batch),
+        Ok(()) | Err(None) => {}
+    }
+    Ok(())
+}
+
+impl Imported {
+    /// Adds the answer to a request with the lines of these numbers.
+    pub(crate) fn add(&mut self, answer: &BulkAnswer, numbers: &[u64]) {
+        // The numbers may come from a server that is not a node.
+        self.accepted = self.accepted.saturating_add(answer.accepted);
+        self.changed = self.changed.saturating_add(answer.changed);
+        self.void = self.void.saturating_add(answer.void);
+        self.rejected.count = self.rejected.count.saturating_add(answer.rejected);
+        for error in &answer.errors {
+            let line = error.line;
+            let index = usize::try_from(line).ok().and_then(|line| line.checked_sub(1));
+            let number = index.and_then(|index| numbers.get(index)).copied().unwrap_or(line);
+            self.rejected.describe(number, error.detail.clone());
+        }
+        self.lines += numbers.len() as u64;
+    }
+
+    fn report(&mut self, unit: &str, as_json: bool) -> Result<(), ClientError> {
+        if self.void > 0 {
+            note(&format!(
+                "{} had no effect, because the post or the user was cleared or deleted; --anew gives such likes again\n",
+                counted(self.void, "line")
+            ));
+        }
+        // The node's errors arrive after those of later lines.
+        self.rejected.shown.sort_by_key(|(number, _)| *number);
+        let Self { accepted, changed, void, ref rejected, .. } = *self;
+        if as_json {
+            let mut report = json!({
+                "accepted": accepted, "changed": changed, "rejected": rejected.count,
+                "errors": rejected.json(),
+            });
+            if void > 0 {
+                report["void"] = json!(void);
+            }
+            return print_and_go_on(format!("{report}\n"));
+        }
+        note(&rejected.text(unit));
+        let (lines, changes) = (counted(accepted, "line"), counted(changed, "change"));
+        print_and_go_on(format!("imported {lines}: {changes}, {} rejected\n", rejected.count))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use likewise_server::http::response::bulk::LineError;
+
+    use super::*;
+
+    #[test]
+    fn rejected_lines_are_numbered_within_the_file() {
+        let mut imported = Imported::default();
+        let error = |line| vec![LineError { line, detail: "no".to_owned() }];
+        let answer = BulkAnswer { accepted: 4, changed: 1, void: 0, rejected: 1, errors: error(2) };
+        imported.add(&answer, &[11, 12, 14, 15, 16]);
+        assert_eq!(imported.rejected.shown, [(12, "no".to_owned())]);
+        assert_eq!((imported.lines, imported.accepted, imported.rejected.count), (5, 4, 1));
+        // A server that is not a node can send any number.
+        let answer = BulkAnswer { accepted: u64::MAX, errors: error(u64::MAX), ..answer };
+        imported.add(&answer, &[17]);
+        assert_eq!((imported.lines, imported.accepted), (6, u64::MAX));
+    }
+}

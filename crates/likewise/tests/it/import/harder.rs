@@ -1,0 +1,61 @@
+//! Tables of real applications, each with its right result in `expected.json`.
+
+use std::path::Path;
+
+use likewise_harness::node::Node;
+use serde_json::{Value, json};
+
+use crate::cli::{Ended, output, run};
+
+/// Whether an import has this result: likes, or "refuse, naming X".
+fn has_result(result: &Value, case: &Value, ended: &Ended, likes: &[Value]) -> bool {
+    let Some(expected) = result.as_array() else {
+        let cause = result.as_str().and_then(|it| it.strip_prefix("refuse, naming "));
+        return ended.code == Some(1)
+            && likes.is_empty()
+            && cause.is_some_and(|it| ended.stderr.contains(it));
+    };
+    let is_found = |like: &Value| {
+        let is_equal = |found: &Value| (0..4).all(|at| like[at] == found[at] || like[at].is_null());
+        likes.iter().any(is_equal)
+    };
+    let rejected = case["rejected_lines"].as_array().map_or(&[][..], Vec::as_slice);
+    expected.len() == likes.len()
+        && expected.iter().all(is_found)
+        && ended.code == Some((!rejected.is_empty()).into())
+        && rejected.iter().all(|line| ended.stderr.contains(&format!("\nline {line}: ")))
+        && ended.stderr.contains(case["must_mention"].as_str().unwrap_or_default())
+}
+
+#[test]
+fn every_file_is_imported_rightly_or_refused() {
+    let files = Path::new(env!("CARGO_MANIFEST_DIR")).join("../cli/tests/imports/harder");
+    let cases: Value =
+        serde_json::from_slice(&std::fs::read(files.join("expected.json")).unwrap()).unwrap();
+    let mut only_refused = Vec::new();
+    for (name, case) in cases.as_object().unwrap() {
+        let folder = tempfile::tempdir().unwrap();
+        let node = Node::start(folder.path(), &["--in-memory"]);
+        let file = files.join(name);
+        let flags = case["flags"].as_array().unwrap().iter().map(|flag| flag.as_str().unwrap());
+        let ended = run(
+            &node.url,
+            &Vec::from_iter(["import", file.to_str().unwrap()].into_iter().chain(flags)),
+        );
+        let export = output(&node.url, &["export", "-"]);
+        let lines = export.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+        let like = |it: Value| {
+            json!([it["post"], it["user"], it["kind"].as_str().unwrap_or("like"), it["at"]])
+        };
+        let likes = Vec::from_iter(lines.filter(|line| line["liked"] == true).map(like));
+        if !has_result(&case["right"], case, &ended, &likes) {
+            assert!(
+                has_result(&case["also_right"], case, &ended, &likes),
+                "{name}: {likes:?} {ended:?}"
+            );
+            only_refused.push(name);
+        }
+    }
+    assert_eq!(cases.as_object().unwrap().len(), 28);
+    assert_eq!(only_refused, ["likes-in-array.ndjson", "wrapped.json"]);
+}

@@ -1,0 +1,42 @@
+//! `likewise import --verify` and `--again`.
+
+use likewise_harness::node::Node;
+
+use crate::cli::{output, run_with_input};
+
+#[test]
+fn a_comparison_finds_switched_votes_and_leaves_other_kinds_and_prefixes_alone() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Node::start(folder.path(), &["--in-memory"]);
+    let table =
+        "id,user,vote,at\n1,ann,up,2024-03-01\n1,bob,up,2024-03-01\n1,bob,down,2024-03-02\n";
+    let flags = ["import", "-", "--post", "comment/{id}", "--kind", "vote:{vote}"];
+    let import = |more: &[&str]| run_with_input(&node.url, &[&flags, more].concat(), table);
+    let ended = import(&["--verify"]);
+    assert!(
+        ended.code == Some(1) && ended.stdout.contains("0 likes in both, 2 only in the file"),
+        "{ended:?}"
+    );
+    assert_eq!(output(&node.url, &["export", "-"]), "");
+
+    import(&[]);
+    output(&node.url, &["like", "comment/1", "eve"]);
+    output(&node.url, &["like", "post/1", "eve", "--kind", "vote:up"]);
+    let equal = "compared: 2 likes in both, 0 only in the file, 0 only in Likewise\n\
+        2 likes in Likewise not compared, because the file has no such kinds or prefixes\n";
+    let ended = import(&["--verify"]);
+    assert_eq!((ended.code, ended.stdout.as_str()), (Some(0), equal));
+
+    for is_piped in [false, true] {
+        output(&node.url, &["like", "comment/1", "ann", "--kind", "vote:down"]);
+        output(&node.url, &["like", "comment/1", "bob", "--kind", "vote:up"]);
+        assert!(import(&[]).stdout.contains(": 0 changes"));
+        let ended = import(&["--verify", "--json"]);
+        assert_eq!((ended.code, ended.stdout.lines().count()), (Some(1), 4), "{ended:?}");
+        match is_piped {
+            true => run_with_input(&node.url, &["import", "-"], &ended.stdout),
+            false => import(&["--again"]),
+        };
+        assert_eq!(import(&["--verify"]).stdout, equal);
+    }
+}
