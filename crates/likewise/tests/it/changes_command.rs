@@ -156,6 +156,24 @@ fn lines_that_no_reader_has_taken_are_printed_again() {
 }
 
 #[test]
+fn a_killed_command_leaves_whole_lines_in_a_full_pipe() {
+    let feed = Feed::start();
+    let likes = (0..2_000).map(|user| format!("p,{user}\n"));
+    crate::cli::run_with_input(
+        &feed.node.url,
+        &["import", "-"],
+        &format!("post,user\n{}", String::from_iter(likes)),
+    );
+    let mut child = feed.command(&[]).stdout(Stdio::piped()).spawn().unwrap();
+    let mut pipe = BufReader::with_capacity(1, child.stdout.take().unwrap());
+    assert_eq!(pipe.fill_buf().unwrap(), b"{");
+    child.kill().unwrap();
+    child.wait().unwrap();
+    let lines = std::io::read_to_string(pipe).unwrap();
+    assert!(lines.ends_with("}\n") && lines.lines().count() < 2_000, "{} bytes", lines.len());
+}
+
+#[test]
 fn a_file_without_a_cursor_of_this_cluster_is_refused_and_kept() {
     let mut feed = Feed::start();
     feed.items(&[]);

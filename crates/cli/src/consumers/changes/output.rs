@@ -11,6 +11,9 @@ use rustix::io::{ioctl_fionread, retry_on_intr};
 /// How often to look whether a pipe is empty. The system has no event for that.
 const PIPE_INTERVAL: Timespec = Timespec { tv_sec: 0, tv_nsec: 2_000_000 };
 
+/// The largest write to a pipe that Linux does at once.
+const PIPE_BUF: usize = 4096;
+
 /// Standard output, without a buffer.
 pub(super) struct Output {
     file: File,
@@ -26,13 +29,25 @@ impl Output {
     /// Writes lines, and waits until a file has them on disk, or the reader of a pipe has taken them. Returns `false` if the
     /// reader has stopped before that.
     pub(super) fn deliver(&mut self, lines: &str) -> io::Result<bool> {
-        match self.file.write_all(lines.as_bytes()) {
+        match self.write(lines) {
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(false),
             Err(error) => Err(error),
             Ok(()) if self.kind.is_fifo() => self.wait_until_read(),
             Ok(()) if self.kind.is_file() => self.file.sync_data().map(|()| true),
             Ok(()) => Ok(true),
         }
+    }
+
+    /// A pipe takes a small write whole or not at all, so a signal leaves no half line for the next run to continue.
+    fn write(&mut self, mut lines: &str) -> io::Result<()> {
+        while self.kind.is_fifo() && lines.len() > PIPE_BUF {
+            let end = lines.as_bytes()[..PIPE_BUF].iter().rposition(|&byte| byte == b'\n');
+            let (first, rest) =
+                lines.split_at(end.or_else(|| lines.find('\n')).map_or(lines.len(), |end| end + 1));
+            self.file.write_all(first.as_bytes())?;
+            lines = rest;
+        }
+        self.file.write_all(lines.as_bytes())
     }
 
     /// A write to a pipe succeeds as long as the pipe has room, even if the reader then ends without reading.
