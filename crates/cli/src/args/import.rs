@@ -24,7 +24,7 @@ pub struct ImportArgs {
     /// List the differences between the file and the cluster, and write nothing
     #[arg(long, conflicts_with_all = ["anew", "again"])]
     pub verify: bool,
-    /// Also give likes again that users have removed or switched in Likewise; use a fresh file
+    /// Also give likes again that were removed, switched or cleared in Likewise; use a fresh file
     #[arg(long, conflicts_with = "anew")]
     pub again: bool,
     /// Give likes again that a clear or a deletion has removed; posts and users must not be deleted any more

@@ -54,7 +54,8 @@ impl History {
 
     /// Notes a row in the first pass.
     pub(super) fn note(&mut self, line: &Line<'_>, plan: &Plan) -> Result<(), Fault> {
-        if line.seen.is_some() || !(plan.has_unlikes || line.group() != line.kind()) {
+        if line.seen.is_some() || !(plan.has_unlikes || !line.liked || line.group() != line.kind())
+        {
             return Ok(());
         }
         if self.filter.is_empty() {
@@ -76,7 +77,7 @@ impl History {
     }
 
     /// Gives a line its version in the second pass. `None` if the line must not be sent.
-    pub(super) fn place<'a>(&mut self, line: Line<'a>, plan: &Plan) -> Option<Line<'a>> {
+    pub(super) fn place<'a>(&mut self, mut line: Line<'a>, plan: &'a Plan) -> Option<Line<'a>> {
         if line.seen.is_some() {
             return Some(line);
         }
@@ -89,8 +90,12 @@ impl History {
             return None;
         }
         entry.at = at.or(entry.at);
-        let is_choice = line.group() != line.kind();
-        let choice = if is_choice { self.hasher.hash_one(line.kind()) as u32 } else { 0 };
+        let hash_of = |kind: &str| self.hasher.hash_one(kind) as u32;
+        if line.is_abstention() {
+            let mut kinds = plan.map.iter().map(|(_, kind)| kind.as_str());
+            line.kind = Some(kinds.find(|kind| hash_of(kind) == entry.choice)?.into());
+        }
+        let choice = if line.group() == line.kind() { 0 } else { hash_of(line.kind()) };
         let (is_liked, is_other) = (entry.version % 2 == 1, entry.choice != choice);
         let seen = match line.liked {
             true if is_liked && is_other => entry.version + 1,

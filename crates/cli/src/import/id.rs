@@ -47,8 +47,8 @@ pub(super) struct Style {
     /// Whether a text such as `7.0` stands for an integer.
     has_floats: bool,
     nulls: Nulls,
-    /// Whether numbers of JSON are read as numbers, and those of spreadsheets refused.
-    checks_numbers: bool,
+    /// Whether numbers of JSON are read as numbers, and signs of damage refused.
+    checks_text: bool,
 }
 
 /// Which words for no value are no ids.
@@ -113,7 +113,7 @@ impl Evidence {
         is_padded: bool,
         given: Option<Ids>,
     ) -> Result<Style, Doubt> {
-        let tidy = Style { trims: true, has_floats: true, nulls: Nulls::All, checks_numbers: true };
+        let tidy = Style { trims: true, has_floats: true, nulls: Nulls::All, checks_text: true };
         match given {
             Some(Ids::Exact) => return Ok(Style { trims: is_padded, ..Style::default() }),
             Some(Ids::Tidy) => return Ok(tidy),
@@ -182,11 +182,15 @@ impl Style {
         };
         if text.is_empty() {
             Err(format!("it has no {what}"))
+        } else if is_bare && self.checks_text && text.contains('\0') {
+            Err(format!(
+                "its {what} has zero bytes, as a damaged file does; if they belong to it, add --ids exact"
+            ))
         } else if is_missing {
             Err(format!("it has no {what}, only {text}; if that is an id, add --ids exact"))
-        } else if self.checks_numbers && is_rounded(text) {
+        } else if self.checks_text && is_rounded(text) {
             Err(rounded(what, text) + ", or add --ids exact")
-        } else if (self.checks_numbers && cell.form == Form::Number)
+        } else if (self.checks_text && cell.form == Form::Number)
             || (self.has_floats && (is_whole_float(text) || is_power(text)))
         {
             integer(what, text).map(Cow::Owned)

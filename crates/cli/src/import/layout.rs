@@ -78,6 +78,8 @@ fn foreign_text(text: &[u8]) -> Option<&'static str> {
     text.starts_with(b"<").then_some("it is HTML or XML; export the likes as CSV or JSON")
 }
 
+const UTF_32: &str = "it is in UTF-32; convert it with iconv -f utf-32 -t utf-8";
+
 const REDIS: &str = "it is a Redis dump; start redis-server with it, and export the likes with redis-cli as docs/migration.md shows";
 
 /// What to do with a binary file of another program.
@@ -92,7 +94,9 @@ pub(super) fn foreign_file(head: &[u8]) -> Option<&'static str> {
             "it is a zip archive; unpack it, and import the file inside"
         });
     }
-    let known: [(&[u8], &str); 10] = [
+    let known: [(&[u8], &str); 12] = [
+        (b"\xff\xfe\0\0", UTF_32),
+        (b"\0\0\xfe\xff", UTF_32),
         (b"\xd0\xcf\x11\xe0", "it is an Excel workbook; save the sheet as CSV, and import that"),
         (b"REDIS0", REDIS),
         (

@@ -36,9 +36,14 @@ impl Line<'_> {
         self.kind.as_deref().unwrap_or("like")
     }
 
+    /// Whether the line says that the user has no choice in a group. No node takes such a line.
+    pub(super) fn is_abstention(&self) -> bool {
+        self.kind.as_deref().is_some_and(|kind| Kind::new_or_group(kind).is_ok_and(Kind::is_group))
+    }
+
     /// The group of a choice, and else the kind: a user has one entry for it.
     pub(super) fn group(&self) -> &str {
-        let kind = self.kind.as_deref().and_then(|kind| Kind::new(kind).ok());
+        let kind = self.kind.as_deref().and_then(|kind| Kind::new_or_group(kind).ok());
         kind.and_then(Kind::group).map_or_else(|| self.kind(), Kind::as_str)
     }
 }
@@ -60,7 +65,17 @@ impl Plan {
         let user = self.user.fill(row, |column, cell| self.styles[column].read("user", cell))?;
         let kind = self.kind_of(row)?;
         if !self.map.is_empty() && kind.as_deref() == Some("") {
-            return Ok(None);
+            // In a log of votes, such a row takes back the user's vote.
+            let at = self.time_of(row, now).unwrap_or_default();
+            let none = |group: &'a str| Line {
+                post,
+                user,
+                kind: Some(group.into()),
+                liked: false,
+                seen: None,
+                at,
+            };
+            return Ok(self.mapped_group().map(none));
         }
         let liked = self.liked.as_ref().map_or(Ok(true), |test| test.says_liked(row))?;
         let seen =
@@ -140,11 +155,14 @@ impl Test {
 
 /// Whether a value marks a row as removed: a flag, or a time that is no placeholder. `None` if it is neither.
 pub(super) fn is_removal(value: &str) -> Option<bool> {
-    // Unique indexes need a value for "never", which is sometimes the last or the first second that a column can hold.
-    let is_never =
-        ["2038-01-", "2999-", "9999-", "1970-01-01"].iter().any(|it| value.starts_with(it));
-    let time = || {
-        date::read(value, DateOrder::DayFirst).or_else(|_| date::read(value, DateOrder::MonthFirst))
-    };
-    words::flag(value).or_else(|| time().ok().map(|time| time.is_some() && !is_never))
+    words::flag(value).or_else(|| {
+        let written = date::read(value, DateOrder::DayFirst);
+        let written = written.or_else(|_| date::read(value, DateOrder::MonthFirst)).ok()?;
+        // Unique indexes need a value for "never": the first second that a column can hold, or one in the future.
+        Some(
+            written.is_some_and(|it| {
+                !value.starts_with("1970-01-01") && !it.is_future(Timestamp::now())
+            }),
+        )
+    })
 }

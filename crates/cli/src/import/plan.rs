@@ -1,5 +1,7 @@
 //! The plan of an import: what each column means. Flags decide first, then the usual names, then names with values.
 
+use likewise_state::id::Kind;
+
 use crate::args::import::{DateOrder, Ids, Reading};
 use crate::import::doubt::Doubt;
 use crate::import::id::Style;
@@ -7,76 +9,16 @@ use crate::import::json::JQ;
 use crate::import::layout::Layout;
 use crate::import::like::is_removal;
 use crate::import::names::{AT, Names};
+use crate::import::plan::vocabulary::{DELETED, LIKED, REACTION, TIME};
 use crate::import::survey::{Profile, Survey};
 use crate::import::template::{Column, Template};
-use crate::import::words::{flag, is_any, is_digits, is_form_of};
+use crate::import::words::{flag, is_any, is_digits};
 
+mod vocabulary;
 mod suspects;
 
 /// The columns of `likewise export`. It always writes the first four.
 const EXPORTED: [&str; 6] = ["post", "user", "liked", "seen", "kind", "at"];
-
-/// Names of a column that says whether the user likes the post.
-const LIKED: &[&str] = &["liked", "like", "favorite", "favourite", "favorited", "starred"];
-
-/// Names of a column that marks removed rows, and what can stand around them.
-const DELETED: &[&str] = &[
-    "deleted",
-    "delete",
-    "deletion",
-    "del",
-    "removed",
-    "unliked",
-    "discarded",
-    "trashed",
-    "revoked",
-    "canceled",
-    "cancelled",
-    "retracted",
-];
-const AROUND_DELETED: &[&str] =
-    &["is", "was", "soft", "flag", "at", "on", "date", "time", "stamp", "ts", "utc"];
-
-/// Names of a column of reactions.
-const REACTION: &[&str] = &["emoji", "reaction", "shortcode"];
-const AROUND_REACTION: &[&str] = &["name", "type", "kind", "code", "key", "value", "emoji", "id"];
-
-/// The words of which a name of the time of a like can consist.
-const TIME_WORDS: &[&str] = &[
-    "liked",
-    "like",
-    "voted",
-    "vote",
-    "reacted",
-    "reaction",
-    "favorited",
-    "starred",
-    "rated",
-    "created",
-    "create",
-    "creation",
-    "inserted",
-    "insert",
-    "added",
-    "published",
-    "event",
-    "date",
-    "time",
-    "stamp",
-    "ts",
-    "dt",
-    "at",
-    "on",
-    "when",
-    "utc",
-    "gmt",
-    "unix",
-    "epoch",
-    "ms",
-    "us",
-    "ns",
-    "sec",
-];
 
 /// How rows become likes.
 #[derive(Debug, PartialEq, Eq)]
@@ -142,6 +84,14 @@ impl Plan {
         if doubts.is_empty() { Ok(plan) } else { Err(doubts) }
     }
 
+    /// The group of all kinds in `--map`, if they have one.
+    pub(super) fn mapped_group(&self) -> Option<&str> {
+        let kinds = self.map.iter().filter_map(|(_, kind)| Kind::new(kind).ok());
+        let mut groups = kinds.map(Kind::group);
+        let first = groups.next()?;
+        first.filter(|_| groups.all(|group| group == first)).map(Kind::as_str)
+    }
+
     /// The columns whose text is part of a like.
     fn text_columns(&self) -> impl Iterator<Item = usize> {
         [&self.post, &self.user].into_iter().chain(&self.kind).flat_map(Template::indexes)
@@ -205,7 +155,7 @@ impl<'a> Planner<'a> {
             let is_flag = |value: &str| flag(value).is_some();
             let column = named.or_else(|| {
                 self.take_if(|name, it| {
-                    (is_form_of(name, LIKED, &["is", "has", "flag"]) && it.has_only(is_flag))
+                    (LIKED.has(name) && it.has_only(is_flag))
                         || (it.has_only(is_action) && it.has(|value| flag(value) == Some(false)))
                 })
             });
@@ -218,31 +168,25 @@ impl<'a> Planner<'a> {
         while let Some(column) = self.take_if(|name, it| {
             let is_mark =
                 it.may_hold_times() || it.values.iter().all(|value| is_removal(value).is_some());
-            name == "deletedat" || (is_form_of(name, DELETED, AROUND_DELETED) && is_mark)
+            name == "deletedat" || (DELETED.has(name) && is_mark)
         }) {
             self.plan.deleted.push(Test { column, values: None });
         }
     }
 
     fn find_kind(&mut self) {
+        let all = self.names.all;
+        // In `{"kind":"commit","commit":{…}}`, the kind is that of the object.
+        let is_key =
+            |value: &str| all.iter().filter_map(|it| it.split_once('.')).any(|it| it.0 == value);
+        let is_kind = |name: &str, it: &Profile| name == "kind" && !it.has_only(is_key);
+        let is_reaction = |name: &str, it: &Profile| {
+            let is_name = |value: &str| value.parse::<f64>().is_err() && flag(value) != Some(false);
+            let is_prose = it.has_list || it.has(|value| value.contains(' '));
+            REACTION.has(name) && !name.ends_with("id") && it.has(is_name) && !is_prose
+        };
         if self.plan.kind.is_none() {
-            let all = self.names.all;
-            // In `{"kind":"commit","commit":{…}}`, the kind is that of the object.
-            let is_key = |value: &str| {
-                all.iter().any(|it| it.split_once('.').is_some_and(|it| it.0 == value))
-            };
-            let column =
-                self.take_if(|name, it| name == "kind" && !it.has_only(is_key)).or_else(|| {
-                    self.take_if(|name, it| {
-                        let has_names = it.has(|value| {
-                            value.parse::<f64>().is_err() && flag(value) != Some(false)
-                        });
-                        is_form_of(name, REACTION, AROUND_REACTION)
-                            && !name.ends_with("id")
-                            && has_names
-                            && !it.has_list
-                    })
-                });
+            let column = self.take_if(is_kind).or_else(|| self.take_if(is_reaction));
             self.plan.kind = column.map(|column| Column(vec![column]).into());
         }
         let has_capitals = |column: usize| {
@@ -270,14 +214,16 @@ impl<'a> Planner<'a> {
         let groups = if is_mixed { vec![&all[..]] } else { AT.to_vec() };
         for group in groups {
             if self.names.called(group).iter().any(has_values) {
-                let column = self.names.known("time", "at", group, &|it| survey.are_apart(it))?;
+                let column = self.names.known("time", "at", group, &|it| survey.are_apart(it));
+                let column =
+                    column.map_err(|it| it + ", or join them, as in --at '{date} {time}'")?;
                 self.plan.at = column.map(Template::from);
                 return Ok(());
             }
         }
         let fits = |&column: &usize| {
             let name = &self.names.plain[column];
-            is_form_of(name, TIME_WORDS, TIME_WORDS) && survey.columns[column].may_hold_times()
+            TIME.has(name) && survey.columns[column].may_hold_times()
         };
         if let [only] = Vec::from_iter(self.names.free().into_iter().filter(fits))[..] {
             self.plan.at = Some(Column(vec![self.names.take(only)]).into());
@@ -293,7 +239,7 @@ impl<'a> Planner<'a> {
         let unclear = table.iter().flat_map(|table| &table.doubts).filter(|it| is_used(it.0));
         doubts.extend(unclear.map(|(_, doubt)| doubt.clone()));
         let is_padded = table.is_some_and(|table| table.is_padded);
-        let given = reading.ids.or(plan.is_export.then_some(Ids::Exact));
+        let given = if plan.is_export { Some(Ids::Exact) } else { reading.ids };
         for column in plan.post.indexes().chain(plan.user.indexes()) {
             match survey.columns[column].ids.style(&names.typed(column), is_padded, given) {
                 Ok(style) => plan.styles[column] = style,

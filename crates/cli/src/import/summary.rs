@@ -46,6 +46,10 @@ pub(crate) struct Rejected {
 
 impl Summary {
     pub(super) fn add(&mut self, line: &Line<'_>) {
+        if line.is_abstention() {
+            self.left_out += 1;
+            return;
+        }
         let is_full = self.kinds.len() == KINDS_MAX;
         match self.kinds.get_mut(line.kind()) {
             Some(likes) => *likes += u64::from(line.liked),
@@ -78,7 +82,7 @@ impl Summary {
                 Fault(format!("it has no valid like; {unit} {number}: {cause}"))
             }
             (None, 0) => "it has no likes".into(),
-            (None, _) => "all its likes were removed before the export".into(),
+            (None, _) => "all its likes were removed before the export; if a column only looks like that, add --ignore COLUMN".into(),
         }
     }
 }

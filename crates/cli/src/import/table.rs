@@ -12,6 +12,11 @@ mod fields;
 mod header;
 mod quoting;
 
+/// What reports write in the first field of their last row, and in a row below the header.
+const TOTALS: &[&str] = &["total", "totals", "subtotal", "grand total", "sum", "count"];
+const TYPES: &[&str] =
+    &["int", "integer", "bigint", "text", "varchar", "string", "uuid", "timestamp", "datetime"];
+
 /// The form of a table.
 #[derive(Debug)]
 pub(super) struct Table {
@@ -125,10 +130,30 @@ impl Table {
                 "it has {fields} of {columns} fields and no line end, so the file is cut off; export it again"
             )));
         }
-        let first = row.cells().map(name).find(|text| !text.is_empty()).unwrap_or_default();
-        let is_sum =
-            is_any(first.trim_end_matches(':'), &["total", "totals", "grand total", "sum"]);
-        Ok((is_sum && text.has_ended()?).then(|| "it is a total and no like; remove it".to_owned()))
+        let mut texts = row.cells().map(name).filter(|text| !text.is_empty());
+        let has_only =
+            |test: &dyn Fn(&str) -> bool| texts.clone().all(test) && texts.clone().count() > 1;
+        // Names that are numbers can be ids too.
+        if has_only(&|text| !is_digits(text) && self.names.iter().any(|name| name == text)) {
+            return Err(Fault(format!(
+                "line {} is another header, so the columns change there; import each part by itself",
+                row.number
+            )));
+        }
+        if has_only(&|text| is_any(text, TYPES)) {
+            return Ok(Some(
+                "it has the types of the columns and is no like; remove it".to_owned(),
+            ));
+        }
+        let first = texts.next().unwrap_or_default();
+        if first.starts_with("# ") && row.cell(0).form == Form::Bare {
+            return Ok(Some(
+                "it is a comment; if it is a like, put its first field into quotes".to_owned(),
+            ));
+        }
+        let is_total = is_any(first.trim_end_matches(':'), TOTALS) && text.has_ended()?;
+        Ok(is_total
+            .then(|| "it is a total; if it is a like, don't make it the last row".to_owned()))
     }
 }
 

@@ -22,7 +22,9 @@ impl Column {
     /// The cell of a row, and the index of its column.
     pub(super) fn cell<'a>(&self, row: &'a Row) -> (usize, Cell<'a>) {
         let mut cells = self.0.iter().map(|&index| (index, row.cell(index)));
-        cells.find(|(_, cell)| cell.form != Form::Absent).unwrap_or((self.0[0], Cell::default()))
+        cells
+            .find(|(_, cell)| cell.form != Form::Absent)
+            .unwrap_or_else(|| (self.0[0], Cell::default()))
     }
 }
 
@@ -53,9 +55,13 @@ impl<C> Template<C> {
         })
     }
 
-    /// The text with which every result begins.
-    pub(super) fn prefix(&self) -> &str {
-        if let Some(Part::Text(text)) = self.0.first() { text } else { "" }
+    /// Whether a text can be a result, judging by its beginning.
+    pub(super) fn may_give(&self, text: &str) -> bool {
+        match &self.0[..] {
+            [Part::Text(only)] => text == only,
+            [Part::Text(prefix), ..] => text.starts_with(prefix),
+            _ => true,
+        }
     }
 }
 

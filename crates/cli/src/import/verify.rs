@@ -48,6 +48,8 @@ struct Tally {
     other_times: u64,
     /// Likes of the cluster whose kind or prefix the file does not have.
     apart: u64,
+    /// Whether rows were rejected. A like of the cluster may be one of them.
+    is_file_incomplete: bool,
 }
 
 /// Prints the differences, and fails if there are any.
@@ -61,12 +63,13 @@ pub(super) fn run(
     let unusable = |fault| source.unusable(fault);
     look.for_each_line(source, unusable, |_, line| parts.add(Side::File, &line))?;
     source.bar.finish_and_clear();
-    let mut tally = Tally { apart: add_cluster(client, look, &mut parts)?, ..Tally::default() };
+    let apart = add_cluster(client, look, &mut parts)?;
+    let rejected = &look.pass.summary.rejected;
+    let mut tally = Tally { apart, is_file_incomplete: rejected.count > 0, ..Tally::default() };
     for part in parts.0 {
         let bytes = read(part).map_err(unwritten)?;
         print_and_go_on(tally.compare(&bytes, as_json))?;
     }
-    let rejected = &look.pass.summary.rejected;
     note(&rejected.text(look.layout.unit()));
     if as_json {
         note(&tally.text());
@@ -81,15 +84,16 @@ pub(super) fn run(
 
 /// Adds the export of the cluster. Returns how many of its likes can't be from this file.
 fn add_cluster(client: &Client, look: &Look, parts: &mut Parts) -> Result<u64, ClientError> {
-    let (summary, prefix) = (&look.pass.summary, look.plan.post.prefix());
+    let (summary, plan) = (&look.pass.summary, &look.plan);
     let is_compared = |line: &Line<'_>| {
         let group = line.group();
         let mut later = summary.kinds.range::<str, _>((Included(group), Unbounded));
         let has_group = later.next().is_some_and(|(kind, _)| {
             kind == group || (group != line.kind() && kind.starts_with(group))
         });
-        line.post.starts_with(prefix)
-            && (has_group || summary.has_more_kinds || look.plan.is_export)
+        plan.post.may_give(&line.post)
+            && plan.user.may_give(&line.user)
+            && (has_group || summary.has_more_kinds || plan.is_export)
     };
     let mut export = BufReader::with_capacity(BLOCK_BYTES, client.stream("/v1/export")?);
     let (mut bytes, mut apart) = (Vec::new(), 0);
@@ -183,7 +187,9 @@ impl Tally {
             }
             if let Some(found) = found {
                 self.only_in_cluster += 1;
-                text += &difference("only in Likewise", found, (false, seen), as_json);
+                if !(as_json && self.is_file_incomplete) {
+                    text += &difference("only in Likewise", found, (false, seen), as_json);
+                }
             }
             if let Some(wanted) = wanted {
                 self.only_in_file += 1;
@@ -196,7 +202,8 @@ impl Tally {
     }
 
     fn text(&self) -> String {
-        let Self { equal, only_in_file, removed, only_in_cluster, other_times, apart } = *self;
+        let Self { equal, only_in_file, removed, only_in_cluster, other_times, apart, .. } = *self;
+        let unsure = if self.is_file_incomplete { only_in_cluster } else { 0 };
         let mut text = format!(
             "compared: {} in both, {only_in_file} only in the file, {only_in_cluster} only in Likewise\n",
             counted(equal, "like")
@@ -206,6 +213,7 @@ impl Tally {
                 removed,
                 "removed or switched in Likewise; if the file is right, import it with --again",
             ),
+            (unsure, "only in Likewise may be among the rejected rows; --json leaves them out"),
             (other_times, "in both with times that differ by more than a minute"),
             (apart, "in Likewise not compared, because the file has no such kinds or prefixes"),
         ] {

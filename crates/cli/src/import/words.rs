@@ -2,34 +2,35 @@
 
 /// Whether this is how some program writes a missing value.
 pub(super) fn is_null(text: &str) -> bool {
-    matches!(
-        text,
-        "" | "NULL"
-            | "null"
-            | "Null"
-            | "(null)"
-            | "<null>"
-            | "[NULL]"
-            | "\\N"
-            | "None"
-            | "nil"
-            | "NA"
-            | "N/A"
-            | "n/a"
-            | "#N/A"
-            | "<NA>"
-            | "NaN"
-            | "nan"
-            | "NaT"
-            | "undefined"
-    )
+    const WORDS: &[&str] = &[
+        "",
+        "NULL",
+        "null",
+        "Null",
+        "(null)",
+        "<null>",
+        "[NULL]",
+        "\\N",
+        "None",
+        "nil",
+        "NA",
+        "N/A",
+        "n/a",
+        "#N/A",
+        "<NA>",
+        "NaN",
+        "nan",
+        "NaT",
+        "undefined",
+    ];
+    !text.starts_with(|it: char| it.is_ascii_digit()) && WORDS.contains(&text)
 }
 
 /// The meaning of a word for true or false.
 pub(super) fn flag(text: &str) -> Option<bool> {
     // MySQL writes a column of the type BIT as a byte.
-    const TRUE: &[&str] = &["1", "t", "true", "y", "yes", "like", "liked", "\u{1}"];
-    const FALSE: &[&str] = &["0", "f", "false", "n", "no", "unlike", "unliked", "\0", "\\0"];
+    const TRUE: &[&str] = &["1", "t", "true", "y", "yes", "on", "like", "liked", "\u{1}"];
+    const FALSE: &[&str] = &["0", "f", "false", "n", "no", "off", "unlike", "unliked", "\0", "\\0"];
     [(TRUE, true), (FALSE, false)].iter().find(|(all, _)| is_any(text, all)).map(|(_, flag)| *flag)
 }
 
@@ -54,15 +55,4 @@ pub(super) fn is_negative(text: &str) -> bool {
 /// A name in lower case, without spaces and punctuation: `Post ID`, `postId` and `post_id` are the same.
 pub(super) fn simplified(name: &str) -> String {
     name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
-}
-
-/// Whether a [simplified] name is one of the `stems` with any `affixes` around it, as `isdeleted` and `deletedatutc` are.
-pub(super) fn is_form_of(name: &str, stems: &[&str], affixes: &[&str]) -> bool {
-    fn consists(text: &str, affixes: &[&str]) -> bool {
-        let mut rests = affixes.iter().filter_map(|affix| text.strip_prefix(affix));
-        text.is_empty() || rests.any(|rest| consists(rest, affixes))
-    }
-    // The length bounds the search.
-    let mut splits = stems.iter().filter(|_| name.len() <= 32).filter_map(|it| name.split_once(it));
-    splits.any(|(before, after)| consists(before, affixes) && consists(after, affixes))
 }

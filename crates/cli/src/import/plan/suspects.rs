@@ -6,316 +6,255 @@ use crate::args::import::Reading;
 use crate::import::doubt::{Doubt, Flag, excerpt};
 use crate::import::like::is_removal;
 use crate::import::names::POST;
-use crate::import::plan::{AROUND_REACTION, Planner, REACTION};
+use crate::import::plan::Planner;
+use crate::import::plan::vocabulary::{
+    ACTION_PARTS, AGAINST, CLEARLY_AGAINST, COMMENT, DISLIKE, ENDED, FOR, HIDDEN, RATING, REACTION,
+    REMOVAL_PARTS, STATE, TABLE_ENDS, THINGS, TIME_ENDS, TIME_PARTS, TYPE_ENDS, VOTE,
+};
 use crate::import::survey::Profile;
 use crate::import::template::Template;
-use crate::import::words::{flag, is_any, is_form_of, is_negative};
+use crate::import::words::{flag, is_any, is_digits, is_negative};
 
-/// Names of a vote. Those of a rating count only with values below zero, or with nothing but 0 and 1.
-const VOTE: &[&str] = &[
-    "vote",
-    "voted",
-    "upvote",
-    "upvoted",
-    "up",
-    "like",
-    "liked",
-    "positive",
-    "thumb",
-    "thumbs",
-    "direction",
-    "dir",
-    "polarity",
-    "sign",
-    "sentiment",
-];
-const RATING: &[&str] = &["score", "rating", "value", "weight", "points", "point", "val"];
-const DISLIKE: &[&str] =
-    &["dislike", "disliked", "downvote", "downvoted", "down", "negative", "thumbsdown"];
-const AROUND_VOTE: &[&str] = &[
-    "is", "has", "my", "user", "type", "flag", "value", "score", "kind", "id", "up", "vote",
-    "weight",
-];
-
-/// Values that speak against a post.
-const AGAINST: &[&str] = &[
-    "dislike",
-    "disliked",
-    "down",
-    "downvote",
-    "downvoted",
-    "thumbsdown",
-    "thumbs_down",
-    "negative",
-    "down_vote",
-    "-",
-    "👎",
-];
-
-/// Names of the state of a row, and values that say that it is no like.
-const STATE: &[&str] = &[
-    "status",
-    "state",
-    "active",
-    "enabled",
-    "valid",
-    "visible",
-    "action",
-    "operation",
-    "op",
-    "event",
-];
-const AROUND_STATE: &[&str] = &["is", "like", "vote", "flag", "type", "name", "id", "commit"];
-const ENDED: &[&str] = &[
-    "unlike",
-    "unliked",
-    "delete",
-    "deleted",
-    "remove",
-    "removed",
-    "cancel",
-    "canceled",
-    "cancelled",
-    "inactive",
-    "disabled",
-    "revoked",
-    "undo",
-    "undone",
-    "unfavorite",
-    "unvote",
-    "retracted",
-    "d",
-    "spam",
-    "rejected",
-    "hidden",
-    "archived",
-];
-
-/// Parts of names that say that a row may be gone.
-const GONE: &[&str] =
-    &["delet", "remov", "unlike", "cancel", "archiv", "hidden", "undo", "revok", "inactive"];
-
-/// Ends of names of the type of a thing, and of its id.
-const TYPE: &[&str] = &["typeid", "type", "class", "model", "table", "kind"];
-const THING: &[&str] = &[
-    "", "content", "target", "object", "subject", "item", "entity", "resource", "record", "model",
-    "parent",
-];
-
-/// Ends of names of a time.
-const TIME_ENDS: &[&str] =
-    &["at", "on", "date", "time", "stamp", "ts", "ms", "us", "utc", "epoch", "modified", "updated"];
+/// A column with more different values than this is no enumeration of votes or actions.
+const CODES_MAX: usize = 8;
 
 /// A free column.
 struct Suspect<'a> {
     /// Its simplified name, and its name in a flag.
     name: &'a str,
     typed: String,
-    profile: &'a Profile,
+    values: &'a Profile,
 }
 
 impl Planner<'_> {
     /// Adds a doubt for each such column.
     pub(super) fn find_suspects(&mut self, reading: &Reading) {
+        if self.plan.is_export {
+            return;
+        }
+        if reading.at.is_none() && reading.liked.is_none() && reading.deleted.is_empty() {
+            self.doubts.extend(self.time_as_mark());
+        }
         for column in self.names.free() {
-            let (name, profile) = (&self.names.plain[column], &self.survey.columns[column]);
-            let it = Suspect { name, typed: self.names.typed(column), profile };
-            if profile.filled == 0 || profile.has_list || self.plan.is_export {
+            let it = self.suspect(column);
+            if it.values.filled == 0 || it.values.has_list {
                 continue;
             }
-            let doubt = (self.vote(&it).or_else(|| self.state(&it)).or_else(|| self.removal(&it)))
-                .or_else(|| self.reaction(&it).filter(|_| reading.kind.is_none()))
-                .or_else(|| {
-                    self.thing(&it).or_else(|| self.comment(&it)).or_else(|| self.time(&it))
-                });
-            let ignore = [("--ignore", it.typed.clone())];
-            self.doubts
-                .extend(doubt.map(|doubt| doubt.remedy("if the column does not matter", ignore)));
+            let rules =
+                [Self::vote, Self::state, Self::removal, Self::thing, Self::comment, Self::time];
+            let doubt = rules.iter().find_map(|rule| rule(self, &it));
+            let doubt = doubt.or_else(|| self.reaction(&it).filter(|_| reading.kind.is_none()));
+            let ignore = [("--ignore", it.typed)];
+            self.doubts.extend(doubt.map(|it| it.remedy("if the column does not matter", ignore)));
         }
+    }
+
+    fn suspect(&self, column: usize) -> Suspect<'_> {
+        let (name, values) = (&self.names.plain[column], &self.survey.columns[column]);
+        Suspect { name, typed: self.names.typed(column), values }
     }
 
     /// Whether neither the plan nor the remedy of an earlier doubt uses a flag.
     fn is_open(&self, flag: &str) -> bool {
-        let plan = &self.plan;
-        let used = [
-            ("--kind", plan.kind.is_some()),
-            ("--liked", plan.liked.is_some()),
-            ("--at", plan.at.is_some()),
-        ];
-        let mut proposed = self.doubts.iter().flat_map(Doubt::flags);
-        !used.contains(&(flag, true)) && !proposed.any(|(name, _)| *name == flag)
+        let is_used = match flag {
+            "--kind" => self.plan.kind.is_some(),
+            "--liked" => self.plan.liked.is_some(),
+            _ => self.plan.at.is_some(),
+        };
+        !is_used && self.doubts.iter().flat_map(Doubt::flags).all(|(name, _)| *name != flag)
     }
 
+    /// A column such as `score` with -1.
     fn vote(&self, it: &Suspect<'_>) -> Option<Doubt> {
-        let profile = it.profile;
-        let is_called = |names| is_form_of(it.name, names, AROUND_VOTE);
-        let is_inverse = is_called(DISLIKE);
-        let are_flags = profile.has_only(|value| flag(value).is_some());
-        let is_against = |value: &str| match is_inverse && are_flags {
-            true => flag(value) == Some(true),
-            false => {
-                is_negative(value)
-                    || is_any(value, AGAINST)
-                    || (are_flags && flag(value) == Some(false))
-            }
-        };
-        let has_against = profile.has(is_against) || profile.has_negative;
-        let is_signs =
-            profile.has_only(|it| matches!(it, "1" | "+1" | "-1" | "0")) && profile.has_negative;
-        let is_words = profile.has(|it| is_any(it, &AGAINST[..6])) && profile.values.len() <= 8;
-        let is_codes = is_called(VOTE) && profile.has_only(|it| it.len() == 1) && profile.varies();
-        let is_vote = ((is_called(VOTE) || is_called(RATING) || is_inverse) && has_against)
-            || (is_signs && profile.has(|it| it.ends_with('1') && !is_negative(it)))
-            || (is_words && !profile.has_more)
-            || (is_codes && profile.values.len() <= 3);
-        if !is_vote {
+        let values = it.values;
+        let is_called = [VOTE, RATING, DISLIKE].iter().any(|forms| forms.has(it.name));
+        let has_against =
+            values.has_negative || values.has(|value| it.choice(value) == Some("vote:down"));
+        let are_signs = values.has_only(|value| matches!(value, "1" | "+1" | "-1" | "0"))
+            && values.has_negative
+            && values.has(|value| matches!(value, "1" | "+1"));
+        let are_words = it.has_codes() && values.has(|value| CLEARLY_AGAINST.has(value));
+        // More than three numbers are a rating.
+        let are_codes = VOTE.has(it.name)
+            && it.has_codes()
+            && values.varies()
+            && (values.values.len() <= 3 || values.has(|value| value.parse::<f64>().is_err()));
+        if !((is_called && has_against) || are_signs || are_words || are_codes) {
             return None;
         }
         let mut doubt = it.doubt("so it may hold votes against posts");
-        if profile.has_more {
-            return Some(doubt);
-        }
-        // Of codes such as 1 and 2, the lowest is usually the vote for a post.
-        let first = profile.values.iter().filter(|it| *it != "0").min();
-        let kind = |value: &String| match is_against(value) {
-            true => "vote:down",
-            false if value == "0" && !is_inverse => "",
-            false if has_against || Some(value) == first => "vote:up",
-            false => "vote:down",
+        let pair = |value: &String| Some(format!("{value}={}", it.choice(value)?));
+        let map = values.values.iter().map(pair).collect::<Option<Vec<_>>>();
+        let Some(mut map) = map.filter(|_| has_against && !values.has_more) else {
+            // Only the user knows whether 2 is a vote for the post.
+            let kind = [("--kind", it.typed.clone())];
+            return Some(doubt.remedy("to count each value separately; --map can name them", kind));
         };
+        let mut others = it.with_values(|value| it.choice(value) != Some("vote:up"));
+        if values.filled < self.survey.rows {
+            map.push("=".to_owned());
+            others.push(',');
+        }
         if self.is_open("--kind") {
-            let map = Vec::from_iter(profile.values.iter().map(|it| format!("{it}={}", kind(it))));
             doubt = doubt.remedy(
                 "to import votes",
                 [("--kind", it.typed.clone()), ("--map", map.join(","))],
             );
         }
-        let others = it.with_values(|value| kind(value) != "vote:up");
         Some(doubt.remedy("to leave out all but votes for posts", [("--deleted", others)]))
     }
 
     /// A column such as `status` or `action`.
     fn state(&self, it: &Suspect<'_>) -> Option<Doubt> {
-        let profile = it.profile;
+        let values = it.values;
         let has_ended =
-            |value: &str| is_any(value, ENDED) || flag(value) == Some(false) || is_negative(value);
-        let is_called = is_form_of(it.name, STATE, AROUND_STATE);
-        let is_codes = profile.has_only(|value| value.len() == 1) && profile.varies();
-        let has_unlike = profile.has(|value| is_any(value, &ENDED[..2]));
-        if profile.has_more || !(has_unlike || (is_called && (profile.has(has_ended) || is_codes)))
-        {
+            |value: &str| ENDED.has(value) || flag(value) == Some(false) || is_negative(value);
+        let are_codes = values.has_only(|value| value.len() == 1) && values.varies();
+        let has_unlike = values.has(|value| is_any(value, &["unlike", "unliked"]));
+        // Beside `liked`, a flag such as `starred` is about something else.
+        let is_other = self.plan.liked.is_some() && ACTION_PARTS.occur_in(it.name);
+        let is_state = STATE.has(it.name) && !is_other && (values.has(has_ended) || are_codes);
+        if values.has_more || !(is_state || has_unlike) {
             return None;
         }
-        let has_like = profile.has(|value| is_any(value, &["like", "liked"]));
-        let first = profile.values.iter().min().filter(|_| !profile.has(has_ended));
-        let is_like = |value: &String| match first {
-            Some(first) => value == first,
-            None if has_like => flag(value) == Some(true),
-            None => !has_ended(value),
-        };
+        let doubt = it.doubt("so some rows may be no likes");
+        if !values.has(has_ended) {
+            let kind = [("--kind", it.typed.clone())];
+            return Some(doubt.remedy("to count each value separately; --map can drop some", kind));
+        }
+        let has_like = values.has(|value| is_any(value, &["like", "liked"]));
+        let is_like =
+            |value: &str| if has_like { flag(value) == Some(true) } else { !has_ended(value) };
         let mut flags = Vec::<Flag>::new();
-        let is_log = self.is_open("--liked") && profile.values.iter().any(is_like);
+        let is_log = self.is_open("--liked") && values.has(is_like);
         if is_log {
             flags.push(("--liked", it.with_values(is_like)));
         }
         // A row such as a view of the post must not undo a like.
-        let is_other = |value: &String| !is_like(value) && !(is_log && has_ended(value));
-        if profile.values.iter().any(is_other) {
-            flags.push(("--deleted", it.with_values(is_other)));
+        let is_left_out = |value: &str| !(is_like(value) || (is_log && has_ended(value)));
+        if values.has(is_left_out) {
+            flags.push(("--deleted", it.with_values(is_left_out)));
         }
-        Some(it.doubt("so some rows may be no likes").remedy("to import only the likes", flags))
+        Some(doubt.remedy("to import only the likes", flags))
     }
 
     /// A column such as `hidden` or `post_deleted_at`. Beside a clear mark, it only describes the removal.
     fn removal(&self, it: &Suspect<'_>) -> Option<Doubt> {
-        let is_called = GONE.iter().any(|part| it.name.contains(part));
-        let is_set = it.profile.has(|value| is_removal(value) != Some(false));
+        let is_called = REMOVAL_PARTS.occur_in(it.name) || HIDDEN.has(it.name);
+        let is_set = it.values.has(|value| is_removal(value) != Some(false));
         (is_called && is_set && self.plan.deleted.is_empty()).then(|| {
             let doubt = it.doubt("so some rows may be removed likes");
             doubt.remedy("to leave those rows out", [("--deleted", it.typed.clone())])
         })
     }
 
-    fn reaction(&self, it: &Suspect<'_>) -> Option<Doubt> {
-        let profile = it.profile;
-        let is_emoji = |value: &str| {
-            let is_picture = |it| matches!(it, '\u{2600}'..='\u{2bff}' | '\u{1f000}'..='\u{1faff}');
-            value.starts_with(is_picture) && !value.contains(|it: char| it.is_ascii())
-        };
-        let is_called = is_form_of(it.name, REACTION, AROUND_REACTION) || it.name == "liketype";
-        // `reaction_id` is the key of the row if no two rows have the same.
-        let is_key = it.name.ends_with("id")
-            && (profile.has_more || profile.values.len() as u64 == profile.filled);
-        let has_like = profile.has(|value| is_any(value, &["like", "+1"])) && !profile.has_more;
-        let are_emoji =
-            profile.values.iter().filter(|it| is_emoji(it)).count() * 2 > profile.values.len();
-        let is_second =
-            !self.is_open("--kind") && it.name.contains("emoji") && self.kind_is_emoji();
-        let is_reaction = are_emoji || (profile.varies() && ((is_called && !is_key) || has_like));
-        (is_reaction && !is_second).then(|| {
-            let doubt = it.doubt("so it may be the kind of reaction");
-            doubt.remedy("to count each kind separately", [("--kind", it.typed.clone())])
-        })
-    }
-
-    fn kind_is_emoji(&self) -> bool {
-        let mut columns = self.plan.kind.iter().flat_map(Template::indexes);
-        columns.any(|column| self.names.plain[column] != "kind")
-    }
-
     /// A column such as `likeable_type`, without which the ids of different tables collide.
     fn thing(&self, it: &Suspect<'_>) -> Option<Doubt> {
-        let stem = TYPE.iter().find_map(|end| it.name.strip_suffix(end))?;
-        let names_of = |template: &Template| {
+        let table =
+            TABLE_ENDS.strip_from(it.name).filter(|stem| stem.is_empty() || THINGS.has(stem));
+        let is_flag = COMMENT.has(it.name) && it.name.starts_with("is");
+        let stem =
+            table.or_else(|| TYPE_ENDS.strip_from(it.name)).or_else(|| is_flag.then_some(""))?;
+        let names = |template: &Template| {
             Vec::from_iter(template.indexes().map(|it| &*self.names.plain[it]))
         };
         let has_stem =
-            |template| names_of(template).iter().any(|it| it.strip_suffix("id") == Some(stem));
-        let has_posts = names_of(&self.plan.post).iter().all(|name| POST.contains(name));
+            |template| names(template).iter().any(|name| name.strip_suffix("id") == Some(stem));
+        let is_thing = stem.is_empty()
+            || stem.ends_with("able")
+            || THINGS.has(stem)
+            || has_stem(&self.plan.post);
+        // `post_id` and `user_id` refer to one table each, whatever `post_type` says.
+        let has_posts = names(&self.plan.post).iter().all(|name| POST.contains(name));
         let is_comment =
             |value: &str| ["comment", "reply"].iter().any(|it| value.to_lowercase().contains(it));
-        let is_thing = stem.ends_with("able") || THING.contains(&stem) || has_stem(&self.plan.post);
         let (flag, template) = if has_stem(&self.plan.user) && stem != "user" {
             ("--user", &self.plan.user)
-        } else if (is_thing && !has_posts) || it.profile.has(is_comment) {
+        } else if (is_thing && !has_posts)
+            || table.is_some()
+            || is_flag
+            || it.values.has(is_comment)
+        {
             ("--post", &self.plan.post)
         } else {
             return None;
         };
-        let parts = self.with_braces(template);
-        it.profile.varies().then(|| {
-            let doubt = it.doubt("so ids of different things would become one");
-            doubt.remedy("to keep them apart", [(flag, format!("{{{}}}/{parts}", it.typed))])
+        (it.values.varies() && !it.has_like()).then(|| {
+            let longer = format!("{{{}}}/{}", it.typed, self.with_braces(template));
+            it.doubt("so ids of different things would become one")
+                .remedy("to keep them apart", [(flag, longer)])
         })
     }
 
     /// A column such as `comment_id` in rows that have a post too.
     fn comment(&self, it: &Suspect<'_>) -> Option<Doubt> {
-        let is_called = is_form_of(it.name, &["commentid", "replyid", "answerid"], &["post"]);
+        let (values, rows) = (it.values, self.survey.rows);
+        let has_ids = it.name.ends_with("id") || values.values.iter().all(|value| is_digits(value));
+        let is_set = values.has(|value| flag(value) != Some(false));
         let posts =
             self.plan.post.indexes().map(|column| self.survey.columns[column].filled).max()?;
-        let has_ids = it.profile.has(|value| value != "0");
-        (is_called && has_ids && it.profile.filled + posts > self.survey.rows).then(|| {
+        (COMMENT.has(it.name) && has_ids && is_set && values.filled + posts > rows).then(|| {
             let doubt = it.doubt("so some rows may be likes of comments");
-            let of_posts = ("to import the likes of posts", [("--deleted", it.typed.clone())]);
-            let of_comments =
-                ("to import those of comments", [("--post", format!("comment/{{{}}}", it.typed))]);
-            let has_both =
-                it.profile.filled < self.survey.rows || it.profile.has(|value| value == "0");
-            let [first, second] =
-                if has_both { [of_posts, of_comments] } else { [of_comments, of_posts] };
-            doubt.remedy(first.0, first.1).remedy(second.0, second.1)
+            let of_comments = [("--post", format!("comment/{{{}}}", it.typed))];
+            let has_both = values.filled < rows || values.has(|value| value == "0");
+            let doubt = match has_both {
+                true => {
+                    doubt.remedy("to import the likes of posts", [("--deleted", it.typed.clone())])
+                }
+                false => doubt,
+            };
+            doubt.remedy("to import the likes of comments", of_comments)
         })
     }
 
     /// A column of times, while no like would have a time.
     fn time(&self, it: &Suspect<'_>) -> Option<Doubt> {
-        let is_called =
-            TIME_ENDS.iter().any(|end| it.name.ends_with(end)) || it.name.parse::<u32>().is_ok();
-        let has_times = it.profile.holds_times() || (is_called && it.profile.may_hold_times());
-        (has_times && self.is_open("--at")).then(|| {
+        (it.has_times() && self.is_open("--at")).then(|| {
             let doubt = it.doubt("and without it all likes would be from today");
             doubt.remedy("if it is the time of the like", [("--at", it.typed.clone())])
+        })
+    }
+
+    /// A table of all that users have done with posts has `liked_at` beside `viewed_at`, and it is empty without a like.
+    fn time_as_mark(&self) -> Option<Doubt> {
+        let it = self.suspect(self.plan.at.as_ref()?.indexes().next()?);
+        let has_others = self.names.free().iter().any(|&column| self.suspect(column).has_times());
+        let is_mark = it.name == "liked" || (ACTION_PARTS.occur_in(it.name) && has_others);
+        (is_mark && self.plan.liked.is_none() && it.values.filled < it.values.present).then(|| {
+            Doubt::new(format!("column {} is empty in some rows, which may be no likes", it.typed))
+                .remedy(
+                    "to leave them out",
+                    [("--at", it.typed.clone()), ("--deleted", format!("{}=", it.typed))],
+                )
+                .remedy("if only their time is unknown", [("--at", it.typed.clone())])
+        })
+    }
+
+    /// A column of emoji, or one such as `reaction_id` or `action_type`.
+    fn reaction(&self, it: &Suspect<'_>) -> Option<Doubt> {
+        let values = it.values;
+        let is_emoji = |value: &&String| {
+            let is_picture = |it| matches!(it, '\u{2600}'..='\u{2bff}' | '\u{1f000}'..='\u{1faff}');
+            value.starts_with(is_picture) && !value.contains(|it: char| it.is_ascii())
+        };
+        let are_emoji = 2 * values.values.iter().filter(is_emoji).count() > values.values.len();
+        // `reaction_id` is the key of the row if no two rows have the same.
+        let is_key = it.name.ends_with("id")
+            && (values.has_more || values.values.len() as u64 == values.filled);
+        let is_action = |stem: &str| stem.is_empty() || ACTION_PARTS.occur_in(stem);
+        let is_type = TYPE_ENDS.strip_from(it.name).is_some_and(is_action) && !values.has_more;
+        let is_called =
+            (REACTION.has(it.name) && !is_key && !values.has(|it| it.contains(' '))) || is_type;
+        // A table can have both the name of an emoji and its character.
+        let mut kinds = self.plan.kind.iter().flat_map(Template::indexes);
+        let is_second = kinds.any(|column| REACTION.has(&self.names.plain[column]));
+        let is_reaction = are_emoji || (values.varies() && (is_called || it.has_like()));
+        (is_reaction && !is_second).then(|| {
+            let doubt = it.doubt("so it may be the kind of reaction");
+            doubt.remedy(
+                "to count each kind separately; --map can name them",
+                [("--kind", it.typed.clone())],
+            )
         })
     }
 
@@ -331,17 +270,48 @@ impl Planner<'_> {
 }
 
 impl Suspect<'_> {
+    /// The kind for a value as a vote: empty for no vote, and `None` if the value does not tell.
+    fn choice(&self, value: &str) -> Option<&'static str> {
+        let kind = |is_for| if is_for { "vote:up" } else { "vote:down" };
+        if self.values.has_only(|value| flag(value).is_some() && !ENDED.has(value)) {
+            return flag(value).map(|flag| kind(flag != DISLIKE.has(self.name)));
+        }
+        let is_against = is_negative(value) || AGAINST.has(value) || CLEARLY_AGAINST.has(value);
+        let is_for =
+            FOR.has(value) || (self.values.has_negative && is_digits(value) && value != "0");
+        if is_for || is_against {
+            return Some(kind(is_for));
+        }
+        (value == "0" || ENDED.has(value)).then_some("")
+    }
+
+    const fn has_codes(&self) -> bool {
+        !self.values.has_more && self.values.values.len() <= CODES_MAX
+    }
+
+    fn has_like(&self) -> bool {
+        !self.values.has_more && self.values.has(|value| is_any(value, &["like", "+1"]))
+    }
+
+    /// Numbers are times only under a name that says so. A table without a header has no names.
+    fn has_times(&self) -> bool {
+        let is_called = TIME_PARTS.occur_in(self.name)
+            || TIME_ENDS.strip_from(self.name).is_some()
+            || is_digits(self.name);
+        self.values.holds_times() || (is_called && self.values.may_hold_times())
+    }
+
     fn doubt(&self, conclusion: &str) -> Doubt {
-        let values = &self.profile.values;
+        let values = &self.values.values;
         let shown = Vec::from_iter(values.iter().take(4).map(|value| excerpt(value)));
         let more =
-            if values.len() > shown.len() || self.profile.has_more { " and more" } else { "" };
+            if values.len() > shown.len() || self.values.has_more { " and more" } else { "" };
         Doubt::new(format!("column {} has {}{more}, {conclusion}", self.typed, shown.join(", ")))
     }
 
     /// `COLUMN=VALUE,VALUE` with the values that pass a test.
-    fn with_values(&self, test: impl Fn(&String) -> bool) -> String {
-        let values = Vec::from_iter(self.profile.values.iter().filter(|it| test(it)).cloned());
+    fn with_values(&self, test: impl Fn(&str) -> bool) -> String {
+        let values = Vec::from_iter(self.values.values.iter().filter(|it| test(it)).cloned());
         format!("{}={}", self.typed, values.join(","))
     }
 }

@@ -6,6 +6,7 @@
 use crate::import::Fault;
 use crate::import::row::{COLUMNS_MAX, Form, ROW_BYTES_MAX, Row};
 use crate::import::source::{Line, Text};
+use crate::import::words::is_digits;
 
 /// How a table separates and protects its fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -114,6 +115,12 @@ impl Dialect {
         };
         if field.is_empty() || field == null {
             return Form::Null;
+        }
+        // This formula keeps Excel from dropping zeros before a number.
+        let guarded = field.strip_prefix("=\"").and_then(|it| it.strip_suffix('"'));
+        if let Some(text) = guarded.filter(|it| self.quote.is_some() && is_digits(it)) {
+            row.append(text);
+            return Form::Quoted;
         }
         // sqlite3 writes functions and blobs like that: `unistr('a\u000a')`, `X'00'`.
         let mut is_broken = self.quote == Some("'") && field.contains('\'');

@@ -120,6 +120,8 @@ fn a_file_without_likes_is_an_error_that_says_what_to_do() {
         (b"PK\x03\x04likes.csv", "it is a zip archive; unpack it"),
         (b"-- MySQL dump 10.13\n", "it is an SQL dump"),
         (b"REDIS0011\xfa", "it is a Redis dump"),
+        (b"\xff\xfe\0\0p\0\0\0", "it is in UTF-32"),
+        (b"post,user\n1,7\nuser,post\n8,2\n", "line 3 is another header"),
         (b"<html>", "it is HTML or XML"),
     ] {
         refused(file, "", cause);
@@ -159,6 +161,9 @@ fn a_row_that_is_not_data_or_would_be_misread_is_rejected() {
         ("2,81", "it has 2 of 3 fields and no line end, so the file is cut off"),
         ("Total,1,\n\n", "it is a total"),
         ("\"sea\" side,7,\n", "its post \"sea\" side\" has a stray quote"),
+        ("# exported by us, v2\n", "it is a comment"),
+        ("TEXT,INTEGER,TIMESTAMP\n", "it has the types"),
+        ("p,u\0\0\0,\n", "its user has zero bytes"),
         ("p,8,today\n", "\"today\" is not a time"),
         ("p,8,2099-01-01\n", "its time \"2099-01-01\" is in the future"),
         ("p,8,1.70928E+09\n", "time \"1.70928E+09\" is a number that a spreadsheet has rounded"),

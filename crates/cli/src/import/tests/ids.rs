@@ -24,6 +24,7 @@ fn assert_users(separator: &str, written: &[&str], flags: &str, expected: &[&str
 #[test]
 fn the_column_decides_whether_a_number_is_a_float() {
     assert_users(",", &["7.0", "80.0"], "", &["7", "80"]);
+    assert_users(",", &["=\"007\"", "8"], "", &["007", "8"]);
     assert_users(",", &["99999", "1e+05"], "", &["99999", "100000"]);
     assert_users(",", &["1.0", "1.1", "007", "12e45"], "", &["1.0", "1.1", "007", "12e45"]);
     assert_users(",", &["7.0", "8.0"], "--ids exact", &["7.0", "8.0"]);

@@ -51,10 +51,15 @@ fn a_column_that_changes_nothing_is_ignored() {
         ("user_type", "admin member"),
         ("source", "web ios"),
         ("hidden", "f f"),
+        ("like_id", "1 2"),
+        ("vote", "1 2 3 4 5"),
+        ("notification_hidden", "1 0"),
         ("comment_id", " "),
     ] {
-        assert_eq!(likes(table(column, values), ""), ["p<1", "p<2"], "{column}");
+        let all = Vec::from_iter((1..=values.split(' ').count()).map(|user| format!("p<{user}")));
+        assert_eq!(likes(table(column, values), ""), all, "{column}");
     }
+    assert_eq!(likes("post,user,reaction\np,1,Great post!\np,2,So so\n", ""), ["p<1", "p<2"]);
     let both = "post,user,created_at,updated_at,deleted_at,deleted_by\np,1,2024-03-01,2024-04-01,,\np,2,,,2024-04-01,9\n";
     assert_eq!(likes(both, ""), ["p<1 2024-03-01"]);
 }
@@ -66,7 +71,18 @@ fn a_doubt_prints_the_command_that_settles_it() {
         ("score", "1 -1 0", &votes[..]),
         ("x", "1 -1", &votes),
         ("vote_flag", "t f", &votes),
-        ("vote_type", "1 2", &votes),
+        ("vote", "U D", &votes),
+        ("vote", "for against NULL", &votes),
+        ("likes", "True False", &votes),
+        ("status", "like dislike unlike undislike", &votes),
+        ("VoteTypeId", "2 3", &["p<1 2", "p<2 3"]),
+        ("post_action_type_id", "2 4", &["p<1 2", "p<2 4"]),
+        ("starred", "1 0", &["p<1"]),
+        ("state", "on off", &["p<1"]),
+        ("valid_to", "2099-01-01 2024-03-01", &["p<1"]),
+        ("is_comment", "0 1", &["0/p<1", "1/p<2"]),
+        ("table_name", "posts photos", &["posts/p<1", "photos/p<2"]),
+        ("dateline", "1556668800", &["p<1 2019-05-01"]),
         ("type", "up down", &votes),
         ("is_dislike", "0 1", &votes),
         ("liked", "1 -1", &votes),
@@ -98,6 +114,8 @@ fn several_doubts_have_one_command() {
         found,
         ["Post/1<User/7 vote:up 2024-03-01", "Comment/1<Admin/7 vote:down 2024-03-02"]
     );
+    let all = "post,user,viewed_at,liked_at\np,1,2024-03-01,2024-03-02\np,2,2024-03-01,\n";
+    assert_eq!(as_advised(all, "", "column liked_at is empty"), ["p<1 2024-03-02"]);
     let django = "content_type_id,object_id,user_id\n7,1,1\n8,1,1\n";
     assert_eq!(as_advised(django, "--post object_id", "content_type_id"), ["7/1<1", "8/1<1"]);
 }

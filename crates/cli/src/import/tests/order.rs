@@ -29,6 +29,16 @@ fn a_later_choice_replaces_an_earlier_one() {
 }
 
 #[test]
+fn a_value_without_a_kind_takes_back_an_earlier_vote() {
+    let table = "post,user,score\np,ann,-1\np,ann,0\np,bob,0\np,ann,0\n";
+    let found = likes(table, "--kind score --map 1=vote:up,-1=vote:down,0=");
+    assert_eq!(
+        found,
+        ["", " unliked seen 1", " unliked seen 2"].map(|it| format!("p<ann vote:down{it}"))
+    );
+}
+
+#[test]
 fn the_newest_row_wins_in_a_file_that_has_it_first() {
     let log = "post,user,action,at\np,ann,unlike,2024-03-02\np,ann,like,2024-03-01\n\
         p,bob,like,2024-03-03\np,bob,unlike,2024-03-02\n";

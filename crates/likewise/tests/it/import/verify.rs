@@ -40,3 +40,35 @@ fn a_comparison_finds_switched_votes_and_leaves_other_kinds_and_prefixes_alone()
         assert_eq!(import(&["--verify"]).stdout, equal);
     }
 }
+
+#[test]
+fn a_like_that_may_be_in_the_file_is_never_offered_for_removal() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Node::start(folder.path(), &["--in-memory"]);
+    for (post, user) in [("1", "ann"), ("1", "bob"), ("10", "eve")] {
+        output(&node.url, &["like", post, user]);
+    }
+    let flags = ["import", "-", "--post", "=1", "--verify", "--json"];
+    for (table, code) in [("user,at\nann,\nbob,\n", 0), ("user,at\nann,\nbob,garbage\n", 1)] {
+        let ended = run_with_input(&node.url, &flags, table);
+        assert_eq!((ended.code, ended.stdout.as_str()), (Some(code), ""), "{ended:?}");
+    }
+}
+
+#[test]
+fn a_vote_that_is_written_as_the_manual_says_outlasts_an_older_file() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Node::start(folder.path(), &["--in-memory"]);
+    for user in ["ann", "bob"] {
+        output(&node.url, &["like", "p", user, "--kind", "vote:down", "--seen", "2"]);
+        output(&node.url, &["like", "p", user, "--kind", "vote:down"]);
+    }
+    for user in ["bob", "carl"] {
+        output(&node.url, &["unlike", "p", user, "--kind", "vote:down", "--seen", "3"]);
+        output(&node.url, &["unlike", "p", user, "--kind", "vote:down"]);
+    }
+    let table = "post,user,kind\np,ann,vote:up\np,bob,vote:up\np,carl,vote:up\n";
+    let ended = run_with_input(&node.url, &["import", "-"], table);
+    assert_eq!(ended.stdout, "imported 3 lines: 0 changes, 0 rejected\n");
+    assert_eq!(output(&node.url, &["users", "p", "--kind", "vote:down"]), "ann\n");
+}
