@@ -1,6 +1,6 @@
 //! Tables: CSV, and the same with tabs, semicolons or vertical bars. This file tells their data from their other lines.
 
-use crate::args::import::Reading;
+use crate::args::import::{Ids, Reading};
 use crate::import::Fault;
 use crate::import::doubt::Doubt;
 use crate::import::row::{Cell, Form, Row};
@@ -28,6 +28,8 @@ pub(super) struct Table {
     /// Whether the header has spaces around its names, so that those around values mean nothing either.
     pub(super) is_padded: bool,
     has_quoted_header: bool,
+    /// Whether the user says that no row is a comment or a total.
+    has_only_data: bool,
     /// The columns that can be read in two ways. That only matters for those that are used.
     pub(super) doubts: Vec<(usize, Doubt)>,
 }
@@ -36,6 +38,7 @@ impl Table {
     /// Judges a whole text.
     pub(super) fn of(source: &Source, reading: &Reading) -> Result<Self, Fault> {
         let mut table = header::find(source, reading)?;
+        table.has_only_data = reading.ids == Some(Ids::Exact);
         quoting::decide(&mut table, source, reading.quoting)?;
         Ok(table)
     }
@@ -47,6 +50,7 @@ impl Table {
             header_lines: 0,
             is_padded: false,
             has_quoted_header: false,
+            has_only_data: false,
             doubts: Vec::new(),
         }
     }
@@ -130,31 +134,40 @@ impl Table {
                 "it has {fields} of {columns} fields and no line end, so the file is cut off; export it again"
             )));
         }
-        let mut texts = row.cells().map(name).filter(|text| !text.is_empty());
-        let has_only =
-            |test: &dyn Fn(&str) -> bool| texts.clone().all(test) && texts.clone().count() > 1;
         // Names that are numbers can be ids too.
-        if has_only(&|text| !is_digits(text) && self.names.iter().any(|name| name == text)) {
+        if has_only(row, |text| !is_digits(text) && self.names.iter().any(|name| name == text)) {
             return Err(Fault(format!(
                 "line {} is another header, so the columns change there; import each part by itself",
                 row.number
             )));
         }
-        if has_only(&|text| is_any(text, TYPES)) {
-            return Ok(Some(
-                "it has the types of the columns and is no like; remove it".to_owned(),
-            ));
-        }
-        let first = texts.next().unwrap_or_default();
-        if first.starts_with("# ") && row.cell(0).form == Form::Bare {
-            return Ok(Some(
-                "it is a comment; if it is a like, put its first field into quotes".to_owned(),
-            ));
-        }
-        let is_total = is_any(first.trim_end_matches(':'), TOTALS) && text.has_ended()?;
-        Ok(is_total
-            .then(|| "it is a total; if it is a like, don't make it the last row".to_owned()))
+        let remark = if self.has_only_data { None } else { remark(row, text)? };
+        Ok(remark.map(|what| format!("it {what}; if it is a like, add --ids exact")))
     }
+}
+
+/// What a row is that reports add to their data.
+fn remark(row: &Row, text: &mut Text) -> Result<Option<&'static str>, Fault> {
+    let first = texts(row).next().unwrap_or_default();
+    Ok(if has_only(row, |text| is_any(text, TYPES)) {
+        Some("has the types of the columns")
+    } else if first.starts_with("# ") && row.cell(0).form == Form::Bare {
+        Some("is a comment")
+    } else if is_any(first.trim_end_matches(':'), TOTALS) && text.has_ended()? {
+        Some("is a total")
+    } else {
+        None
+    })
+}
+
+/// The fields that are not empty.
+fn texts(row: &Row) -> impl Iterator<Item = &str> {
+    row.cells().map(name).filter(|text| !text.is_empty())
+}
+
+/// Whether a row has several fields that are not empty, and all pass a test.
+fn has_only(row: &Row, test: impl Fn(&str) -> bool) -> bool {
+    texts(row).all(test) && texts(row).count() > 1
 }
 
 /// A cell as the name of a column.
