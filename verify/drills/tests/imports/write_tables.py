@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 
 import duckdb  # type: ignore[import-not-found]
-import pandas  # type: ignore[import-not-found]
+import pandas  # type: ignore[import-untyped]
 
 DUCKDB = {
     "csv": "FORMAT csv",
