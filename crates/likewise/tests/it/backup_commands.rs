@@ -46,7 +46,8 @@ fn json_of(text: &str) -> Value {
 fn import(node: &Node, folder: &Path, lines: impl Iterator<Item = String>) -> String {
     let file = folder.join("lines");
     std::fs::write(&file, lines.collect::<String>()).unwrap();
-    output(&node.url, &["import", file.to_str().unwrap()]);
+    let imported = run(&node.url, &["import", file.to_str().unwrap()]);
+    assert!(imported.status.success(), "{imported:?}");
     digest(node)
 }
 
