@@ -96,9 +96,9 @@ pub enum ClientError {
     },
     /// A file and the cluster don't have the same likes.
     #[error(
-        "found {}, and could not read {}; while users write, compare a fresh file and look at what stays",
+        "found {} and {}; while users write, compare a fresh file and look at what stays",
         counted(*differences, "difference"),
-        counted(*rejected, "line")
+        counted(*rejected, "rejected line")
     )]
     Different {
         /// The likes that only one of them has.

@@ -47,10 +47,15 @@ pub(super) fn decide(
     if marks.has_loose_quote || marks.columns.iter().any(|column| column.has_quoted) {
         marks = Marks::of(table, source)?;
     }
-    let is_plain = marks.has_stray || (marks.has_rare && !marks.has_null);
-    table.dialect.has_escapes = !is_plain && (marks.has_null || marks.has_pair);
-    if !is_plain && !marks.has_null && (marks.has_pair || table.dialect.separator == "\t") {
-        table.doubts.extend(marks.doubts(|column| &column.control, ["none", "backslashes"]));
+    table.dialect.has_escapes = !marks.has_stray && (marks.has_null || marks.has_pair);
+    if !marks.has_stray && !marks.has_null {
+        // An id hardly ever has a tab, so `CORP\tester` and `\\host\backup` may be as they stand.
+        let choices = ["none", "backslashes"];
+        if marks.has_pair && marks.has_rare {
+            table.doubts.extend(marks.doubts(|column| &column.pair, choices));
+        } else if marks.has_pair || (table.dialect.separator == "\t" && !marks.has_rare) {
+            table.doubts.extend(marks.doubts(|column| &column.control, choices));
+        }
     }
     match marks.broken_row {
         Some(line) if !table.dialect.has_escapes => Err(Fault(format!(
@@ -69,7 +74,7 @@ struct Marks {
     has_loose_quote: bool,
     /// `\"` where it breaks the rules of CSV.
     has_escaped_quote: bool,
-    /// `\N` as a field.
+    /// `\N` as a field, or `\0`, as mysql writes a BIT that is not set.
     has_null: bool,
     /// `\\`.
     has_pair: bool,
@@ -146,7 +151,7 @@ impl Marks {
     }
 
     fn add_text(&mut self, column: usize, cell: Cell<'_>, row: &Row, table: &Table) {
-        if cell.form == Form::Bare && cell.text == "\\N" {
+        if cell.form == Form::Bare && matches!(cell.text, "\\N" | "\\0") {
             self.has_null = true;
             return;
         }

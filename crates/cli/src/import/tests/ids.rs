@@ -73,7 +73,12 @@ fn the_whole_table_decides_whether_backslashes_are_escapes() {
     assert_users("\t", &[r"App\\Models", "ann"], "", &[r"App\Models", "ann"]);
     assert_users("\t", &[r"a\tb", r"\N"], "", &["a\tb", "line 3: it has no user"]);
     assert_users("\t", &[r"CORP\tester", r"CORP\ann"], "", &[r"CORP\tester", r"CORP\ann"]);
-    assert_users("\t", &[r"\\host\backup"], "", &[r"\\host\backup"]);
+    assert_users("\t", &[r"CORP\bob"], "", &[r"CORP\bob"]);
+    assert_eq!(
+        as_advised(&table("\t", &[r"\\host\backup"]), "", "depends on"),
+        [r"p<\\host\backup"]
+    );
+    assert_eq!(likes("post\tuser\tdeleted\nApp\\\\Post\t7\t\\0\n", ""), [r"App\Post<7"]);
     assert_users("|", &[r"CORP\tester"], "", &[r"CORP\tester"]);
     assert_users("|", &[r"a\|b", r"c\\d"], "", &["a|b", r"c\d"]);
     assert_users(",", &[r"a\\b", r#""a\""b""#], "", &[r"a\\b", r#"a\"b"#]);
