@@ -98,6 +98,11 @@ pub(super) fn read(text: &str, order: DateOrder) -> Result<Option<Written>, Stri
     Ok(Some(written.ok_or_else(invalid)?).filter(|written| written.time.as_second() > 0))
 }
 
+/// The same before the order of day and month is known.
+pub(super) fn read_in_any_order(text: &str) -> Result<Option<Written>, String> {
+    read(text, DateOrder::DayFirst).or_else(|_| read(text, DateOrder::MonthFirst))
+}
+
 /// Whether this stands for "unknown" without being a time up to 1970.
 fn is_placeholder(text: &str) -> bool {
     const STARTS: &[&str] = &[

@@ -87,8 +87,13 @@ fn quoted(word: &str) -> Cow<'_, str> {
 
 /// A value for a message: in quotes, and shortened.
 pub(super) fn excerpt(text: &str) -> String {
+    format!("\"{}\"", shortened(text))
+}
+
+/// The beginning of a text, safe for a terminal.
+pub(super) fn shortened(text: &str) -> String {
     let end = text.char_indices().nth(60).map_or(text.len(), |(end, _)| end);
-    format!("\"{}{}\"", sanitized(&text[..end]), if end < text.len() { "…" } else { "" })
+    sanitized(&text[..end]) + if end < text.len() { "…" } else { "" }
 }
 
 #[cfg(test)]

@@ -8,11 +8,13 @@ use likewise_state::id::{Kind, Like};
 use likewise_state::value::Time;
 use serde::{Deserialize, Serialize};
 
-use crate::args::import::DateOrder;
 use crate::import::doubt::excerpt;
 use crate::import::plan::{Plan, Test};
 use crate::import::row::{Cell, Form, Row};
 use crate::import::{date, id, words};
+
+/// More than the longest line, in bytes: valid ids and a kind of which every character is escaped.
+pub(super) const LINE_BYTES_MAX: usize = 16 << 10;
 
 /// A line of `POST /v1/likes`, and of an export.
 #[derive(Debug, Serialize, Deserialize)]
@@ -156,8 +158,7 @@ impl Test {
 /// Whether a value marks a row as removed: a flag, or a time that is no placeholder. `None` if it is neither.
 pub(super) fn is_removal(value: &str) -> Option<bool> {
     words::flag(value).or_else(|| {
-        let written = date::read(value, DateOrder::DayFirst);
-        let written = written.or_else(|_| date::read(value, DateOrder::MonthFirst)).ok()?;
+        let written = date::read_in_any_order(value).ok()?;
         // Unique indexes need a value for "never": the first second that a column can hold, or one in the future.
         Some(
             written.is_some_and(|it| {

@@ -4,10 +4,10 @@
 //! import wrong likes without an error.
 
 use crate::args::import::Reading;
+use crate::import::doubt::shortened;
 use crate::import::json::JQ;
 use crate::import::template::{Column, Part, Template};
 use crate::import::words::{is_digits, simplified};
-use crate::top::wording::sanitized;
 
 /// Names of the post, in lower case and without punctuation.
 pub(super) const POST: &[&str] = &["post", "postid", "postuuid"];
@@ -169,9 +169,5 @@ pub(super) fn are_numbers(reading: &Reading) -> bool {
 /// Names for a message. Long ones, such as a line of text in place of a header, are shortened.
 pub(super) fn listed<'a>(names: impl IntoIterator<Item = &'a String>) -> String {
     let shown = names.into_iter().filter(|name| !name.is_empty()).take(LISTED_MAX);
-    let shown = shown.map(|name| match name.char_indices().nth(60) {
-        Some((end, _)) => format!("{}…", &name[..end]),
-        None => name.clone(),
-    });
-    sanitized(&shown.collect::<Vec<_>>().join(", "))
+    Vec::from_iter(shown.map(|name| shortened(name))).join(", ")
 }

@@ -88,10 +88,6 @@ impl Summary {
 }
 
 impl Rejected {
-    fn is_full(&self) -> bool {
-        self.shown.len() >= REJECTED_SHOWN_MAX
-    }
-
     pub(super) fn add(&mut self, number: u64, cause: String) {
         self.count += 1;
         self.describe(number, cause);
@@ -99,7 +95,7 @@ impl Rejected {
 
     /// Adds the cause of a row that is counted already.
     pub(super) fn describe(&mut self, number: u64, cause: String) {
-        if !self.is_full() {
+        if self.shown.len() < REJECTED_SHOWN_MAX {
             self.shown.push((number, cause));
         }
     }

@@ -1,6 +1,5 @@
 //! What each column of a file holds, in a size that does not depend on the number of rows.
 
-use crate::args::import::DateOrder;
 use crate::import::row::{Cell, Form, Row};
 use crate::import::{date, id, words};
 
@@ -76,8 +75,7 @@ impl Profile {
     }
 
     fn try_time(&mut self, value: &str) {
-        let read = |order| date::read(value, order);
-        match read(DateOrder::DayFirst).or_else(|_| read(DateOrder::MonthFirst)) {
+        match date::read_in_any_order(value) {
             Ok(None) => {}
             Ok(Some(_)) => {
                 self.times += 1;

@@ -12,7 +12,7 @@ use likewise_server::timestamp::At;
 
 use crate::client::{Client, ClientError, counted};
 use crate::commands::print_and_go_on;
-use crate::import::like::Line;
+use crate::import::like::{LINE_BYTES_MAX, Line};
 use crate::import::look::Look;
 use crate::import::note;
 use crate::import::source::Source;
@@ -21,9 +21,6 @@ use crate::transfer::BLOCK_BYTES;
 
 /// The temporary files. A billion likes then take about 2 GB of memory. macOS allows 256 open files by default.
 const PARTS: usize = 200;
-
-/// The longest line of an export, in bytes, and then some.
-const LINE_BYTES_MAX: u64 = 16 << 10;
 
 /// An application that writes to both databases gets times that differ by less than this, in seconds.
 const TIME_DIFFERENCE_MAX: u32 = 60;
@@ -99,7 +96,7 @@ fn add_cluster(client: &Client, look: &Look, parts: &mut Parts) -> Result<u64, C
     let (mut bytes, mut apart) = (Vec::new(), 0);
     loop {
         bytes.clear();
-        let read = export.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut bytes);
+        let read = export.by_ref().take(LINE_BYTES_MAX as u64).read_until(b'\n', &mut bytes);
         if read.map_err(|error| client.disconnected(error))? == 0 {
             return Ok(apart);
         }

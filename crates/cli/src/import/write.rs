@@ -9,14 +9,11 @@ use serde_json::json;
 use crate::args::import::ImportArgs;
 use crate::client::{Client, ClientError, counted};
 use crate::commands::print_and_go_on;
-use crate::import::like::Line;
+use crate::import::like::{LINE_BYTES_MAX, Line};
 use crate::import::look::Look;
 use crate::import::source::Source;
 use crate::import::summary::Rejected;
 use crate::import::{REQUEST_BYTES_MAX, note};
-
-/// More than the longest line, in bytes: valid ids and a kind of which every character is escaped.
-const LINE_BYTES_MAX: usize = 16 << 10;
 
 /// The lines of one request, with their numbers in the file.
 #[derive(Debug, Default)]
