@@ -21,7 +21,7 @@ pub struct Verdict {
     pub states: usize,
     /// The duration of the search.
     pub took: Duration,
-    /// Whether all operations got their answers in some state, after all crashes and replacements.
+    /// Whether all operations got their answers in some state, after all faults, and any move completed.
     pub covered: bool,
     /// The steps that lead to a violation and what the clients observed, one line each.
     pub violation: Option<Vec<String>>,
@@ -176,7 +176,7 @@ fn new_answers(before: &State, after: &State) -> String {
 
 impl Display for Verdict {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        let verdict = if self.violation.is_some() { "VIOLATION" } else { "linearizable" };
+        let verdict = if self.violation.is_some() { "VIOLATION" } else { "correct" };
         write!(
             f,
             "| {} | {} | {:.1} s | {verdict} |",
