@@ -1,11 +1,13 @@
-//! Explores every order of events in a small model of Likewise's linearizable protocol.
+//! Explores every order of events in small models of two of Likewise's protocols.
 //!
-//! The model has three voters, up to four clients, and messages that arrive late, out of order or never. The model
+//! [`moving`] is the model of moving a slot between shards. The other modules model the linearizable protocol.
+//!
+//! That model has three voters, up to four clients, and messages that arrive late, out of order or never. The model
 //! checker [stateright](https://www.stateright.rs) visits every state. After each answer, the clients' history must be
 //! linearizable.
 //!
-//! The model is a second, minimal description of the protocol and shares no code with the implementation. Tests also
-//! break the protocol in known ways, and the search must then find a violation. This proves that the search can find
+//! Each model is a second, minimal description of its protocol and shares no code with the implementation. Tests also
+//! break the protocols in known ways, and the search must then find a violation. This proves that the search can find
 //! errors.
 //!
 //! Reading order: [`post`], the specification; [`protocol`], the rules; [`client`], which is its own coordinator;
@@ -22,3 +24,4 @@ pub mod replacement;
 pub mod scenario;
 pub mod model;
 pub mod search;
+pub mod moving;
