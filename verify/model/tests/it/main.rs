@@ -1,4 +1,4 @@
-//! Tests of the protocol model: no violation with the rules as implemented, and one for each known mistake.
+//! Tests of the protocol models: no violation with the rules as implemented, and one for each known mistake.
 //!
 //! `cargo test -p likewise-model -- --nocapture` prints a row for each search, and the shortest violation for each
 //! mistake.
@@ -13,6 +13,7 @@ mod crashes;
 mod granularity;
 mod history;
 mod mistakes;
+mod moving;
 mod replacement;
 
 /// Visits every state, and asserts that each history is linearizable.
