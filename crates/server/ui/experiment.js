@@ -44,11 +44,13 @@ const COMMENTS = {
 };
 
 /**
- * Runs the page. `start` names the story and the step to begin with; without a story, the caption is its hint.
+ * Runs the page. `start` names the story and the step to begin with. With a hint, the story waits, and the caption is
+ * the hint. A page may have other stories, and draw more in each frame.
  * @param {Source} source
  * @param {{ story?: string, step?: number, hint?: string }} start
+ * @param {{ storiesFor?: typeof stories, onFrame?: (view: any, story: string) => void }} page
  */
-export function experiment(source, start) {
+export function experiment(source, start, { storiesFor = stories, onFrame } = {}) {
   /** @type {any} */
   let view = null;
   let [story, step, isPlaying] = [start.story || "split", -1, false];
@@ -141,7 +143,7 @@ export function experiment(source, start) {
     return say(find("payoff"), `${counts}, ${together} together. Nothing lost, nothing counted twice. ${cost}`);
   }
 
-  const steps = () => stories(view.nodes.map(({ name }) => name))[story].steps;
+  const steps = () => storiesFor(view.nodes.map(({ name }) => name))[story].steps;
 
   async function go(to) {
     running.abort();
@@ -251,6 +253,7 @@ export function experiment(source, start) {
       if (isFirst) ready();
       draw(view, flying);
       showVerdict();
+      onFrame?.(view, story);
       showDetails(view, opened);
       find("heal-all").hidden = view.links.every(({ state }) => state === "up");
       for (const check of waiting) if (check()) waiting.delete(check);
@@ -259,14 +262,14 @@ export function experiment(source, start) {
   }
 
   function ready() {
-    const all = Object.entries(stories(view.nodes.map(({ name }) => name)));
+    const all = Object.entries(storiesFor(view.nodes.map(({ name }) => name)));
     const buttons = all.map(([name, { title }]) => h("button", { type: "button", value: name, text: title, onclick: () => { setPlaying(true); begin(name); } }));
     find("stories").append(...buttons);
     byId("pace").hidden = !source.pace;
     say(find("caption"), start.hint ?? "");
-    isPlaying = Boolean(start.story) && !start.step;
+    isPlaying = !start.hint && !start.step;
     showControls();
-    if (start.story) begin(story, start.step);
+    if (!start.hint) begin(story, start.step);
   }
 
   find("back").addEventListener("click", () => { setPlaying(false); go(step - 1); });

@@ -7,17 +7,24 @@
  * @property {boolean} [meet] Whether the step ends when all nodes are in sync.
  */
 
+/** @typedef {{ title: string, steps: Step[] }} Story */
+
 const NUMBERS = ["No", "One", "Two", "Three", "Four", "Five", "Six", "Seven", "Eight", "Nine"];
 
-/** Likes by new users, one after the other, on these nodes. */
-const likes = (nodes, pause = 120) => nodes.map((node, index) => [index ? pause : 0, "like", { node }]);
+/** Likes by new users, one after the other, on these nodes. @returns {[number, string, object][]} */
+export const likes = (nodes, pause = 120) => nodes.map((node, index) => [index ? pause : 0, "like", { node }]);
 
-/** The stories for these nodes, by name: each has a title and steps. @returns {Record<string, {title: string, steps: Step[]}>} */
-export function stories(nodes) {
+/** The links between the two halves of the nodes. */
+export function partition(nodes) {
   const half = Math.floor(nodes.length / 2);
   const [left, right] = [nodes.slice(0, half), nodes.slice(half)];
+  return { links: left.flatMap((a) => right.map((b) => [a, b])) };
+}
+
+/** The stories for these nodes, by name. @returns {Record<string, Story>} */
+export function stories(nodes) {
   const [first, last] = [nodes[0], nodes[nodes.length - 1]];
-  const split = { links: left.flatMap((a) => right.map((b) => [a, b])) };
+  const split = partition(nodes);
   /** @type {Step} */
   const copies = { say: `${NUMBERS[nodes.length] ?? nodes.length} copies, no leader.`, acts: likes([first]), meet: true };
   const user = 1;
