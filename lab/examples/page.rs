@@ -46,6 +46,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 
     let read = |name: &str| fs::read_to_string(ui.join(name));
     let icon = format!("data:image/svg+xml;base64,{}", STANDARD.encode(read("icon.svg")?));
+    let styles = fs::read_to_string(lab.join("page/lab.css"))?;
     let mut html = read("playground.html")?;
     for (old, new) in [
         (
@@ -59,7 +60,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         ),
         (
             "<link rel=\"stylesheet\" href=\"playground.css\">",
-            format!("<style>\n{}</style>", read("playground.css")?),
+            format!("<style>\n{}\n{styles}</style>", read("playground.css")?),
         ),
         ("<script src=\"theme.js\"></script>", format!("<script>\n{}</script>", read("theme.js")?)),
         (

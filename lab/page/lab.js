@@ -3,6 +3,8 @@
 
 import { byId, find } from "../../crates/server/ui/dom.js";
 import { experiment } from "../../crates/server/ui/experiment.js";
+import { stories } from "../../crates/server/ui/stories.js";
+import { comparison, counterStory } from "./comparison.js";
 import { scenario, simulation } from "./simulation.js";
 
 const packed = Uint8Array.from(atob(byId("module").textContent ?? ""), (character) => character.charCodeAt(0));
@@ -11,7 +13,11 @@ const code = await new Response(new Blob([packed]).stream().pipeThrough(new Deco
 const run = scenario(location.hash.slice(1));
 const nodes = await simulation(code, run, (address) => history.replaceState(null, "", `#${address}`));
 find("connection").remove();
-const STORIES = ["split", "crash", "twice", "both", "hot"];
-const story = STORIES.includes(run.story) ? run.story : "split";
-experiment(nodes, run.acts.length ? { hint: "A run from a link. It repeats what happened." } : { story, step: run.step });
+const STORIES = ["counter", "split", "crash", "twice", "both", "hot"];
+const story = STORIES.includes(run.story) ? run.story : STORIES[0];
+const showComparison = comparison();
+experiment(nodes, run.acts.length ? { story, hint: "A run from a link. It repeats what happened." } : { story, step: run.step }, {
+  storiesFor: (names) => ({ counter: counterStory(names), ...stories(names) }),
+  onFrame: (view, chosen) => showComparison(view, chosen === "counter"),
+});
 addEventListener("hashchange", () => location.reload());

@@ -1,6 +1,9 @@
 // The simulated nodes, as a source for experiment.js. They run the protocol of real nodes, compiled to WebAssembly.
 //
 // Everything that happens to them is kept with its time. So a run can go back, and an address can repeat it.
+// A plain counter gets the same acts at the same times.
+
+import { plainCounter } from "./plain-counter.js";
 
 /** Simulated milliseconds for each real one. */
 const PACES = { slow: 0.1, real: 1, step: 0 };
@@ -48,10 +51,18 @@ export async function simulation(code, { seed, nodes, acts }, onShare) {
   let [now, pace, users] = [0, "slow", USERS];
   /** The arrival of the next messages, for steps. @type {number[]} */
   let arrivals = [];
+  let plain = plainCounter(nodes, LIKES);
+  /** The users whose last request to a running node was a like. Neither Likewise nor the counter sees this set. */
+  const likers = new Set();
 
   function start() {
     wasm.start(nodes, seed);
-    for (let user = 0; user < LIKES; user += 1) wasm.like(user % nodes, user);
+    plain = plainCounter(nodes, LIKES);
+    likers.clear();
+    for (let user = 0; user < LIKES; user += 1) {
+      wasm.like(user % nodes, user);
+      likers.add(user);
+    }
     wasm.advance(START_TIME);
     // Takes the messages of that time, which are not shown.
     wasm.text(nodes);
@@ -60,8 +71,18 @@ export async function simulation(code, { seed, nodes, acts }, onShare) {
 
   function apply(act) {
     wasm[act.name](...act.values);
+    plain[act.name](...act.values);
+    const [node, user = 0] = act.values;
+    const isRunning = plain.values()[node] !== null;
+    if (isRunning && act.name === "like") likers.add(user);
+    if (isRunning && act.name === "unlike") likers.delete(user);
     done.push(act);
-    if (act.values[1] >= USERS) users = Math.max(users, act.values[1] + 1);
+    if (user >= USERS) users = Math.max(users, user + 1);
+  }
+
+  function advance(time) {
+    wasm.advance(time);
+    plain.advance(time);
   }
 
   /** Lets simulated time pass, and does what is planned for it. */
@@ -70,11 +91,11 @@ export async function simulation(code, { seed, nodes, acts }, onShare) {
     while (planned.length && planned[0].at <= end) {
       const act = planned[0];
       planned = planned.slice(1);
-      wasm.advance(Math.max(act.at - now, 0));
+      advance(Math.max(act.at - now, 0));
       now = Math.max(now, act.at);
       apply(act);
     }
-    wasm.advance(end - now);
+    advance(end - now);
     now = end;
   }
 
@@ -97,7 +118,7 @@ export async function simulation(code, { seed, nodes, acts }, onShare) {
         message.arrives -= START_TIME;
         if (message.name !== "Status" && message.name !== "Ack") arrivals.push(message.arrives);
       }
-      return view;
+      return { ...view, plain: { values: plain.values(), isQuiet: plain.isQuiet() }, likers: likers.size };
     },
 
     async act(action, detail) {
@@ -137,8 +158,8 @@ export async function simulation(code, { seed, nodes, acts }, onShare) {
     },
 
     share(story, step, isOwn) {
-      const base = `nodes=${nodes}&seed=${seed}`;
-      if (!isOwn) return onShare(`${base}&story=${story}&step=${step}`);
+      const base = `nodes=${nodes}&seed=${seed}&story=${story}`;
+      if (!isOwn) return onShare(`${base}&step=${step}`);
       const written = done.slice(0, ACTS_MAX).map(({ at, name, values }) => `${at}${name[0]}${values.join(".")}`);
       return onShare(`${base}&acts=${written.join("~")}`);
     },

@@ -50,6 +50,62 @@ fn address(browser: &Browser) -> String {
     address.as_str().unwrap().to_owned()
 }
 
+/// Waits until the board shows the users who like the post, and the count and verdict of the counter and of Likewise.
+fn wait_for_board(browser: &Browser, wanted: [&str; 5]) {
+    wait_until(&format!("the board shows {wanted:?}"), TIMEOUT, || {
+        let names = ["likers", "plain", "plain-verdict", "likewise", "likewise-verdict"];
+        let board = names.map(|name| browser.text(&at(name)).unwrap_or_default());
+        check(board == wanted, || format!("{board:?}"))
+    });
+}
+
+fn assert_fits_a_phone(browser: &Browser) {
+    // What the bars of a browser leave of a common phone.
+    browser.resize((390, 664));
+    let fits =
+        "return document.querySelector('.words').getBoundingClientRect().bottom <= innerHeight";
+    assert_eq!(browser.script(fits, vec![]).unwrap(), true, "stage and caption fit the screen");
+}
+
+#[test]
+fn in_the_first_story_a_plain_counter_ends_wrong() {
+    test("in_the_first_story_a_plain_counter_ends_wrong", "", |browser, _| {
+        let first = format!("{} button:first-child", at("stories"));
+        browser.wait_for_attribute(&first, "aria-pressed", "true");
+        browser.click("#pace [value=real]");
+        // The retry.
+        wait_for_board(browser, ["102", "103", "1 too many", "102", "right"]);
+        // The split: three likes on one side, two on the other.
+        wait_for_board(browser, ["107", "105\u{2013}106", "differs", "104\u{2013}105", "differs"]);
+        browser.wait_for_text(&at("play"), "Play again");
+        wait_for_board(browser, ["107", "106", "1 too few", "107", "right"]);
+        assert_eq!(counts(browser), [107; 5]);
+        accessibility::check_shift(browser);
+        screenshots::take_top(browser, "lab-counter", WIDE.1);
+        accessibility::check(browser, "the story of the plain counter");
+        assert_fits_a_phone(browser);
+        for _ in 0..4 {
+            browser.click(&at("back"));
+        }
+        wait_for_board(browser, ["102", "103", "1 too many", "102", "right"]);
+    });
+}
+
+/// The counter is simulated: other requests and faults give other results.
+#[test]
+fn a_plain_counter_is_right_until_likes_overlap() {
+    // A like, a crash, a like that the crashed node misses, one that it refuses, and its restart.
+    let calm = "story=counter&acts=0l0.1000~200k4~300l1.1001~400l4.1002~500r4";
+    test("a_plain_counter_is_right_until_likes_overlap", calm, |browser, url| {
+        browser.click("#pace [value=real]");
+        wait_for_counts(browser, [103; 5]);
+        wait_for_board(browser, ["103", "103", "right", "103", "right"]);
+        browser.open("about:blank");
+        browser.open(&format!("{url}#story=counter&acts=0l0.1000~1l1.1001~2l2.1002"));
+        wait_for_board(browser, ["104", "102", "2 too few", "104", "right"]);
+    });
+}
+
 #[test]
 fn the_story_of_a_split_goes_forth_and_back() {
     test("the_story_of_a_split_goes_forth_and_back", "story=split&step=1", |browser, _| {
@@ -81,12 +137,12 @@ fn the_story_of_a_split_goes_forth_and_back() {
 
 /// The story that the animation in the README shows.
 #[test]
-fn the_first_story_plays_by_itself() {
-    test("the_first_story_plays_by_itself", "", |browser, url| {
+fn the_story_of_a_split_plays_by_itself() {
+    test("the_story_of_a_split_plays_by_itself", "story=split", |browser, url| {
         browser.resize((760, 800));
         // Resizing an open page moves its parts.
         browser.open("about:blank");
-        browser.open(url);
+        browser.open(&format!("{url}#story=split"));
         let mut frames = 0;
         wait_until("the story ends", 3 * TIMEOUT, || {
             screenshots::frame(browser, "split", frames);
@@ -128,7 +184,7 @@ fn an_address_repeats_what_a_user_did() {
 
 #[test]
 fn every_story_ends_in_sync() {
-    for story in ["split", "crash", "twice", "both", "hot"] {
+    for story in ["counter", "split", "crash", "twice", "both", "hot"] {
         test(&format!("every_story_ends_in_sync {story}"), "", |browser, _| {
             browser.click("#pace [value=real]");
             browser.click(&format!("{} [value={story}]", at("stories")));
@@ -153,10 +209,6 @@ fn the_lab_is_accessible_and_fits_a_phone() {
     test("the_lab_is_accessible_and_fits_a_phone", "story=both&step=3", |browser, _| {
         browser.wait_for_text(&at("caption"), "likes again (3)");
         accessibility::check(browser, "the lab");
-        // What the bars of a browser leave of a common phone.
-        browser.resize((390, 664));
-        let fits =
-            "return document.querySelector('.words').getBoundingClientRect().bottom <= innerHeight";
-        assert_eq!(browser.script(fits, vec![]).unwrap(), true, "stage and caption fit the screen");
+        assert_fits_a_phone(browser);
     });
 }
