@@ -97,6 +97,7 @@ fn collect(path: &Path, scripts: &mut BTreeMap<String, String>) -> Result<(), Bo
     }
     let text = fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))?;
     scripts.insert(name.to_owned(), String::new());
+    let text = shortened(&text);
     let mut parts = text.split(IMPORT);
     let mut linked = parts.next().unwrap_or_default().to_owned();
     for part in parts {
@@ -107,4 +108,10 @@ fn collect(path: &Path, scripts: &mut BTreeMap<String, String>) -> Result<(), Bo
     }
     scripts.insert(name.to_owned(), linked);
     Ok(())
+}
+
+/// A script without indentation and line comments. This would change a string of several lines: the lab has none.
+fn shortened(script: &str) -> String {
+    let lines = script.lines().map(str::trim_start);
+    lines.filter(|line| !line.is_empty() && !line.starts_with("//")).collect::<Vec<_>>().join("\n")
 }
