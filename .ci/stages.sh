@@ -157,6 +157,7 @@ stage_sweep() {
     # The tests' simulator is optimized too.
     test_workspace --test simulator --no-run
     target/debug/likewise-sim --runs 4000
+    target/debug/likewise-sim --runs 1000 --moving
 }
 
 stage_manifests() { .ci/manifests; }

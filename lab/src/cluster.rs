@@ -85,6 +85,7 @@ fn peer(node: usize, incarnation: u64) -> Peer {
         incarnation,
         takes_contexts,
         shard: Default::default(),
+        can_move: false,
     }
 }
 

@@ -16,6 +16,7 @@ use likewise_state::length::CausalLength;
 use likewise_state::mistake;
 use likewise_state::packed::Packed;
 use likewise_state::removals::{Removal, Removals};
+use likewise_state::slot::Slots;
 use likewise_state::state::State;
 use likewise_state::value::Value;
 use serde::{Deserialize, Serialize};
@@ -66,14 +67,19 @@ pub(crate) struct Changes {
 type Named<'a> = (Entry<'a>, (Value, bool));
 
 impl Draft {
-    /// Reads the next changes, or begins anew if the log can't be continued. O(entries).
+    /// Reads the next changes of some slots, or begins anew if the log can't be continued. O(entries).
     ///
     /// # Errors
     /// If the journal can't be read at present.
-    pub fn read(question: &Read, log: &dyn Log, state: &State) -> Result<Self, JournalError> {
+    pub fn read(
+        question: &Read,
+        log: &dyn Log,
+        state: &State,
+        slots: &Slots,
+    ) -> Result<Self, JournalError> {
         let end = log.end();
         let (lost, scan) = match question.start {
-            Start::After(progress) => match Self::go_on(progress, question, log, state) {
+            Start::After(progress) => match Self::go_on(progress, question, log, state, slots) {
                 Ok(draft) => return Ok(draft),
                 Err(TailError::Unreadable(error)) if error.is_transient() => return Err(error),
                 Err(lost) => (Some(lost), Some(Scan::begin(question.wanted))),
@@ -82,7 +88,7 @@ impl Draft {
             Start::Now => (None, None),
         };
         let progress = Progress { source: question.source, bookmark: end, scan };
-        mistake!("the first page of a replay has items" => if let Ok(draft) = Self::go_on(progress, question, log, state) {
+        mistake!("the first page of a replay has items" => if let Ok(draft) = Self::go_on(progress, question, log, state, slots) {
             return Ok(draft);
         });
         // No items yet: rows must not carry a source before the consumer has saved it.
@@ -94,6 +100,7 @@ impl Draft {
         question: &Read,
         log: &dyn Log,
         state: &State,
+        slots: &Slots,
     ) -> Result<Self, TailError> {
         let end @ Bookmark { run, .. } = log.end();
         // News keep flowing during a replay, which can therefore take longer than the log is kept.
@@ -107,9 +114,10 @@ impl Draft {
         let left = changes.saturating_sub(excerpt.entries.len() + excerpt.removals.len());
         let size = Size { changes: left.max(1), ..size };
         let (scanned, scan) =
-            scan.map(|scan| scan.read(state, question.wanted, size)).unwrap_or_default();
+            scan.map(|scan| scan.read(state, slots, question.wanted, size)).unwrap_or_default();
         let bookmark = Bookmark { run, position: excerpt.next, ..bookmark };
-        let changes = Changes::look_up(excerpt, &scanned, question.wanted, state);
+        let changes =
+            Changes::look_up(within(excerpt, state, slots), &scanned, question.wanted, state);
         let progress = Progress { source, bookmark, scan };
         Ok(Self { progress, changes, more: !progress.has_reached(end), lost: None })
     }
@@ -201,6 +209,19 @@ impl Changes {
             self.counts.push(Floor::Kind(post, kind).into(), likes, None);
         }
     }
+}
+
+/// The part of an excerpt that is about some slots. A node also journals slots that come to it or leave it.
+fn within(excerpt: Excerpt, state: &State, slots: &Slots) -> Excerpt {
+    if *slots == Slots::ALL || mistake!("the feed has slots that the node does not answer for") {
+        return excerpt;
+    }
+    let is_within = |post| slots.contains(state.slot(post));
+    let (mut entries, mut removals) = (Delta::default(), Removals::default());
+    let kept = excerpt.entries.entries().filter(|(entry, _)| entry.post().is_none_or(is_within));
+    kept.for_each(|(entry, value)| entries.push(entry, value));
+    excerpt.removals.iter().filter(|it| is_within(it.post)).for_each(|it| removals.push(it));
+    Excerpt { entries, removals, ..excerpt }
 }
 
 /// Each entry once, with its highest value. The likes of one post and kind are next to each other.

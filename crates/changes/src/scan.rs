@@ -9,6 +9,7 @@ use likewise_journal::tail::Size;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use likewise_state::length::CausalLength;
+use likewise_state::slot::Slots;
 use likewise_state::state::State;
 use likewise_state::state::entries::{Position, Visit};
 use likewise_state::value::Value;
@@ -42,7 +43,13 @@ impl Scan {
     }
 
     /// The next entries, and where the scan goes on unless it is complete.
-    pub(crate) fn read(self, state: &State, wanted: Wanted, size: Size) -> (Delta, Option<Self>) {
+    pub(crate) fn read(
+        self,
+        state: &State,
+        slots: &Slots,
+        wanted: Wanted,
+        size: Size,
+    ) -> (Delta, Option<Self>) {
         let position = match self {
             Self::Posts(position) => position,
             Self::UserFloors(skipped) => {
@@ -56,7 +63,7 @@ impl Scan {
         };
         let mut found = Delta::default();
         let which = if wanted == Wanted::Counts { Visit::Kinds } else { Visit::All };
-        let next = state.visit_entries(position, which, |entry: Entry<'_>, value| {
+        let next = state.visit_entries(slots, position, which, |entry: Entry<'_>, value| {
             // Only the name of a kind matters, and a delta has no lengths of 0.
             let named = Value::from(CausalLength::LIKED_ONCE);
             found.push(entry, if which == Visit::Kinds { named } else { value });

@@ -12,12 +12,14 @@ use crate::consumers::args::{ChangesArgs, MirrorArgs};
 pub mod backup;
 pub mod import;
 pub mod reads;
+pub mod shards;
 
 use backup::{BackupArgs, RestoreArgs};
 use import::ImportArgs;
 use reads::{
     CountArgs, HistoryArgs, LikesArgs, ReceivedArgs, TopArgs, TotalArgs, UsersArgs, WatchArgs,
 };
+use shards::ShardCommand;
 
 /// The commands, apart from `serve`.
 #[derive(Debug, Subcommand)]
@@ -68,6 +70,9 @@ pub enum Command {
     Leave(LeaveArgs),
     /// Remove a member that is down or has left, and will not come back
     Forget(ForgetArgs),
+    /// List, open or close shards, while clients go on
+    #[command(subcommand)]
+    Shard(ShardCommand),
     /// Create the secret key of a cluster
     Keygen(KeygenArgs),
     /// Create a client token; prints the token, and on standard error its line for the tokens file

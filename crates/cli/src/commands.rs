@@ -17,6 +17,7 @@ mod keygen;
 mod token;
 mod watch;
 pub(crate) mod members;
+mod shards;
 
 /// Runs a client command.
 ///
@@ -47,6 +48,7 @@ pub fn run(command: &Command) -> Result<(), ClientError> {
         Command::Members(args) => members::show(args),
         Command::Leave(args) => members::leave(args),
         Command::Forget(args) => members::forget(args),
+        Command::Shard(command) => shards::run(command),
         Command::Keygen(args) => keygen::run(args),
         Command::Token(args) => token::run(args),
         Command::Demo(args) => demo::run(args),

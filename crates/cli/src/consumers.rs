@@ -10,6 +10,6 @@ pub(crate) mod changes;
 pub(crate) mod mirror;
 
 /// Writes a line to standard error. If that is closed, the command goes on.
-fn note(text: &str) {
+pub(crate) fn note(text: &str) {
     let _ = io::stderr().write_all(format!("{text}\n").as_bytes());
 }

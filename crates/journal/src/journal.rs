@@ -115,6 +115,8 @@ pub struct Journal<D: Disk> {
     pub(crate) spare: Option<Spare<D::File>>,
     pub(crate) spares_made: u64,
     pub(crate) poison: Option<JournalError>,
+    /// Whether the state has become much smaller since the last snapshot began.
+    pub(crate) has_shrunk: bool,
     pub(crate) record: Builder,
     /// At most [`SNAPSHOTS_KEPT`](crate::limits::SNAPSHOTS_KEPT), the oldest first.
     pub(crate) snapshots: Vec<Snapshot>,
@@ -391,7 +393,7 @@ impl<D: Disk> Journal<D> {
     }
 
     /// Like [`Journal::poison`], except if the operation can be retried.
-    fn poison_with(&mut self, error: JournalError) -> JournalError {
+    pub(crate) fn poison_with(&mut self, error: JournalError) -> JournalError {
         match error {
             JournalError::Io { action, file, source } => {
                 let error = JournalError::Poisoned { action, file, source };

@@ -14,6 +14,7 @@
 //! | `incarnation` | how often this node has been started from the folder |
 //! | `runs` | which start has written which records |
 //! | `seats` | the voter state: the identities of all voters |
+//! | `placement` | the shard map, and the slots that the node serves |
 //! | `erasing` | empty; ids that were erased before this start are still in some files |
 //! | `peers`, `shards`, `joining` | written by the node, not by this crate: see docs/data.md |
 //! | `journal-0000000007.log` | segments: records of deltas, in files of fixed size |
@@ -49,6 +50,7 @@ mod small_file;
 pub mod store;
 mod incarnation;
 pub mod voter_state;
+pub mod placement;
 pub mod disk;
 pub mod stats;
 pub mod error;

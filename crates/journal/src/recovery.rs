@@ -16,6 +16,7 @@ use crate::incarnation;
 use crate::journal::{Active, Journal, Options, begin};
 use crate::limits::{PIECE_BYTES, SEGMENT_BYTES_MAX, SEGMENT_BYTES_MIN, SNAPSHOTS_KEPT};
 use crate::parallel;
+use crate::placement::{self, PLACEMENT_NAME};
 use crate::record::{Builder, Seed};
 use crate::runs::Runs;
 use crate::segment::{self, Contents, End, SEGMENT, Segment, SpareJob};
@@ -48,6 +49,8 @@ pub struct Recovery {
     pub journal_bytes: u64,
     /// The state that [`Journal::write_voter_state`] has last written.
     pub voter_state: Option<Vec<u8>>,
+    /// What [`Journal::write_placement`] has last written.
+    pub placement: Option<Vec<u8>>,
     /// The data that was dropped because it was never acknowledged. The node logs it.
     pub torn: Option<Torn>,
 }
@@ -100,6 +103,7 @@ impl<D: Disk> Journal<D> {
             record_entries: 0,
             journal_bytes: 0,
             voter_state: voter_state::read(&disk, store)?,
+            placement: placement::FILE.read_opaque(&disk, store)?,
             torn: None,
         };
         state.begin_recovery();
@@ -130,6 +134,7 @@ impl<D: Disk> Journal<D> {
             spare: None,
             spares_made: 0,
             poison: None,
+            has_shrunk: false,
             record: Builder::default(),
             snapshots,
             snapshot_number,
@@ -164,8 +169,7 @@ fn list<D: Disk>(disk: &D) -> Result<Vec<String>, JournalError> {
 fn remove_temporary<D: Disk>(disk: &D, names: &mut Vec<String>) -> Result<(), JournalError> {
     let ours = |name: &str| {
         name.strip_suffix(".tmp").is_some_and(|name| {
-            name == STORE_NAME
-                || name == VOTER_STATE_NAME
+            [STORE_NAME, VOTER_STATE_NAME, PLACEMENT_NAME].contains(&name)
                 || name.starts_with("spare-")
                 || snapshot::number(name).is_some()
         })

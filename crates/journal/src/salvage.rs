@@ -18,7 +18,7 @@ use crate::error::JournalError;
 use crate::header::{self, HEADER_BYTES};
 use crate::snapshot::{self, Snapshot};
 use crate::store::{self, STORE_NAME, StoreId};
-use crate::{incarnation, segment, voter_state};
+use crate::{incarnation, placement, segment, voter_state};
 
 mod records;
 mod chunks;
@@ -124,7 +124,11 @@ impl<'a, D: Disk> Folder<'a, D> {
                 (copy, None)
             }
         };
-        let errors = [incarnation::read(disk).err(), voter_state::read(disk, store).err()];
+        let errors = [
+            incarnation::read(disk).err(),
+            voter_state::read(disk, store).err(),
+            placement::FILE.read_opaque(disk, store).err(),
+        ];
         damage.extend(errors.iter().flatten().map(ToString::to_string));
         Ok((Self { disk, names, store, damage }, node))
     }

@@ -1,6 +1,6 @@
-//! The small text files of a data folder: `store`, `seats` and `incarnation`.
+//! The small text files of a data folder: `store`, `seats`, `placement` and `incarnation`.
 //!
-//! `store` and `seats` have this format, and are replaced as a whole:
+//! The first three have this format, and are replaced as a whole:
 //!
 //! ```text
 //! likewise store
@@ -14,6 +14,7 @@ use std::io;
 
 use crate::disk::{Disk, DiskFile};
 use crate::error::{Corruption, JournalError};
+use crate::store::StoreId;
 
 /// One of the small files.
 pub(crate) struct SmallFile {
@@ -58,6 +59,33 @@ impl SmallFile {
             disk.sync_folder()
         };
         write().map_err(|error| JournalError::failed("write", self.name, error))
+    }
+
+    /// Replaces the file by bytes that mean nothing to the journal, as hexadecimal digits.
+    pub(crate) fn write_opaque<D: Disk>(
+        &self,
+        disk: &D,
+        store: StoreId,
+        bytes: &[u8],
+    ) -> Result<(), JournalError> {
+        let digits: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
+        self.replace(disk, [("store", &store.to_string()), ("kept", &digits)])
+    }
+
+    /// These bytes, or `None` if the file doesn't exist.
+    pub(crate) fn read_opaque<D: Disk>(
+        &self,
+        disk: &D,
+        store: StoreId,
+    ) -> Result<Option<Vec<u8>>, JournalError> {
+        let Some(bytes) = self.read(disk)? else { return Ok(None) };
+        let (_, [of_store, digits]) = self.decode(&bytes, ["store", "kept"])?;
+        if of_store != store.to_string() {
+            return Err(self.corrupt(Corruption::Field("store")));
+        }
+        let byte = |at: usize| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok();
+        let kept: Option<Vec<u8>> = (0..digits.len()).step_by(2).map(byte).collect();
+        kept.map(Some).ok_or_else(|| self.corrupt(Corruption::Field("kept")))
     }
 
     fn encode(&self, format: u32, fields: [(&str, &str); 2]) -> String {

@@ -22,6 +22,7 @@ use crate::disk::Disk;
 use crate::error::JournalError;
 use crate::journal::{Durability, Journal};
 use crate::limits::{EXPIRY_INTERVAL, GROUP_BYTES_MAX, SNAPSHOT_RETRY, STALL_RETRY, SYNC_INTERVAL};
+use crate::placement::Placement;
 use crate::segment::Spare;
 use crate::snapshot::Draft;
 use crate::stats::{SharedStats, Stats};
@@ -51,6 +52,8 @@ pub struct Batch {
     pub removals: Removals,
     /// The voter state to write once the delta is durable, and before the batch is reported as persisted.
     pub voter_state: Option<Vec<u8>>,
+    /// The same for the placement.
+    pub placement: Option<Placement>,
 }
 
 /// See [`Writer::spawn`].
@@ -173,6 +176,7 @@ impl Writer {
             delta,
             removals: Removals::default(),
             voter_state: None,
+            placement: None,
         });
     }
 
@@ -365,6 +369,9 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
         self.journal.commit_with_removals(batches.map(|batch| &batch.delta), removals)?;
         for batch in self.pending.range_mut(..count) {
             (batch.delta, batch.removals) = Default::default();
+        }
+        for placement in self.pending.range(..count).filter_map(|batch| batch.placement.as_ref()) {
+            self.journal.write_placement(placement)?;
         }
         let mut voter_state =
             self.pending.range(..count).filter_map(|batch| batch.voter_state.as_ref());

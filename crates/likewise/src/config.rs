@@ -79,8 +79,8 @@ pub struct Config {
     pub cluster: Option<ClusterConfig>,
     /// The voters, or `None` to refuse quorum and linearizable requests.
     pub voters: Option<Voters>,
-    /// The shard of this node and the list that it is from, or `None` if each node holds everything.
-    pub own_shard: Option<OwnShard>,
+    /// The shard of this node, and the list with which its cluster began.
+    pub own_shard: OwnShard,
     /// The default consistency of requests.
     pub consistency: Consistency,
     /// The settings of access control.

@@ -17,6 +17,7 @@ use likewise_access::Access;
 use likewise_access::reload::Reloader;
 use likewise_journal::disk::file::FileDisk;
 use likewise_journal::journal::{Journal, Options};
+use likewise_journal::placement::PLACEMENT_NAME;
 use likewise_journal::recovery::Recovery;
 use likewise_journal::snapshot;
 use likewise_journal::store::StoreId;
@@ -25,12 +26,13 @@ use likewise_node::cluster::faults::Faults;
 use likewise_node::cluster::secret::Secret;
 use likewise_node::cluster::{Cluster, Sockets, StartOptions, joining};
 use likewise_node::memory::MemoryLimit;
+use likewise_node::node::Role;
 use likewise_node::node::{Node, NodeThread};
 use likewise_node::traces::Traces;
 use likewise_replica::member::{NodeId, Peer};
+use likewise_replica::moving::placement::Saved;
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::quorum::identities::PersistedIdentities;
-use likewise_replica::shards::Shard;
 use likewise_server::api::{Api, ApiConfig};
 use likewise_server::listener::listen;
 use likewise_server::{http, redis, tls};
@@ -105,14 +107,13 @@ impl Server {
         warn_of_torn_write(recovery.as_ref());
         warn_of_far_future(&state);
         if let Some(folder) = &config.data {
-            let checked = shard_file::check(folder, config.own_shard.as_ref(), &state);
+            let checked = shard_file::check(folder, &config.own_shard, &state);
             checked.map_err(StartError::Shards)?;
         }
         anonymous_secret::provide(&mut access, &config, &secret)?;
         let me = me(&config, recovery.as_ref(), address)?;
-        let voting = voting(&config, recovery.as_ref(), &me)?;
-        let (node, thread) =
-            Node::start(me.node, me.name.clone(), state, journal, voting, config.own_shard.clone());
+        let role = role(&config, recovery.as_ref(), &me, &state)?;
+        let (node, thread) = Node::start(me.node, me.name.clone(), state, journal, role);
         configure(&node, &config)?;
         let name = config.cluster_name.clone();
         let cluster = match bound {
@@ -279,8 +280,27 @@ fn me(config: &Config, recovery: Option<&Recovery>, http: SocketAddr) -> Result<
         http: http.to_string(),
         incarnation: recovery.map_or(1, |recovery| recovery.incarnation),
         takes_contexts: config.traces.is_some(),
-        shard: config.own_shard.as_ref().map_or_else(Shard::default, |own| own.shard),
+        shard: config.own_shard.shard.clone(),
+        can_move: config.voters.is_none(),
     })
+}
+
+/// What this node is in its cluster.
+fn role(
+    config: &Config,
+    recovery: Option<&Recovery>,
+    me: &Peer,
+    state: &State,
+) -> Result<Role, StartError> {
+    let file = || config.data.as_deref().unwrap_or_else(|| Path::new(".")).join(PLACEMENT_NAME);
+    let saved = recovery.and_then(|it| it.placement.as_deref()).map(|it| Saved::decode(it, state));
+    let saved =
+        saved.transpose().map_err(|source| StartError::Placement { file: file(), source })?;
+    match (voting(config, recovery, me)?, saved) {
+        (None, saved) => Ok(Role::Shard(config.own_shard.clone(), saved.map(Box::new))),
+        (Some(voting), None) => Ok(Role::WithVoters(voting)),
+        (Some(_), Some(_)) => Err(StartError::VotersAfterShards { file: file() }),
+    }
 }
 
 /// The quorum settings of this node; `None` if no voters are configured.

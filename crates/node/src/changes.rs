@@ -29,14 +29,13 @@ use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use likewise_state::floor::{Floor, Floors};
 use likewise_state::removals::Removals;
+use likewise_state::slot::Slots;
 use likewise_state::state::State;
 use likewise_state::value::Value;
 use parking_lot::{Mutex, MutexGuard};
-use slots::Slots;
 use tokio::sync::watch;
 
-pub mod slots;
-mod feed;
+pub mod feed;
 
 /// Bytes of changes in the log. At 50 bytes for each change, this holds 16 seconds of 10,000 likes per second.
 const LOG_BYTES_MAX: usize = 8 << 20;
@@ -82,7 +81,7 @@ pub struct Batch {
 
 impl Batch {
     fn new(offset: u64, delta: Delta, removals: Removals, state: &State) -> Self {
-        Self { offset, slots: Slots::of(&delta, &removals, state), delta, removals }
+        Self { offset, slots: slots_of(&delta, &removals, state), delta, removals }
     }
 
     /// The number of changes up to its end.
@@ -385,6 +384,20 @@ impl Cursor {
         let log = u32::from_str_radix(log, 16).ok().filter(|_| is_hex)?;
         Some(Self { log, offset: changes.parse().ok().filter(|_| is_number)? })
     }
+}
+
+/// The slots of the posts of a batch. The floor of a user covers likes in all of them.
+fn slots_of(delta: &Delta, removals: &Removals, state: &State) -> Slots {
+    let (mut slots, mut last) = (Slots::NONE, None);
+    let removed = removals.iter().map(|removal| Some(removal.post));
+    for post in delta.entries().map(|(entry, _)| entry.post()).chain(removed) {
+        let Some(post) = post else { return Slots::ALL };
+        // Neighbouring entries often belong to the same post. This saves hashing it again.
+        if last.replace(post) != Some(post) {
+            slots.insert(state.slot(post));
+        }
+    }
+    slots
 }
 
 #[cfg(test)]

@@ -20,6 +20,7 @@
 //! | [`secret`], [`key_file`] | the keys of the cluster, and the file that they come from |
 //! | [`packet`] | encrypts gossip packets |
 //! | [`handshake`], [`stream`] | open an encrypted link, and frame the messages on it |
+//! | [`shards`], [`moves`] | the shards as this node sees them; opening and closing one |
 //! | [`verdict`] | whether the cluster is in sync |
 //!
 //! Each node opens a link to each member, so two nodes have two links. A node sends its changes only over the link
@@ -86,6 +87,7 @@ mod link;
 pub mod metered;
 pub mod metrics;
 pub mod shards;
+pub mod moves;
 pub mod verdict;
 mod log_limiter;
 pub mod faults;
@@ -296,7 +298,7 @@ impl Cluster {
             peers.into_iter().map(|peer| (peer.peer.node, peer)).collect();
         let members = shared.members.lock().clone();
         let are_all_linked = members.len() <= PEERS_MAX;
-        let own = shared.shard().unwrap_or_default();
+        let (own, has_shards) = (&shared.node.own_shard().shard, self.has_shards());
         let others = members.into_iter().map(|member| {
             let NodeMetadata { version, uptime, shard } =
                 shared.peer_metadata.of(member.identity.node);
@@ -314,7 +316,7 @@ impl Cluster {
                 incarnation: member.identity.incarnation,
                 version,
                 uptime: uptime.filter(|_| member.state == MemberState::Alive),
-                shard: shared.shard_name(shard),
+                shard: shard.filter(|_| has_shards).map(String::from),
                 sync: sync.filter(|_| are_all_linked || link.is_some()),
                 is_stalled: link.as_ref().is_some_and(|link| link.is_stalled),
                 link,
@@ -342,7 +344,7 @@ impl Cluster {
             incarnation: shared.incarnation.load(Ordering::Relaxed),
             version,
             uptime,
-            shard: shared.shard_name(shard),
+            shard: shard.filter(|_| self.has_shards()).map(String::from),
             link: None,
             sync: Some(match shared.node.is_catching_up() || shared.node.is_behind() {
                 true => SyncState::CatchingUp,
@@ -448,7 +450,7 @@ impl Shared {
 
     /// The metadata that this node sends to its peers.
     fn metadata(&self) -> NodeMetadata {
-        NodeMetadata::of_this_process(self.began, self.shard())
+        NodeMetadata::of_this_process(self.began, Some(self.node.own_shard().shard.clone()))
     }
 
     /// Keeps the metadata that a node sent when a link to it opened.

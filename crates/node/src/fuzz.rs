@@ -21,13 +21,15 @@ use crate::cluster::stream::{FrameReader, FrameWriter};
 /// # Errors
 /// If the frame is invalid.
 pub fn hello(bytes: &[u8], key: &DigestKey) -> Result<Peer, String> {
-    Hello::read(bytes, key, None).map(|(peer, _)| peer).map_err(|error| error.to_string())
+    Hello::read(bytes, key, &Default::default())
+        .map(|(peer, _)| peer)
+        .map_err(|error| error.to_string())
 }
 
 /// The first frame that `me` sends on a link.
 #[must_use]
 pub fn hello_of(me: &Peer, key: &DigestKey) -> Vec<u8> {
-    Hello::new(me, NodeMetadata::default(), key, None).encode()
+    Hello::new(me, NodeMetadata::default(), key, &Default::default()).encode()
 }
 
 /// Parses a key file.

@@ -32,11 +32,15 @@ use likewise_journal::error::JournalError;
 use likewise_journal::journal::{Durability, Journal};
 use likewise_journal::stats::{SharedStats, Stats};
 use likewise_journal::writer::{self, Writer};
+use likewise_replica::directory::Directory;
 use likewise_replica::forwarding::{Question, ShardStatus};
 use likewise_replica::input::Input;
 use likewise_replica::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::memory::Memory;
+use likewise_replica::moving::placement::Saved;
+use likewise_replica::moving::status::MoveStatus;
 use likewise_replica::output::Durable;
+use likewise_replica::output::Read;
 use likewise_replica::peers::{PeerStatus, RepairMetrics};
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::quorum::request::{Agreed, Operation};
@@ -59,7 +63,8 @@ use crate::traces::Traces;
 pub(crate) mod clock;
 mod event_loop;
 mod following;
-mod other_shards;
+mod entries;
+mod moving;
 mod persisting;
 mod readiness;
 mod reads;
@@ -70,10 +75,10 @@ mod streams;
 mod turns;
 
 use clock::Clock;
+pub use entries::EntryPages;
 use event_loop::EventLoop;
 pub use following::PAGE_WORK;
 pub use likewise_replica::error::RequestError;
-pub use other_shards::OtherShards;
 use persisting::Persisting;
 use readiness::Readiness;
 pub use readiness::Status;
@@ -111,8 +116,10 @@ struct Shared {
     received: Arc<Semaphore>,
     long_reads: reads::Lanes,
     streams: Streams,
-    /// The shard of this node, if there are several.
-    own_shard: Option<OwnShard>,
+    own_shard: OwnShard,
+    directory: Arc<Directory>,
+    /// Whether the replica decides when the node is ready even without a peer, because slots may have moved.
+    must_hear_peers: bool,
     /// Runs long reads for other shards. `None` if the node was started outside of a runtime, and so without links.
     runtime: Option<Handle>,
     cluster: Mutex<ClusterView>,
@@ -122,6 +129,37 @@ struct Shared {
     log: Arc<dyn Log>,
     me: Followed,
     clock: Clock,
+}
+
+/// What a node is in its cluster. Voters and shards exclude each other.
+pub enum Role {
+    /// It is of a shard, and has saved this placement. The default is a cluster of one shard.
+    Shard(OwnShard, Option<Box<Saved>>),
+    /// Its cluster has voters.
+    WithVoters(QuorumConfig),
+}
+
+impl Role {
+    fn assign(self, replica: Replica, me: NodeId) -> (Replica, OwnShard) {
+        match self {
+            Self::Shard(own, saved) => (replica.with_shard(me, &own, saved.map(|it| *it)), own),
+            Self::WithVoters(it) => {
+                (replica.with_voters(me, it).with_forwarding(me), OwnShard::default())
+            }
+        }
+    }
+}
+
+impl Default for Role {
+    fn default() -> Self {
+        Self::Shard(OwnShard::default(), None)
+    }
+}
+
+impl From<Option<QuorumConfig>> for Role {
+    fn from(voting: Option<QuorumConfig>) -> Self {
+        voting.map_or_else(Self::default, Self::WithVoters)
+    }
 }
 
 /// A snapshot of the cluster. The node thread publishes one every 250 ms while anything happens.
@@ -139,6 +177,8 @@ pub struct ClusterView {
     pub votes: Option<QuorumStatus>,
     /// The other shards that this node has a link to, or has asked.
     pub other_shards: BTreeMap<Shard, ShardStatus>,
+    /// The shard map, and what moves here. `None` where there are voters.
+    pub moves: Option<MoveStatus>,
 }
 
 /// What tasks and other threads tell the event loop. `Received` carries its permit until the message is handled:
@@ -147,7 +187,7 @@ enum Event {
     Write { writes: Writes, reply: Reply<Durable> },
     Merged { merged: Merged, reply: Reply<Durable> },
     Coordinate { operation: Operation, timeout: Duration, reply: Reply<Agreed> },
-    Ask { shard: Shard, question: Question, reply: Reply<Vec<u8>> },
+    Ask { question: Question, reply: Reply<Option<Box<Read>>> },
     Input(Input),
     Journal(writer::Event),
     LinkOpened(OpenedLink),
@@ -196,8 +236,7 @@ impl Node {
         name: String,
         state: Arc<State>,
         journal: Option<Journal<D>>,
-        voting: Option<QuorumConfig>,
-        own_shard: Option<OwnShard>,
+        role: Role,
     ) -> (Self, NodeThread) {
         let (queue, events) = std_mpsc::channel();
         let (start, started) = std_mpsc::channel::<EventLoop>();
@@ -223,14 +262,7 @@ impl Node {
         let writer = journal.map(|journal| start_writer(journal, state.clone(), &events));
         let replica = Replica::new(me, state.clone());
         let replica = if was_older { replica.after_older_release() } else { replica };
-        let replica = match voting {
-            Some(voting) => replica.with_voters(me, voting),
-            None => replica,
-        };
-        let replica = match &own_shard {
-            Some(own) => replica.with_shard(me, own.clone()),
-            None => replica.with_forwarding(me),
-        };
+        let (replica, own_shard) = role.assign(replica, me);
         let node = Self(Arc::new(Shared {
             me: Followed::new(me.0, &name),
             name,
@@ -248,10 +280,15 @@ impl Node {
             next_link: AtomicU64::new(0),
             received: Arc::new(Semaphore::new(RECEIVED_MAX)),
             long_reads: reads::Lanes::default(),
-            streams: Streams::new(own_shard.as_ref()),
+            streams: Streams::default(),
+            directory: replica.directory(),
+            must_hear_peers: replica.is_starting(),
             own_shard,
             runtime: Handle::try_current().ok(),
-            cluster: Mutex::default(),
+            cluster: Mutex::new(ClusterView {
+                moves: replica.move_status(),
+                ..ClusterView::default()
+            }),
             traces: OnceLock::new(),
             changes,
             log,

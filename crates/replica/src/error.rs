@@ -41,7 +41,7 @@ pub enum RequestError {
     Unanswerable(String),
     /// The cluster has no voters.
     #[error(
-        "no voters are configured; use consistency local, or, without --shards, start all nodes with the same --voters"
+        "no voters are configured; use consistency local, or, if there never were shards, start all nodes with the same --voters"
     )]
     NoVoters,
     /// No majority of the voters has agreed in time.

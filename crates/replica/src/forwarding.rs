@@ -5,13 +5,13 @@
 //! client <─ a1 <── Forwarded {done} ─ b2 ── replication ──> b1, b3
 //! ```
 //!
-//! A node sends all its questions for a shard to one node there, and keeps that choice while the link is open and the node
-//! is ready. So a client that stays at one node never sees a count go back. The choice follows from a hash of both ids,
-//! which spreads the load. If it changes, open questions go to the next node, unless that could do a write twice:
+//! A question names its slots, and goes to a node that serves them. `routes` keeps that choice while the link is open and
+//! the node is ready and serves them. So a client that stays at one node never sees a count go back. If the choice changes,
+//! open questions go to the next node, unless that could do a write twice:
 //!
 //! | what happens | a read, or a write that can be repeated | another write |
 //! |---|---|---|
-//! | the node answers that it is not ready | the next node gets it | the next node gets it |
+//! | the node answers that it is not ready, or that a slot has moved | the next node gets it | the next node gets it |
 //! | the link closes, or the disk of the node has failed or hangs | the next node gets it | [`RequestError::OutcomeUnknown`] |
 //! | no other node is left | [`RequestError::ShardUnreachable`], or `OutcomeUnknown` for a write that was sent before | [`RequestError::ShardUnreachable`] |
 //!
@@ -26,6 +26,7 @@ use std::time::Duration;
 
 use likewise_state::codec::{DecodeCause, DecodeError, Reader};
 use likewise_state::mistake;
+use likewise_state::slot::Slots;
 
 use crate::error::RequestError;
 use crate::member::NodeId;
@@ -36,11 +37,14 @@ use crate::query::{self, Tagged};
 use crate::write::{Outcome, Writes};
 
 pub(crate) mod asking;
+pub(crate) mod routes;
 pub(crate) mod serving;
 
 /// The first byte of a question.
 const READ: u8 = 0;
 const WRITE: u8 = 1;
+/// A set of slots follows, and then the question about them. Only for peers that [can move](crate::member::Peer::can_move).
+const WITHIN: u8 = 2;
 
 /// What a client wants of another shard.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,12 +54,21 @@ pub struct Question {
     pub(crate) is_repeatable: bool,
     /// The only node that can answer it, if not any node of the shard can.
     pub(crate) node: Option<NodeId>,
+    /// The slots that it is about.
+    pub(crate) slots: Box<Slots>,
+    /// Whether the other node must be told them, because it can't tell them from the posts of writes.
+    names_slots: bool,
 }
 
 impl Question {
-    /// Whether the answer may wait for changes, for up to some seconds.
-    pub(crate) fn may_wait(&self) -> bool {
-        self.bytes[0] == READ && (NextRound::is(&self.bytes[1..]) || Changes::is(&self.bytes[1..]))
+    /// Whether it is a request to a shard: neither about one node, nor one whose answer waits for changes.
+    pub(crate) fn is_counted(&self) -> bool {
+        self.is_write() || !self.follows_a_log() && self.node.is_none()
+    }
+
+    /// Whether it is of an event stream or of the change feed.
+    pub(crate) fn follows_a_log(&self) -> bool {
+        !self.is_write() && (NextRound::is(self.query()) || Changes::is(self.query()))
     }
 
     /// Whether it writes.
@@ -63,11 +76,38 @@ impl Question {
         self.bytes[0] == WRITE
     }
 
-    /// A query for a node that holds the likes.
+    /// A query about the posts in some slots.
     #[must_use]
-    pub fn read<Q: Tagged>(query: &Q) -> Self {
-        let bytes = [&[READ], &*query::encode(query)].concat();
-        Self { bytes: bytes.into(), is_repeatable: true, node: None }
+    pub fn read<Q: Tagged>(query: &Q, slots: Slots) -> Self {
+        let bytes = [&[READ], &*query::encode(query)].concat().into();
+        Self { bytes, is_repeatable: true, node: None, slots: Box::new(slots), names_slots: true }
+    }
+
+    /// The same question about other slots.
+    #[must_use]
+    pub fn about(self, slots: Slots) -> Self {
+        Self { slots: Box::new(slots), ..self }
+    }
+
+    /// The encoded query of a read.
+    #[must_use]
+    pub fn query(&self) -> &[u8] {
+        &self.bytes[1..]
+    }
+
+    /// The slots that it is about.
+    #[must_use]
+    pub fn slots(&self) -> Slots {
+        *self.slots
+    }
+
+    /// The question about some of its slots, for a node that can move or one that can't.
+    fn encode(&self, slots: &Slots, can_move: bool) -> Arc<[u8]> {
+        if !(self.names_slots && can_move) {
+            return self.bytes.clone();
+        }
+        let slots = postcard::to_allocvec(slots).expect("slots fit the memory");
+        [&[WITHIN], &*slots, &*self.bytes].concat().into()
     }
 
     /// The same question for this node alone, which may also be of the asking node's shard.
@@ -77,11 +117,13 @@ impl Question {
     }
 
     /// Writes for a node that holds all their posts.
-    pub(crate) fn write(writes: &Writes) -> Self {
+    pub(crate) fn write(writes: &Writes, slots: Slots) -> Self {
         let mut bytes = vec![WRITE];
         writes.put(&mut bytes);
-        mistake!("a write without a version is sent again" => return Self { bytes: bytes.into(), is_repeatable: true, node: None });
-        Self { bytes: bytes.into(), is_repeatable: writes.are_repeatable(), node: None }
+        let is_repeatable =
+            writes.are_repeatable() || mistake!("a write without a version is sent again");
+        let (slots, names_slots) = (Box::new(slots), writes.counted_in.is_some());
+        Self { bytes: bytes.into(), is_repeatable, node: None, slots, names_slots }
     }
 }
 
@@ -116,11 +158,22 @@ pub enum Received<'a> {
 impl<'a> Received<'a> {
     /// Reads a question, or says why it is invalid.
     pub fn decode(bytes: &'a [u8]) -> Result<Self, DecodeError> {
-        let mut reader = Reader::new(bytes);
+        Self::decode_within(bytes).map(|(_, question)| question)
+    }
+
+    /// The same with the slots that it names, if any.
+    pub(crate) fn decode_within(bytes: &'a [u8]) -> Result<(Option<Slots>, Self), DecodeError> {
+        let (slots, question) = match bytes {
+            [WITHIN, rest @ ..] => postcard::take_from_bytes(rest)
+                .map(|(slots, question)| (Some(slots), question))
+                .map_err(|_| Reader::new(bytes).error(DecodeCause::NumberTooLarge))?,
+            question => (None, question),
+        };
+        let mut reader = Reader::new(question);
         match reader.byte()? {
-            READ => Ok(Self::Read(reader.rest())),
-            WRITE => Ok(Self::Write(Writes::read(&mut reader)?)),
-            found => Err(reader.error(DecodeCause::UnknownVersion { found, known: WRITE })),
+            READ => Ok((slots, Self::Read(reader.rest()))),
+            WRITE => Ok((slots, Self::Write(Writes::read(&mut reader)?))),
+            found => Err(reader.error(DecodeCause::UnknownVersion { found, known: WITHIN })),
         }
     }
 }
@@ -140,6 +193,8 @@ pub(crate) enum Reply {
     Unavailable,
     /// The node is of an older release and does not know the question, or the answer is too long.
     Unanswerable,
+    /// Nothing was done: the node does not answer for one of the slots at present, and has told so before.
+    Moved,
 }
 
 impl From<Result<Durable, RequestError>> for Reply {
@@ -164,6 +219,7 @@ impl Reply {
             Self::Overloaded => (3, Vec::new()),
             Self::Unavailable => (4, Vec::new()),
             Self::Unanswerable => (5, Vec::new()),
+            Self::Moved => (6, Vec::new()),
         };
         [&[tag], &*rest].concat()
     }
@@ -177,6 +233,7 @@ impl Reply {
             3 => Some(Self::Overloaded),
             4 => Some(Self::Unavailable),
             5 => Some(Self::Unanswerable),
+            6 => Some(Self::Moved),
             _ => None,
         }
     }
@@ -198,8 +255,8 @@ mod tests {
         let seen = Some(CausalLength::UNTOUCHED);
         let mut writes = Writes::one(like, Action::Like, seen);
         writes.push_entry(like, CausalLength::LIKED_ONCE.into());
-        assert!(Question::write(&writes).is_repeatable);
+        assert!(Question::write(&writes, Slots::ALL).is_repeatable);
         writes.push(like, Action::Unlike, None, None);
-        assert!(!Question::write(&writes).is_repeatable);
+        assert!(!Question::write(&writes, Slots::ALL).is_repeatable);
     }
 }

@@ -10,7 +10,7 @@ use crate::member::{Direction, LinkId, NodeId, Peer};
 use crate::memory::Memory;
 use crate::output::BatchId;
 use crate::quorum::request::Operation;
-use crate::shards::Shard;
+use crate::shards::map::ShardMap;
 use crate::write::{Merged, RequestId, Writes};
 
 /// Something that has happened.
@@ -39,12 +39,10 @@ pub enum Input {
         /// How long it may take.
         timeout: Duration,
     },
-    /// A client reads from another shard.
+    /// A client reads slots that this node does not answer for.
     Ask {
         /// Comes back in the answer. Each request needs its own.
         request: RequestId,
-        /// The shard.
-        shard: Shard,
         /// What the client wants.
         question: Question,
     },
@@ -55,6 +53,8 @@ pub enum Input {
         /// The encoded answer.
         answer: Vec<u8>,
     },
+    /// An operator has opened or closed a shard.
+    Map(ShardMap),
     /// This node is about to leave: it takes no more questions of other shards.
     Leaving,
     /// The journal has made all batches up to this one durable.

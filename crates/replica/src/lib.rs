@@ -42,7 +42,8 @@
 //!    clients merge on their own threads; [`peers`] and `outbox` send them.
 //! 4. [`message`]: everything that replicas say to each other.
 //! 5. `repair`: anti-entropy.
-//! 6. [`shards`] and [`forwarding`]: groups of nodes that hold different posts, and what they ask each other.
+//! 6. [`shards`], [`forwarding`] and [`directory`]: groups of nodes that hold different posts, and what they ask each other;
+//!    [`moving`]: how posts change their group.
 //! 7. [`quorum`]: linearizable requests without consensus; `write_pause` and `recent` help it.
 //! 8. [`membership`]: SWIM; [`backoff`] for links; `update` for members of older releases.
 //! 9. [`limits`]: every bound, and what happens at it.
@@ -68,6 +69,8 @@ pub mod message;
 mod repair;
 pub mod quorum;
 pub mod forwarding;
+pub mod directory;
+pub mod moving;
 mod write_pause;
 mod recent;
 mod sweeping;

@@ -280,6 +280,10 @@ pub const CLAIM_INTERVAL: Duration = Duration::from_secs(5);
 /// Shards of a cluster. With three nodes each, more would have more nodes than a node has peers.
 pub const SHARDS_MAX: usize = 85;
 
+/// Shards in a map, closed ones included. No further one is opened beyond a quarter of it, so merged maps stay within it too.
+pub const MAP_SHARDS_MAX: usize = 1_024;
+/// Bytes of a name in a map. A message with a longer one closes its link.
+pub const MAP_NAME_BYTES_MAX: usize = 255;
 /// Questions that wait for the replies of one shard. One more is answered
 /// [`Overloaded`](crate::error::RequestError::Overloaded).
 pub const FORWARDED_MAX: usize = 16_384;
@@ -303,6 +307,25 @@ pub const FORWARDED_WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Bytes of the answer to a forwarded query. A longer one is an error, because it would not fit a frame between nodes.
 pub const FORWARDED_ANSWER_BYTES_MAX: usize = 7 << 19;
+
+// Moving slots.
+
+/// Bytes of a chunk for a node of another shard, which merges it in about a millisecond.
+pub const MOVED_CHUNK_BYTES: usize = 8 << 10;
+/// The time between two such chunks of one node. So it sends up to 2.7 MB a second, and clients get most of the time.
+pub const MOVED_CHUNK_INTERVAL: Duration = Duration::from_millis(3);
+/// Offers before the slots that still differ are sketched. Most differ only by changes on their way.
+pub const OFFERS_MAX: u32 = 3;
+/// The time between two steps of a move that wait for nothing else.
+pub const MOVE_STEP_INTERVAL: Duration = Duration::from_millis(50);
+/// The time until a step is tried again, and between two looks for orphans.
+pub const MOVE_RETRY_INTERVAL: Duration = Duration::from_secs(1);
+/// How long requests wait while their slots are handed over. Then the old node answers them, and tries again later.
+pub const HANDOVER_TIME_MAX: Duration = Duration::from_secs(2);
+/// The time between two [steps](SWEEP_STEP) of dropping a slot.
+pub const DROP_INTERVAL: Duration = Duration::from_millis(2);
+/// How long a node waits to hear who serves the slots: after it has caught up, and before it serves those that nobody does.
+pub const HEARING_TIME: Duration = Duration::from_secs(3);
 
 // Membership and links.
 

@@ -42,6 +42,8 @@ pub struct Peer {
     pub takes_contexts: bool,
     /// Its shard.
     pub shard: Shard,
+    /// Whether it takes part when slots move. Nodes of older releases don't, nor those with voters.
+    pub can_move: bool,
 }
 
 impl Peer {
@@ -55,7 +57,8 @@ impl Peer {
             http,
             incarnation: 1,
             takes_contexts: false,
-            shard: Shard(0),
+            shard: Shard::default(),
+            can_move: true,
         }
     }
 }

@@ -39,6 +39,8 @@
 //! A <── Forwarded {replies} ── B
 //! ```
 //!
+//! **Moving**, once a shard was opened or closed; [`crate::moving`] explains it. Every node tells its `Holding` on every link.
+//!
 //! Most repairs end after the comparison, so it is short. Besides the digest of the whole state it has one byte for
 //! each group of slots, a *mark* that is computed from the digest of the group and a salt. Two different digests have
 //! the same mark once in 256 times. The next comparison has another salt, and finds them.
@@ -49,6 +51,7 @@ use likewise_state::digest::Digest;
 use likewise_state::slot::SLOTS;
 
 use crate::member::Direction;
+use crate::moving::message::MoveMessage;
 use crate::quorum::identities::VoterIdentities;
 use crate::quorum::message::{VoterReply, VoterRequest};
 use crate::trace::{TraceContext, put_contexts, read_contexts};
@@ -215,6 +218,17 @@ pub enum Message {
         /// Encoded replies.
         replies: Numbered,
     },
+    /// Like [`Self::SketchSlots`], for slots that move to the receiver. It sends nothing back.
+    CoverSlots {
+        /// New for each round.
+        salt: u64,
+        /// The slots, in ascending order.
+        slots: Vec<u16>,
+        /// How many entries the sender has in them.
+        entries: u64,
+    },
+    /// About slots that move. Only for peers that [can move](crate::member::Peer::can_move).
+    Moving(Box<MoveMessage>),
 }
 
 impl Message {
@@ -242,7 +256,10 @@ impl Message {
             Self::Equal { bootstrapped } => bytes.push(u8::from(*bootstrapped)),
             Self::Busy => {}
             Self::Slots { bootstrapped, groups } => put_slots(&mut bytes, *bootstrapped, groups),
-            Self::SketchSlots { salt, slots, entries } => {
+            Self::Moving(message) if cfg!(feature = "shards") => message.put(&mut bytes),
+            Self::Moving(_) => unreachable!("only shards move"),
+            Self::SketchSlots { salt, slots, entries }
+            | Self::CoverSlots { salt, slots, entries } => {
                 bytes.extend_from_slice(&salt.to_le_bytes());
                 put_varint(&mut bytes, *entries);
                 put_ascending(&mut bytes, slots);
@@ -322,13 +339,15 @@ impl Message {
             Self::Contexts { .. } => (19, "Contexts"),
             Self::Forward { .. } => (20, "Forward"),
             Self::Forwarded { .. } => (21, "Forwarded"),
+            Self::CoverSlots { .. } => (22, "CoverSlots"),
+            Self::Moving(message) => (23, message.name()),
         }
     }
 
     /// Whether this is part of finding differences, whose bytes the metrics of repair count.
     #[must_use]
     pub const fn is_repair(&self) -> bool {
-        matches!(self.tag(), 5..=13)
+        matches!(self.tag(), 5..=13 | 22)
     }
 
     /// Whether this is for voters and coordinators.
@@ -385,7 +404,7 @@ impl Message {
             6 => Self::Equal { bootstrapped: reader.byte()? != 0 },
             7 => Self::Busy,
             8 => slots(&mut reader)?,
-            9 => sketch_slots(&mut reader)?,
+            tag @ (9 | 22) => sketch_slots(&mut reader, tag == 22)?,
             10 => sketch(&mut reader)?,
             11 => Self::More { until: reader.varint()? },
             12 => want(&mut reader)?,
@@ -404,8 +423,11 @@ impl Message {
             19 => Self::Contexts { frame: reader.varint()?, contexts: read_contexts(&mut reader)? },
             20 => Self::Forward { questions: numbered(&mut reader)? },
             21 => Self::Forwarded { replies: numbered(&mut reader)? },
+            23 if cfg!(feature = "shards") => {
+                Self::Moving(Box::new(MoveMessage::read(&mut reader)?))
+            }
             tag => {
-                return Err(reader.error(DecodeCause::UnknownVersion { found: tag, known: 21 }));
+                return Err(reader.error(DecodeCause::UnknownVersion { found: tag, known: 23 }));
             }
         };
         if reader.is_at_end() {

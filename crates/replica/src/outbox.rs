@@ -16,7 +16,7 @@ use likewise_state::mistake;
 use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
 
-use crate::limits::{Bounds, IN_FLIGHT_BYTES_MAX};
+use crate::limits::{Bounds, IN_FLIGHT_BYTES_MAX, MOVED_CHUNK_BYTES};
 use crate::message::Message;
 use crate::trace::{TraceContext, WaitingContexts};
 
@@ -45,11 +45,21 @@ pub(crate) struct Outbox {
     last_frame: u64,
     /// When the next frame that is not full may be sent.
     due: Duration,
+    /// How many entries have left `entries`.
+    taken: u64,
+    /// When the next chunk may be sent, if they are paced.
+    chunk_due: Option<Duration>,
 }
+
+/// Stands for all that was in an outbox at one moment.
+#[derive(Clone, Copy)]
+pub(crate) struct Mark(u64);
 
 /// A frame that the peer has not acknowledged.
 struct Frame {
     number: u64,
+    /// How many entries had been taken before its first. `None` for a chunk.
+    after: Option<u64>,
     entries: Vec<EntryRef>,
     bytes: usize,
     since: Duration,
@@ -80,7 +90,26 @@ impl Outbox {
             in_flight_bytes: 0,
             last_frame: 0,
             due: Duration::ZERO,
+            taken: 0,
+            chunk_due: None,
         }
+    }
+
+    /// Sends whole slots slowly, because the peer has clients too.
+    pub(crate) const fn pace(&mut self) {
+        self.chunk_due = Some(Duration::ZERO);
+    }
+
+    /// Marks all that is in it now, and sends that without waiting for the tick.
+    pub(crate) fn mark(&mut self) -> Mark {
+        self.due = Duration::ZERO;
+        Mark(self.taken + self.entries.len() as u64)
+    }
+
+    /// Whether the peer has acknowledged all up to a mark, and all whole slots. That means nothing after an overflow.
+    pub(crate) fn has_delivered(&self, Mark(mark): Mark) -> bool {
+        let are_later = self.in_flight.iter().all(|frame| frame.after >= Some(mark));
+        self.taken >= mark && are_later && !self.is_transferring()
     }
 
     /// The entries that the peer has not acknowledged, the oldest first. Whole slots are left to repair.
@@ -147,8 +176,19 @@ impl Outbox {
             && self.in_flight_bytes < IN_FLIGHT_BYTES_MAX
     }
 
-    /// The next frame, if one is due, or the trace contexts that precede it.
-    pub(crate) fn poll(&mut self, state: &State, now: Duration, tick: Duration) -> Option<Message> {
+    /// Whether it is sending whole slots slowly.
+    pub(crate) fn is_pacing(&self) -> bool {
+        self.chunk_due.is_some() && self.is_transferring()
+    }
+
+    /// The next frame, if one is due, or the trace contexts that precede it. Frames of changes are a `tick` apart, and paced
+    /// chunks a `pause`.
+    pub(crate) fn poll(
+        &mut self,
+        state: &State,
+        now: Duration,
+        [tick, pause]: [Duration; 2],
+    ) -> Option<Message> {
         if let Some(frame) = self.after_contexts.take() {
             return Some(frame);
         }
@@ -166,6 +206,7 @@ impl Outbox {
             self.waiting_since = (!self.entries.is_empty()).then_some(since);
             let delta = state.delta_of(&entries);
             let frame = self.next_frame(entries, delta.as_bytes().len(), since);
+            self.taken += taken as u64;
             if self.backlog > 0 {
                 self.backlog = self.backlog.saturating_sub(taken);
                 self.backlog_frame = frame;
@@ -177,7 +218,11 @@ impl Outbox {
             self.after_contexts = Some(delta);
             return Some(Message::Contexts { frame, contexts });
         }
+        if self.chunk_due.is_some_and(|due| now < due) {
+            return None;
+        }
         let chunk = self.next_chunk(state)?;
+        self.chunk_due = self.chunk_due.map(|_| now + pause);
         self.chunks_sent += 1;
         let frame = self.next_frame(Vec::new(), chunk.len(), now);
         Some(Message::Chunk { frame, first: self.chunks_sent == 1, chunk })
@@ -186,7 +231,8 @@ impl Outbox {
     fn next_frame(&mut self, entries: Vec<EntryRef>, bytes: usize, since: Duration) -> u64 {
         self.in_flight_bytes += bytes;
         self.last_frame += 1;
-        self.in_flight.push_back(Frame { number: self.last_frame, entries, bytes, since });
+        let after = (!entries.is_empty()).then_some(self.taken);
+        self.in_flight.push_back(Frame { number: self.last_frame, after, entries, bytes, since });
         self.last_frame
     }
 
@@ -200,7 +246,9 @@ impl Outbox {
                     if self.stream.is_none() && !mistake!("a second transfer has no start flag") {
                         self.chunks_sent = 0;
                     }
-                    let stream = self.stream.get_or_insert_with(|| ChunkWriter::new(self.format));
+                    let bytes = self.chunk_due.map_or(usize::MAX, |_| MOVED_CHUNK_BYTES);
+                    let new = || ChunkWriter::new(self.format).with_chunks_of(bytes);
+                    let stream = self.stream.get_or_insert_with(new);
                     self.chunks = stream.slot(state, usize::from(slot)).into();
                 }
                 None => return self.stream.take()?.finish(),
@@ -211,11 +259,10 @@ impl Outbox {
     /// When [`Self::poll`] has something to give, if nothing else happens before.
     pub(crate) fn next_deadline(&self) -> Duration {
         let is_full = self.entries.len() >= self.bounds.frame_entries;
-        match self.may_send() {
-            true if is_full || self.is_transferring() => Duration::ZERO,
-            true if !self.entries.is_empty() => self.due,
-            _ => Duration::MAX,
-        }
+        let entries = if is_full { Duration::ZERO } else { self.due };
+        let entries = (!self.entries.is_empty()).then_some(entries);
+        let chunk = self.is_transferring().then(|| self.chunk_due.unwrap_or_default());
+        entries.into_iter().chain(chunk).min().filter(|_| self.may_send()).unwrap_or(Duration::MAX)
     }
 
     /// Whether whole slots are still to be sent.

@@ -4,9 +4,11 @@ use std::time::Duration;
 
 use likewise_state::delta::Delta;
 use likewise_state::removals::Removals;
+use likewise_state::slot::Slots;
 
 use crate::error::RequestError;
 use crate::member::LinkId;
+use crate::moving::placement::Save;
 use crate::quorum::request::Agreed;
 use crate::trace::TraceContext;
 use crate::write::{Outcome, RequestId};
@@ -31,6 +33,8 @@ pub enum Output {
         /// [`QuorumConfig::persisted`](crate::quorum::QuorumConfig::persisted). Only set for a voter, and when they
         /// have changed.
         identities: Option<Vec<u8>>,
+        /// The same for the placement, which also needs all batches so far synced.
+        placement: Option<Box<Save>>,
     },
     /// Send this to the other end of a link.
     Send {
@@ -62,6 +66,8 @@ pub enum Output {
         request: RequestId,
         /// The encoded query.
         query: Vec<u8>,
+        /// The slots that it is about.
+        slots: Box<Slots>,
     },
     /// Answer a client.
     Answer {
@@ -79,8 +85,17 @@ pub enum Answer {
     Write(Result<Durable, RequestError>),
     /// To `Input::Coordinate`.
     Quorum(Result<Agreed, RequestError>),
-    /// To `Input::Ask`: the encoded answer of another shard.
-    Query(Result<Vec<u8>, RequestError>),
+    /// To `Input::Ask`. `None` if this node answers for the first slot by now.
+    Query(Result<Option<Box<Read>>, RequestError>),
+}
+
+/// What another node has read.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Read {
+    /// Those slots of the question that the node answers for, which include the first. Ask again for the others.
+    pub slots: Slots,
+    /// The encoded answer.
+    pub answer: Vec<u8>,
 }
 
 /// Writes that are as durable as their consistency promises.

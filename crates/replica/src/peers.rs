@@ -11,13 +11,13 @@ use std::time::Duration;
 use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
+use likewise_state::slot::Slots;
 use likewise_state::state::State;
-use likewise_state::state::entry_ref::EntryRef;
 
 use crate::backlogs::Backlogs;
 use crate::limits::{
-    BACKLOG_TIMEOUT, Bounds, PEERS_MAX, PENDING_REPAIR_ROUNDS, REPAIR_INTERVAL, REPAIR_START_DELAY,
-    TICK_MAX, TICK_MIN, TICK_PER_PEER,
+    BACKLOG_TIMEOUT, Bounds, MOVED_CHUNK_INTERVAL, PEERS_MAX, PENDING_REPAIR_ROUNDS,
+    REPAIR_INTERVAL, REPAIR_START_DELAY, TICK_MAX, TICK_MIN, TICK_PER_PEER,
 };
 use crate::member::{Direction, LinkId, NodeId, Peer};
 use crate::memory::Memory;
@@ -27,7 +27,8 @@ use crate::output::Output;
 use crate::shards::Shard;
 use crate::trace::TraceContext;
 
-pub(crate) mod scope;
+pub(crate) mod view;
+pub(crate) mod spreading;
 mod schedule;
 mod missing;
 mod progress;
@@ -37,9 +38,10 @@ mod status;
 mod transfer;
 
 use progress::Progress;
-use scope::{Scope, View};
+use spreading::Wanted;
 pub use status::{PeerStatus, RepairMetrics};
 use transfer::Transfer;
+use view::View;
 
 /// Why a link is closed if the peer would misread the floors or kinds of this node.
 pub const OUTDATED: &str = "the peer runs an older release, which doesn't understand the deletions or kinds here; update it";
@@ -57,9 +59,11 @@ pub(crate) struct Peers {
     pub(crate) links: BTreeMap<LinkId, Link>,
     /// The peers that this node sends its changes to, because it has opened a link to them.
     pub(crate) receivers: BTreeMap<NodeId, Receiver>,
+    /// The slots that are relayed to any of them.
+    relayed: Slots,
     backlogs: Backlogs,
     /// The other members, in all states.
-    members: BTreeSet<NodeId>,
+    pub(crate) members: BTreeSet<NodeId>,
     /// When the first link of this node opened.
     first_link: Option<Duration>,
     /// The earliest time at which an outbox has a frame to send. Checking hundreds of outboxes after each input would
@@ -110,8 +114,11 @@ struct Awaited {
 /// A peer that this node sends its changes to.
 pub(crate) struct Receiver {
     pub(crate) link: LinkId,
-    pub(crate) view: View,
+    is_same_shard: bool,
+    wanted: Wanted,
     pub(crate) outbox: Outbox,
+    /// How often the peer has turned out to lack changes that are not in its outbox.
+    pub(crate) lapses: u64,
     /// Until when the status waits for the backlog. `None` once the backlog has arrived.
     first_status_due: Option<Duration>,
     pub(crate) overflows: u64,
@@ -130,6 +137,9 @@ pub(crate) struct Link {
     pub(crate) direction: Direction,
     /// What is sent and compared on it.
     pub(crate) view: View,
+    is_same_shard: bool,
+    /// Whether this node serves all that the peer needs to catch up.
+    has_all_of_theirs: bool,
     chunks: Option<Transfer>,
     /// Trace contexts of frames that have not been acknowledged.
     traced: VecDeque<TracedFrame>,
@@ -166,6 +176,7 @@ impl Peers {
             links: BTreeMap::new(),
             receivers: BTreeMap::new(),
             backlogs: Backlogs::new(bounds.outbox_entries, came_with_data),
+            relayed: Slots::NONE,
             members: BTreeSet::new(),
             first_link: None,
             frames_due: Duration::MAX,
@@ -203,7 +214,7 @@ impl Peers {
         std::mem::take(&mut self.may_work)
     }
 
-    pub(crate) const fn set_shard(&mut self, shard: Shard) {
+    pub(crate) fn set_shard(&mut self, shard: Shard) {
         self.shard = shard;
     }
 
@@ -215,11 +226,6 @@ impl Peers {
     #[inline]
     pub(crate) fn poll(&mut self) -> Option<Output> {
         self.outputs.pop_front()
-    }
-
-    /// An entry of another node has changed the state.
-    pub(crate) const fn note_change(&mut self) {
-        self.last_change = self.now;
     }
 
     /// The time since an entry has last changed here.
@@ -238,37 +244,51 @@ impl Peers {
             return self.close(link, OUTDATED.to_owned());
         }
         let is_same_shard = peer.shard == self.shard;
-        let scope = if is_same_shard { Scope::Everything } else { Scope::UserFloors };
-        let view = View { scope, format };
+        let view = View { slots: Wanted::all_if(is_same_shard).own, format };
         if direction == Direction::Outgoing {
             let is_known = self.receivers.contains_key(&peer.node);
             if !is_known && self.receivers.len() >= PEERS_MAX {
                 let reason = format!("this node replicates to {PEERS_MAX} peers already");
                 return self.close(link, reason);
             }
-            self.add_receiver(link, &peer, view);
+            self.add_receiver(link, &peer, format);
         } else {
             // The awaited entries were lost with an earlier link, and a backlog must not count in their place.
             self.awaited.take_if(|awaited| awaited.from == peer.node);
         }
         self.first_link.get_or_insert(self.now);
         let (node, chunks, traced) = (peer.node, None, VecDeque::new());
-        let opened = Link { peer, direction, view, chunks, traced, frames: 0, root: None };
+        let opened = Link {
+            peer,
+            direction,
+            view,
+            is_same_shard,
+            has_all_of_theirs: true,
+            chunks,
+            traced,
+            frames: 0,
+            root: None,
+        };
         self.links.insert(link, opened);
         self.end_backlog(node);
     }
 
     /// Sends the changes for a peer on this link from now on, beginning with the peer's backlog.
-    fn add_receiver(&mut self, link: LinkId, peer: &Peer, view: View) {
+    fn add_receiver(&mut self, link: LinkId, peer: &Peer, format: Format) {
         self.suspend(peer.node);
-        let is_same_shard = view.scope == Scope::Everything;
+        let is_same_shard = peer.shard == self.shard;
         let backlog = if is_same_shard { self.backlogs.take(peer.node) } else { Vec::new() };
-        let outbox = Outbox::new(self.bounds, view.format, backlog, self.now);
+        let mut outbox = Outbox::new(self.bounds, format, backlog, self.now);
+        if !is_same_shard {
+            outbox.pace();
+        }
         self.frames_due = self.frames_due.min(outbox.next_deadline());
         let receiver = Receiver {
             link,
-            view,
+            is_same_shard,
+            wanted: Wanted::all_if(is_same_shard),
             outbox,
+            lapses: 0,
             first_status_due: is_same_shard.then_some(self.now + BACKLOG_TIMEOUT),
             overflows: 0,
             // Also with a backlog: the peer may have lost entries that it had acknowledged.
@@ -294,27 +314,6 @@ impl Peers {
         if closed.direction == Direction::Incoming {
             self.transfer.take_if(|(node, _)| *node == closed.peer.node);
         }
-    }
-
-    /// Puts a change into the outbox of every peer of this shard. Other shards get the floors of users from the node that a
-    /// client asks, or by repair.
-    pub(crate) fn changed(&mut self, entry: EntryRef) {
-        self.last_change = self.now;
-        self.progress.changed(1);
-        self.backlogs.push(entry);
-        let mut emptied = Vec::new();
-        for (&node, receiver) in &mut self.receivers {
-            if receiver.view.scope == Scope::UserFloors {
-                continue;
-            }
-            if !receiver.outbox.push(entry, self.now) {
-                receiver.overflows += 1;
-                emptied.push(node);
-            }
-            self.frames_due = self.frames_due.min(receiver.outbox.next_deadline());
-        }
-        self.metrics.overflows += emptied.len() as u64;
-        emptied.into_iter().for_each(|node| self.needs_repair(node, self.now));
     }
 
     /// Changes the outbox of a peer, if this node sends to it.
@@ -397,7 +396,7 @@ impl Peers {
     }
 
     pub(crate) fn send(&mut self, link: LinkId, message: &Message) {
-        let bytes = message.encode(self.view(link).format);
+        let bytes = message.encode(self.format(link));
         if message.is_repair() {
             self.metrics.bytes_sent += bytes.len() as u64;
         }
@@ -409,13 +408,22 @@ impl Peers {
         self.links.get(&link).map_or_else(View::default, |link| link.view)
     }
 
+    fn format(&self, link: LinkId) -> Format {
+        self.links.get(&link).map_or_else(Format::default, |link| link.view.format)
+    }
+
+    /// Whether the peer on a link is of the shard of this node.
+    fn is_same_shard(&self, link: LinkId) -> bool {
+        self.links.get(&link).is_none_or(|link| link.is_same_shard)
+    }
+
     fn is_outdated(&self, format: Format) -> bool {
         format < self.state.oldest_format()
             && !mistake!("lives are sent to a node of release 0.2.0")
     }
 
     pub(crate) fn send_bytes(&mut self, link: LinkId, message: Vec<u8>) {
-        if self.state.oldest_format() > Format::V1 && self.is_outdated(self.view(link).format) {
+        if self.state.oldest_format() > Format::V1 && self.is_outdated(self.format(link)) {
             return self.close(link, OUTDATED.to_owned());
         }
         self.outputs.push_back(Output::Send { link, message });
@@ -441,10 +449,11 @@ impl Peers {
     fn send_frames(&mut self) {
         let peers = self.of_this_shard().count() as u32;
         let tick = (TICK_PER_PEER * peers).clamp(TICK_MIN, TICK_MAX);
-        let mut frames = Vec::new();
+        let pacing = self.receivers.values().filter(|it| it.outbox.is_pacing()).count();
+        let (mut frames, pause) = (Vec::new(), MOVED_CHUNK_INTERVAL * pacing as u32);
         self.frames_due = Duration::MAX;
         for receiver in self.receivers.values_mut() {
-            while let Some(frame) = receiver.outbox.poll(&self.state, self.now, tick) {
+            while let Some(frame) = receiver.outbox.poll(&self.state, self.now, [tick, pause]) {
                 frames.push((receiver.link, frame));
             }
             self.frames_due = self.frames_due.min(receiver.outbox.next_deadline());

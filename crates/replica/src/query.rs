@@ -6,11 +6,12 @@
 //! ```
 //!
 //! Queries and answers are encoded with `postcard`. [`likewise_state::query`] defines what clients ask; [`entries`] is for
-//! backups and exports, [`streams`] for event streams, and [`changes`] for the change feed.
+//! backups and exports, [`streams`] for event streams, [`changes`] for the change feed, and [`census`] for operators.
 
 use likewise_state::id::{Kind, Kinds};
 pub use likewise_state::query::*;
 use likewise_state::scope::Scope;
+use likewise_state::slot::Slots;
 use likewise_state::state::State;
 use likewise_state::top::Ranking;
 use serde::Deserialize;
@@ -18,6 +19,7 @@ use serde::Deserialize;
 pub mod entries;
 pub mod streams;
 pub mod changes;
+pub mod census;
 
 /// Added to the tag of a query that [has a new kind](Tagged::has_new_kind). An older node then replies that it does not know the
 /// query. Otherwise it would find the query invalid, and close the link.
@@ -35,7 +37,7 @@ pub trait Tagged: Query {
     }
 
     /// Answers such a query that this node has [encoded](encode), for another thread.
-    fn answer_encoded(query: &[u8], state: &State) -> Self::Answer;
+    fn answer_encoded(query: &[u8], state: &State, slots: &Slots) -> Self::Answer;
 }
 
 /// Gives each query its tag, and finds the query for a tag. In brackets is the kind that a client can choose.
@@ -48,8 +50,8 @@ macro_rules! table {
                 Kinds::from(self.$($kind)+).named().is_some_and(|kind| !kind.is_plain())
             })?
 
-            fn answer_encoded(query: &[u8], state: &State) -> Self::Answer {
-                decode::<$query>(query).expect("this node has encoded it").answer(state)
+            fn answer_encoded(query: &[u8], state: &State, slots: &Slots) -> Self::Answer {
+                answer_within(&decode::<$query>(query).expect("this node has encoded it"), state, slots)
             }
         })+
 
@@ -59,18 +61,18 @@ macro_rules! table {
 
         /// The [work](Query::work) of an encoded query, or 0 if it is invalid.
         #[must_use]
-        pub fn work(query: &[u8], state: &State) -> u64 {
+        pub fn work(query: &[u8], state: &State, slots: &Slots) -> u64 {
             match tag(query) {
-                $($tag => decode::<$query>(query).map_or(0, |query| query.work(state)),)+
+                $($tag => decode::<$query>(query).map_or(0, |query| work_within(&query, state, slots)),)+
                 _ => 0,
             }
         }
 
-        /// Answers an encoded query, unless it is invalid. `None` if that takes long, and `may_take_long` is false.
+        /// Answers an encoded query about some slots, unless it is invalid. `None` if that takes long, and `may_take_long` is false.
         #[deny(unreachable_patterns, reason = "two queries have the same tag")]
-        pub fn answer(query: &[u8], state: &State, may_take_long: bool) -> Answered {
+        pub fn answer(query: &[u8], state: &State, slots: &Slots, may_take_long: bool) -> Answered {
             match tag(query) {
-                $($tag => answer_decoded(&decode::<$query>(query)?, state, may_take_long),)+
+                $($tag => answer_decoded(&decode::<$query>(query)?, state, slots, may_take_long),)+
                 unknown => Err(QueryError::Unknown(unknown)),
             }
         }
@@ -115,6 +117,7 @@ table! {
     38 => Scope<'_>,
     39 => Ranking<'_>,
     40 => changes::Changes<'_>,
+    41 => census::Census,
 }
 
 type Answered = Result<Option<Vec<u8>>, QueryError>;
@@ -164,9 +167,14 @@ fn tag(query: &[u8]) -> u8 {
     query.first().map_or(0, |first| first & !NEW_KIND)
 }
 
-fn answer_decoded(query: &impl Query, state: &State, may_take_long: bool) -> Answered {
-    if !may_take_long && query.work(state) > SHORT_WORK_MAX {
+fn answer_decoded(
+    query: &impl Query,
+    state: &State,
+    slots: &Slots,
+    may_take_long: bool,
+) -> Answered {
+    if !may_take_long && work_within(query, state, slots) > SHORT_WORK_MAX {
         return Ok(None);
     }
-    Ok(Some(postcard::to_allocvec(&query.answer(state))?))
+    Ok(Some(postcard::to_allocvec(&answer_within(query, state, slots))?))
 }

@@ -12,7 +12,8 @@
 //! 3. **Send** the missing entries through the outboxes of both sides, where they are acknowledged like every other
 //!    change. If too much differs for a sketch, both sides send the slots as a whole (*bulk transfer*).
 //!
-//! This file is the side that begins a repair, and [`responder`] the other side. Both use [`sketch`].
+//! This file is the side that begins a repair, and [`responder`] the other side. Both use [`sketch`]. [`cover`] is a round
+//! for slots that move.
 //!
 //! | stage           | waits for       | then                                                                  |
 //! |-----------------|-----------------|-----------------------------------------------------------------------|
@@ -39,13 +40,15 @@ use crate::limits::{
 };
 use crate::member::{Direction, LinkId, NodeId};
 use crate::message::{GROUP_SLOTS, GROUPS, Message};
-use crate::peers::scope::View;
+use crate::peers::view::View;
 use crate::peers::{Peers, RepairMetrics};
 
+pub(crate) mod cover;
 mod responder;
 mod sketch;
 
-use responder::{Response, compare};
+use cover::{Cover, view_of};
+use responder::{Request, Response, compare};
 use sketch::SlotSketch;
 
 /// Both sides of repair at one node. [`Peers`] decides whose turn it is, and sends the entries that repair finds.
@@ -54,6 +57,8 @@ pub(crate) struct Repair {
     round: Option<Round>,
     /// The repair of a peer that this node responds to.
     response: Option<Response>,
+    /// The result of the last round for slots that move, until it is taken.
+    covered: Option<Cover>,
     /// How the rounds have ended. [`Peers`] counts the traffic.
     metrics: RepairMetrics,
 }
@@ -81,6 +86,8 @@ struct Round {
     /// Entries that are missing here, as far as the other side has said.
     missing: u64,
     last_heard: Duration,
+    /// Set in a round for slots that move.
+    cover: Option<Cover>,
 }
 
 enum Stage {
@@ -93,12 +100,32 @@ enum Stage {
 }
 
 impl Round {
+    fn new(node: NodeId, link: LinkId, salt: u64, peers: &Peers) -> Self {
+        Self {
+            link,
+            node,
+            salt,
+            stage: Stage::Comparing,
+            is_quiet: peers.quiet_time() > REPAIR_RETRY_INTERVAL,
+            suspected: None,
+            comparisons: 0,
+            batches: VecDeque::new(),
+            found: 0,
+            slots_done: 0,
+            differences_per_slot: 0.0,
+            bootstrapped: false,
+            missing: 0,
+            last_heard: peers.now,
+            cover: None,
+        }
+    }
+
     fn send_compare(&self, peers: &mut Peers) {
         let view = peers.view(self.link);
         let mut marks = Box::new([0; GROUPS]);
         let mut root = Digest::default();
         for (number, group) in marks.iter_mut().enumerate() {
-            let digest = group_digest(&peers.state, view, number);
+            let digest = group_digest(&peers.state, &view, number);
             root += digest;
             *group = mark(digest, self.salt);
         }
@@ -120,6 +147,19 @@ impl Round {
         } else if self.is_quiet {
             peers.repair_again(self.node, REPAIR_CHECK_DELAY);
         }
+    }
+
+    /// Sends the slots of a sketch as a whole. The other side does too, if it has entries that may be `missing` here.
+    fn transfer(&mut self, sketch: &SlotSketch, missing: u64, peers: &mut Peers) {
+        self.cover.iter_mut().for_each(|it| it.whole |= sketch.set());
+        let view = view_of(peers, self.link, self.cover.is_some());
+        if sketch.slots().iter().any(|&slot| view.entries_in(&peers.state, slot) > 0) {
+            peers.transfer_slots(self.node, &view, sketch.slots());
+        }
+        if missing > 0 {
+            peers.transfer_from(self.node);
+        }
+        self.missing = self.missing.saturating_add(missing);
     }
 
     /// When there is something to do.
@@ -151,7 +191,7 @@ fn differences_per_slot(slots: usize) -> f64 {
 }
 
 /// The digest of a group of slots, for a link with this view.
-fn group_digest(state: &State, view: View, group: usize) -> Digest {
+fn group_digest(state: &State, view: &View, group: usize) -> Digest {
     view.slots_digest(state, group * GROUP_SLOTS..(group + 1) * GROUP_SLOTS)
 }
 
@@ -186,7 +226,10 @@ impl Repair {
             reply if known.direction == Direction::Outgoing => self.replied(link, reply, peers),
             Message::Compare { salt, root, marks } => compare(link, salt, root, &marks, peers),
             Message::SketchSlots { salt, slots, entries } => {
-                self.begin_response(link, salt, slots, entries, peers);
+                self.begin_response(link, Request { salt, slots, entries, is_cover: false }, peers);
+            }
+            Message::CoverSlots { salt, slots, entries } => {
+                self.begin_response(link, Request { salt, slots, entries, is_cover: true }, peers);
             }
             Message::Sketch { first, symbols } => self.add_symbols(link, first, symbols, peers),
             reply => peers.close(link, format!("{} without a request", reply.name())),
@@ -228,22 +271,7 @@ impl Repair {
 
     fn begin_round(&mut self, peers: &mut Peers) {
         let Some((node, link, salt)) = peers.take_due_repair() else { return };
-        let round = Round {
-            link,
-            node,
-            salt,
-            stage: Stage::Comparing,
-            is_quiet: peers.quiet_time() > REPAIR_RETRY_INTERVAL,
-            suspected: None,
-            comparisons: 0,
-            batches: VecDeque::new(),
-            found: 0,
-            slots_done: 0,
-            differences_per_slot: 0.0,
-            bootstrapped: false,
-            missing: 0,
-            last_heard: peers.now,
-        };
+        let round = Round::new(node, link, salt, peers);
         round.send_compare(peers);
         self.round = Some(round);
     }
@@ -277,6 +305,7 @@ impl Repair {
         round.last_heard = peers.now;
         let stage = std::mem::replace(&mut round.stage, Stage::Comparing);
         match (stage, reply) {
+            (_, Message::Busy) if round.cover.is_some() => self.covered = round.cover,
             (_, Message::Busy) => {
                 self.metrics.busy += 1;
                 peers.found_busy(round.node);
@@ -311,7 +340,11 @@ impl Repair {
                 elements.sort_unstable();
                 let found =
                     sketch.find(|element| elements.binary_search(&(element as u32)).is_ok());
-                peers.send_missing(round.node, found.map(|(_, entry)| entry).collect());
+                let found = found.map(|(_, entry)| entry);
+                match &mut round.cover {
+                    Some(cover) => cover.add(sketch.set(), found),
+                    None => peers.send_missing(round.node, found.collect()),
+                }
                 round.missing = round.missing.saturating_add(missing);
                 self.next_batch(round, peers);
             }
@@ -319,14 +352,7 @@ impl Repair {
                 Stage::Sent(sketch) | Stage::Sketching(sketch, _),
                 Message::TransferSlots { missing },
             ) => {
-                let (view, mut slots) = (peers.view(link), sketch.slots().iter());
-                if slots.any(|&slot| view.entries_in(&peers.state, slot) > 0) {
-                    peers.transfer_slots(round.node, sketch.slots());
-                }
-                if missing > 0 {
-                    peers.transfer_from(round.node);
-                }
-                round.missing = round.missing.saturating_add(missing);
+                round.transfer(&sketch, missing, peers);
                 self.next_batch(round, peers);
             }
             (_, reply) => {
@@ -381,17 +407,25 @@ impl Repair {
 
     fn next_batch(&mut self, mut round: Round, peers: &mut Peers) {
         let Some(slots) = round.batches.pop_front() else {
+            if round.cover.is_some() {
+                self.covered = round.cover;
+                return;
+            }
             self.metrics.repaired += 1;
             return round.end(peers);
         };
         // Slots may have grown since they were divided, and the other side refuses too many entries at once.
-        let view = peers.view(round.link);
+        let view = view_of(peers, round.link, round.cover.is_some());
         let mut parts = batches(peers, view, slots);
         let slots = parts.pop_front().expect("no batch is empty");
         parts.into_iter().rev().for_each(|part| round.batches.push_front(part));
         let entries = slots.iter().map(|&slot| view.entries_in(&peers.state, slot) as u64);
         let (salt, entries) = (round.salt, entries.sum());
-        peers.send(round.link, &Message::SketchSlots { salt, entries, slots: slots.clone() });
+        let request = match (round.cover.is_some(), slots.clone()) {
+            (true, slots) => Message::CoverSlots { salt, entries, slots },
+            (false, slots) => Message::SketchSlots { salt, entries, slots },
+        };
+        peers.send(round.link, &request);
         let until = round.symbols_for(&slots);
         let sketch = SlotSketch::new(slots, view, salt, peers.bounds.sketch_step);
         round.stage = Stage::Sketching(sketch, until);

@@ -4,10 +4,11 @@
 //!            ┌──> Replication   state, batches for the journal, outboxes of peers, repair
 //! Replica ───┤
 //!            ├──> Quorum        requests that a majority of voters answers; only where there are voters
-//!            └──> Forwarding    what clients want of other shards, or of the journal of another node
+//!            ├──> Forwarding    what clients want of other shards, or of the journal of another node
+//!            └──> Moving        the shard map, and the slots that change their shard; only where there are no voters
 //! ```
 //!
-//! Each has its own state. The quorum uses the replication to merge entries and to reach peers; the
+//! Each has its own state. The quorum and moving use the replication to reach the state and the peers; the
 //! replication knows nothing of the others.
 
 use std::collections::BTreeMap;
@@ -19,6 +20,7 @@ use likewise_state::mistake;
 use likewise_state::removals::Removals;
 use likewise_state::state::State;
 
+use crate::directory::Directory;
 use crate::error::RequestError;
 use crate::forwarding::Reply;
 use crate::group_commit::{Journal, Waiter};
@@ -26,6 +28,7 @@ use crate::input::Input;
 use crate::limits::Bounds;
 use crate::member::{LinkId, NodeId};
 use crate::message::Message;
+use crate::moving::Moving;
 use crate::outbox::Outbox;
 use crate::output::{Answer, BatchId, Output};
 use crate::peers::{PeerStatus, RepairMetrics};
@@ -34,15 +37,15 @@ use crate::quorum::status::{QuorumStatus, VoterStatus};
 use crate::quorum::{self, Quorum, QuorumConfig};
 use crate::recent::RecentChanges;
 use crate::replication::{Entries, Frame, Replication};
-use crate::shards::OwnShard;
 use crate::shared_batch::SharedBatch;
 use crate::update::Update;
 use crate::write::RequestId;
-use crate::write::division::Division;
+use crate::write::division::{Division, Part};
 use crate::write_pause::Paused;
 
 mod writes;
 mod forwarding;
+mod moving;
 
 use forwarding::Forwarding;
 use writes::MajorityWrite;
@@ -52,9 +55,14 @@ pub struct Replica {
     replication: Replication,
     quorum: Option<Box<Quorum>>,
     forwarding: Option<Box<Forwarding>>,
+    moving: Option<Box<Moving>>,
+    directory: Arc<Directory>,
     /// Writes of several steps. Each waits in one of the three state machines, whose limits bound them.
     divided: BTreeMap<RequestId, Division>,
     by_majority: BTreeMap<RequestId, MajorityWrite>,
+    /// The parts of divided writes, each with its request, and how many there ever were.
+    parts: BTreeMap<RequestId, (RequestId, Part)>,
+    parts_begun: u64,
 }
 
 impl Replica {
@@ -67,10 +75,15 @@ impl Replica {
     /// The same with other bounds than the usual ones.
     #[must_use]
     pub fn with_bounds(me: NodeId, state: Arc<State>, bounds: Bounds) -> Self {
+        let directory = Arc::<Directory>::default();
         Self {
-            replication: Replication::new(me, state, bounds),
+            replication: Replication::new(me, state, bounds, directory.clone()),
             quorum: None,
             forwarding: None,
+            moving: None,
+            directory,
+            parts: BTreeMap::new(),
+            parts_begun: 0,
             divided: BTreeMap::new(),
             by_majority: BTreeMap::new(),
         }
@@ -86,22 +99,11 @@ impl Replica {
         self
     }
 
-    /// The same for a node of this shard, one of several. Such a cluster has no voters.
-    #[must_use]
-    pub fn with_shard(mut self, me: NodeId, own: OwnShard) -> Self {
-        let bounds = *self.replication.bounds();
-        let shared = SharedBatch::new(self.replication.state.clone(), bounds, Some(own.clone()));
-        self.replication.commit.shared = Some(Arc::new(shared));
-        self.replication.peers.set_shard(own.shard);
-        self.forwarding = Some(Box::new(Forwarding::new(me, Some(own), bounds.forwarded)));
-        self
-    }
-
-    /// The same for a node without shards that passes on questions to single nodes, as the change feed has them.
+    /// The same for a node that passes on questions to single nodes, as the change feed has them.
     #[must_use]
     pub fn with_forwarding(mut self, me: NodeId) -> Self {
         let open_max = self.replication.bounds().forwarded;
-        self.forwarding = Some(Box::new(Forwarding::new(me, None, open_max)));
+        self.forwarding = Some(Box::new(Forwarding::new(me, self.directory.clone(), open_max)));
         self
     }
 
@@ -125,7 +127,7 @@ impl Replica {
         self.replication.sweeping.begin_turn();
         self.replication.forget_ids();
         self.resume_writes();
-        if let Some(forwarding) = &mut self.forwarding {
+        if let Some(forwarding) = self.forwarding.as_mut().filter(|_| cfg!(feature = "shards")) {
             forwarding.asking.expire(now);
         }
         match input {
@@ -134,7 +136,8 @@ impl Replica {
             Input::Coordinate { request, operation, timeout } => {
                 self.coordinate(request, operation, timeout);
             }
-            Input::Ask { request, shard, question } => self.ask(request, 0, shard, question),
+            Input::Ask { request, question } => self.ask(request, question),
+            Input::Map(map) => self.with_moving(|moving, it| moving.merge(&map, it)),
             Input::Read { request, answer } => self.forwarded(request, Reply::Read(answer)),
             Input::Leaving => self.leave(),
             Input::Persisted { batch } => self.persisted(batch),
@@ -143,12 +146,14 @@ impl Replica {
                 self.replication.update.link_opened(peer.node, format);
                 self.replication.peers.opened(link, peer, direction, format);
                 self.route_to_quorum(quorum::Input::LinkOpened(link));
+                self.with_moving(|moving, it| moving.link_opened(link, it));
             }
             Input::Received { link, message } => self.received(link, &message),
             Input::LinkClosed { link } => {
                 self.route_to_quorum(quorum::Input::LinkClosed(link));
                 self.replication.link_closed(link);
                 self.route_closed(link);
+                self.with_moving(|moving, _| moving.link_closed(link));
             }
             Input::Tick => {}
             Input::Alone => self.replication.peers.set_caught_up(),
@@ -163,6 +168,7 @@ impl Replica {
         }
         self.replication.repeat_old_deletions();
         self.route_to_quorum(quorum::Input::Tick);
+        self.advance_moving();
     }
 
     /// The next thing to do, if there is any.
@@ -178,7 +184,9 @@ impl Replica {
         if !mistake!("changes of clients are taken after the batch was closed") {
             self.replication.send_merged();
         }
-        if let Some(output) = self.replication.poll() {
+        // A part of a request goes first. If the floor of a user came earlier, that part could not count the likes that it removes.
+        let part = if self.divided.is_empty() { None } else { self.poll_forwarding() };
+        if let Some(output) = part.or_else(|| self.replication.poll()) {
             return Some(output);
         }
         if let Some(batch) = self.next_batch() {
@@ -233,6 +241,9 @@ impl Replica {
             Ok(message @ (Message::Forward { .. } | Message::Forwarded { .. })) => {
                 return self.shard_message(link, &message);
             }
+            Ok(Message::Moving(message)) if self.moving.is_some() => {
+                return self.with_moving(|moving, it| moving.received(link, *message, it));
+            }
             Ok(message) if message.is_repair() => {
                 let Replication { repair, peers, .. } = &mut self.replication;
                 return repair.received(link, message, peers);
@@ -261,11 +272,15 @@ impl Replica {
     /// Gives the journal the next batch, if it can take one.
     fn next_batch(&mut self) -> Option<Output> {
         let has_identities = self.quorum.as_ref().is_some_and(|quorum| quorum.has_unsaved());
+        let has_placement = self.moving.as_ref().is_some_and(|moving| moving.has_unsaved());
         let Replication { commit, state, .. } = &mut self.replication;
-        let (batch, delta) = commit.begin(has_identities || state.has_removals())?;
+        let (batch, delta) =
+            commit.begin(has_identities || has_placement || state.has_removals())?;
+        let moving = self.moving.as_mut().filter(|_| has_placement && cfg!(feature = "shards"));
+        let placement = moving.map(|moving| Box::new(moving.save(batch, state)));
         let removals = state.take_removals();
         let identities = self.quorum.as_mut().and_then(|quorum| quorum.save(batch));
-        Some(Output::Persist { batch, delta, removals, identities })
+        Some(Output::Persist { batch, delta, removals, identities, placement })
     }
 
     /// Ends the replica. Returns what it has merged and has not handed out yet, as a last batch.
@@ -290,6 +305,7 @@ impl Replica {
         }
         self.route_to_quorum(quorum::Input::Persisted(batch));
         self.replication.journal_resumed();
+        self.with_moving(|moving, it| moving.persisted(batch, it));
     }
 
     /// The time of the next timer. The caller must pass a [`Tick`](Input::Tick) then, unless another event comes first.
@@ -298,14 +314,15 @@ impl Replica {
         let now = self.replication.now();
         let quorum = self.quorum.as_ref().and_then(|quorum| quorum.next_deadline(now));
         let forwarded = self.forwarding.as_ref().and_then(|it| it.asking.next_deadline());
-        self.replication.next_deadline().into_iter().chain(quorum).chain(forwarded).min()
+        let moving = self.moving.as_ref().and_then(|moving| moving.next_deadline());
+        [self.replication.next_deadline(), quorum, forwarded, moving].into_iter().flatten().min()
     }
 
     /// Whether this replica has caught up with the cluster: it holds what a peer held when this node started, or
-    /// there is no peer to catch up with.
+    /// there is no peer to catch up with. After a move it also knows who serves which slots.
     #[must_use]
-    pub const fn has_caught_up(&self) -> bool {
-        self.replication.peers.has_caught_up()
+    pub fn has_caught_up(&self) -> bool {
+        self.replication.peers.has_caught_up() && !self.is_starting()
     }
 
     /// Whether it has had links to as many peers as [`Input::Joining`] asks for.

@@ -20,10 +20,12 @@ use likewise_state::entry::Entry;
 use likewise_state::floor::Floor;
 use likewise_state::id::Like;
 use likewise_state::mistake;
+use likewise_state::slot::Slots;
 use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::value::Value;
 
+use crate::directory::Directory;
 use crate::error::RequestError;
 use crate::group_commit::{GroupCommit, Journal, Waiter};
 use crate::limits::{
@@ -75,8 +77,13 @@ pub(crate) enum Entries {
 }
 
 impl Replication {
-    pub(crate) fn new(me: NodeId, state: Arc<State>, bounds: Bounds) -> Self {
-        let shared = SharedBatch::new(state.clone(), bounds, None);
+    pub(crate) fn new(
+        me: NodeId,
+        state: Arc<State>,
+        bounds: Bounds,
+        directory: Arc<Directory>,
+    ) -> Self {
+        let shared = SharedBatch::new(state.clone(), bounds, directory);
         Self {
             peers: Peers::new(me, state.clone(), bounds),
             repair: Repair::default(),
@@ -164,10 +171,15 @@ impl Replication {
             Understood::default()
         };
         let (memory, mut last) = (self.peers.memory, None);
-        let (outcomes, trace) = writes.merge(&state, understood, memory, |entry, value, at| {
+        let counted = writes.count_ahead(&state);
+        let (mut outcomes, trace) = writes.merge(&state, understood, memory, |entry, value, at| {
             last = Some(at);
             self.changed(entry, value, at);
         });
+        for (number, likes) in counted {
+            outcomes[number].iter_mut().filter(|it| it.changed).for_each(|it| it.likes = likes);
+            last = None;
+        }
         state.begin_search(SWEEP_STEP);
         let merged = Merged { outcomes, trace, batch: self.commit.next(), division: None };
         let is_erasing = |write| matches!(write, Write::Floor(Floor::User(user), ..) if state.is_erasing_user(user));
@@ -253,7 +265,7 @@ impl Replication {
         for (entry, value) in state.prefetch(entries.entries()) {
             state.merge_entry(entry, value, |entry, value, at| {
                 self.commit_entry(entry, value, at);
-                self.peers.note_change();
+                self.peers.changed_by_peer(at);
             });
         }
         state.begin_search(SWEEP_STEP);
@@ -342,17 +354,22 @@ impl Replication {
     }
 
     fn merge_chunk(&mut self, link: LinkId, first: bool, chunk: &[u8]) -> Result<(), String> {
-        let batch = self.commit.next();
+        let (batch, is_relaying, mut slots) =
+            (self.commit.next(), self.peers.is_relaying(), Slots::NONE);
         let loader = self.peers.chunk_received(link, first).ok_or("their transfer is over")?;
         let on_change = |entry: Entry<'_>, value| {
             mistake!("a bulk transfer is not journaled" => return);
             self.commit.push(entry, value);
+            if is_relaying {
+                slots |= entry.post().map_or(Slots::ALL, |post| Slots::one(self.state.slot(post)));
+            }
             if let Some(recent) = &mut self.recent {
                 recent.slot_changed(self.state.slot_of(entry), batch);
             }
         };
         mistake!("chunks are not merged" => return Ok(()));
         let loaded = loader.load_with(&self.state, chunk, on_change);
+        self.peers.changed_in_bulk(&slots);
         self.state.begin_search(SWEEP_STEP);
         loaded.map(drop).map_err(|error| error.to_string())
     }

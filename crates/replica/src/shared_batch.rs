@@ -13,6 +13,9 @@
 //! the replica hears of its request later still. When the replica closes a batch, it takes all changes. So the change is
 //! in the batch that the request waits for, or in an earlier one.
 //!
+//! A thread looks up which slots are here while it [keeps the floors of users](State::keep_user_floors). So once the replica has
+//! taken a slot away and has [waited for writers](State::wait_for_writers), all changes of that slot are here.
+//!
 //! The replica may have taken the changes of a request before it hears of it. So the request brings the number of the
 //! batch that has them, and does not wait for a later one.
 
@@ -23,25 +26,26 @@ use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use likewise_state::mistake;
+use likewise_state::slot::Slots;
 use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::value::Value;
 use parking_lot::Mutex;
 
+use crate::directory::Directory;
 use crate::limits::{Bounds, WRITES_MAX};
 use crate::memory::Memory;
 use crate::output::BatchId;
 use crate::quorum::request::Consistency;
-use crate::shards::OwnShard;
 use crate::update::Understood;
-use crate::write::division::Division;
+use crate::write::division::{Divided, Division};
 use crate::write::{Merged, Writes};
 
 /// Takes the writes of clients on their own threads.
 pub struct SharedBatch {
     state: Arc<State>,
     bounds: Bounds,
-    own_shard: Option<OwnShard>,
+    directory: Arc<Directory>,
     /// Locked last, and only for a moment.
     changes: Mutex<Changes>,
     /// Whether there are any. It is written only while they are locked, so a thread that has heard of a change sees it.
@@ -72,9 +76,9 @@ pub(crate) struct Pending {
 }
 
 impl SharedBatch {
-    pub(crate) fn new(state: Arc<State>, bounds: Bounds, own_shard: Option<OwnShard>) -> Self {
+    pub(crate) fn new(state: Arc<State>, bounds: Bounds, directory: Arc<Directory>) -> Self {
         let (changes, has_changes) = (Mutex::default(), AtomicBool::new(false));
-        Self { state, bounds, own_shard, changes, has_changes, next: AtomicU64::new(1) }
+        Self { state, bounds, directory, changes, has_changes, next: AtomicU64::new(1) }
     }
 
     /// Merges the writes of a client into the state, on this thread. Pass the result to the replica as
@@ -91,14 +95,32 @@ impl SharedBatch {
         {
             return None;
         }
-        match self.own_shard.as_ref().and_then(|own| Division::new(writes, &self.state, own)) {
-            Some((here, division)) => self.merge_here(&here, Some(Box::new(division))),
-            None => self.merge_here(writes, None),
+        let _floors = self.state.keep_user_floors()?;
+        match self.directory.ticket().is_for_all() {
+            true => self.merge_here(writes),
+            false => self.merge_part(writes),
         }
     }
 
-    fn merge_here(&self, writes: &Writes, division: Option<Box<Division>>) -> Option<Merged> {
-        let _floors = self.state.keep_user_floors()?;
+    /// Merges the writes to the slots that this node answers for.
+    fn merge_part(&self, writes: &Writes) -> Option<Merged> {
+        let (here, slots) = (self.directory.here(), writes.slots(&self.state, &Slots::ALL));
+        if here.includes(&slots) {
+            return self.merge_here(writes);
+        }
+        let (division, all) = Division::new(writes.clone(), slots);
+        let mut parts = all.split(&[here, Slots::ALL - here], usize::MAX, &self.state);
+        parts.sort_by_key(|&(group, _)| group);
+        let (rest, part) = (parts.pop()?.1, parts.pop().map(|(_, part)| part));
+        let nothing = Writes::default();
+        let merged = self.merge_here(part.as_ref().map_or(&nothing, |it| &it.writes))?;
+        Some(Merged {
+            division: Some(Box::new(Divided { division, merged: part, rest })),
+            ..merged
+        })
+    }
+
+    fn merge_here(&self, writes: &Writes) -> Option<Merged> {
         if !self.changes.lock().admit(writes, &self.bounds) {
             return None;
         }
@@ -112,7 +134,7 @@ impl SharedBatch {
             writes.merge(&self.state, Understood::default(), Memory::Available, on_change);
         // All that was changed or found is in this batch at the latest.
         let batch = BatchId(self.next.load(Ordering::Relaxed));
-        Some(Merged { outcomes, trace, batch, division })
+        Some(Merged { outcomes, trace, batch, division: None })
     }
 
     fn push(&self, displaced: Option<Delta>, entry: Entry<'_>, value: Value, at: EntryRef) {

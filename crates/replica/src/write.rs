@@ -7,6 +7,7 @@ use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::mistake;
 use likewise_state::packed::Packed;
+use likewise_state::slot::Slots;
 use likewise_state::state::{OnChange, Raised, State};
 use likewise_state::value::{Time, Value};
 use serde::{Deserialize, Serialize};
@@ -27,7 +28,7 @@ mod wire;
 pub use anew::Anew;
 pub use refusal::Refusal;
 
-use division::Division;
+use division::Divided;
 
 /// The caller's number for a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -149,6 +150,8 @@ pub struct Writes {
     concerns_floors: bool,
     /// Whether any of them has a kind that releases before 0.3.0 can't read.
     pub(crate) has_new_kinds: bool,
+    /// The slots in which the likes of a cleared user are counted, if other nodes count the rest.
+    pub(crate) counted_in: Option<Box<Slots>>,
 }
 
 impl Writes {
@@ -385,7 +388,7 @@ pub struct Merged {
     /// The batch that makes all of them durable, and all that they have found.
     pub(crate) batch: BatchId,
     /// The rest of the request, if other shards hold some of its posts.
-    pub(crate) division: Option<Box<Division>>,
+    pub(crate) division: Option<Box<Divided>>,
 }
 
 /// The outcome of one write.

@@ -235,7 +235,7 @@ function arrange({ members, shards = [] }) {
     byId("notices").after(byId("likes"));
     byId("members").after(byId("events"));
   } else {
-    byId("members").after(byId("likes"));
+    byId("shards").after(byId("likes"));
     byId("latest").after(byId("events"));
   }
 }
@@ -251,6 +251,8 @@ const polling = poll(
     showFacts(cluster);
     showMembers(cluster);
     showNodes(cluster);
+    // The module shows its panel, once.
+    if (cluster.shards && !cluster.voters.length) import("./shards.js");
     begin(cluster);
   },
   {

@@ -15,13 +15,25 @@ use serde::de::DeserializeOwned;
 
 use crate::algebra::id::PostId;
 use crate::state::State;
+use crate::storage::slot::Slots;
 
-/// Makes a query a [`PostQuery`] about the post in this field.
+/// Makes a query a [`PostQuery`] about the post in this field, or about the posts in this list.
 macro_rules! post_query {
     ($query:ty, $($field:tt)+) => {
         impl super::PostQuery for $query {
             fn post(&self) -> $crate::algebra::id::PostId<'_> {
                 self.$($field)+
+            }
+        }
+    };
+    ($query:ty; $posts:ident) => {
+        impl super::PostQuery for $query {
+            fn post(&self) -> $crate::algebra::id::PostId<'_> {
+                self.$posts[0]
+            }
+
+            fn other_posts(&self) -> &[$crate::algebra::id::PostId<'_>] {
+                &self.$posts[1..]
             }
         }
     };
@@ -41,6 +53,9 @@ pub trait Query: Serialize {
     /// The answer.
     type Answer: Serialize + DeserializeOwned + Send + 'static;
 
+    /// Whether the answer is about all posts that the state has. Such a query defines [`Self::answer_in`].
+    const IS_ABOUT_ALL: bool = false;
+
     /// About how many likes it has to read, each of which takes some 100 ns.
     fn work(&self, _state: &State) -> u64 {
         0
@@ -48,12 +63,43 @@ pub trait Query: Serialize {
 
     /// The answer of a node with this state.
     fn answer(&self, state: &State) -> Self::Answer;
+
+    /// The answer of a node that has only the posts in these slots.
+    fn answer_in(&self, state: &State, _slots: &Slots) -> Self::Answer {
+        self.answer(state)
+    }
+}
+
+/// The answer for the posts in some slots. While slots move, a node has posts that another node answers for.
+#[inline]
+pub fn answer_within<Q: Query>(query: &Q, state: &State, slots: &Slots) -> Q::Answer {
+    if has_others::<Q>(state, slots) {
+        return query.answer_in(state, slots);
+    }
+    let answer = query.answer(state);
+    if has_others::<Q>(state, slots) { query.answer_in(state, slots) } else { answer }
+}
+
+/// The work of [`answer_within`]. The indexes of a part are not estimated.
+#[inline]
+pub fn work_within<Q: Query>(query: &Q, state: &State, slots: &Slots) -> u64 {
+    let least = if has_others::<Q>(state, slots) { SHORT_WORK_MAX + 1 } else { 0 };
+    query.work(state).max(least)
+}
+
+fn has_others<Q: Query>(state: &State, slots: &Slots) -> bool {
+    Q::IS_ABOUT_ALL && !slots.includes(&state.occupied())
 }
 
 /// A question about one post.
 pub trait PostQuery: Query {
     /// The post.
     fn post(&self) -> PostId<'_>;
+
+    /// Further posts that the same node must hold.
+    fn other_posts(&self) -> &[PostId<'_>] {
+        &[]
+    }
 }
 
 /// A question that each shard answers for the posts that it holds.

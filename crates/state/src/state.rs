@@ -10,6 +10,7 @@
 //! | `deletion`, [`erasure`] | posts and users that are cleared or deleted |
 //! | [`sweep`] | the work that they leave, in steps |
 //! | `removals` | which likes they have removed, for the change feed |
+//! | [`dropping`] | slots that have moved to another shard |
 //! | [`entries`], [`entry_ref`] | reading entries, and references to them |
 //! | `older` | the deletions of earlier releases |
 
@@ -34,7 +35,7 @@ use crate::state::older::SeenFloors;
 use crate::state::sweep::Chores;
 use crate::storage::likers::Likers;
 use crate::storage::posts::{Found, Posts};
-use crate::storage::slot::SLOTS;
+use crate::storage::slot::{SLOTS, Slots};
 use crate::storage::table_key::TableKey;
 use crate::storage::user_floors::UserFloors;
 use crate::store::Store;
@@ -45,6 +46,7 @@ mod deletion;
 pub mod erasure;
 pub mod sweep;
 mod removals;
+pub mod dropping;
 pub mod entries;
 pub mod entry_ref;
 mod older;
@@ -285,18 +287,29 @@ impl State {
     /// The numbers of posts, likes and users. O(slots).
     #[must_use]
     pub fn totals(&self) -> Totals {
+        self.totals_in(&Slots::ALL)
+    }
+
+    /// The same for the posts and likes in some slots.
+    #[must_use]
+    pub fn totals_in(&self, slots: &Slots) -> Totals {
         let mut totals = Totals { users: self.store.ids.users.len(), ..Totals::default() };
-        for slot in self.store.slots.iter().map(RwLock::read) {
+        for slot in slots.iter().map(|slot| self.store.slots[slot].read()) {
             totals.posts += slot.totals.posts;
             totals.likes += slot.totals.likes;
         }
         totals
     }
 
-    /// How many posts have likes of the default kind. O(slots).
+    /// How many posts in some slots have likes of the default kind. O(slots).
     #[must_use]
-    pub fn liked_posts_total(&self) -> u64 {
-        self.store.slots.iter().map(|slot| slot.read().totals.liked_posts).sum()
+    pub fn liked_posts_total(&self, slots: &Slots) -> u64 {
+        let liked = |slot: usize| self.store.slots[slot].read().totals.liked_posts;
+        if *slots == Slots::ALL {
+            (0..SLOTS).map(liked).sum()
+        } else {
+            slots.iter().map(liked).sum()
+        }
     }
 
     /// The likes in the slot that has the most. O(slots).

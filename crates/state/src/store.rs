@@ -24,7 +24,7 @@ use crate::storage::kinds::{Selected, own_floors};
 use crate::storage::likers::Likers;
 use crate::storage::posts::{Found, Posts};
 use crate::storage::prefetch::GROUP_LEN;
-use crate::storage::slot::{PostRef, SLOTS};
+use crate::storage::slot::{PostRef, SLOTS, SharedSlots};
 use crate::storage::table_key::TableKey;
 
 pub(crate) mod writer;
@@ -39,6 +39,8 @@ pub(crate) struct Store {
     pub(crate) digest_key: DigestKey,
     pub(crate) ids: Ids,
     pub(crate) slots: Box<[RwLock<Slot>]>,
+    /// The slots that may have entries. Changed under the lock of the slot.
+    pub(crate) occupied: SharedSlots,
     pub(crate) scopes: Scopes,
     /// The users of posts with many likes, and the posts of users with many.
     pub(crate) likers: Orders<u32>,
@@ -96,6 +98,7 @@ impl Store {
             digest_key,
             ids: Ids::new(table),
             slots: (0..SLOTS).map(|_| RwLock::default()).collect(),
+            occupied: SharedSlots::default(),
             scopes: Scopes::new(table),
             likers: Orders::default(),
             histories: Orders::default(),

@@ -175,8 +175,8 @@ impl World {
                     self.closed.push(link);
                 }
                 Output::Answer { request, .. } => assert!(request.0 <= self.requests),
-                Output::Read { request, query } => {
-                    let answer = query::answer(&query, &self.state, true).ok().flatten();
+                Output::Read { request, query, slots } => {
+                    let answer = query::answer(&query, &self.state, &slots, true).ok().flatten();
                     let answer = answer.expect("the replica has read the query");
                     self.replica.handle(Input::Read { request, answer }, self.now);
                 }

@@ -10,11 +10,12 @@ use likewise_replica::message::Message;
 use likewise_replica::output::{Answer, Output};
 use likewise_replica::query::{self, TABLE, entries};
 use likewise_replica::replica::Replica;
-use likewise_replica::shards::{OwnShard, Shard, Shards};
+use likewise_replica::shards::{OwnShard, Shards};
 use likewise_replica::write::{RequestId, Writes};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
+use likewise_state::slot::Slots;
 use likewise_state::state::{Keys, State};
 use likewise_state::value::{Time, Value};
 
@@ -38,6 +39,8 @@ const INCOMING: LinkId = LinkId(1);
 struct Node {
     state: Arc<State>,
     replica: Replica,
+    /// The slots of the other shard.
+    others: Slots,
     /// How many replies it has sent, links it has closed, and answers its clients have got.
     replies: usize,
     closed: usize,
@@ -56,14 +59,19 @@ impl Node {
             let value = Value::new(CausalLength::LIKED_ONCE, Time::new(at));
             let _ = state.raise(like(user), |_| Some(value));
         }
-        let list = Arc::new(Shards::new(["a", "b"].map(str::to_owned)).expect("the names differ"));
-        let own = OwnShard { list, shard: Shard(0) };
-        let replica = Replica::new(NodeId(9), state.clone()).with_shard(NodeId(9), own);
-        let mut node = Self { state, replica, replies: 0, closed: 0, answers: 0 };
+        let list = Shards::new(["a", "b"].map(str::to_owned)).expect("the names differ");
+        let [own, other] = match list.holder(state.slot(like("al").post)).name() {
+            "a" => ["a", "b"],
+            _ => ["b", "a"],
+        };
+        let others = list.slots(&other.into());
+        let own = OwnShard { list: Some(list), shard: own.into() };
+        let replica = Replica::new(NodeId(9), state.clone()).with_shard(NodeId(9), &own, None);
+        let mut node = Self { state, replica, others, replies: 0, closed: 0, answers: 0 };
         node.handle(Input::Alone);
         for (link, direction) in [(OUTGOING, Direction::Outgoing), (INCOMING, Direction::Incoming)]
         {
-            let peer = Peer { shard: Shard(1), ..Peer::named(NodeId(1), "b-1") };
+            let peer = Peer { shard: other.into(), ..Peer::named(NodeId(1), "b-1") };
             node.handle(Input::LinkOpened { link, peer, direction, format: Default::default() });
         }
         node
@@ -78,8 +86,8 @@ impl Node {
         while let Some(output) = self.replica.poll_output() {
             match output {
                 Output::Persist { batch, .. } => self.handle(Input::Persisted { batch }),
-                Output::Read { request, query } => {
-                    let answer = query::answer(&query, &self.state, true).ok().flatten();
+                Output::Read { request, query, slots } => {
+                    let answer = query::answer(&query, &self.state, &slots, true).ok().flatten();
                     let answer = answer.expect("the replica has read the query");
                     self.handle(Input::Read { request, answer });
                 }
@@ -90,9 +98,9 @@ impl Node {
                 Output::Close { .. } => self.closed += 1,
                 Output::Answer { answer, .. } => {
                     self.answers += 1;
-                    if let Answer::Query(Ok(bytes)) = answer {
+                    if let Answer::Query(Ok(Some(read))) = answer {
                         for (_, _, is_answer) in TABLE {
-                            is_answer(&bytes);
+                            is_answer(&read.answer);
                         }
                     }
                 }
@@ -112,8 +120,8 @@ pub fn shard_payload(data: &[u8]) {
     let is_valid = std::mem::take(&mut node.closed) == 0;
     assert!(is_valid || node.state.root_digest() == before, "an invalid question was written");
 
-    let question = Question::read(&entries::CountAll);
-    node.handle(Input::Ask { request: RequestId(1), shard: Shard(1), question });
+    let question = Question::read(&entries::CountAll, node.others);
+    node.handle(Input::Ask { request: RequestId(1), question });
     let mut writes = Writes::default();
     writes.push_floor(Floor::User(like("ann").user), FloorChange::Clear, 1_000);
     node.handle(Input::Write { request: RequestId(2), writes });

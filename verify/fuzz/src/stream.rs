@@ -201,6 +201,7 @@ fn hello_seeds() -> Vec<Vec<u8>> {
         incarnation: node,
         takes_contexts: node == 7,
         shard: Default::default(),
+        can_move: false,
     };
     let key = DigestKey::of_cluster("fuzz");
     let peers = [peer(1, "a"), peer(u64::MAX, "\u{1f600}\\\""), peer(7, &"n".repeat(512))];

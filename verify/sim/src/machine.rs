@@ -13,8 +13,10 @@ use likewise_replica::member::{LinkId, NodeId, Peer};
 use likewise_replica::membership::{JoinTimeout, Membership, Target, Targets};
 use likewise_replica::memory::Memory;
 use likewise_replica::replica::Replica;
+use likewise_replica::shards::OwnShard;
 use likewise_replica::write::RequestId;
 use likewise_state::codec::Format;
+use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
 use crate::clients::RequestRef;
@@ -27,6 +29,9 @@ use crate::world::{CallAttempt, ChoiceRequest, DeletionRequest, ShardRequests, V
 /// A machine, which survives its process.
 pub(crate) struct Machine {
     pub(crate) address: SocketAddr,
+    pub(crate) own: OwnShard,
+    /// The slots that its last node served, in a run with moves.
+    pub(crate) serving: Slots,
     pub(crate) disk: MemoryDisk,
     /// An older image of the disk, taken by a fault.
     pub(crate) image: Option<MemoryDisk>,
@@ -94,6 +99,8 @@ pub(crate) struct Node {
     pub(crate) versions: Versions,
     /// Requests to other shards.
     pub(crate) shards: ShardRequests,
+    /// The replica's number of moves at the last check.
+    pub(crate) moves: Option<u64>,
     /// Whether it has had a link to a node of its shard, or is alone.
     pub(crate) may_be_ready: bool,
     /// The level of its memory.
@@ -165,12 +172,15 @@ pub(crate) struct Leaving {
 impl Machine {
     pub(crate) fn new(
         address: SocketAddr,
+        own: OwnShard,
         durability: Option<Durability>,
         rate: f64,
         format: Format,
     ) -> Self {
         Self {
             address,
+            serving: own.first_shards().map_or(Slots::NONE, |first| first.slots(&own.shard)),
+            own,
             disk: MemoryDisk::default(),
             image: None,
             ledger: Ledger::default(),

@@ -8,7 +8,7 @@ use std::thread;
 use clap::Parser;
 use clap::builder::PossibleValuesParser;
 use likewise_sim::mistakes::MISTAKES;
-use likewise_sim::options::Options;
+use likewise_sim::options::{FIRST_MOVING_SEED, Options};
 use likewise_sim::run::{RunSpec, Totals, run, shrink};
 use likewise_sim::sweep::Sweep;
 use likewise_sim::trace::Trace;
@@ -45,6 +45,10 @@ struct Arguments {
     /// Run only seeds with several shards
     #[arg(long, requires = "runs")]
     sharded: bool,
+
+    /// Begin with the first seed in which shards are opened and closed; all later ones are such
+    #[arg(long, requires = "runs", conflicts_with = "start")]
+    moving: bool,
 
     /// Run only seeds with a consumer of the change feed
     #[arg(long, requires = "runs", conflicts_with = "sharded")]
@@ -150,7 +154,8 @@ fn run_many(runs: u64, arguments: &Arguments) -> bool {
         (_, true) => |seed| Options::of(seed).has_feed(),
         (false, false) => |_| true,
     };
-    let sweep = Mutex::new(Sweep::new(arguments.start, runs, arguments.failures, is_wanted));
+    let start = if arguments.moving { FIRST_MOVING_SEED } else { arguments.start };
+    let sweep = Mutex::new(Sweep::new(start, runs, arguments.failures, is_wanted));
     let work = || {
         loop {
             let Some(seed) = locked(&sweep).next_seed() else { return };
@@ -197,7 +202,7 @@ fn print_totals(totals: &Totals) {
     ));
     print(&format!(
         "events: {} outbox overflows, {} link overflows, {} rejected requests, {} merged by clients, {} disk stalls, {} snapshots, \
-         {} repairs, {} transferred slots, {} members marked down, {} rejoined, {} comparisons of a consumer",
+         {} repairs, {} transferred slots, {} dropped slots, {} members marked down, {} rejoined, {} comparisons of a consumer",
         it.overflows,
         it.links_overflowed,
         it.rejected,
@@ -206,6 +211,7 @@ fn print_totals(totals: &Totals) {
         it.snapshots,
         it.repairs,
         it.transferred_slots,
+        it.dropped_slots,
         it.marked_down,
         it.rejoined,
         it.pages_compared

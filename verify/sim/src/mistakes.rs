@@ -1,5 +1,7 @@
 //! How the simulator finds each planted mistake.
 
+use crate::options::FIRST_MOVING_SEED as MOVING;
+
 /// A planted mistake: see [`likewise_mistakes`].
 pub struct Mistake {
     /// The name at its `mistake!` points in the sources.
@@ -25,6 +27,8 @@ const REMOVED: &str = "removed likes stay removed";
 const STAYS: &str = "only a reopening ends a deletion";
 
 const ONE_CHOICE: &str = "a user has at most one choice";
+
+const DROPPED: &str = "what is dropped is on the disks";
 
 const CONSUMER: &[&str] = &["a consumer ", "a sweep keeps", "all nodes converge"];
 
@@ -275,11 +279,6 @@ pub const MISTAKES: &[Mistake] = &[
         found_by: &["a node catches up with its shard"],
     },
     Mistake {
-        name: "the holder of a post depends on who is alive",
-        seed: 10,
-        found_by: &["a node holds only posts of its shard"],
-    },
-    Mistake {
         name: "a node asks another one each time",
         seed: 10,
         found_by: &["no count goes back while links live"],
@@ -298,5 +297,28 @@ pub const MISTAKES: &[Mistake] = &[
         name: "outcomes come back in another order",
         seed: 16,
         found_by: &["an answer has the requested length", "an acknowledged write is durable"],
+    },
+    // Moving slots.
+    Mistake { name: "one confirmation is enough", seed: MOVING + 13, found_by: &[DROPPED] },
+    Mistake {
+        name: "a confirmation is given before the sync",
+        seed: MOVING + 14,
+        found_by: &[DROPPED],
+    },
+    Mistake {
+        name: "the map is told before it is durable",
+        seed: MOVING + 1,
+        found_by: &["a map is durable"],
+    },
+    Mistake { name: "the file still names a dropped slot", seed: MOVING + 1, found_by: &[DROPPED] },
+    Mistake {
+        name: "a slot is served after its first chunk",
+        seed: MOVING + 183,
+        found_by: &["a node serves a slot only when", DROPPED],
+    },
+    Mistake {
+        name: "the feed has slots that the node does not answer for",
+        seed: MOVING + 137,
+        found_by: CONSUMER,
     },
 ];

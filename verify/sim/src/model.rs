@@ -19,6 +19,8 @@ use likewise_state::value::Time;
 
 use crate::rng::Fnv;
 
+mod dropping;
+
 /// The kind of all likes in the simulation.
 pub(crate) const KIND: &str = "like";
 
@@ -65,6 +67,9 @@ pub(crate) struct Model {
     promised: Lengths,
     /// What each machine's disk has stored.
     durable: Vec<Lengths>,
+    /// The same with what it has lost or dropped since, and what the machine has dropped.
+    ever_durable: Vec<Lengths>,
+    dropped: Vec<Lengths>,
     /// What disks had stored that were lost.
     lost: Lengths,
     /// The state of each machine when it was checked last, since its last start.
@@ -106,6 +111,8 @@ impl Model {
             increments: Lengths::new(),
             promised: Lengths::new(),
             durable: Vec::new(),
+            ever_durable: Vec::new(),
+            dropped: Vec::new(),
             lost: Lengths::new(),
             observed: Vec::new(),
             observed_times: Vec::new(),
@@ -117,6 +124,8 @@ impl Model {
 
     pub(crate) fn add_machine(&mut self) {
         self.durable.push(Lengths::new());
+        self.ever_durable.push(Lengths::new());
+        self.dropped.push(Lengths::new());
         self.observed.push(Lengths::new());
         self.observed_times.push(Times::new());
     }
@@ -229,7 +238,9 @@ impl Model {
     /// Checks that the disk has what was acknowledged to a peer.
     pub(crate) fn check_durable(&self, machine: usize, lengths: &Lengths) -> Result<(), Violation> {
         let kept = &self.durable[machine];
-        let is_kept = |(key, length): &(&Key, &u64)| kept.get(key) >= Some(length);
+        let is_kept = |(key, length): &(&Key, &u64)| {
+            kept.get(key).max(self.dropped[machine].get(key)) >= Some(length)
+        };
         match lengths.iter().find(|entry| !is_kept(entry)) {
             Some((key, length)) => Err(format!(
                 "{key:?} was acknowledged to a peer at {length}, the disk has {:?}",
@@ -241,7 +252,10 @@ impl Model {
 
     /// The disk of a machine has stored these lengths.
     pub(crate) fn persist(&mut self, machine: usize, lengths: &Lengths) {
-        lengths.iter().for_each(|(&key, &length)| raise(&mut self.durable[machine], key, length));
+        for (&key, &length) in lengths {
+            raise(&mut self.durable[machine], key, length);
+            raise(&mut self.ever_durable[machine], key, length);
+        }
     }
 
     /// Checks the state of a machine after a start.
@@ -252,8 +266,8 @@ impl Model {
         is_kept: bool,
     ) -> Result<(), Violation> {
         let (found, times) = self.entries(state)?;
-        let missing =
-            self.durable[machine].iter().find(|&(key, length)| found.get(key) < Some(length));
+        let kept = |key| found.get(key).max(self.dropped[machine].get(key));
+        let missing = self.durable[machine].iter().find(|&(key, length)| kept(key) < Some(length));
         if let Some((key, length)) = missing {
             return Err(format!(
                 "{key:?} was durable at {length}, after the restart it is {:?}",
@@ -261,7 +275,10 @@ impl Model {
             ));
         }
         // The node may acknowledge this without writing it again, so the disk must keep it.
-        self.durable[machine] = if is_kept { found.clone() } else { Lengths::new() };
+        self.durable[machine].clear();
+        if is_kept {
+            self.persist(machine, &found);
+        }
         self.observed[machine] = found;
         self.observed_times[machine] = times;
         Ok(())

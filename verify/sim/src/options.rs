@@ -9,7 +9,7 @@ use std::fmt;
 use std::time::Duration;
 
 use likewise_journal::journal::Durability;
-use likewise_replica::limits::Bounds;
+use likewise_replica::limits::{Bounds, JOIN_TIMEOUT};
 use likewise_state::codec::Format;
 
 use crate::rng::Rng;
@@ -37,6 +37,10 @@ const SHARDED: f64 = 0.5;
 const SHARDS_MAX: usize = 4;
 const SHARD_MACHINES_MAX: usize = 3;
 
+/// From this seed on, shards are opened and closed, up to so many times.
+pub const FIRST_MOVING_SEED: u64 = 1_000_000_000;
+const MOVES_MAX: usize = 6;
+
 /// The options of a run.
 #[derive(Clone, Debug)]
 pub struct Options {
@@ -46,6 +50,10 @@ pub struct Options {
     pub machines: usize,
     /// The number of shards, or 1 if there is no list of them. The machines belong to them in turn.
     pub shards: usize,
+    /// How many of the shards are open at first.
+    pub first_shards: usize,
+    /// How often an operator opens or closes a shard.
+    pub moves: usize,
     /// What each machine keeps; `None` for memory only. A machine that is added later has the durability of machine 0.
     pub durability: Vec<Option<Durability>>,
     /// The usual one-way latency.
@@ -126,6 +134,8 @@ impl Options {
             seed,
             machines,
             shards: 1,
+            first_shards: 1,
+            moves: 0,
             durability: durabilities(rng, machines),
             latency,
             tail: if is_gentle { 0.0 } else { some(rng, tail as f64 / 1_000.0) },
@@ -154,7 +164,11 @@ impl Options {
         // A batch has room for each request. Else clients would repeat it forever.
         let request_bytes = drawn.writes * (2 * drawn.padding + ENTRY_BYTES_MAX);
         drawn.bounds.batch_bytes = drawn.bounds.batch_bytes.max(request_bytes);
-        drawn.with_voters().with_shards().with_journals()
+        match seed {
+            FIRST_MOVING_SEED.. => drawn.with_moves(),
+            _ => drawn.with_voters().with_shards(),
+        }
+        .with_journals()
     }
 
     /// Adds voters if the seed has them, with enough machines and with their durability.
@@ -177,9 +191,27 @@ impl Options {
         if self.quorum.is_some() || !rng.chance(SHARDED) {
             return self;
         }
+        self.divide(&mut rng);
+        self
+    }
+
+    fn divide(&mut self, rng: &mut Rng) {
         self.shards = 2 + rng.below(SHARDS_MAX - 1);
+        self.first_shards = self.shards;
         self.machines = self.shards * (1 + rng.below(SHARD_MACHINES_MAX));
         self.durability.resize(self.machines, self.durability[0]);
+    }
+
+    /// Lets an operator open and close shards. A third of these runs have no faults, so that no client may notice anything.
+    fn with_moves(mut self) -> Self {
+        let mut rng = Rng::new(self.seed, "moves");
+        self.divide(&mut rng);
+        self.first_shards = 1 + rng.below(self.shards);
+        self.moves = 1 + rng.below(MOVES_MAX);
+        self.faults *= usize::from(rng.chance(0.67));
+        // A new cluster waits so long for others, and clients should still be at work when slots move.
+        self.fault_phase = self.fault_phase / 2 + JOIN_TIMEOUT;
+        self.rest = self.rest.max(self.fault_phase / self.requests as u32);
         self
     }
 
@@ -240,7 +272,8 @@ impl Options {
     #[must_use]
     pub fn has_update(&self) -> bool {
         let keeps_data = self.durability.iter().all(|it| *it == Some(Durability::Always));
-        let may_update = self.has_deletions() && !self.has_feed() && !self.is_gentle;
+        let may_update =
+            self.has_deletions() && !self.has_feed() && !self.is_gentle && self.moves == 0;
         may_update && self.seed % 3 == 1 && keeps_data
     }
 
@@ -296,7 +329,8 @@ impl Options {
         ("all-but-ten-requests", |it| it.requests = it.requests.min(10)),
         ("all-but-one-post", |it| it.posts = 1),
         ("all-but-two-users", |it| it.users = it.users.min(2)),
-        ("shards", |it| it.shards = 1),
+        ("shards", |it| (it.shards, it.first_shards, it.moves) = (1, 1, 0)),
+        ("last-move", |it| it.moves -= usize::from(it.moves > 1)),
         ("votes", |it| it.quorum = None),
         ("quorum-posts", |it| it.quorum.iter_mut().for_each(|quorum| quorum.quorum_level = 0.0)),
         ("local-writes", |it| it.quorum.iter_mut().for_each(|quorum| quorum.local = 0.0)),
@@ -304,9 +338,14 @@ impl Options {
         ("posts-at-once", |it| it.quorum.iter_mut().for_each(|quorum| quorum.at_once = 1)),
         ("clients-of-votes", |it| it.quorum.iter_mut().for_each(|quorum| quorum.clients = 2)),
         ("machines-without-a-vote", |it| {
-            it.machines = it.machines.min(it.quorum.as_ref().map_or(2, |quorum| quorum.voters));
+            let least = if it.moves > 0 { it.machines } else { 2 };
+            it.machines = it.machines.min(it.quorum.as_ref().map_or(least, |quorum| quorum.voters));
         }),
-        ("all-but-two-machines", |it| it.machines = it.machines.min(2)),
+        ("all-but-two-machines", |it| {
+            if it.moves == 0 {
+                it.machines = it.machines.min(2)
+            }
+        }),
     ];
 
     /// Leaves something out.
@@ -355,7 +394,11 @@ impl fmt::Display for Options {
         let durability: Vec<String> = of.collect();
         writeln!(f, "seed        {}", self.seed)?;
         writeln!(f, "machines    {}: {}", self.machines, durability.join(", "))?;
-        writeln!(f, "shards      {}", self.shards)?;
+        writeln!(
+            f,
+            "shards      {}, {} open, {} changes",
+            self.shards, self.first_shards, self.moves
+        )?;
         writeln!(
             f,
             "network     latency {:?}, tail {:.1}%, loss {:.0}%, duplicates {:.0}%, link spare {}",

@@ -189,6 +189,7 @@ impl Totals {
         it.pages_compared += run.pages_compared;
         it.voters_rolled_back += run.voters_rolled_back;
         it.voters_recovered += run.voters_recovered;
+        it.dropped_slots += run.dropped_slots;
         it.lines += run.lines;
     }
 }

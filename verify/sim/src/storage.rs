@@ -10,6 +10,7 @@ use likewise_journal::disk::memory::{Faults, MemoryDisk};
 use likewise_journal::error::JournalError;
 use likewise_journal::journal::{Durability, Journal};
 use likewise_journal::limits::{STALL_RETRY, SYNC_INTERVAL};
+use likewise_journal::placement::Placement;
 use likewise_journal::snapshot::{Draft, SnapshotJob};
 use likewise_journal::tail::Tail;
 use likewise_replica::output::BatchId;
@@ -46,6 +47,7 @@ pub(crate) struct Batch {
     pub(crate) delta: Delta,
     pub(crate) removals: Removals,
     pub(crate) identities: Option<Vec<u8>>,
+    pub(crate) placement: Option<Placement>,
 }
 
 pub(crate) struct Storage {
@@ -67,6 +69,8 @@ pub(crate) struct Storage {
     unsynced: Lengths,
     /// Voter identities that became durable and were not yet taken.
     new_identities: Option<Vec<u8>>,
+    /// The placement that is on the disk.
+    pub(crate) placement: Option<Vec<u8>>,
     pub(crate) snapshots: u64,
     pub(crate) stalls: u64,
 }
@@ -88,6 +92,7 @@ impl Storage {
             publishing_is_due: false,
             unsynced: Lengths::new(),
             new_identities: None,
+            placement: None,
             snapshots: 0,
             stalls: 0,
         }
@@ -147,6 +152,10 @@ impl Storage {
         let removals = self.pending.iter().map(|batch| &batch.removals);
         self.journal
             .commit_with_removals(self.pending.iter().map(|batch| &batch.delta), removals)?;
+        for placement in self.pending.iter().filter_map(|batch| batch.placement.as_ref()) {
+            self.journal.write_placement(placement)?;
+            self.placement = Some(placement.bytes.clone());
+        }
         let mut identities = self.pending.iter().filter_map(|batch| batch.identities.as_ref());
         identities
             .next_back()

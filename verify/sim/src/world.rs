@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 
 use likewise_replica::member::NodeId;
@@ -36,6 +35,7 @@ mod feed;
 mod following;
 mod update;
 mod shards;
+mod moves;
 mod returning;
 mod quorum_calls;
 mod voters;
@@ -46,6 +46,8 @@ pub(crate) use deletions::{Request as DeletionRequest, Versions};
 pub(crate) use following::Waiting;
 pub(crate) use quorum_calls::CallAttempt;
 pub(crate) use shards::ShardRequests;
+
+use moves::Moves;
 
 use choices::Choices;
 use connections::Connection;
@@ -79,8 +81,10 @@ pub struct World {
     choices: Option<Choices>,
     /// Exists if a consumer reads the change feed in the run.
     feed: Option<Feed>,
-    /// Exists if there are several shards.
-    shards: Option<Arc<Shards>>,
+    /// The owners of the slots: at first, and again when all nodes agree.
+    owners: Shards,
+    /// Exists if shards are opened and closed in the run.
+    moves: Option<Moves>,
     returning: Option<Returning>,
     model: Model,
     planned: Vec<Planned>,
@@ -122,6 +126,7 @@ enum Event {
     Update { machine: usize },
     Returning,
     ReadElsewhere,
+    ChangeShards,
 }
 
 /// A failed check.
@@ -198,6 +203,8 @@ pub struct Stats {
     pub voters_recovered: u64,
     /// Times that the consumer had caught up with a shard, and was compared with its node.
     pub pages_compared: u64,
+    /// Slots with entries that nodes have dropped.
+    pub dropped_slots: u64,
     /// Lines of the trace.
     pub lines: u64,
     /// The hash of the trace.
@@ -227,10 +234,8 @@ impl World {
             choices: Choices::of(&options),
             feed: Feed::of(&options),
             model: Model::new(options.all_posts(), options.all_users(), options.padding),
-            shards: (options.shards > 1).then(|| {
-                let names = (0..options.shards).map(|number| format!("shard-{number}"));
-                Arc::new(Shards::new(names).expect("there are several names"))
-            }),
+            owners: shards::own_shard(&options, 0).first_shards().unwrap_or_default(),
+            moves: Moves::of(&options),
             returning: Returning::of(&options),
             planned,
             rng: Rng::new(options.seed, "world"),
@@ -268,7 +273,8 @@ impl World {
         if world.feed.is_some() {
             world.after(Duration::from_millis(400), Event::Consume { attempts: 0 });
         }
-        if world.shards.is_some() {
+        world.plan_moves();
+        if world.options.shards > 1 {
             world.after(Duration::from_millis(400), Event::ReadElsewhere);
         }
         if world.returning.is_some() {
@@ -361,6 +367,7 @@ impl World {
             Event::Consume { attempts } => self.consume(attempts),
             Event::Returning => self.return_owner(),
             Event::ReadElsewhere => self.read_elsewhere(),
+            Event::ChangeShards => self.change_shards(),
         }
     }
 

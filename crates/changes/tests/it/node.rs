@@ -16,6 +16,7 @@ use likewise_replica::member::NodeId;
 use likewise_replica::output::Output;
 use likewise_replica::replica::Replica;
 use likewise_replica::write::{RequestId, Writes};
+use likewise_state::slot::Slots;
 use likewise_state::state::{Keys, State};
 
 pub(crate) struct Node {
@@ -69,7 +70,7 @@ impl Node {
 
     /// The answer, as another node receives it.
     pub(crate) fn answer(&mut self, read: &Read) -> Answer {
-        let draft = Draft::read(read, &self.journal.tail(), &self.state).unwrap();
+        let draft = Draft::read(read, &self.journal.tail(), &self.state, &Slots::ALL).unwrap();
         self.barrier();
         Answer::decode(&draft.finish(&self.journal.tail(), Followed::new(1, "n")).encode()).unwrap()
     }

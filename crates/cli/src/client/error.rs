@@ -88,6 +88,16 @@ pub enum ClientError {
         /// The actual number.
         found: u64,
     },
+    /// A shard that is to be removed is still needed.
+    #[error(
+        "shard {0} still holds slots; run `likewise shard close {0} --wait` before you remove its nodes"
+    )]
+    ShardInUse(String),
+    /// It is unknown what a member holds.
+    #[error(
+        "{0} does not answer, and may have likes to hand over; start it, or run `likewise forget {0}` if it will not return"
+    )]
+    MemberSilent(String),
     /// Some lines of an import were rejected.
     #[error("rejected {}; any others are imported, so remove the cause and import the file again", counted(*lines, "line"))]
     Rejected {

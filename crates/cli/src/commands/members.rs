@@ -66,7 +66,7 @@ fn row(member: &MemberAnswer<'_>) -> Vec<String> {
 const COLUMN_CHARS_MAX: usize = 64;
 
 /// Formats rows of the same length, with each column as wide as its widest cell.
-fn table(rows: &[Vec<String>]) -> String {
+pub(super) fn table(rows: &[Vec<String>]) -> String {
     let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max();
     let width = |column| width(column).unwrap_or_default().min(COLUMN_CHARS_MAX);
     let widths: Vec<usize> = (0..rows[0].len()).map(width).collect();

@@ -10,13 +10,12 @@ use crate::limits::{SNAPSHOT_JOURNAL_SHARE, SNAPSHOTS_KEPT};
 use crate::snapshot::{Draft, SnapshotJob};
 
 impl<D: Disk> Journal<D> {
-    /// Whether the journal has grown enough for a snapshot.
+    /// Whether the journal has grown enough for a snapshot, or the state has shrunk.
     #[must_use]
     pub fn snapshot_is_due(&self) -> bool {
         let last = self.snapshots.last().map_or(0, |snapshot| snapshot.bytes);
-        self.poison.is_none()
-            && self.stats.journal_bytes
-                >= self.options.snapshot_journal_bytes_min.max(last / SNAPSHOT_JOURNAL_SHARE)
+        let bytes_min = self.options.snapshot_journal_bytes_min.max(last / SNAPSHOT_JOURNAL_SHARE);
+        self.poison.is_none() && (self.stats.journal_bytes >= bytes_min || self.has_shrunk)
     }
 
     /// Ends the segment, and returns a job that writes a snapshot. Pass its result to [`Journal::snapshot_written`] or
@@ -33,6 +32,7 @@ impl<D: Disk> Journal<D> {
             self.rotate(0)?;
         }
         self.snapshot_number += 1;
+        self.has_shrunk = false;
         Ok(SnapshotJob {
             disk: self.disk.clone(),
             store: self.store,

@@ -20,6 +20,7 @@ mod forged;
 mod fuzz;
 mod golden;
 mod incarnation;
+mod placement;
 mod salvage;
 mod snapshots;
 mod tail;

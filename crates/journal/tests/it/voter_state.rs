@@ -87,7 +87,7 @@ fn the_voter_state_of_a_batch_is_durable_before_the_batch_is_reported() {
     for batch in 1..=3u64 {
         let (id, voter_state) = (BatchId(batch), Some(vec![batch as u8]));
         let (delta, removals) = Default::default();
-        writer.submit_batch(Batch { id, delta, removals, voter_state });
+        writer.submit_batch(Batch { id, delta, removals, voter_state, placement: None });
         loop {
             let event = events.recv_timeout(std::time::Duration::from_secs(30)).unwrap();
             if matches!(event, Event::Persisted(BatchId(persisted)) if persisted == batch) {

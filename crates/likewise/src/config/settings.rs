@@ -105,12 +105,12 @@ pub struct Settings {
     )]
     pub insecure: Option<bool>,
 
-    /// Names of all shards, the same list on all nodes. Each shard is a group of nodes that holds a part of the posts.
-    /// Without this, every node holds all posts. Can't be combined with --voters. Can be repeated
+    /// Names of the shards with which a new cluster begins, the same list on all nodes and for good. Each shard is a group
+    /// of nodes that holds a part of the posts. `likewise shard` opens and closes shards later [default: one shard, 0]
     #[arg(long, env = "LIKEWISE_SHARDS", value_name = "NAME", value_delimiter = ',')]
     pub shards: Option<Vec<String>>,
 
-    /// The shard of this node
+    /// The shard of this node. It holds nothing until that shard is open [default: 0]
     #[arg(long, env = "LIKEWISE_SHARD", value_name = "NAME")]
     pub shard: Option<String>,
 

@@ -1,48 +1,37 @@
 //! Validates the settings for shards.
 
-use std::sync::Arc;
-
 use likewise_replica::quorum::voters::Voters;
-use likewise_replica::shards::{OwnShard, Shards};
+use likewise_replica::shards::{ONLY_SHARD, OwnShard, Shards};
 
 use crate::config::error::{ConfigError, invalid};
 use crate::config::name;
 use crate::config::settings::Settings;
 
-/// The shard of this node and the list that it is from, if there are any.
+/// The shard of this node, and the list with which its cluster began.
 pub(super) fn own_shard(
     settings: &Settings,
     voters: Option<&Voters>,
-) -> Result<Option<OwnShard>, ConfigError> {
-    let Some(names) = &settings.shards else {
-        return match &settings.shard {
-            Some(shard) => {
-                Err(invalid("shard", shard, "set shards too, the same list on all nodes"))
-            }
-            None => Ok(None),
-        };
+) -> Result<OwnShard, ConfigError> {
+    let shard = settings.shard.clone().map(|shard| name("shard", shard)).transpose()?;
+    let (setting, value) = match (&settings.shards, &shard) {
+        (Some(names), _) => ("shards", names.join(",")),
+        (None, Some(shard)) if shard != ONLY_SHARD => ("shard", shard.clone()),
+        (None, _) => return Ok(OwnShard::default()),
     };
-    let value = names.join(",");
-    for shard in names {
+    for shard in settings.shards.iter().flatten() {
         drop(name("shards", shard.clone())?);
     }
     if settings.cluster.is_none() {
         let remedy = "set cluster too, the address for other nodes; a single node holds everything";
-        return Err(invalid("shards", value, remedy));
+        return Err(invalid(setting, value, remedy));
     }
     if voters.is_some() {
         let remedy = "unset voters: quorum and linearizable requests are not offered with shards, because each shard \
                       would need voters of its own";
-        return Err(invalid("shards", value, remedy));
+        return Err(invalid(setting, value, remedy));
     }
-    let list = Shards::new(names.iter().cloned());
+    let list = settings.shards.clone().map(Shards::new).transpose();
     let list = list.map_err(|error| invalid("shards", value.clone(), &error.to_string()))?;
-    let Some(shard) = &settings.shard else {
-        let remedy = "set shard too, the one of these that this node belongs to";
-        return Err(invalid("shards", value, remedy));
-    };
-    match list.find(shard) {
-        Some(shard) => Ok(Some(OwnShard { list: Arc::new(list), shard })),
-        None => Err(invalid("shard", shard, &format!("use one of shards, {value}"))),
-    }
+    let remedy = "set shard too, the one of these that this node belongs to";
+    Ok(OwnShard { list, shard: shard.ok_or_else(|| invalid("shards", value, remedy))?.into() })
 }

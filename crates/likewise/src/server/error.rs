@@ -11,6 +11,8 @@ use likewise_server::tls::TlsError;
 use likewise_state::codec::DecodeError;
 
 use crate::config::error::ConfigError;
+use likewise_replica::moving::placement::SavedError;
+
 use crate::server::shard_file::ShardFileError;
 
 /// Why a node could not start or shut down.
@@ -112,6 +114,23 @@ pub enum StartError {
     /// The data folder belongs to another shard than the settings say.
     #[error(transparent)]
     Shards(ShardFileError),
+    /// The file with the shard map can't be used.
+    #[error("can't use {file}: {source}")]
+    Placement {
+        /// The file.
+        file: PathBuf,
+        /// Why.
+        source: SavedError,
+    },
+    /// The settings name voters, and the folder is of a cluster whose shards have changed.
+    #[error(
+        "{file} shows that this cluster has opened or closed shards, which rules out voters; unset voters, or restore a \
+         backup into a new cluster that has them"
+    )]
+    VotersAfterShards {
+        /// The file.
+        file: PathBuf,
+    },
     /// An `OTEL_*` variable has an unsupported value.
     #[error("tracing can't start: {0}; correct the OTEL_* variable, or leave trace-endpoint out")]
     Traces(#[source] ExportError),

@@ -1,4 +1,4 @@
-//! The file `shards` in the data folder: which posts the folder holds.
+//! The file `shards` in the data folder: the shard of the node, and the list with which its cluster began.
 //!
 //! A node that was started with another list would look for posts where they are not. So a folder keeps its first list
 //! and its shard, and the node refuses any other. The same holds for the key of digests, which assigns posts to slots.
@@ -11,10 +11,10 @@ use std::path::{Path, PathBuf};
 
 use likewise_journal::disk::read_only::ReadOnlyDisk;
 use likewise_journal::snapshot;
-use likewise_replica::shards::OwnShard;
+use likewise_replica::shards::{OwnShard, Shards};
 use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
-use likewise_state::slot::SLOTS;
+use likewise_state::slot::Slots;
 use likewise_state::state::State;
 use likewise_state::state::erasure::USER_FLOORS_SLOT;
 use serde::{Deserialize, Serialize};
@@ -28,7 +28,7 @@ const VERSION: i64 = 2;
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct ShardFile {
     version: Option<i64>,
-    /// All shards, sorted.
+    /// The shards with which the cluster began, sorted. Empty for a node of a later shard that names none.
     shards: Vec<String>,
     /// That of the node.
     shard: String,
@@ -60,14 +60,14 @@ pub enum ShardFileError {
     },
     /// The settings name another list, another shard or none.
     #[error(
-        "the data folder {folder} belongs to shard {shard} of {shards}; start the node with --shards {shards} --shard \
-         {shard}, or with an empty folder. To change the list, see docs/scaling.md"
+        "the data folder {folder} belongs to shard {shard}; start the node with {flags}, or with an empty folder. To add or \
+         remove a shard, use `likewise shard`: see docs/scaling.md"
     )]
     Other {
         /// The data folder.
         folder: PathBuf,
-        /// The shards in the file.
-        shards: String,
+        /// The flags that fit the file.
+        flags: String,
         /// The shard in the file.
         shard: String,
     },
@@ -97,8 +97,8 @@ pub enum ShardFileError {
     },
     /// The settings name shards, and the folder has the posts of all.
     #[error(
-        "the data folder {folder} is from a node without shards, so it can't be used with --shards; start with an empty \
-         folder and restore a backup: see docs/scaling.md"
+        "the data folder {folder} is from a node without shards, which is of shard 0; start it without --shards and --shard, \
+         and new nodes with empty folders: see docs/scaling.md"
     )]
     Whole {
         /// The data folder.
@@ -107,24 +107,25 @@ pub enum ShardFileError {
 }
 
 /// Checks that a data folder fits the settings, and brings its file up to date. `state` has the data of the folder.
-pub(super) fn check(
-    folder: &Path,
-    own: Option<&OwnShard>,
-    state: &State,
-) -> Result<(), ShardFileError> {
+pub(super) fn check(folder: &Path, own: &OwnShard, state: &State) -> Result<(), ShardFileError> {
     let file = folder.join(NAME);
     let found = read(&file)?;
     let other = |found: ShardFile| ShardFileError::Other {
         folder: folder.to_owned(),
-        shards: found.shards.join(","),
+        flags: match found.shards.join(",") {
+            list if list.is_empty() => format!("--shard {} and without --shards", found.shard),
+            list => format!("--shards {list} --shard {}", found.shard),
+        },
         shard: found.shard,
     };
-    let Some(own) = own else { return found.map(other).map_or(Ok(()), Err) };
+    if *own == OwnShard::default() {
+        return found.map(other).map_or(Ok(()), Err);
+    }
     let fingerprint = state.tag(Digest::default());
     let wanted = ShardFile {
         version: Some(VERSION),
-        shards: own.list.names().to_vec(),
-        shard: own.list.name(own.shard).to_owned(),
+        shards: own.list.iter().flat_map(Shards::names).map(str::to_owned).collect(),
+        shard: own.shard.to_string(),
         key_fingerprint: Some(fingerprint.clone()),
     };
     let has_entries = state.root_digest() != Digest::default();
@@ -165,7 +166,8 @@ fn fits_key(folder: &Path, own: &OwnShard, state: &State) -> bool {
             USER_FLOORS_SLOT => state.user_floors_digest(Format::V2),
             _ => Digest::default(),
         };
-        let mut of_others = (0..SLOTS).filter(|&slot| own.list.holder(slot) != own.shard);
+        let own = own.first_shards().map_or(Slots::NONE, |first| first.slots(&own.shard));
+        let mut of_others = (Slots::ALL - own).iter();
         of_others.all(|slot| state.slot_digest(slot) == without_posts(slot))
     })
 }
@@ -204,8 +206,6 @@ fn write(file: &Path, content: &ShardFile) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use likewise_journal::disk::file::FileDisk;
     use likewise_journal::journal::{Journal, Options};
     use likewise_journal::store::StoreId;
@@ -219,17 +219,16 @@ mod tests {
 
     fn own(names: &[&str], shard: &str) -> OwnShard {
         let list = Shards::new(names.iter().map(|&name| name.to_owned())).unwrap();
-        OwnShard { shard: list.find(shard).unwrap(), list: Arc::new(list) }
+        OwnShard { shard: shard.into(), list: Some(list) }
     }
 
     /// A state with this key of digests, and posts that shard "a" holds under that key.
     fn state(key: u8, posts: usize) -> State {
         let state = State::new(Keys { digest: DigestKey::new([key; 16]), ..Keys::for_tests() });
-        let a = own(&["a", "b"], "a");
+        let slots = own(&["a", "b"], "a").list.unwrap().slots(&"a".into());
         let names: Vec<String> = (0..100).map(|number| format!("p{number}")).collect();
         let likes = names.iter().map(|post| Like::new(post, "like", "ann").unwrap());
-        for like in likes.filter(|like| a.list.holder(state.slot(like.post)) == a.shard).take(posts)
-        {
+        for like in likes.filter(|like| slots.contains(state.slot(like.post))).take(posts) {
             state.raise(like, |_| Some(CausalLength::LIKED_ONCE));
         }
         state
@@ -238,7 +237,7 @@ mod tests {
     #[test]
     fn only_a_folder_without_data_takes_another_key() {
         let folder = tempfile::tempdir().unwrap();
-        let check = |state| check(folder.path(), Some(&own(&["a", "b"], "a")), &state);
+        let check = |state| check(folder.path(), &own(&["a", "b"], "a"), &state);
         check(state(2, 0)).unwrap();
         check(state(1, 0)).unwrap();
         assert!(matches!(check(state(2, 1)), Err(ShardFileError::OtherKey { .. })));
@@ -255,7 +254,7 @@ mod tests {
     #[test]
     fn a_snapshot_tells_the_key_of_version_1_when_the_posts_fit_both_keys() {
         let folder = tempfile::tempdir().unwrap();
-        let check = |state| check(folder.path(), Some(&own(&["a", "b"], "a")), &state);
+        let check = |state| check(folder.path(), &own(&["a", "b"], "a"), &state);
         let disk = FileDisk::open(folder.path()).unwrap();
         let options = Options::new(StoreId([1; 16]), "a1");
         let (mut journal, _) = Journal::open(disk, options, &state(1, 0)).unwrap();
@@ -270,21 +269,31 @@ mod tests {
     }
 
     #[test]
+    fn the_folder_of_a_later_shard_keeps_having_no_list() {
+        let folder = tempfile::tempdir().unwrap();
+        let later = OwnShard { list: None, shard: "c".into() };
+        check(folder.path(), &later, &state(1, 0)).unwrap();
+        check(folder.path(), &later, &state(1, 1)).unwrap();
+        let error = check(folder.path(), &own(&["a", "c"], "c"), &state(1, 1)).unwrap_err();
+        assert!(error.to_string().contains("--shard c and without --shards"), "{error}");
+    }
+
+    #[test]
     fn a_folder_keeps_its_shard() {
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path();
         let (a, b) = (own(&["a", "b"], "a"), own(&["a", "b"], "b"));
-        assert!(check(folder, None, &state(1, 1)).is_ok());
-        let whole = check(folder, Some(&a), &state(1, 1)).unwrap_err();
-        assert!(whole.to_string().contains("restore a backup"), "{whole}");
-        check(folder, Some(&a), &state(1, 0)).unwrap();
-        check(folder, Some(&own(&["b", "a"], "a")), &state(1, 1)).unwrap();
-        for other in [None, Some(&b), Some(&own(&["a", "b", "c"], "a"))] {
+        assert!(check(folder, &OwnShard::default(), &state(1, 1)).is_ok());
+        let whole = check(folder, &a, &state(1, 1)).unwrap_err();
+        assert!(whole.to_string().contains("is of shard 0"), "{whole}");
+        check(folder, &a, &state(1, 0)).unwrap();
+        check(folder, &own(&["b", "a"], "a"), &state(1, 1)).unwrap();
+        for other in [&OwnShard::default(), &b, &own(&["a", "b", "c"], "a")] {
             let error = check(folder, other, &state(1, 1)).unwrap_err().to_string();
             assert!(error.contains("--shards a,b --shard a"), "{error}");
         }
         fs::write(folder.join(NAME), "shards = 7").unwrap();
-        let damaged = check(folder, Some(&a), &state(1, 1)).unwrap_err();
+        let damaged = check(folder, &a, &state(1, 1)).unwrap_err();
         assert!(damaged.to_string().contains("is damaged"), "{damaged}");
     }
 }

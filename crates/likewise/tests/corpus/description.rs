@@ -46,7 +46,9 @@ impl Side {
                 let groups = groups.iter().map(|(group, marks)| format!("{group} {}", hex(marks)));
                 format!("settled {bootstrapped}, groups {}", list(groups))
             }
-            Message::SketchSlots { salt, slots, entries } => {
+            Message::Moving(message) => format!("{message:?}"),
+            Message::SketchSlots { salt, slots, entries }
+            | Message::CoverSlots { salt, slots, entries } => {
                 let slots = list(slots.iter().map(u16::to_string));
                 format!("salt {salt:016x}, entries {entries}, slots {slots}")
             }

@@ -261,6 +261,7 @@ fn unnamed() -> Peer {
         incarnation: 1,
         takes_contexts: false,
         shard: Default::default(),
+        can_move: false,
     }
 }
 

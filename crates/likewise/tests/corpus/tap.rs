@@ -116,6 +116,7 @@ async fn forward(
         incarnation: 1,
         takes_contexts: false,
         shard: Default::default(),
+        can_move: false,
     };
     let tap = fuzz::hello_of(&tap, &secret.digest_key());
     let open = |hello: Vec<u8>| async move {

@@ -22,7 +22,7 @@ fn start(disk: &MemoryDisk) -> (Node, NodeThread) {
     options.segment_bytes = SEGMENT_BYTES_MIN;
     let (journal, _) = Journal::open(disk.clone(), options, &state).unwrap();
     let (node, thread) =
-        Node::start(NodeId(1), "tested".to_owned(), state, Some(journal), None, None);
+        Node::start(NodeId(1), "tested".to_owned(), state, Some(journal), Default::default());
     node.skip_catch_up();
     (node, thread)
 }

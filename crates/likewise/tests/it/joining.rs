@@ -30,6 +30,7 @@ async fn a_handshake_that_the_peer_abandons_does_not_replace_its_link() {
         incarnation: 1,
         takes_contexts: false,
         shard: Shard::default(),
+        can_move: false,
     };
     let hello = hello_of(&peer, &secret.digest_key());
     let dial = async || {

@@ -177,7 +177,7 @@ fn cursors_round_trip_as_text_and_other_text_is_rejected() {
 #[test]
 fn a_batch_intersects_the_slots_of_its_posts() {
     let state = state();
-    let slots = Slots::of(&delta(0, 3), &Removals::default(), &state);
+    let slots = slots_of(&delta(0, 3), &Removals::default(), &state);
     for (post, is_there) in [("p0", true), ("p1", true), ("p2", true), ("p3", false)] {
         let mut one = Slots::default();
         one.insert(state.slot(likewise_state::id::PostId::new(post).unwrap()));

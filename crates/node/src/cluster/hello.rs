@@ -39,12 +39,15 @@ pub(crate) struct Hello {
     /// Its uptime in milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     up_ms: Option<u64>,
-    /// The hash of its list of shards, in hexadecimal. Left out by nodes without shards, like the next field.
+    /// The hash of its list of shards, in hexadecimal. Left out by nodes without a list.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     shards: Option<String>,
-    /// The name of its shard.
+    /// The name of its shard. Left out by nodes that have neither a list nor a shard in their settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     shard: Option<String>,
+    /// Whether it takes part when slots move. Older releases don't send it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    can_move: bool,
 }
 
 /// Why a hello was rejected.
@@ -61,19 +64,16 @@ pub(crate) enum HelloError {
         "its key file has another `digests` line; give all nodes the same one, because they compare their data with it"
     )]
     OtherDigests,
-    /// The peer has another list of shards, or only one of the two nodes has any.
-    #[error("its --shards differ from those of this node; start all nodes with the same list")]
+    /// The cluster of the peer began with other shards.
+    #[error(
+        "its --shards differ from those of this node; start all nodes with the same list, or those of a new shard without one"
+    )]
     OtherShards,
 }
 
 impl Hello {
     /// The hello of node `me`.
-    pub(crate) fn new(
-        me: &Peer,
-        metadata: NodeMetadata,
-        key: &DigestKey,
-        own: Option<&OwnShard>,
-    ) -> Self {
+    pub(crate) fn new(me: &Peer, metadata: NodeMetadata, key: &DigestKey, own: &OwnShard) -> Self {
         Self {
             node: me.node.to_string(),
             name: me.name.clone(),
@@ -83,8 +83,9 @@ impl Hello {
             takes_contexts: me.takes_contexts,
             version: metadata.version,
             up_ms: metadata.uptime.map(|uptime| uptime.as_millis() as u64),
-            shards: own.map(|own| hash(&own.list)),
-            shard: own.map(|own| own.list.name(own.shard).to_owned()),
+            shards: own.list.as_ref().map(hash),
+            shard: (*own != OwnShard::default()).then(|| own.shard.to_string()),
+            can_move: me.can_move,
         }
     }
 
@@ -96,7 +97,7 @@ impl Hello {
     pub(crate) fn read(
         bytes: &[u8],
         key: &DigestKey,
-        own: Option<&OwnShard>,
+        own: &OwnShard,
     ) -> Result<(Peer, NodeMetadata), HelloError> {
         let hello: Self = serde_json::from_slice(bytes).map_err(HelloError::Parse)?;
         let node = u64::from_str_radix(&hello.node, 16).ok().filter(|&node| node != 0);
@@ -111,20 +112,23 @@ impl Hello {
         if hello.digests != Digest::default().tag(key) {
             return Err(HelloError::OtherDigests);
         }
-        let shard = match (&hello.shards, own) {
-            (None, None) => Shard::default(),
-            (Some(theirs), Some(own)) if *theirs == hash(&own.list) => {
-                let shard = hello.shard.as_ref().and_then(|name| own.list.find(name));
-                shard.ok_or(HelloError::Field("shard"))?
-            }
-            _ => return Err(HelloError::OtherShards),
+        let shard = match hello.shard.as_deref() {
+            None if hello.shards.is_none() => Shard::default(),
+            Some(name) if !name.is_empty() && is_text(name) => name.into(),
+            _ => return Err(HelloError::Field("shard")),
         };
+        // A node of a later shard needs no list.
+        let tells_list = hello.shards.is_some() || shard == Shard::default();
+        if tells_list && own.first_shards().is_some() && hello.shards != own.list.as_ref().map(hash)
+        {
+            return Err(HelloError::OtherShards);
+        }
         // Only people read the version, so an invalid one is dropped and does not break the link.
         let version = hello.version.filter(|version| is_text(version));
         let uptime = hello.up_ms.map(Duration::from_millis);
-        let metadata = NodeMetadata { version, uptime, shard: own.map(|_| shard) };
-        let Self { name, http, incarnation, takes_contexts, .. } = hello;
-        Ok((Peer { node, name, http, incarnation, takes_contexts, shard }, metadata))
+        let metadata = NodeMetadata { version, uptime, shard: Some(shard.clone()) };
+        let Self { name, http, incarnation, takes_contexts, can_move, .. } = hello;
+        Ok((Peer { node, name, http, incarnation, takes_contexts, shard, can_move }, metadata))
     }
 }
 
@@ -146,6 +150,7 @@ mod tests {
             incarnation: 7,
             takes_contexts,
             shard: Default::default(),
+            can_move: false,
         }
     }
 
@@ -154,23 +159,29 @@ mod tests {
             &peer(node, name, false),
             NodeMetadata::default(),
             &DigestKey::of_cluster("c"),
-            None,
+            &OwnShard::default(),
         )
         .encode()
     }
 
     fn problem(bytes: &[u8]) -> String {
-        Hello::read(bytes, &DigestKey::of_cluster("c"), None).unwrap_err().to_string()
+        Hello::read(bytes, &DigestKey::of_cluster("c"), &OwnShard::default())
+            .unwrap_err()
+            .to_string()
     }
 
     #[test]
     fn a_hello_round_trips_and_unknown_fields_are_ignored() {
         let key = DigestKey::of_cluster("c");
-        let (peer, metadata) = Hello::read(&hello(0xab, "likes-0"), &key, None).unwrap();
+        let (peer, metadata) =
+            Hello::read(&hello(0xab, "likes-0"), &key, &OwnShard::default()).unwrap();
         assert_eq!((peer.node, &*peer.name, peer.incarnation), (NodeId(0xab), "likes-0", 7));
         let text = String::from_utf8(hello(0xab, "likes-0")).unwrap();
         let later = text.replacen('{', r#"{"colour":"red","#, 1);
-        assert_eq!(Hello::read(later.as_bytes(), &key, None).unwrap(), (peer, metadata));
+        assert_eq!(
+            Hello::read(later.as_bytes(), &key, &OwnShard::default()).unwrap(),
+            (peer, metadata)
+        );
     }
 
     #[test]
@@ -178,9 +189,15 @@ mod tests {
         let key = DigestKey::of_cluster("c");
         let metadata = |version: &str| {
             let uptime = Some(Duration::from_millis(1_500));
-            let metadata = NodeMetadata { version: Some(version.to_owned()), uptime, shard: None };
-            let hello = Hello::new(&peer(1, "a", false), metadata.clone(), &key, None).encode();
-            (Hello::read(&hello, &key, None).unwrap().1, metadata)
+            let metadata = NodeMetadata {
+                version: Some(version.to_owned()),
+                uptime,
+                shard: Some(Shard::default()),
+            };
+            let hello =
+                Hello::new(&peer(1, "a", false), metadata.clone(), &key, &OwnShard::default())
+                    .encode();
+            (Hello::read(&hello, &key, &OwnShard::default()).unwrap().1, metadata)
         };
         let (read, sent) = metadata("1.2.3");
         assert_eq!(read, sent);
@@ -198,12 +215,43 @@ mod tests {
             r#"{{"node":"00000000000000ab","name":"likes-0","http":"127.0.0.1:8080","incarnation":7,"digests":"{}"}}"#,
             Digest::default().tag(&key)
         );
-        let read = Hello::read(before.as_bytes(), &key, None).unwrap();
-        assert_eq!(read, (peer(0xab, "likes-0", false), NodeMetadata::default()));
+        let read = Hello::read(before.as_bytes(), &key, &OwnShard::default()).unwrap();
+        assert_eq!(
+            read,
+            (
+                peer(0xab, "likes-0", false),
+                NodeMetadata { shard: Some(Shard::default()), ..NodeMetadata::default() }
+            )
+        );
         assert_eq!(String::from_utf8(hello(0xab, "likes-0")).unwrap(), before);
         let takes = peer(0xab, "likes-0", true);
-        let hello = Hello::new(&takes, NodeMetadata::default(), &key, None).encode();
-        assert_eq!(Hello::read(&hello, &key, None).unwrap().0, takes);
+        let hello =
+            Hello::new(&takes, NodeMetadata::default(), &key, &OwnShard::default()).encode();
+        assert_eq!(Hello::read(&hello, &key, &OwnShard::default()).unwrap().0, takes);
+    }
+
+    #[test]
+    fn nodes_link_unless_their_clusters_began_with_other_shards() {
+        let key = DigestKey::of_cluster("c");
+        let own = |list: &str, shard: &str| OwnShard {
+            list: Shards::new(list.split(',').map(str::to_owned)).ok(),
+            shard: shard.into(),
+        };
+        let shard_of = |theirs: &OwnShard, ours: &OwnShard| {
+            let hello = Hello::new(&peer(1, "a", false), NodeMetadata::default(), &key, theirs);
+            Hello::read(&hello.encode(), &key, ours).ok().map(|(peer, _)| peer.shard)
+        };
+        let (plain, listed, later) = (own("", "0"), own("a,b", "a"), own("", "c"));
+        for (one, other, fits) in [
+            (&plain, &later, true),
+            (&listed, &later, true),
+            (&listed, &own("a,b", "c"), true),
+            (&listed, &plain, false),
+            (&listed, &own("a,b,c", "c"), false),
+        ] {
+            assert_eq!(shard_of(one, other), fits.then(|| one.shard.clone()));
+            assert_eq!(shard_of(other, one), fits.then(|| other.shard.clone()));
+        }
     }
 
     #[test]
@@ -213,7 +261,8 @@ mod tests {
         assert!(problem(&hello(1, "a\nb")).contains("invalid field `name`"));
         assert!(problem(&hello(1, &"a".repeat(600))).contains("invalid field `name`"));
         assert!(problem(b"{}").contains("can't be parsed"));
-        let other = Hello::read(&hello(1, "a"), &DigestKey::of_cluster("d"), None).unwrap_err();
+        let other = Hello::read(&hello(1, "a"), &DigestKey::of_cluster("d"), &OwnShard::default())
+            .unwrap_err();
         assert!(other.to_string().contains("`digests`"), "{other}");
     }
 }

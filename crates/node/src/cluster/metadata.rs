@@ -15,7 +15,7 @@ pub(crate) struct NodeMetadata {
     pub(crate) version: Option<String>,
     /// How long it has been running. Not the time of its start, because clocks differ.
     pub(crate) uptime: Option<Duration>,
-    /// Its shard, if there are several.
+    /// Its shard, once it has told it.
     pub(crate) shard: Option<Shard>,
 }
 

@@ -54,7 +54,7 @@ impl SyncState {
         state: MemberState,
         age: Duration,
         link: Option<&PeerStatus>,
-        own: Shard,
+        own: &Shard,
     ) -> Option<Self> {
         let link = link.filter(|link| link.outgoing && link.incoming);
         Some(match (state, link) {
@@ -62,7 +62,7 @@ impl SyncState {
             (MemberState::Down, _) => Self::Unreachable,
             (_, None) if age < LINK_TIME => Self::Waiting,
             (_, None) => Self::Unreachable,
-            (_, Some(link)) if link.peer.shard != own => Self::Reachable,
+            (_, Some(link)) if link.peer.shard != *own => Self::Reachable,
             (_, Some(link)) => match link.in_sync {
                 Some(true) => Self::InSync,
                 Some(false) => Self::CatchingUp,
@@ -284,7 +284,7 @@ mod tests {
         let half = PeerStatus { outgoing: true, in_sync: Some(true), ..PeerStatus::new(peer) };
         let whole = PeerStatus { incoming: true, ..half.clone() };
         let of = |state, age, link| {
-            SyncState::of(state, Duration::from_secs(age), link, Shard::default())
+            SyncState::of(state, Duration::from_secs(age), link, &Shard::default())
         };
         assert_eq!(of(MemberState::Alive, 1, None), Some(SyncState::Waiting));
         assert_eq!(of(MemberState::Alive, 60, Some(&half)), Some(SyncState::Unreachable));
@@ -295,12 +295,9 @@ mod tests {
 
     #[test]
     fn a_member_of_another_shard_is_reachable_or_not_whatever_its_likes() {
-        let (name, shard) = (String::new(), Shard(1));
-        let http = name.clone();
-        let peer =
-            Peer { node: NodeId(1), http, name, incarnation: 1, takes_contexts: false, shard };
+        let peer = Peer { shard: "b".into(), ..Peer::named(NodeId(1), "") };
         let link = PeerStatus { outgoing: true, incoming: true, ..PeerStatus::new(peer) };
-        let of = |state, link| SyncState::of(state, Duration::from_secs(60), link, Shard(0));
+        let of = |state, link| SyncState::of(state, Duration::from_secs(60), link, &"a".into());
         assert_eq!(of(MemberState::Alive, Some(&link)), Some(SyncState::Reachable));
         assert_eq!(of(MemberState::Alive, None), Some(SyncState::Unreachable));
         assert_eq!(of(MemberState::Down, Some(&link)), Some(SyncState::Unreachable));

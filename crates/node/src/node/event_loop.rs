@@ -23,10 +23,12 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use likewise_journal::error::JournalError;
+use likewise_journal::placement::Placement;
 use likewise_journal::writer::{self, Writer};
 use likewise_replica::input::Input;
 use likewise_replica::member::LinkId;
 use likewise_replica::memory::Memory;
+use likewise_replica::output::Read;
 use likewise_replica::output::{Answer, BatchId, Durable, Output};
 use likewise_replica::peers::RepairMetrics;
 use likewise_replica::quorum::request::Agreed;
@@ -39,6 +41,7 @@ use likewise_state::state::Totals;
 use likewise_state::state::sweep::Due;
 use tokio::sync::{mpsc, oneshot};
 
+use super::moving::log_moves;
 use super::requests::Reply;
 use super::turns::{Loop, Next};
 use super::{ClusterView, Event, Node, OpenedLink, RequestError};
@@ -70,7 +73,7 @@ pub(super) struct EventLoop {
     /// Where the answer to each open request goes, by the kind of the request.
     writes: Replies<Durable>,
     quorum_reads: Replies<Agreed>,
-    queries: Replies<Vec<u8>>,
+    queries: Replies<Option<Box<Read>>>,
     links: HashMap<LinkId, mpsc::Sender<Vec<u8>>>,
     links_overflowed: u64,
     /// Callers of [`Node::flushed`].
@@ -85,6 +88,9 @@ pub(super) struct EventLoop {
     repair: RepairMetrics,
     /// The voter status that was published last.
     standing: Option<VoterStatus>,
+    /// The numbers of moves and of layouts that were published last.
+    moves: u64,
+    layouts: u64,
     stopping: bool,
 }
 
@@ -135,6 +141,8 @@ impl EventLoop {
             next_reserve: Duration::ZERO,
             releases: Releases::default(),
             repair: RepairMetrics::default(),
+            moves: 0,
+            layouts: 0,
             stopping: false,
         }
     }
@@ -146,7 +154,13 @@ impl EventLoop {
         // No one waits for these changes of peers, but the last snapshot must have nothing that the journal lacks.
         let (batch, delta, removals) = replica.into_last_batch();
         let id = writer::BatchId(batch.0);
-        writer.submit_batch(writer::Batch { id, delta, removals, voter_state: None });
+        writer.submit_batch(writer::Batch {
+            id,
+            delta,
+            removals,
+            voter_state: None,
+            placement: None,
+        });
         writer.close()
     }
 
@@ -203,6 +217,11 @@ impl EventLoop {
         if self.replica.is_behind() != self.node.is_behind() {
             shared.readiness.behind.fetch_not(Ordering::Relaxed);
         }
+        if self.layouts != shared.directory.layouts() {
+            // Open event streams check for this when they wake up.
+            self.layouts = shared.directory.layouts();
+            shared.changes.wake();
+        }
         if !self.flushes.is_empty() && self.replica.is_flushed() {
             for done in self.flushes.drain(..) {
                 // The caller may have given up.
@@ -212,8 +231,12 @@ impl EventLoop {
         let (now, standing) = (self.started.elapsed(), self.replica.voter_status());
         // A new voter status is published at once: a client whose quorum request succeeded must not then read that
         // there is no quorum.
-        if now >= self.next_view || self.standing != standing {
-            self.next_view = now + VIEW_INTERVAL;
+        // The same goes for an operator who has changed the map.
+        if now >= self.next_view || self.standing != standing || self.moves != self.replica.moves()
+        {
+            (self.next_view, self.moves) = (now + VIEW_INTERVAL, self.replica.moves());
+            let moves = self.replica.move_status();
+            log_moves(self.node.move_status(), moves.as_ref());
             *shared.cluster.lock() = ClusterView {
                 peers: self.replica.peers(),
                 missing: self.replica.missing(),
@@ -221,6 +244,7 @@ impl EventLoop {
                 links_overflowed: self.links_overflowed,
                 votes: self.replica.quorum_status(),
                 other_shards: self.replica.other_shards(),
+                moves,
             };
         }
         if self.standing != standing {
@@ -262,10 +286,10 @@ impl EventLoop {
                 self.quorum_reads.insert(request.0, reply);
                 self.handle(Input::Coordinate { request, operation, timeout });
             }
-            Event::Ask { shard, question, reply } => {
+            Event::Ask { question, reply } => {
                 let request = self.next_request();
                 self.queries.insert(request.0, reply);
-                self.handle(Input::Ask { request, shard, question });
+                self.handle(Input::Ask { request, question });
             }
             Event::Input(input) => self.handle(input),
             Event::Journal(event) => self.handle_journal_event(event),
@@ -338,19 +362,31 @@ impl EventLoop {
 
     fn handle_output(&mut self, output: Output) {
         match output {
-            Output::Persist { batch, delta, removals, identities } => {
+            Output::Persist { batch, delta, removals, identities, placement } => {
                 if self.node.changes().is_recording() && !(delta.is_empty() && removals.is_empty())
                 {
                     self.unpublished = Some((delta.clone(), removals.clone()));
                 }
                 let Some(writer) = &self.writer else { return self.persisted(batch) };
                 self.node.0.persisting.begin(Instant::now());
-                if identities.is_none() && removals.is_empty() && writer.try_commit(&delta) {
+                if identities.is_none()
+                    && placement.is_none()
+                    && removals.is_empty()
+                    && writer.try_commit(&delta)
+                {
                     self.node.0.persisting.end();
                     return self.persisted(batch);
                 }
                 let id = writer::BatchId(batch.0);
-                writer.submit_batch(writer::Batch { id, delta, removals, voter_state: identities });
+                let placement =
+                    placement.map(|it| Placement { bytes: it.bytes, has_shrunk: it.has_shrunk });
+                writer.submit_batch(writer::Batch {
+                    id,
+                    delta,
+                    removals,
+                    voter_state: identities,
+                    placement,
+                });
             }
             Output::Send { link, message } => {
                 self.publish_repair();
@@ -371,7 +407,9 @@ impl EventLoop {
                 let traces = self.node.traces();
                 traces.into_iter().for_each(|it| it.applied(&peer, took, &contexts));
             }
-            Output::Read { request, query } => self.node.read_for_other_shard(request, query),
+            Output::Read { request, query, slots } => {
+                self.node.read_for_other_shard(request, query, *slots)
+            }
             Output::Answer { request, answer } => match answer {
                 Answer::Write(result) => reply(&mut self.writes, request, result),
                 Answer::Quorum(result) => reply(&mut self.quorum_reads, request, result),

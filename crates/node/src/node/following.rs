@@ -8,10 +8,12 @@ use likewise_changes::answer::{Answer, Draft};
 use likewise_changes::page::Page;
 use likewise_changes::question::{Followed, Progress, Question, Read};
 use likewise_changes::request::Request;
+use likewise_replica::directory::Layout;
 use likewise_replica::forwarding;
 use likewise_replica::member::NodeId;
 use likewise_replica::query::changes::Changes;
-use likewise_replica::shards::{ONLY_SHARD, Shard};
+use likewise_replica::query::decode_answer;
+use likewise_state::slot::Slots;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
@@ -28,27 +30,20 @@ const WAIT_STEP: Duration = Duration::from_millis(250);
 pub const PAGE_WORK: u64 = 30_000;
 
 impl Node {
-    /// The names of the shards, in order.
-    #[must_use]
-    pub fn shard_names(&self) -> Vec<&str> {
-        let names = self.own_shard().map(|own| own.list.names().iter().map(String::as_str));
-        names.map_or_else(|| vec![ONLY_SHARD], Iterator::collect)
-    }
-
     /// Whether it has a link with any other node.
     #[must_use]
     pub fn has_links(&self) -> bool {
         !self.0.cluster.lock().peers.is_empty()
     }
 
-    /// Asks all shards for the next page of a consumer. `is_standalone` tells that there is no other node to wait for.
-    pub async fn read_page(&self, request: Request, is_standalone: bool) -> Page {
+    /// Asks the shards of a layout for the next page of a consumer. `is_standalone` tells that there is no other node to wait for.
+    pub async fn read_page(&self, layout: &Layout, request: Request, is_standalone: bool) -> Page {
         let mut asked = JoinSet::new();
-        for shard in 0..self.shard_names().len() {
+        for (shard, (_, slots)) in layout.shards.iter().enumerate() {
             let (node, request) = (self.clone(), request.clone());
-            asked.spawn(
-                async move { (shard, node.read_shard(&request, shard, is_standalone).await) },
-            );
+            asked.spawn(async move {
+                (shard, node.read_shard(&request, (shard, slots), is_standalone).await)
+            });
         }
         let mut answers = asked.join_all().await;
         answers.sort_by_key(|&(shard, _)| shard);
@@ -56,18 +51,15 @@ impl Node {
     }
 
     /// Waits until a shard may have changes after a page, for a part of this time.
-    pub async fn wait_after(&self, page: &Page, time: Duration) {
+    pub async fn wait_after(&self, layout: &Layout, page: &Page, time: Duration) {
         let (mut waits, time) = (JoinSet::new(), time.min(WAIT_STEP));
         for (shard, followed, progress) in page.followed() {
-            let node = self.clone();
+            let (node, slots) = (self.clone(), layout.shards.iter().nth(shard).map(|it| it.1));
             waits.spawn(async move {
+                let question = Question::Wait(progress, time);
                 if followed == node.0.me {
                     node.wait_here(progress, time).await;
-                } else if node
-                    .ask(shard, Some(followed), Question::Wait(progress, time))
-                    .await
-                    .is_none()
-                {
+                } else if node.ask(followed, question, slots.unwrap_or_default()).await.is_none() {
                     sleep(time).await;
                 }
             });
@@ -81,45 +73,43 @@ impl Node {
     async fn read_shard(
         &self,
         request: &Request,
-        shard: usize,
+        (shard, slots): (usize, Slots),
         is_standalone: bool,
     ) -> Option<Answer> {
         let (followed, question) = request.question(shard);
-        if let Some(answer) = self.read_at_node(shard, followed, question).await {
+        if let Some(answer) = self.read_at_node(slots, followed, question).await {
             return Some(answer);
         }
         let followed = followed?;
         let is_gone = is_standalone && followed != self.0.me || self.is_replaced(followed);
-        self.read_at_node(shard, None, request.second_question(shard, is_gone)?).await
+        self.read_at_node(slots, None, request.second_question(shard, is_gone)?).await
     }
 
-    /// Asks one node, or else any ready node of a shard.
+    /// Asks one node, or else any ready node that has the slots.
     async fn read_at_node(
         &self,
-        shard: usize,
+        slots: Slots,
         node: Option<Followed>,
         read: Read,
     ) -> Option<Answer> {
-        let is_own_shard = usize::from(self.own_shard().map_or(0, |own| own.shard.0)) == shard;
-        if node.map_or(is_own_shard, |node| node.id == self.0.me.id) {
-            return self.answer_here(read).await;
+        if let Some(node) = node.filter(|node| node.id != self.0.me.id) {
+            return Answer::decode(&self.ask(node, Question::Read(read), slots).await?);
         }
-        Answer::decode(&self.ask(shard, node, Question::Read(read)).await?)
+        if node.is_some() {
+            let ticket = self.0.directory.ticket();
+            self.0.directory.here().includes(&slots).then_some(())?;
+            return self.answer_here(read, slots).await.filter(|_| self.is_valid(ticket));
+        }
+        let question = forwarding::Question::read(&Changes(&Question::Read(read).encode()), slots);
+        let decode = |bytes: &[u8]| Answer::decode(&decode_answer::<Changes<'_>>(bytes).ok()??);
+        let asked = self.ask_anywhere(question, || self.answer_here(read, slots), decode);
+        timeout(ANSWER_TIMEOUT, asked).await.ok()?.ok()?
     }
 
-    async fn ask(
-        &self,
-        shard: usize,
-        node: Option<Followed>,
-        question: Question,
-    ) -> Option<Vec<u8>> {
-        let question = forwarding::Question::read(&Changes(&question.encode()));
-        let question = match node {
-            Some(node) => question.to(NodeId(node.id)),
-            None => question,
-        };
-        let asked = self.ask_with_permit::<Changes<'_>>(Shard(shard as u16), question);
-        timeout(ANSWER_TIMEOUT, asked).await.ok()?.ok()?
+    async fn ask(&self, node: Followed, question: Question, slots: Slots) -> Option<Vec<u8>> {
+        let question = forwarding::Question::read(&Changes(&question.encode()), slots);
+        let read = timeout(ANSWER_TIMEOUT, self.ask_with_permit(question.to(NodeId(node.id))));
+        decode_answer::<Changes<'_>>(&read.await.ok()?.ok()??.answer).ok()?
     }
 
     fn is_replaced(&self, followed: Followed) -> bool {
@@ -129,9 +119,9 @@ impl Node {
     }
 
     /// Answers an encoded question of another node.
-    pub(super) async fn answer_for_feed(&self, question: &[u8]) -> Option<Vec<u8>> {
+    pub(super) async fn answer_for_feed(&self, question: &[u8], slots: Slots) -> Option<Vec<u8>> {
         match Question::decode(question)? {
-            Question::Read(read) => Some(self.answer_here(read).await?.encode()),
+            Question::Read(read) => Some(self.answer_here(read, slots).await?.encode()),
             Question::Wait(progress, time) => {
                 self.wait_here(progress, time.min(WAIT_STEP)).await;
                 Some(Vec::new())
@@ -140,9 +130,10 @@ impl Node {
     }
 
     /// `None` if this node can't read its journal, or can't write to it.
-    async fn answer_here(&self, read: Read) -> Option<Answer> {
+    async fn answer_here(&self, read: Read, slots: Slots) -> Option<Answer> {
         let log = self.0.log.clone();
-        let draft = self.scan(PAGE_WORK, move |state| Draft::read(&read, &*log, state)).await;
+        let draft =
+            self.scan(PAGE_WORK, move |state| Draft::read(&read, &*log, state, &slots)).await;
         let draft =
             draft.inspect_err(|error| tracing::warn!(%error, "the change feed waits")).ok()?;
         timeout(ANSWER_TIMEOUT, self.barrier()).await.ok()?.ok()?;

@@ -66,7 +66,7 @@ impl Node {
         };
         if !self.has_met_peers() {
             let nodes = self.0.readiness.expected_peers.load(Ordering::Relaxed) + 1;
-            let scope = if self.own_shard().is_some() { " for this shard" } else { "" };
+            let scope = if self.has_shards() { " for this shard" } else { "" };
             why += &format!(", and expect-nodes is {nodes}{scope}");
         }
         Some(format!("catching up with the cluster: {why}"))
@@ -112,7 +112,9 @@ impl Node {
     /// Makes the node ready without a peer to catch up with: it runs standalone, or is the first of its cluster.
     pub fn skip_catch_up(&self) {
         // Not left to the node thread: a standalone node must be ready before its first request.
-        self.0.readiness.caught_up.store(true, Ordering::Relaxed);
+        if !self.0.must_hear_peers {
+            self.0.readiness.caught_up.store(true, Ordering::Relaxed);
+        }
         // An error means that the node thread has ended, and then nothing becomes ready any more.
         self.0.turns.events.send(Event::Input(Input::Alone));
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use likewise_replica::query::feed::{AMONG_POSTS_MAX, Feed};
 use likewise_replica::query::{self, GlobalQuery, PostQuery, SHORT_WORK_MAX, Tagged};
 use likewise_replica::shards::Shard;
-use likewise_state::id::PostId;
+use likewise_state::slot::Slots;
 use likewise_state::state::State;
 use tokio::sync::Semaphore;
 
@@ -30,21 +30,21 @@ impl Default for Lanes {
 
 /// The answer to a short query about one post.
 pub enum ShortAnswer<A> {
-    /// This node holds the post.
+    /// This node answers for the post.
     Here(A),
-    /// Another shard holds it, and was asked.
+    /// Another node does, and was asked.
     Asked(Asked<A>),
 }
 
-impl<A> ShortAnswer<A> {
-    /// Waits for the answer if another shard was asked.
+impl<A: Send + 'static> ShortAnswer<A> {
+    /// Waits for the answer if another node was asked.
     ///
     /// # Errors
     /// If the shard does not answer.
     pub async fn receive(self) -> Result<A, RequestError> {
         match self {
             Self::Here(answer) => Ok(answer),
-            Self::Asked(asked) => asked.receive().await,
+            Self::Asked(asked) => Ok(asked.receive().await?.1),
         }
     }
 }
@@ -53,40 +53,43 @@ impl Node {
     /// Answers a query that is never [long](SHORT_WORK_MAX). If another shard holds the post, the caller can ask more
     /// before it waits for the answer.
     pub fn read_short<Q: PostQuery + Tagged>(&self, query: &Q) -> ShortAnswer<Q::Answer> {
-        let shard = self.shard_of(query.post());
-        match self.own_shard() {
-            Some(own) if own.shard != shard => ShortAnswer::Asked(self.send_query(shard, query)),
-            _ => ShortAnswer::Here(query.answer(self.state())),
+        if let Some(ticket) = self.ticket_for([query.post()]) {
+            let answer = query.answer(self.state());
+            if self.is_valid(ticket) {
+                return ShortAnswer::Here(answer);
+            }
         }
+        ShortAnswer::Asked(self.send_query(query, self.slots_of([query.post()])))
     }
 
-    /// Answers a query about one post.
+    /// Answers a query about one post, or about a few that one node holds.
     ///
     /// # Errors
     /// If the shard that holds the post does not answer.
     pub async fn read<Q: PostQuery + Tagged>(&self, query: &Q) -> Result<Q::Answer, RequestError> {
-        self.read_at(self.shard_of(query.post()), query).await
+        let posts = || [query.post()].into_iter().chain(query.other_posts().iter().copied());
+        if let Some(ticket) = self.ticket_for(posts()) {
+            let answer = self.read_here(query).await;
+            if self.is_valid(ticket) {
+                return Ok(answer);
+            }
+        }
+        self.read_at(self.slots_of(posts()), query).await
     }
 
-    /// Answers a query from the posts of one shard.
+    /// Answers a query from the posts in some slots, which one node must hold.
     ///
     /// # Errors
-    /// If the shard does not answer.
+    /// If no node answers for all of them.
     pub async fn read_at<Q: Tagged>(
         &self,
-        shard: Shard,
+        slots: Slots,
         query: &Q,
     ) -> Result<Q::Answer, RequestError> {
-        match self.own_shard() {
-            Some(own) if own.shard != shard => self.send_query(shard, query).receive().await,
-            _ => Ok(self.read_here(query).await),
+        match self.send_query(query, slots).receive().await? {
+            (answered, answer) if answered == slots => Ok(answer),
+            (answered, _) => Err(RequestError::ShardUnreachable(self.shard_name(slots - answered))),
         }
-    }
-
-    /// The shard that holds a post. Without a list, there is only one.
-    #[must_use]
-    pub fn shard_of(&self, post: PostId<'_>) -> Shard {
-        self.own_shard().map_or(Shard(0), |own| own.list.holder(self.state().slot(post)))
     }
 
     /// Answers a query about all posts.
@@ -97,12 +100,15 @@ impl Node {
         &self,
         query: &Q,
     ) -> Result<Q::Answer, RequestError> {
-        let Some(own) = self.own_shard() else { return Ok(self.read_here(query).await) };
-        let others = own.list.all().filter(|&shard| shard != own.shard);
-        let sent: Vec<_> = others.map(|shard| self.send_query(shard, query)).collect();
-        let mut answers = vec![self.read_here(query).await];
+        if let Some(answer) = self.read_if_all_here(query).await {
+            return Ok(answer);
+        }
+        let layout = self.layout();
+        let sent =
+            Vec::from_iter(layout.shards.iter().map(|(_, slots)| self.send_query(query, slots)));
+        let mut answers = Vec::new();
         for asked in sent {
-            answers.push(asked.receive().await?);
+            answers.extend(asked.receive_all().await?.into_iter().map(|(_, answer)| answer));
         }
         Ok(query.combine(answers))
     }
@@ -111,41 +117,43 @@ impl Node {
     ///
     /// # Errors
     /// If a shard that holds some of the posts does not answer.
-    pub async fn read_feed<'a, K: Copy, Item: Clone + Default>(
+    pub async fn read_feed<'a, K: Copy, Item: Clone + Default + Send + 'static>(
         &self,
         feed: &Feed<'a, K>,
     ) -> Result<Vec<Item>, RequestError>
     where
         Feed<'a, K>: Tagged<Answer = Vec<Item>>,
     {
-        let Some(own) = self.own_shard() else { return Ok(self.read_here(feed).await) };
-        let mut by_shard: BTreeMap<Shard, Vec<usize>> = BTreeMap::new();
-        for (number, &post) in feed.posts.iter().enumerate() {
-            by_shard.entry(self.shard_of(post)).or_default().push(number);
+        if let Some(items) = self.read_if_all_here(feed).await {
+            return Ok(items);
         }
-        let part = |numbers: &[usize]| {
-            let posts = numbers.iter().map(|&number| feed.posts[number]).collect();
-            Feed { posts, ..feed.clone() }
-        };
-        let here = by_shard.remove(&own.shard).unwrap_or_default();
+        let (layout, slots) =
+            (self.layout(), Vec::from_iter(feed.posts.iter().map(|&it| self.state().slot(it))));
+        let mut by_shard: BTreeMap<&Shard, Vec<usize>> = BTreeMap::new();
+        for (number, &slot) in slots.iter().enumerate() {
+            by_shard.entry(layout.shards.holder(slot)).or_default().push(number);
+        }
         let posts_max = if feed.among.is_some() { AMONG_POSTS_MAX } else { usize::MAX };
-        let mut sent = Vec::new();
-        for (&shard, numbers) in &by_shard {
-            for numbers in numbers.chunks(posts_max) {
-                sent.push((self.send_query(shard, &part(numbers)), numbers));
+        let parts = by_shard.values().flat_map(|numbers| numbers.chunks(posts_max));
+        let sent = Vec::from_iter(parts.map(|numbers| {
+            let part =
+                Feed { posts: numbers.iter().map(|&it| feed.posts[it]).collect(), ..feed.clone() };
+            (self.send_query(&part, numbers.iter().map(|&it| slots[it]).collect()), numbers)
+        }));
+        let mut items = vec![Item::default(); feed.posts.len()];
+        for (asked, numbers) in sent {
+            for (answered, answer) in asked.receive_all().await? {
+                let found = numbers.iter().zip(answer).filter(|it| answered.contains(slots[*it.0]));
+                found.for_each(|(&number, item)| items[number] = item);
             }
         }
-        let mut items = vec![Item::default(); feed.posts.len()];
-        let mut fill = |numbers: &[usize], answer: Vec<Item>| {
-            numbers.iter().zip(answer).for_each(|(&number, item)| items[number] = item);
-        };
-        if !here.is_empty() {
-            fill(&here, self.read_here(&part(&here)).await);
-        }
-        for (asked, numbers) in sent {
-            fill(numbers, asked.receive().await?);
-        }
         Ok(items)
+    }
+
+    /// The answer, if this node answers for all slots.
+    async fn read_if_all_here<Q: Tagged>(&self, query: &Q) -> Option<Q::Answer> {
+        let ticket = self.ticket_for_all()?;
+        Some(self.read_here(query).await).filter(|_| self.is_valid(ticket))
     }
 
     /// Reads the answer from the state of this node. Queries are short or long: a long one is answered on a blocking
@@ -156,7 +164,7 @@ impl Node {
             return query.answer(self.state());
         }
         let bytes = query::encode(query);
-        self.scan(work, move |state| Q::answer_encoded(&bytes, state)).await
+        self.scan(work, move |state| Q::answer_encoded(&bytes, state, &Slots::ALL)).await
     }
 
     /// Runs a read of this node's state with so much work: at once if it is short, and else on a blocking thread.

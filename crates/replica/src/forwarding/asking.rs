@@ -1,33 +1,31 @@
-//! The questions of this node's clients to other shards, and the nodes there that get them.
+//! The questions of this node's clients to other nodes, until they have their answers.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_state::mistake;
-use likewise_state::sketch::salted;
+use likewise_state::slot::Slots;
 
+use super::routes::{Route, Routes, Way};
 use super::{Question, Reply, ShardStatus};
+use crate::directory::Directory;
 use crate::error::RequestError;
-use crate::limits::{
-    FORWARDED_MESSAGE_BYTES, FORWARDED_WRITE_TIMEOUT, NOT_READY_TIME, NOT_WRITABLE_TIME,
-};
+use crate::limits::{FORWARDED_MESSAGE_BYTES, FORWARDED_WRITE_TIMEOUT, NOT_WRITABLE_TIME};
 use crate::member::{LinkId, NodeId};
 use crate::message::{Message, Numbered};
-use crate::output::Answer;
-use crate::shards::{ONLY_SHARD, OwnShard, Shard};
+use crate::moving::Moving;
+use crate::output::{Answer, Read};
+use crate::shards::Shard;
 use crate::write::RequestId;
 
 /// The asking side.
 pub(crate) struct Asking {
-    me: NodeId,
-    own: Option<OwnShard>,
+    pub(crate) routes: Routes,
     /// The most open questions to one shard.
     open_max: usize,
-    /// The links that this node has opened to other nodes.
-    routes: BTreeMap<LinkId, Route>,
-    /// The link over which each shard gets its questions.
-    chosen: BTreeMap<Shard, LinkId>,
     open: BTreeMap<u64, Open>,
+    /// Those of them that wait for a handover to end.
+    parked: Vec<u64>,
     /// The writes by the time at which they were given to a link. Some have been answered since, or have another link.
     writes: VecDeque<(Duration, u64, LinkId)>,
     /// How many of them each shard has, and what became of the others. Those of streams and of the change feed are not counted: the node limits
@@ -35,39 +33,19 @@ pub(crate) struct Asking {
     by_shard: BTreeMap<Shard, ShardStatus>,
     /// How many questions there ever were.
     asked: u64,
-    answers: VecDeque<(RequestId, usize, Answer)>,
-}
-
-/// A link to another node.
-struct Route {
-    node: NodeId,
-    shard: Shard,
-    /// When the node last replied that it is not ready.
-    refused_at: Option<Duration>,
-    /// Until when it gets no writes.
-    not_writable_until: Duration,
-    /// Questions that leave with the next message.
-    unsent: Vec<u64>,
-}
-
-impl Route {
-    /// When the node replied that it is not ready, if that was within [`NOT_READY_TIME`].
-    fn recent_refusal(&self, now: Duration) -> Option<Duration> {
-        self.refused_at.filter(|&at| now < at + NOT_READY_TIME)
-    }
-
-    fn can_write(&self, now: Duration) -> bool {
-        self.not_writable_until <= now
-    }
+    answers: VecDeque<(RequestId, Answer)>,
 }
 
 /// A question without an answer.
 struct Open {
     request: RequestId,
-    part: usize,
+    /// The shard that answered for its first slot when it was asked.
     shard: Shard,
     question: Question,
-    link: LinkId,
+    /// `None` while it is parked.
+    link: Option<LinkId>,
+    /// Those of its slots that the node on that link is asked about.
+    slots: Slots,
     is_sent: bool,
     /// Whether a node may have done it without an answer.
     may_be_done: bool,
@@ -85,14 +63,12 @@ enum Failure {
 }
 
 impl Asking {
-    pub(crate) fn new(me: NodeId, own: Option<OwnShard>, open_max: usize) -> Self {
+    pub(crate) fn new(me: NodeId, directory: Arc<Directory>, open_max: usize) -> Self {
         Self {
-            me,
-            own,
+            routes: Routes::new(me, directory),
             open_max,
-            routes: BTreeMap::new(),
-            chosen: BTreeMap::new(),
             open: BTreeMap::new(),
+            parked: Vec::new(),
             writes: VecDeque::new(),
             by_shard: BTreeMap::new(),
             asked: 0,
@@ -100,27 +76,31 @@ impl Asking {
         }
     }
 
-    /// This node has opened a link.
-    pub(crate) fn opened(&mut self, link: LinkId, node: NodeId, shard: Shard) {
-        let route = Route {
-            node,
-            shard,
-            refused_at: None,
-            not_writable_until: Duration::ZERO,
-            unsent: Vec::new(),
-        };
-        self.routes.insert(link, route);
+    /// This node or a peer serves other slots than before.
+    pub(crate) fn follow(&mut self, moving: &Moving, now: Duration) {
+        self.routes.follow(moving, now);
+        self.unpark(now);
+    }
+
+    fn unpark(&mut self, now: Duration) {
+        std::mem::take(&mut self.parked).into_iter().for_each(|number| self.route(number, now));
+    }
+
+    /// Divides slots by the nodes that answer for them.
+    pub(crate) fn groups(&self, slots: Slots, now: Duration) -> impl Iterator<Item = Slots> {
+        self.routes.plan(slots, now).into_iter().map(|(_, slots)| slots)
     }
 
     /// A link is closed.
     pub(crate) fn closed(&mut self, link: LinkId, now: Duration) {
-        if self.routes.remove(&link).is_none() {
+        if self.routes.links.remove(&link).is_none() {
             return;
         }
-        self.chosen.retain(|_, chosen| *chosen != link);
-        let lost = self.open.iter().filter(|(_, open)| open.link == link);
+        self.routes.publish(now);
+        let lost = self.open.iter().filter(|(_, open)| open.link == Some(link));
         let lost: Vec<u64> = lost.map(|(&number, _)| number).collect();
         lost.into_iter().for_each(|number| self.ask_again(number, now));
+        self.unpark(now);
     }
 
     /// The node that has a question will not answer it. If it may have done a write that must not be done twice, the
@@ -135,9 +115,13 @@ impl Asking {
     }
 
     /// Gives up on nodes that don't answer a write: their disks hang, while their links live.
+    #[inline]
     pub(crate) fn expire(&mut self, now: Duration) {
+        if self.routes.expire(now) {
+            self.unpark(now);
+        }
         while let Some(&(since, number, link)) = self.writes.front() {
-            let is_open = self.open.get(&number).is_some_and(|open| open.link == link);
+            let is_open = self.open.get(&number).is_some_and(|open| open.link == Some(link));
             if is_open && now < since + FORWARDED_WRITE_TIMEOUT {
                 return;
             }
@@ -151,28 +135,25 @@ impl Asking {
 
     /// When to call [`Self::expire`].
     pub(crate) fn next_deadline(&self) -> Option<Duration> {
-        self.writes.front().map(|(since, ..)| *since + FORWARDED_WRITE_TIMEOUT)
+        let write = self.writes.front().map(|(since, ..)| *since + FORWARDED_WRITE_TIMEOUT);
+        write.into_iter().chain(self.routes.next_deadline()).min()
     }
 
-    /// A client asks another shard.
-    pub(crate) fn ask(
-        &mut self,
-        request: RequestId,
-        part: usize,
-        shard: Shard,
-        question: Question,
-        now: Duration,
-    ) {
-        let status = self.by_shard.entry(shard).or_default();
-        let is_overloaded = !question.may_wait() && status.waiting >= self.open_max;
-        status.waiting += usize::from(!question.may_wait());
+    /// A client asks another node.
+    pub(crate) fn ask(&mut self, request: RequestId, question: Question, now: Duration) {
+        let layout = self.routes.directory.layout();
+        let first = question.slots.iter().next();
+        let shard = first.map_or(&self.routes.own, |slot| layout.shards.holder(slot)).clone();
+        let status = self.by_shard.entry(shard.clone()).or_default();
+        let is_overloaded = question.is_counted() && status.waiting >= self.open_max;
+        status.waiting += usize::from(question.is_counted());
         self.asked += 1;
         let open = Open {
             request,
-            part,
             shard,
+            slots: *question.slots,
             question,
-            link: LinkId(0),
+            link: None,
             is_sent: false,
             may_be_done: false,
             since: now,
@@ -184,77 +165,70 @@ impl Asking {
         self.route(self.asked, now);
     }
 
-    /// Gives a question to the chosen node of its shard.
+    /// Gives a question to the node that answers for its first slot.
     fn route(&mut self, number: u64, now: Duration) {
-        let Open { shard, ref question, may_be_done, since, .. } = self.open[&number];
-        let is_write = question.is_write();
-        let link = match question.node {
-            Some(node) => self.link_to(node, since, now),
-            None => self.choose(shard, is_write, since, now),
-        };
-        let link = match link {
-            Ok(link) => link,
-            Err(Failure::Unreachable) if may_be_done => {
-                return self.fail(number, Failure::OutcomeUnknown);
+        let open = self.open.get_mut(&number).expect("only open questions are routed");
+        (open.link, open.is_sent) = (None, false);
+        let (open, routes) = (&self.open[&number], &self.routes);
+        let (all, is_write) = (*open.question.slots, open.question.is_write());
+        let (way, slots) = match (open.question.node, all.iter().next()) {
+            (None, Some(first)) => {
+                let mut plan = routes.plan(all, now).into_iter();
+                match plan.find(|(_, slots)| slots.contains(first)).expect("each slot has a way") {
+                    // The slots of a shard may be chosen at several of its nodes, and such an answer comes from one log.
+                    (Way::Link(link), _)
+                        if open.question.follows_a_log()
+                            && routes.links[&link].held.serving.includes(&all) =>
+                    {
+                        (Way::Link(link), all)
+                    }
+                    part => part,
+                }
             }
-            Err(failure) => return self.fail(number, failure),
+            (node, _) => {
+                let is_it =
+                    |it: &Route| Some(it.peer.node) == node && it.held.serving.includes(&all);
+                let found = routes.links.iter().rfind(|(_, route)| is_it(route));
+                (found.map_or(Way::Nowhere, |(&link, _)| Way::Link(link)), all)
+            }
         };
-        let open = self.open.get_mut(&number).expect("it was just looked up");
-        (open.link, open.is_sent) = (link, false);
-        self.routes.get_mut(&link).expect("only open links are chosen").unsent.push(number);
-        if is_write {
-            self.writes.push_back((now, number, link));
+        if routes.must_wait(way, &slots) && (way != Way::Nowhere || open.question.node.is_none()) {
+            return self.parked.push(number);
         }
-    }
-
-    /// The link to one node, unless the node has refused a question that has waited `since` then.
-    fn link_to(&self, node: NodeId, since: Duration, now: Duration) -> Result<LinkId, Failure> {
-        let is_open = |route: &Route| route.recent_refusal(now).is_none_or(|at| at < since);
-        let found = self.routes.iter().rfind(|(_, route)| route.node == node && is_open(route));
-        found.map(|(&link, _)| link).ok_or(Failure::Unreachable)
-    }
-
-    /// The link to the chosen node of a shard, for a read or write that has waited `since` then.
-    fn choose(
-        &mut self,
-        shard: Shard,
-        is_write: bool,
-        since: Duration,
-        now: Duration,
-    ) -> Result<LinkId, Failure> {
-        let chosen = self.chosen.get(&shard).copied();
-        mistake!("a node asks another one each time" => let chosen = None);
-        let link = chosen.or_else(|| self.best(shard, now)).ok_or(Failure::Unreachable)?;
-        let route = &self.routes[&link];
         // A refusal from before the question may be outdated: a rolling update stops a node as soon as the previous one is
         // ready. If the best node has refused since then, all of them have.
-        if route.recent_refusal(now).is_some_and(|at| at >= since) {
-            return Err(Failure::Unreachable);
-        }
-        self.chosen.insert(shard, link);
-        match is_write && !route.can_write(now) {
-            true => Err(Failure::ReadOnly),
-            false => Ok(link),
+        let has_refused = |link| routes.links[&link].recent_refusal(now) >= Some(open.since);
+        match way {
+            Way::Link(link) if !has_refused(link) && (!is_write || slots == all) => {
+                self.send(number, link, slots, now)
+            }
+            _ if open.may_be_done => self.fail(number, Failure::OutcomeUnknown),
+            Way::Here => self.finish(number, Answer::Query(Ok(None)), now),
+            _ if is_write && slots != all => self.finish(number, Answer::Query(Ok(None)), now),
+            Way::Link(_) | Way::Nowhere => self.fail(number, Failure::Unreachable),
         }
     }
 
-    /// The link to the node of a shard that is most likely to answer: one without a refusal, or else with the oldest. Each
-    /// node breaks ties in another order.
-    fn best(&self, shard: Shard, now: Duration) -> Option<LinkId> {
-        let salt = self.me.0;
-        mistake!("a node asks another one each time" => let salt = salt ^ self.asked);
-        let rank =
-            |it: &Route| (it.recent_refusal(now), !it.can_write(now), salted(it.node.0, salt));
-        mistake!("the holder of a post depends on who is alive" =>
-            return self.routes.iter().filter(|(_, it)| Some(it.shard) != self.own.as_ref().map(|own| own.shard)).min_by_key(|(_, route)| rank(route)).map(|(&link, _)| link));
-        let routes = self.routes.iter().filter(|(_, route)| route.shard == shard);
-        routes.min_by_key(|(_, route)| rank(route)).map(|(&link, _)| link)
+    fn send(&mut self, number: u64, link: LinkId, slots: Slots, now: Duration) {
+        let open = self.open.get_mut(&number).expect("only open questions are sent");
+        if open.question.node.is_none() {
+            self.routes.choose(link, &slots, now);
+        }
+        let route = self.routes.links.get_mut(&link).expect("only open links are chosen");
+        if open.question.is_write() {
+            if !route.can_write(now) {
+                return self.fail(number, Failure::ReadOnly);
+            }
+            self.writes.push_back((now, number, link));
+        }
+        (open.link, open.slots) = (Some(link), slots);
+        route.unsent.push(number);
     }
 
     /// Replies have come in. False if one is to a question that this node has not sent.
     pub(crate) fn replied(&mut self, link: LinkId, replies: &Numbered, now: Duration) -> bool {
         replies.iter().all(|(number, reply)| {
-            let open = self.open.get(number).filter(|open| open.link == link && open.is_sent);
+            let open = self.open.get(number).filter(|open| open.link == Some(link) && open.is_sent);
             let Some(open) = open else {
                 // The node was too slow, and the question has gone to another one.
                 return *number <= self.asked;
@@ -262,16 +236,18 @@ impl Asking {
             let is_write = open.question.is_write();
             match Reply::decode(reply) {
                 Some(Reply::Read(answer)) if !is_write => {
-                    self.finish(*number, Answer::Query(Ok(answer)), now)
+                    let read = Box::new(Read { slots: open.slots, answer });
+                    self.finish(*number, Answer::Query(Ok(Some(read))), now)
                 }
                 Some(Reply::Written(outcomes)) if is_write => {
                     self.finish(*number, Answer::written(outcomes), now)
                 }
                 Some(Reply::Overloaded) => self.fail(*number, Failure::Overloaded),
                 Some(Reply::NotReady) => {
-                    self.avoid(link, now);
+                    self.routes.give_up(link, now, |route| route.refused_at = Some(now));
                     self.route(*number, now);
                 }
+                Some(Reply::Moved) => self.route(*number, now),
                 Some(Reply::Unavailable) => {
                     self.send_no_writes(link, now);
                     self.ask_again(*number, now);
@@ -287,37 +263,26 @@ impl Asking {
         })
     }
 
-    /// The node at the other end of a link is not ready. It gets new questions only if no other node is.
-    fn avoid(&mut self, link: LinkId, now: Duration) {
-        self.chosen.retain(|_, chosen| *chosen != link);
-        if let Some(route) = self.routes.get_mut(&link) {
-            route.refused_at = Some(now);
-        }
-    }
-
     /// The node at the other end of a link can't write to its disk. If no other node can, it still gets the reads.
     fn send_no_writes(&mut self, link: LinkId, now: Duration) {
-        self.chosen.retain(|_, chosen| *chosen != link);
-        if let Some(route) = self.routes.get_mut(&link) {
-            route.not_writable_until = now + NOT_WRITABLE_TIME;
-        }
+        self.routes.give_up(link, now, |route| route.not_writable_until = now + NOT_WRITABLE_TIME);
     }
 
     fn finish(&mut self, number: u64, answer: Answer, now: Duration) {
         let Some(open) = self.open.remove(&number) else { return };
-        if !open.question.may_wait() {
-            let status = self.by_shard.entry(open.shard).or_default();
+        if open.question.is_counted() {
+            let status = self.by_shard.entry(open.shard.clone()).or_default();
             status.waiting -= 1;
             status.answered += 1;
             status.answer_time += now.saturating_sub(open.since);
         }
-        self.answers.push_back((open.request, open.part, answer));
+        self.answers.push_back((open.request, answer));
     }
 
     fn fail(&mut self, number: u64, failure: Failure) {
         let Some(open) = self.open.remove(&number) else { return };
-        let status = self.by_shard.entry(open.shard).or_default();
-        let name = self.own.as_ref().map_or(ONLY_SHARD, |own| own.list.name(open.shard)).to_owned();
+        let status = self.by_shard.entry(open.shard.clone()).or_default();
+        let name = open.shard.name().to_owned();
         let (error, count) = match failure {
             Failure::Unreachable => (RequestError::ShardUnreachable(name), &mut status.unreachable),
             Failure::Unanswerable => (RequestError::Unanswerable(name), &mut status.unreachable),
@@ -327,52 +292,49 @@ impl Asking {
             }
             Failure::ReadOnly => (RequestError::ShardReadOnly(name), &mut status.outcome_unknown),
         };
-        if !open.question.may_wait() {
+        if open.question.is_counted() {
             status.waiting -= 1;
             *count += 1;
         }
         let is_write = open.question.is_write();
         let answer = if is_write { Answer::Write(Err(error)) } else { Answer::Query(Err(error)) };
-        self.answers.push_back((open.request, open.part, answer));
+        self.answers.push_back((open.request, answer));
     }
 
-    /// The next answer, with its request and the number of the part.
-    pub(crate) fn poll_answer(&mut self) -> Option<(RequestId, usize, Answer)> {
+    /// The next answer, with its request. Writes that have to be divided anew get that of a read that is to be asked again.
+    pub(crate) fn poll_answer(&mut self) -> Option<(RequestId, Answer)> {
         self.answers.pop_front()
     }
 
     /// The next message to another shard. What clients have asked in one turn leaves together.
     pub(crate) fn poll_message(&mut self) -> Option<(LinkId, Message)> {
-        let (&link, route) = self.routes.iter_mut().find(|(_, route)| !route.unsent.is_empty())?;
+        let (&link, route) =
+            self.routes.links.iter_mut().find(|(_, route)| !route.unsent.is_empty())?;
         let (mut questions, mut bytes, mut taken) = (Numbered::new(), 0, 0);
         for number in &route.unsent {
             if bytes >= FORWARDED_MESSAGE_BYTES {
                 break;
             }
             taken += 1;
-            if let Some(open) = self.open.get_mut(number).filter(|open| open.link == link) {
+            if let Some(open) =
+                self.open.get_mut(number).filter(|it| it.link == Some(link) && !it.is_sent)
+            {
                 open.is_sent = true;
                 bytes += open.question.bytes.len();
-                questions.push((*number, open.question.bytes.clone()));
+                questions.push((*number, open.question.encode(&open.slots, route.peer.can_move)));
             }
         }
         route.unsent.drain(..taken);
         Some((link, Message::Forward { questions }))
     }
 
-    /// The node that a shard's questions go to at present.
-    pub(crate) fn chosen_node(&self, shard: Shard) -> Option<NodeId> {
-        let link = self.chosen.get(&shard)?;
-        Some(self.routes.get(link)?.node)
-    }
-
     /// The other shards that this node has a link to, or has asked.
     pub(crate) fn shards(&self, now: Duration) -> BTreeMap<Shard, ShardStatus> {
         let mut shards = self.by_shard.clone();
-        for route in self.routes.values().filter(|route| route.recent_refusal(now).is_none()) {
-            shards.entry(route.shard).or_default().is_reachable = true;
+        for route in self.routes.links.values().filter(|it| it.recent_refusal(now).is_none()) {
+            shards.entry(route.peer.shard.clone()).or_default().is_reachable = true;
         }
-        shards.retain(|&shard, _| self.own.as_ref().is_some_and(|own| own.shard != shard));
+        shards.remove(&self.routes.own);
         shards
     }
 

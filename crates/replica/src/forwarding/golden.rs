@@ -1,6 +1,7 @@
 //! Nodes of different releases ask each other, so the bytes between shards never change. `payloads.txt` has a line for
 //! each payload; lines are only added. Release 0.2.0 wrote those above the empty line.
 
+use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Kinds, Like};
@@ -9,18 +10,25 @@ use likewise_state::length::{Action, CausalLength};
 use likewise_state::listing::Combination;
 use likewise_state::page::{self, Listed, Order};
 use likewise_state::scope::{Scope, Total};
+use likewise_state::slot::Slots;
 use likewise_state::state::Totals;
 use likewise_state::top::Ranking;
 use likewise_state::value::{Time, Value};
 
 use super::{Question, Received, Reply};
 use crate::condition::{Condition, Replaces};
+use crate::message::Message;
+use crate::moving::message::{Held, MoveMessage};
+use crate::moving::status::{MoveStatus, Obstacle};
 use crate::query::by_time::{Page, Ranks};
+use crate::query::census::{Census, Report};
 use crate::query::entries::Wanted;
 use crate::query::streams::Position;
 use crate::query::{
     TABLE, Tagged, all, by_time, changes, entries, feed, kinds, posts, scans, streams, until, users,
 };
+use crate::shards::map::ShardMap;
+use crate::shards::{Shard, Shards};
 use crate::trace::TraceContext;
 use crate::write::{Anew, Refusal, Writes, Written};
 
@@ -55,13 +63,18 @@ fn check(line: &str) {
 
 fn query<Q: Tagged>(query: Q, answer: Q::Answer) {
     let reply = Reply::Read(postcard::to_allocvec(&answer).unwrap()).encode();
-    check(&format!("query-{} {} {}", Q::TAG, hex(&Question::read(&query).bytes), hex(&reply)));
+    check(&format!(
+        "query-{} {} {}",
+        Q::TAG,
+        hex(&Question::read(&query, Slots::ALL).bytes),
+        hex(&reply)
+    ));
 }
 
 fn write(name: &str, push: impl FnOnce(&mut Writes)) {
     let mut writes = Writes::default();
     push(&mut writes);
-    let bytes = Question::write(&writes).bytes;
+    let bytes = Question::write(&writes, Slots::ALL).bytes;
     check(&format!("write-{name} {}", hex(&bytes)));
     assert_eq!(Received::decode(&bytes), Ok(Received::Write(writes)));
 }
@@ -160,7 +173,7 @@ fn queries_about_several_kinds_keep_their_bytes() {
     let feed = feed::Feed { posts: vec![post], kind, user: Some(user), among, names_max: 2 };
     query(feed, vec![Some(votes), None]);
     query(kinds::Steps { post, kinds, starts: vec![time()], end: time() }, vec![300]);
-    let scope = Scope { prefix: "ann/", kinds };
+    let scope = Scope::new("ann/", kinds);
     query(kinds::CountOfUser(user, scope), (300, true));
     query(scope, Total { posts: 1, kinds: [("vote:up".into(), 300)].into() });
     let ranking =
@@ -179,6 +192,46 @@ fn queries_about_several_kinds_keep_their_bytes() {
 #[test]
 fn questions_of_the_change_feed_keep_their_bytes() {
     query(changes::Changes(&[1, 2]), Some(vec![3]));
+}
+
+#[test]
+fn what_moving_needs_keeps_its_bytes() {
+    let (shard, slots) = (Shard::from("b"), Slots::one(9));
+    let map = ShardMap::default().completed(|_| 2).opened(&shard, 1);
+    let (owners, obstacle) =
+        (Shards::default(), Some(Obstacle::NoRoom { shard, node: "b1".into() }));
+    let status = MoveStatus {
+        map: map.clone(),
+        owners,
+        held: slots,
+        dropped: 3,
+        obstacle,
+        ..MoveStatus::default()
+    };
+    query(Census, Some(Report { status, entries: vec![300], memory: Some((5, 7)) }));
+    let question = Question::read(&entries::CountAll, slots);
+    check(&format!("within {}", hex(&question.encode(&slots, true))));
+    let (number, digest) = (300, Digest::from_bytes(*b"0123456789abcdef"));
+    for message in [
+        MoveMessage::Holding { map: map.clone(), held: Held::of_ready(slots) },
+        MoveMessage::Offer {
+            number,
+            map: map.hash(),
+            slots,
+            digests: vec![digest],
+            floors: digest,
+        },
+        MoveMessage::Equal { number, slots, floors: true },
+        MoveMessage::Covered { number, map: 7, served: slots },
+        MoveMessage::Confirm { number },
+        MoveMessage::Refusal { number },
+    ] {
+        let name = message.name();
+        check(&format!(
+            "moving-{name} {}",
+            hex(&Message::Moving(Box::new(message)).encode(Format::default()))
+        ));
+    }
 }
 
 #[test]
@@ -212,7 +265,9 @@ fn writes_keep_their_bytes() {
 fn replies_keep_their_bytes() {
     let written = Written { value: value(), changed: true, is_new: false, likes: 5 };
     reply("Written", Reply::Written(vec![Ok(written)]));
-    for failure in [Reply::NotReady, Reply::Overloaded, Reply::Unavailable, Reply::Unanswerable] {
+    for failure in
+        [Reply::NotReady, Reply::Overloaded, Reply::Unavailable, Reply::Unanswerable, Reply::Moved]
+    {
         reply(&format!("{failure:?}"), failure);
     }
     // Every refusal, found by its number. Only those with fields read the other two bytes.

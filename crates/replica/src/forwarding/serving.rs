@@ -15,8 +15,8 @@ const FORWARDED: u64 = 1 << 63;
 /// The serving side.
 #[derive(Default)]
 pub(crate) struct Serving {
-    /// The link and the number of each question that is being answered.
-    open: BTreeMap<RequestId, (LinkId, u64)>,
+    /// The link and the number of each question that is being answered, and how often slots had left before it.
+    open: BTreeMap<RequestId, (LinkId, u64, u64)>,
     /// How many of them came on each link.
     open_by_link: BTreeMap<LinkId, usize>,
     /// How many requests there ever were.
@@ -31,10 +31,10 @@ pub(crate) struct Serving {
 
 impl Serving {
     /// A question came in that takes a while. Its answer comes under this request.
-    pub(crate) fn begin(&mut self, link: LinkId, number: u64) -> RequestId {
+    pub(crate) fn begin(&mut self, (link, number): (LinkId, u64), departures: u64) -> RequestId {
         self.requests += 1;
         let request = RequestId(FORWARDED | self.requests);
-        self.open.insert(request, (link, number));
+        self.open.insert(request, (link, number, departures));
         *self.open_by_link.entry(link).or_default() += 1;
         request
     }
@@ -45,8 +45,10 @@ impl Serving {
     }
 
     /// A request has its answer.
-    pub(crate) fn answered(&mut self, request: RequestId, reply: Reply) {
-        let Some((link, number)) = self.open.remove(&request) else { return };
+    pub(crate) fn answered(&mut self, request: RequestId, reply: Reply, departures: u64) {
+        let Some((link, number, before)) = self.open.remove(&request) else { return };
+        let is_void = matches!(reply, Reply::Read(_)) && before != departures;
+        let reply = if is_void { Reply::Moved } else { reply };
         *self.open_by_link.entry(link).or_insert(1) -= 1;
         self.reply(link, number, reply);
     }
@@ -62,7 +64,7 @@ impl Serving {
     pub(crate) fn closed(&mut self, link: LinkId) {
         self.replies.remove(&link);
         self.open_by_link.remove(&link);
-        self.open.retain(|_, (of, _)| *of != link);
+        self.open.retain(|_, (of, ..)| *of != link);
     }
 
     /// The next message to another shard.

@@ -2,9 +2,10 @@
 
 use likewise_state::sketch::salted;
 use likewise_state::state::entry_ref::EntryRef;
+use likewise_state::state::erasure::USER_FLOORS_SLOT;
 
 use super::Peers;
-use super::scope::Scope;
+use super::view::View;
 use crate::limits::REPAIR_RETRY_INTERVAL;
 use crate::member::NodeId;
 
@@ -36,15 +37,26 @@ impl Peers {
         });
     }
 
-    /// Puts whole slots into the outbox of a peer, or all floors of users for one of another shard.
-    pub(crate) fn transfer_slots(&mut self, node: NodeId, slots: &[u16]) {
-        match self.receivers.get(&node).map(|receiver| receiver.view.scope) {
-            None => {}
-            Some(Scope::UserFloors) => self.send_missing(node, self.state.user_floor_refs()),
-            Some(Scope::Everything) => {
-                self.metrics.transferred_slots += slots.len() as u64;
-                self.with_outbox(node, |outbox| outbox.push_slots(slots.iter().copied()));
-            }
+    /// Moves up to a frame of these entries into the outbox of a peer, and leaves room there for the changes of clients.
+    pub(crate) fn send_some(&mut self, node: NodeId, entries: &mut Vec<EntryRef>) {
+        let Some(receiver) = self.receivers.get(&node) else { return };
+        let waiting_max = self.bounds.frame_entries.min(self.bounds.outbox_entries.div_ceil(2));
+        let room = waiting_max.saturating_sub(receiver.outbox.waiting());
+        if room > 0 && !entries.is_empty() {
+            self.send_missing(node, entries.split_off(entries.len().saturating_sub(room)));
+        }
+    }
+
+    /// Puts whole slots into the outbox of a peer, as far as they are in the view.
+    pub(crate) fn transfer_slots(&mut self, node: NodeId, view: &View, slots: &[u16]) {
+        let (whole, others): (Vec<u16>, Vec<u16>) =
+            slots.iter().partition(|&&slot| view.slots.contains(slot.into()));
+        if others.contains(&(USER_FLOORS_SLOT as u16)) {
+            self.send_missing(node, self.state.user_floor_refs());
+        }
+        if self.receivers.contains_key(&node) {
+            self.metrics.transferred_slots += whole.len() as u64;
+            self.with_outbox(node, |outbox| outbox.push_slots(whole.into_iter()));
         }
     }
 }

@@ -10,7 +10,7 @@
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
 
-use super::scope::{Scope, View};
+use super::view::View;
 use super::{Awaited, Peers, root_digests};
 use crate::limits::{ROUNDS_TO_CATCH_UP, STATUS_INTERVAL};
 use crate::member::{LinkId, NodeId};
@@ -50,7 +50,7 @@ impl Peers {
 
     /// Whether this node has not caught up yet, and the peer on this link is of the same shard.
     pub(crate) fn catches_up_on(&self, link: LinkId) -> bool {
-        !self.caught_up && self.view(link).scope == Scope::Everything
+        !self.caught_up && self.is_same_shard(link)
     }
 
     /// A peer is sending so many entries that this node needs to catch up.
@@ -70,14 +70,15 @@ impl Peers {
     }
 
     /// Whether other nodes can catch up with this one.
-    fn is_bootstrapped(&self) -> bool {
+    pub(crate) const fn is_bootstrapped(&self) -> bool {
         self.caught_up || self.came_with_data
     }
 
     /// Whether the peer can catch up with this node. One of another shard can't.
     pub(crate) fn helps_to_catch_up(&self, link: LinkId) -> bool {
         mistake!("a node catches up with another shard" => return self.is_bootstrapped());
-        self.is_bootstrapped() && self.view(link).scope == Scope::Everything
+        self.is_bootstrapped()
+            && self.links.get(&link).is_none_or(|it| it.is_same_shard && it.has_all_of_theirs)
     }
 
     pub(crate) fn heard_bootstrapped(&mut self, node: NodeId, bootstrapped: bool) {
@@ -156,10 +157,7 @@ impl Peers {
     /// Tells one peer the status of this node. `root` computes the digest of a view.
     pub(super) fn send_status_on(&mut self, link: LinkId, root: impl FnOnce(View) -> Digest) {
         let view = self.view(link);
-        let root = match (self.unfit(), view.scope) {
-            (Some(unfit), Scope::Everything) => unfit,
-            _ => root(view),
-        };
+        let root = self.unfit().filter(|_| self.is_same_shard(link)).unwrap_or_else(|| root(view));
         self.send(link, &Message::Status { root });
     }
 
@@ -169,7 +167,7 @@ impl Peers {
         let Some(known) = self.links.get_mut(&link) else { return };
         known.root = Some(root);
         // A peer that catches up after a restart still has its likes.
-        if is_stalled && known.view.scope == Scope::Everything && root != CATCHING_UP {
+        if is_stalled && known.is_same_shard && root != CATCHING_UP {
             if root == STALLED || root == known.view.root_digest(&self.state) {
                 self.ahead.remove(&known.peer.node);
             } else {

@@ -13,7 +13,6 @@ use std::collections::BTreeSet;
 
 use super::Peers;
 use super::readiness::STALLED;
-use super::scope::Scope;
 use crate::limits::{BACKLOG_TIMEOUT, MEMBER_LINK_TIMEOUT};
 use crate::member::NodeId;
 
@@ -26,7 +25,7 @@ impl Peers {
     pub(super) fn suspend(&mut self, node: NodeId) {
         let Some(receiver) = self.receivers.remove(&node) else { return };
         self.repairs_due.remove(&node);
-        if receiver.view.scope == Scope::Everything {
+        if receiver.is_same_shard {
             self.backlogs.begin(node, receiver.outbox.into_unacknowledged(), self.now);
         }
     }
@@ -49,7 +48,7 @@ impl Peers {
         }
         awaited.extend(self.links.values().map(|link| link.peer.node));
         for link in self.links.values() {
-            if link.root.is_some() || link.view.scope == Scope::UserFloors {
+            if link.root.is_some() || !link.is_same_shard {
                 awaited.remove(&link.peer.node);
             }
         }

@@ -1,12 +1,11 @@
 //! Whose turn it is to be repaired, and when. Nodes of the same shard compare their states in turn. Those of other shards
-//! have only the floors of users in common, and compare them when their digests differ.
+//! have only the floors of users in common, and slots that move. They compare them when their digests differ.
 
 use std::time::Duration;
 
 use likewise_state::mistake;
 use likewise_state::sketch::salted;
 
-use super::scope::Scope;
 use super::{Peers, Receiver};
 use crate::limits::{
     PENDING_REPAIR_ROUNDS, REPAIR_INTERVAL, REPAIR_RETRY_INTERVAL, SETTLING_TIME,
@@ -19,6 +18,7 @@ impl Peers {
     pub(crate) fn needs_repair(&mut self, node: NodeId, at: Duration) {
         if let Some(receiver) = self.receivers.get_mut(&node) {
             receiver.pending_rounds = PENDING_REPAIR_ROUNDS;
+            receiver.lapses += 1;
             self.repairs_due.insert(node, at);
         }
     }
@@ -59,7 +59,7 @@ impl Peers {
     }
 
     /// Whether another peer than this one sends whole slots.
-    fn has_other_transfer(&self, node: NodeId) -> bool {
+    pub(crate) fn has_other_transfer(&self, node: NodeId) -> bool {
         let from = self.transfer.filter(|_| self.transfer_until().is_some());
         from.is_some_and(|(from, _)| from != node)
     }
@@ -159,7 +159,7 @@ impl Peers {
 
     /// The peers of the same shard that this node sends its changes to.
     pub(super) fn of_this_shard(&self) -> impl Iterator<Item = NodeId> {
-        let whole = self.receivers.iter().filter(|(_, it)| it.view.scope == Scope::Everything);
+        let whole = self.receivers.iter().filter(|(_, it)| it.is_same_shard);
         whole.map(|(&node, _)| node)
     }
 
@@ -168,7 +168,7 @@ impl Peers {
     pub(super) fn root_received(&mut self, link: LinkId) {
         let Some(known) = self.links.get(&link) else { return };
         let (node, view, theirs) = (known.peer.node, known.view, known.root);
-        if view.scope == Scope::UserFloors
+        if !known.is_same_shard
             && theirs != Some(view.root_digest(&self.state))
             && self.receivers.contains_key(&node)
         {

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::readiness::{CATCHING_UP, STALLED};
-use super::scope::Scope;
 use super::{Peers, root_digests};
 use crate::limits::{LAG_IN_SYNC_MAX, SETTLING_TIME};
 use crate::member::{Direction, NodeId, Peer};
@@ -100,7 +99,7 @@ impl Peers {
             if matches!(link.root, Some(STALLED | CATCHING_UP)) {
                 status.in_sync = Some(false);
             }
-            if link.view.scope == Scope::Everything {
+            if link.is_same_shard {
                 let is_equal = link.root.map(|theirs| theirs == root(link.view));
                 status.equal = status.equal.or(is_equal);
             }
@@ -126,7 +125,7 @@ impl Peers {
     /// Remembers the progress of the peers that are missing only what is in their outboxes.
     pub(super) fn note_progress(&mut self) {
         for (&node, receiver) in &self.receivers {
-            if receiver.pending_rounds == 0 && receiver.view.scope == Scope::Everything {
+            if receiver.pending_rounds == 0 && receiver.is_same_shard {
                 self.progress.received_all_but(node, receiver.outbox.entries() as u64);
             }
         }
@@ -136,7 +135,7 @@ impl Peers {
     pub(crate) fn missing(&self) -> BTreeMap<NodeId, u64> {
         let mut missing = self.progress.missing();
         for (node, receiver) in &self.receivers {
-            if receiver.pending_rounds == 0 && receiver.view.scope == Scope::Everything {
+            if receiver.pending_rounds == 0 && receiver.is_same_shard {
                 missing.insert(*node, receiver.outbox.entries() as u64);
             }
         }

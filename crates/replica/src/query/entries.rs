@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use likewise_state::delta::Delta;
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
+use likewise_state::slot::Slots;
 use likewise_state::state::entries::{Position, Visit};
 use likewise_state::state::{State, Totals};
 use likewise_state::value::Value;
@@ -52,18 +53,45 @@ pub struct EntriesPage {
 impl Query for Entries {
     type Answer = EntriesPage;
 
+    const IS_ABOUT_ALL: bool = true;
+
     fn work(&self, _: &State) -> u64 {
         u64::MAX
     }
 
-    /// A position of another process means nothing here, so the slot begins again. To merge entries twice does no harm.
     fn answer(&self, state: &State) -> EntriesPage {
+        self.answer_in(state, &Slots::ALL)
+    }
+
+    /// A position of another process means nothing here, so the slot begins again. To merge entries twice does no harm, but a
+    /// page ends with a slot if it can: then none comes twice when the slots move.
+    fn answer_in(&self, state: &State, slots: &Slots) -> EntriesPage {
         let instance = state.instance_id();
         let is_valid = self.instance == instance;
         let position = if is_valid { self.position } else { self.position.of_slot() };
         let mut delta = Delta::default();
+        let mut slots = slots.iter().filter(|&slot| slot >= position.slot());
+        let next = slots.find_map(|slot| {
+            if delta.as_bytes().len() >= PAGE_BYTES / 2 {
+                return Some(Position::start_of(slot));
+            }
+            self.add_slot(state, slot, position, &mut delta)
+        });
+        EntriesPage { delta: delta.as_bytes().to_vec(), next, instance }
+    }
+}
+
+impl Entries {
+    /// Adds the entries of a slot from a position on. Returns the next position if the page is full.
+    fn add_slot(
+        &self,
+        state: &State,
+        slot: usize,
+        from: Position,
+        delta: &mut Delta,
+    ) -> Option<Position> {
         let which = if self.wanted == Wanted::Floors { Visit::Floors } else { Visit::All };
-        let next = state.visit_entries(position, which, |entry, value| {
+        state.visit_entries(&Slots::one(slot), from, which, |entry, value| {
             let value = match self.wanted {
                 Wanted::Exported => entry.like().and_then(|like| exported(state, like, value)),
                 _ => Some(value),
@@ -75,8 +103,7 @@ impl Query for Entries {
                 true => ControlFlow::Continue(()),
                 false => ControlFlow::Break(()),
             }
-        });
-        EntriesPage { delta: delta.as_bytes().to_vec(), next, instance }
+        })
     }
 }
 
@@ -97,6 +124,12 @@ pub struct CountAll;
 
 impl Query for CountAll {
     type Answer = Totals;
+
+    const IS_ABOUT_ALL: bool = true;
+
+    fn answer_in(&self, state: &State, slots: &Slots) -> Totals {
+        state.totals_in(slots)
+    }
 
     fn answer(&self, state: &State) -> Totals {
         state.totals()

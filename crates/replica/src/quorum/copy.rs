@@ -14,6 +14,7 @@ use likewise_state::state::State;
 
 use crate::member::{LinkId, NodeId};
 use crate::message::Message;
+use crate::peers::view::View;
 use crate::quorum::Quorum;
 use crate::replication::Replication;
 
@@ -95,7 +96,7 @@ impl Quorum {
         }
         let copy = StateCopy { node, sent_on, generation, is_active, last_frame: None };
         self.copies.insert(link, copy);
-        replication.peers.transfer_slots(node, &slots);
+        replication.peers.transfer_slots(node, &View::default(), &slots);
     }
 
     /// Whether this node, as a voter, has told that another voter is this node in this generation.

@@ -7,6 +7,7 @@ use likewise_state::mistake;
 use likewise_state::sketch::decode;
 use likewise_state::state::entry_ref::EntryRef;
 
+use super::cover::view_of;
 use super::sketch::SlotSketch;
 use super::{Repair, group_digest, mark};
 use crate::limits::{REPAIR_TIMEOUT, SYMBOLS_MAX, SYMBOLS_PER_DIFFERENCE};
@@ -14,12 +15,22 @@ use crate::member::LinkId;
 use crate::message::{GROUP_SLOTS, GROUPS, Message};
 use crate::peers::Peers;
 
+/// A batch of slots that a peer wants compared, and how many entries it has in them.
+pub(super) struct Request {
+    pub(super) salt: u64,
+    pub(super) slots: Vec<u16>,
+    pub(super) entries: u64,
+    /// Whether it wants nothing back: see [`super::cover`].
+    pub(super) is_cover: bool,
+}
+
 /// A batch of slots that is being compared. There is one at a time, because it takes memory for each entry.
 pub(super) struct Response {
     pub(super) link: LinkId,
     sketch: SlotSketch,
     /// How many entries the other side has in these slots.
     theirs: u64,
+    is_cover: bool,
     /// Symbols of the other side that have not been looked at.
     received: Option<Vec<u64>>,
     /// The symbols of both sides, subtracted (XOR).
@@ -55,7 +66,7 @@ pub(super) fn compare(
     }
     let numbered = (0u8..).zip(theirs);
     let differing = numbered.filter(|&(number, &theirs)| {
-        mark(group_digest(&peers.state, view, usize::from(number)), salt) != theirs
+        mark(group_digest(&peers.state, &view, usize::from(number)), salt) != theirs
     });
     let groups = differing.map(|(number, _)| {
         let first = usize::from(number) * GROUP_SLOTS;
@@ -70,21 +81,15 @@ pub(super) fn compare(
 fn exchange_slots(link: LinkId, slots: &[u16], ours: u64, peers: &mut Peers) {
     if ours > 0 {
         let node = peers.links[&link].peer.node;
-        peers.transfer_slots(node, slots);
+        peers.transfer_slots(node, &peers.view(link), slots);
     }
     peers.send(link, &Message::TransferSlots { missing: ours });
 }
 
 impl Repair {
     /// A peer wants some slots compared, and makes its sketch of them. This node makes its own meanwhile.
-    pub(super) fn begin_response(
-        &mut self,
-        link: LinkId,
-        salt: u64,
-        slots: Vec<u16>,
-        theirs: u64,
-        peers: &mut Peers,
-    ) {
+    pub(super) fn begin_response(&mut self, link: LinkId, request: Request, peers: &mut Peers) {
+        let Request { salt, slots, entries: theirs, is_cover } = request;
         let is_taken = self.response.as_ref().is_some_and(|response| {
             response.link != link && peers.now < response.last_heard + REPAIR_TIMEOUT
         });
@@ -94,14 +99,14 @@ impl Repair {
             return peers.send(link, &Message::Busy);
         }
         self.response = None;
-        let view = peers.view(link);
+        let view = view_of(peers, link, is_cover);
         let entries = slots.iter().map(|&slot| view.entries_in(&peers.state, slot) as u64);
         let ours = entries.sum();
         if is_transfer_cheaper(ours, theirs, 0) {
             if theirs > 0 {
                 peers.transfer_from(peers.links[&link].peer.node);
             }
-            return exchange_slots(link, &slots, ours, peers);
+            return exchange_slots(link, &slots, if is_cover { 0 } else { ours }, peers);
         }
         // The peer has chosen slots in which it has few enough entries, and there are not many times more here.
         if slots.len() > 1 && ours > 4 * peers.bounds.sketch_entries as u64 {
@@ -112,6 +117,7 @@ impl Repair {
             link,
             sketch: SlotSketch::new(slots, view, salt, peers.bounds.sketch_step),
             theirs,
+            is_cover,
             received: None,
             difference: Vec::new(),
             last_heard: peers.now,
@@ -157,7 +163,8 @@ impl Repair {
         response.difference.extend(ours.iter().zip(theirs).map(|(ours, theirs)| ours ^ theirs));
         let (link, ours) = (response.link, response.sketch.len() as u64);
         if is_transfer_cheaper(ours, response.theirs, until) {
-            return exchange_slots(link, response.sketch.slots(), ours, peers);
+            let sent = if response.is_cover { 0 } else { ours };
+            return exchange_slots(link, response.sketch.slots(), sent, peers);
         }
         let found = match decode(response.difference.clone()) {
             Ok(found) => found,
@@ -173,6 +180,7 @@ impl Repair {
         ours.sort_unstable();
         let theirs = found.iter().filter(|element| ours.binary_search(element).is_err());
         let elements = theirs.map(|&element| element as u32).collect();
+        let entries = if response.is_cover { Vec::new() } else { entries };
         let missing = entries.len() as u64;
         peers.send_missing(peers.links[&link].peer.node, entries);
         peers.send(link, &Message::Want { elements, missing });

@@ -4,11 +4,12 @@
 //! To hash a large state takes seconds. So a sketch is made in steps, and the node does its other work in between.
 
 use likewise_state::sketch::{Encoder, element};
+use likewise_state::slot::Slots;
 use likewise_state::slot_reader::SlotReader;
 use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
 
-use crate::peers::scope::View;
+use crate::peers::view::View;
 
 /// The entries of some slots, as they were when each was read.
 pub(crate) struct SlotSketch {
@@ -34,6 +35,11 @@ impl SlotSketch {
 
     pub(crate) fn slots(&self) -> &[u16] {
         &self.slots
+    }
+
+    /// The same as a set.
+    pub(crate) fn set(&self) -> Slots {
+        self.slots.iter().map(|&slot| usize::from(slot)).collect()
     }
 
     pub(crate) fn len(&self) -> usize {

@@ -2,9 +2,12 @@
 //! theirs ask.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use likewise_state::codec::{DecodeCause, DecodeError};
+use likewise_state::slot::Slots;
 
+use crate::directory::Directory;
 use crate::forwarding::asking::Asking;
 use crate::forwarding::serving::Serving;
 use crate::forwarding::{Question, Received, Reply, ShardStatus};
@@ -13,36 +16,39 @@ use crate::message::{Message, Numbered};
 use crate::output::Output;
 use crate::query::{self, QueryError};
 use crate::replica::Replica;
-use crate::shards::{OwnShard, Shard};
+use crate::shards::Shard;
 use crate::write::RequestId;
 
 /// Both sides of forwarding.
 pub(super) struct Forwarding {
     pub(super) asking: Asking,
     pub(super) serving: Serving,
-    /// `None` in a cluster without shards.
-    pub(super) own: Option<OwnShard>,
 }
 
 impl Forwarding {
-    pub(super) fn new(me: NodeId, own: Option<OwnShard>, open_max: usize) -> Self {
-        let asking = Asking::new(me, own.clone(), open_max);
-        Self { asking, serving: Serving::default(), own }
+    pub(super) fn new(me: NodeId, directory: Arc<Directory>, open_max: usize) -> Self {
+        Self { asking: Asking::new(me, directory, open_max), serving: Serving::default() }
     }
 }
 
 impl Replica {
-    /// Sends a request of a client, or a part of one, to another shard.
-    pub(super) fn ask(&mut self, request: RequestId, part: usize, to: Shard, question: Question) {
-        let forwarding = self.forwarding.as_mut().expect("only a node with forwarding asks");
-        forwarding.asking.ask(request, part, to, question, self.replication.now());
+    /// Sends a request of a client, or a part of one, to another node.
+    pub(super) fn ask(&mut self, request: RequestId, question: Question) {
+        if let Some(forwarding) = self.forwarding.as_mut().filter(|_| cfg!(feature = "shards")) {
+            forwarding.asking.ask(request, question, self.replication.now());
+        }
     }
 
-    /// A request of another shard has its reply.
+    /// A request of another shard has its reply. A long read is void if slots have left meanwhile.
     pub(super) fn forwarded(&mut self, request: RequestId, reply: Reply) {
+        let departures = self.departures();
         if let Some(forwarding) = &mut self.forwarding {
-            forwarding.serving.answered(request, reply);
+            forwarding.serving.answered(request, reply, departures);
         }
+    }
+
+    fn departures(&self) -> u64 {
+        self.moving.as_ref().map_or(0, |moving| moving.placement.departures)
     }
 
     /// This node is about to leave.
@@ -57,12 +63,12 @@ impl Replica {
         if let Some(forwarding) = &mut self.forwarding
             && direction == Direction::Outgoing
         {
-            forwarding.asking.opened(link, peer.node, peer.shard);
+            forwarding.asking.routes.opened(link, peer);
         }
     }
 
     pub(super) fn route_closed(&mut self, link: LinkId) {
-        if let Some(forwarding) = &mut self.forwarding {
+        if let Some(forwarding) = self.forwarding.as_mut().filter(|_| cfg!(feature = "shards")) {
             forwarding.asking.closed(link, self.replication.now());
             forwarding.serving.closed(link);
         }
@@ -88,37 +94,62 @@ impl Replica {
     /// Answers questions of another shard. False if one is invalid, or if there are too many.
     fn serve(&mut self, link: LinkId, questions: &Numbered) -> bool {
         let questions_max = self.replication.bounds().forwarded;
-        let state = self.replication.state.clone();
-        let is_current = self.has_caught_up() && !self.is_behind();
-        questions.iter().all(|(number, question)| {
-            let serving = &mut self.forwarding.as_mut().expect("the caller has checked it").serving;
-            if serving.is_leaving || !is_current {
-                serving.reply(link, *number, Reply::NotReady);
-                return true;
-            }
-            match Received::decode(question) {
-                Ok(Received::Read(query)) => match query::answer(query, &state, false) {
-                    Ok(Some(answer)) => serving.reply(link, *number, Reply::Read(answer)),
-                    Ok(None) => {
-                        let request = serving.begin(link, *number);
-                        serving.reads.push_back(Output::Read { request, query: query.to_vec() });
-                    }
-                    Err(QueryError::Unknown(_)) => {
-                        serving.reply(link, *number, Reply::Unanswerable);
-                    }
-                    Err(QueryError::Invalid(_)) => return false,
-                },
-                Ok(Received::Write(writes)) => {
-                    let request = serving.begin(link, *number);
-                    self.replication.write_or_wait(request, writes);
+        let is_leaving = self.forwarding.as_ref().is_some_and(|it| it.serving.is_leaving);
+        let is_ready = self.has_caught_up() && !self.is_behind() && !is_leaving;
+        questions.iter().all(|&(number, ref question)| {
+            let reply = match Received::decode_within(question) {
+                // A question about no slot is about the node.
+                Ok((slots, _)) if !is_ready && slots != Some(Slots::NONE) => {
+                    Ok(Some(Reply::NotReady))
                 }
+                Ok((slots, received)) => self.answer_question((link, number), slots, received),
                 Err(DecodeError { cause: DecodeCause::UnknownVersion { .. }, .. }) => {
-                    serving.reply(link, *number, Reply::Unanswerable);
+                    Ok(Some(Reply::Unanswerable))
                 }
                 Err(_) => return false,
+            };
+            let serving = &mut self.forwarding.as_mut().expect("the caller has checked it").serving;
+            match reply {
+                Ok(reply) => reply.into_iter().for_each(|reply| serving.reply(link, number, reply)),
+                Err(QueryError::Unknown(_)) => serving.reply(link, number, Reply::Unanswerable),
+                Err(QueryError::Invalid(_)) => return false,
             }
-            self.forwarding.as_ref().is_some_and(|it| it.serving.open_on(link) <= questions_max)
+            serving.open_on(link) <= questions_max
         })
+    }
+
+    /// The reply to a question, or `None` if that takes a while.
+    fn answer_question(
+        &mut self,
+        asker: (LinkId, u64),
+        named: Option<Slots>,
+        received: Received<'_>,
+    ) -> Result<Option<Reply>, QueryError> {
+        let (state, departures) = (self.replication.state.clone(), self.departures());
+        let answered = self.moving.as_ref().map_or(Slots::ALL, |it| it.placement.answered());
+        let slots = named.unwrap_or(answered);
+        let needed = match &received {
+            Received::Read(_) => slots,
+            Received::Write(writes) => writes.slots(&state, &slots),
+        };
+        if !answered.includes(&needed) {
+            return Ok(Some(Reply::Moved));
+        }
+        let serving = &mut self.forwarding.as_mut().expect("the caller has checked it").serving;
+        match received {
+            Received::Read(query) => {
+                if let Some(answer) = query::answer(query, &state, &slots, false)? {
+                    return Ok(Some(Reply::Read(answer)));
+                }
+                let (request, slots) = (serving.begin(asker, departures), Box::new(slots));
+                serving.reads.push_back(Output::Read { request, query: query.to_vec(), slots });
+            }
+            Received::Write(mut writes) => {
+                writes.counted_in = named.map(Box::new);
+                self.replication.write_or_wait(serving.begin(asker, departures), writes);
+            }
+        }
+        Ok(None)
     }
 
     /// The next long read for another shard, or message to one.
@@ -133,10 +164,10 @@ impl Replica {
         self.replication.poll()
     }
 
-    /// The node that gets the questions for a shard at present.
+    /// The other node that gets the questions for a slot at present.
     #[must_use]
-    pub fn asked_node(&self, shard: Shard) -> Option<NodeId> {
-        self.forwarding.as_ref()?.asking.chosen_node(shard)
+    pub fn asked_node(&self, slot: usize) -> Option<NodeId> {
+        self.forwarding.as_ref()?.asking.routes.chosen_node(slot)
     }
 
     /// The other shards that this node has a link to, or has asked. O(links).

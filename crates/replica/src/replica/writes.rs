@@ -12,15 +12,21 @@ use std::time::Duration;
 use likewise_state::codec::Format;
 use likewise_state::entry::Entry;
 use likewise_state::id::{Kind, PostId};
+use likewise_state::slot::Slots;
 
 use crate::error::RequestError;
+use crate::forwarding::Question;
 use crate::forwarding::serving::Serving;
+use crate::limits::FORWARDED_WRITES_BYTES;
 use crate::output::{Answer, Durable, Output};
 use crate::quorum::request::{Agreed, Consistency, Level, Operation};
 use crate::replica::Replica;
 use crate::replication::Replication;
-use crate::write::division::{Division, Joined, OWN_PART};
+use crate::write::division::{Division, Joined, Part};
 use crate::write::{Change, Merged, Refusal, RequestId, Write, Writes, Written};
+
+/// This bit marks the numbers of parts of requests. Those of clients never set it.
+const PART: u64 = 1 << 62;
 
 /// A write that waits for a majority of the voters.
 pub(super) struct MajorityWrite {
@@ -40,43 +46,47 @@ impl Replica {
         if self.is_too_new(&writes) {
             return self.refuse_too_new(request);
         }
-        let own = self.forwarding.as_ref().and_then(|forwarding| forwarding.own.as_ref());
-        let divided = own.and_then(|own| Division::new(&writes, &self.replication.state, own));
-        let Some((here, division)) = divided else {
+        if self.directory.ticket().is_for_all() {
             return self.replication.write_or_wait(request, writes);
-        };
-        self.forward(request, division);
-        if !here.is_empty() {
-            self.replication.write_or_wait(request, here);
         }
+        let slots = writes.slots(&self.replication.state, &Slots::ALL);
+        if self.directory.here().includes(&slots) {
+            return self.replication.write_or_wait(request, writes);
+        }
+        let (division, all) = Division::new(writes, slots);
+        self.divided.insert(request, division);
+        self.divide(request, &all);
     }
 
-    /// The same for writes that the thread of the client has divided and merged.
+    /// The same for writes that the thread of the client has merged, as far as this node answers for them.
     pub(super) fn merged(&mut self, request: RequestId, mut merged: Merged) {
-        if let Some(division) = merged.division.take() {
-            self.forward(request, *division);
-            if merged.outcomes.is_empty() {
-                return;
-            }
+        let Some(divided) = merged.division.take().filter(|_| cfg!(feature = "shards")) else {
+            return self.replication.merged(request, merged);
+        };
+        self.divided.insert(request, divided.division);
+        self.divide(request, &divided.rest);
+        if let Some(part) = divided.merged {
+            let own = self.begin_part(request, part);
+            self.replication.merged(own, merged);
         }
-        self.replication.merged(request, merged);
     }
 
     /// The next answer to a client. The answer to a step begins the next step instead.
     #[inline]
     pub(super) fn next_answer(&mut self) -> Option<Output> {
         loop {
-            let (request, part, answer) = match self.replication.answers.pop_front() {
-                Some((request, answer)) => (request, OWN_PART, answer),
+            let (request, answer) = match self.replication.answers.pop_front() {
+                Some(answered) => answered,
                 None => self.forwarding.as_mut()?.asking.poll_answer()?,
             };
-            let is_divided = self.divided.contains_key(&request);
             let is_by_majority = self.by_majority.contains_key(&request);
             match answer {
                 Answer::Write(result) if Serving::is_forwarded(request) => {
                     self.forwarded(request, result.into())
                 }
-                Answer::Write(result) if is_divided => self.part_written(request, part, result),
+                answer if request.0 & PART != 0 && cfg!(feature = "shards") => {
+                    self.part_answered(request, answer)
+                }
                 Answer::Write(Ok(here)) if is_by_majority => self.floor_written(request, &here),
                 Answer::Quorum(Ok(agreed)) if is_by_majority => self.agreed(request, &agreed),
                 Answer::Write(Err(error)) | Answer::Quorum(Err(error)) if is_by_majority => {
@@ -101,20 +111,45 @@ impl Replica {
         self.replication.answer(request, Answer::Write(Err(Refusal::OlderMembers.into())));
     }
 
-    fn forward(&mut self, request: RequestId, mut division: Division) {
-        for (part, (shard, question)) in (OWN_PART + 1..).zip(division.unsent.drain(..)) {
-            self.ask(request, part, shard, question);
+    /// Sends each write to the node that answers for its post now.
+    fn divide(&mut self, request: RequestId, writes: &Part) {
+        let Some(forwarding) = self.forwarding.as_ref().filter(|_| cfg!(feature = "shards")) else {
+            unreachable!("a node without forwarding answers for all slots")
+        };
+        let here = self.directory.here() & writes.slots;
+        let others = forwarding.asking.groups(writes.slots - here, self.replication.now());
+        let groups = Vec::from_iter([here].into_iter().chain(others));
+        for (group, part) in writes.split(&groups, FORWARDED_WRITES_BYTES, &self.replication.state)
+        {
+            if group == 0 {
+                let writes = part.writes.clone();
+                let own = self.begin_part(request, part);
+                self.replication.write_or_wait(own, writes);
+            } else {
+                let question = Question::write(&part.writes, part.slots);
+                let own = self.begin_part(request, part);
+                self.ask(own, question);
+            }
         }
-        self.divided.insert(request, division);
     }
 
-    fn part_written(
-        &mut self,
-        request: RequestId,
-        part: usize,
-        result: Result<Durable, RequestError>,
-    ) {
+    /// Returns the number under which a part gets its answer.
+    fn begin_part(&mut self, request: RequestId, part: Part) -> RequestId {
+        self.divided.get_mut(&request).expect("the request is divided").open += 1;
+        self.parts_begun += 1;
+        let own = RequestId(PART | self.parts_begun);
+        self.parts.insert(own, (request, part));
+        own
+    }
+
+    fn part_answered(&mut self, own: RequestId, answer: Answer) {
+        let (request, part) = self.parts.remove(&own).expect("each part is answered once");
         let division = self.divided.get_mut(&request).expect("the request is divided");
+        let Answer::Write(result) = answer else {
+            // Nothing was done, and its slots are at several nodes by now, or here.
+            division.open -= 1;
+            return self.divide(request, &part);
+        };
         match division.answered(part, result) {
             None => {}
             Some(Joined::Answer(answer)) => {
@@ -125,9 +160,10 @@ impl Replica {
                 self.refuse_too_new(request)
             }
             Some(Joined::SecondRound(floors, outcomes)) => {
-                self.write(request, floors);
-                let division = self.divided.get_mut(&request).expect("all shards get the floors");
+                let (mut division, all) = Division::new(floors, Slots::ALL);
                 division.first_round = Some(outcomes);
+                self.divided.insert(request, division);
+                self.divide(request, &all);
             }
         }
     }

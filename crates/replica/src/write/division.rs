@@ -1,37 +1,117 @@
-//! Divides the writes of a request between the shards that hold their posts, and puts the outcomes in order.
+//! Divides the writes of a request between the nodes that answer for their posts, and puts the outcomes in order.
 //!
-//! Clearing or erasing a user raises a floor in every shard. A shard that knows higher versions raises its floor further,
+//! Clearing or erasing a user raises a floor in every part. A node that knows higher versions raises its floor further,
 //! and repair later copies that floor to the others. It would then remove likes that the user has given since. So all
-//! shards raise their floors to the highest one before the client gets its response, in a second round.
+//! raise their floors to the highest one before the client gets its response, in a second round.
 
-use std::collections::BTreeMap;
-
+use likewise_state::floor::{Floor, FloorChange};
+use likewise_state::id::Kinds;
 use likewise_state::mistake;
+use likewise_state::scope::Scope;
+use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
 use super::{Outcome, Refusal, Write, Writes, Written};
 use crate::error::RequestError;
-use crate::forwarding::Question;
-use crate::limits::FORWARDED_WRITES_BYTES;
 use crate::output::{Answer, Durable};
-use crate::shards::{OwnShard, Shard};
 
-/// The number of the part for the shard of this node. The parts for other shards follow.
-pub(crate) const OWN_PART: usize = 0;
-
-/// A request whose writes are divided between shards.
+/// A request whose writes are divided.
 #[derive(Debug)]
 pub(crate) struct Division {
-    /// The parts for other shards, until they are sent. Each has at most some [`FORWARDED_WRITES_BYTES`].
-    pub(crate) unsent: Vec<(Shard, Question)>,
-    /// Which writes of the request each part has, until the part is answered.
-    open: BTreeMap<usize, Vec<usize>>,
-    /// The outcomes of each write so far, one from each shard that the write concerns.
+    /// The parts without an answer.
+    pub(crate) open: usize,
+    /// The outcomes of each write so far, one from each part that has it.
     outcomes: Vec<Vec<Outcome>>,
     /// The request, if it can need a second round.
     with_floors: Option<Writes>,
     /// In the second round, the outcomes of the first.
     pub(crate) first_round: Option<Vec<Outcome>>,
+}
+
+/// Some writes of a request.
+#[derive(Debug)]
+pub(crate) struct Part {
+    pub(crate) writes: Writes,
+    /// Their positions in the request.
+    numbers: Vec<usize>,
+    /// The slots of their posts, or those in which it raises the floor of a user.
+    pub(crate) slots: Slots,
+}
+
+/// A request of which the thread of the client has merged a part.
+#[derive(Debug)]
+pub(crate) struct Divided {
+    pub(crate) division: Division,
+    pub(crate) merged: Option<Part>,
+    pub(crate) rest: Part,
+}
+
+impl Writes {
+    /// The slots of their posts. The floor of a user concerns `all`.
+    pub(crate) fn slots(&self, state: &State, all: &Slots) -> Slots {
+        let mut slots = Slots::NONE;
+        for write in self.iter() {
+            match write.entry().post() {
+                Some(post) => slots.insert(state.slot(post)),
+                None => slots |= *all,
+            }
+        }
+        slots
+    }
+
+    /// The likes that each clear of a user will remove, if the state also has likes that another node counts.
+    pub(crate) fn count_ahead(&self, state: &State) -> Vec<(usize, u64)> {
+        let counted_in = self.counted_in.as_deref().filter(|_| cfg!(feature = "shards"));
+        let Some(slots) = counted_in.filter(|it| !it.includes(&state.occupied())) else {
+            return Vec::new();
+        };
+        let count = |(number, write)| match write {
+            Write::Floor(Floor::User(user), FloorChange::Clear | FloorChange::Close, _) => Some((
+                number,
+                state.count_of_user(user, Scope::everywhere(Kinds::ALL).within(slots)),
+            )),
+            _ => None,
+        };
+        self.iter().enumerate().filter_map(count).collect()
+    }
+}
+
+impl Part {
+    /// Divides it by groups of slots, which together have all of its own. Each part comes with the number of its group, and
+    /// ends when it has `bytes_max`.
+    pub(crate) fn split(
+        &self,
+        groups: &[Slots],
+        bytes_max: usize,
+        state: &State,
+    ) -> Vec<(usize, Self)> {
+        let (mut parts, mut filling) = (Vec::new(), vec![None; groups.len()]);
+        for (write, &number) in self.writes.iter().zip(&self.numbers) {
+            let post = write.entry().post();
+            let slots = post.map_or(self.slots, |post| Slots::one(state.slot(post)));
+            mistake!("the floor of a user stays in one shard" => let slots = Slots::one(slots.iter().next().unwrap_or(0)));
+            for (group, all) in groups.iter().enumerate().filter(|it| it.1.intersects(&slots)) {
+                let at = *filling[group].get_or_insert_with(|| {
+                    parts.push((group, self.without_writes()));
+                    parts.len() - 1
+                });
+                let part: &mut Self = &mut parts[at].1;
+                part.writes.add(write);
+                part.numbers.push(number);
+                part.slots |= slots & *all;
+                if post.is_none() {
+                    part.writes.counted_in = Some(Box::new(part.slots));
+                }
+                filling[group].take_if(|_| part.writes.bytes() >= bytes_max);
+            }
+        }
+        parts
+    }
+
+    fn without_writes(&self) -> Self {
+        let writes = Writes { now: self.writes.now, trace: self.writes.trace, ..Writes::default() };
+        Self { writes, numbers: Vec::new(), slots: Slots::NONE }
+    }
 }
 
 /// What follows when all parts are answered.
@@ -42,57 +122,26 @@ pub(crate) enum Joined {
 }
 
 impl Division {
-    /// Returns the writes for the shard of this node, and the rest. `None` if there is no rest. `state` only tells the
-    /// slots of posts.
-    pub(crate) fn new(writes: &Writes, state: &State, own: &OwnShard) -> Option<(Writes, Self)> {
-        let holders = |write: Write<'_>| {
-            let Some(post) = write.entry().post() else {
-                mistake!("the floor of a user stays in one shard" => return 0..1);
-                return 0..own.list.names().len() as u16;
-            };
-            let Shard(holder) = own.list.holder(state.slot(post));
-            holder..holder + 1
-        };
-        if writes.iter().all(|write| holders(write).eq([own.shard.0])) {
-            return None;
-        }
-        let new_part =
-            |shard| (shard, Writes { now: writes.now, trace: writes.trace, ..Writes::default() });
-        let mut parts = vec![new_part(own.shard)];
-        let mut filling = BTreeMap::from([(own.shard, OWN_PART)]);
-        let mut open: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
-        for (number, write) in writes.iter().enumerate() {
-            for shard in holders(write).map(Shard) {
-                let part = *filling.entry(shard).or_insert_with(|| {
-                    parts.push(new_part(shard));
-                    parts.len() - 1
-                });
-                parts[part].1.add(write);
-                open.entry(part).or_default().push(number);
-                if part != OWN_PART && parts[part].1.bytes() >= FORWARDED_WRITES_BYTES {
-                    filling.remove(&shard);
-                }
-            }
-        }
-        let (_, here) = parts.remove(OWN_PART);
-        let unsent = parts.iter().map(|(shard, part)| (*shard, Question::write(part))).collect();
+    /// The division of writes to these slots, and all of them as one part, which does not count as open yet.
+    pub(crate) fn new(writes: Writes, slots: Slots) -> (Self, Part) {
         let outcomes = vec![Vec::new(); writes.len()];
         let with_floors = writes.concerns_floors.then(|| writes.clone());
-        Some((here, Self { unsent, open, outcomes, with_floors, first_round: None }))
+        let part = Part { numbers: (0..writes.len()).collect(), writes, slots };
+        (Self { open: 0, outcomes, with_floors, first_round: None }, part)
     }
 
     /// Takes the answer to a part. `None` while other parts are open. A shard that fails takes only the writes for its
     /// posts with it, unless the request has no others.
     pub(crate) fn answered(
         &mut self,
-        part: usize,
+        Part { numbers, .. }: Part,
         result: Result<Durable, RequestError>,
     ) -> Option<Joined> {
-        let numbers = self.open.remove(&part).expect("each part is answered once");
+        self.open -= 1;
         let outcomes = match result {
             Ok(Durable { outcomes, .. }) if outcomes.len() == numbers.len() => outcomes,
             Ok(_) => vec![Err(Refusal::OutcomeUnknown); numbers.len()],
-            Err(error) if self.open.is_empty() && self.outcomes.iter().all(Vec::is_empty) => {
+            Err(error) if self.open == 0 && self.outcomes.iter().all(Vec::is_empty) => {
                 return Some(Joined::Answer(Answer::Write(Err(error))));
             }
             Err(error) => vec![Err(error.of_each_write()); numbers.len()],
@@ -101,7 +150,7 @@ impl Division {
         for (number, outcome) in numbers.into_iter().zip(outcomes) {
             self.outcomes[number].push(outcome);
         }
-        self.open.is_empty().then(|| self.join())
+        (self.open == 0).then(|| self.join())
     }
 
     fn join(&mut self) -> Joined {

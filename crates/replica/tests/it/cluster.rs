@@ -80,6 +80,8 @@ pub(crate) struct TestNode {
     namesake: usize,
     /// The persisted voter identities.
     pub(crate) identities: Option<Vec<u8>>,
+    /// The placement that it has saved last.
+    pub(crate) placement: Option<Vec<u8>>,
     /// Whether it accepts trace contexts on links that are opened to it from now on.
     pub(crate) takes_contexts: bool,
     /// The latest format that it knows, for links that are opened from now on.
@@ -283,7 +285,7 @@ impl Cluster {
         Peer {
             node: it.id.unwrap_or(NodeId(node as u64)),
             takes_contexts: it.takes_contexts,
-            shard: it.shard,
+            shard: it.shard.clone(),
             ..peer(it.namesake)
         }
     }
@@ -296,8 +298,9 @@ impl Cluster {
     fn poll(&mut self, node: usize) {
         while let Some(output) = self.nodes[node].replica.poll_output() {
             match output {
-                Output::Persist { batch, identities, .. } => {
+                Output::Persist { batch, identities, placement, .. } => {
                     let it = &mut self.nodes[node];
+                    it.placement = placement.map(|save| save.bytes).or_else(|| it.placement.take());
                     if identities.is_some() {
                         it.identities = identities;
                     }
@@ -307,8 +310,8 @@ impl Cluster {
                 Output::Answer { request, answer } => {
                     self.nodes[node].answers.insert(request.0, answer);
                 }
-                Output::Read { request, query } => {
-                    let answer = query::answer(&query, &self.nodes[node].state, true);
+                Output::Read { request, query, slots } => {
+                    let answer = query::answer(&query, &self.nodes[node].state, &slots, true);
                     let answer = answer.unwrap().unwrap();
                     self.nodes[node].replica.handle(Input::Read { request, answer }, self.now);
                 }
@@ -478,6 +481,7 @@ impl TestNode {
             id: None,
             namesake: number,
             identities: None,
+            placement: None,
             takes_contexts: false,
             format: Format::default(),
             applied: Vec::new(),

@@ -1,14 +1,12 @@
 //! A new node that expects peers has caught up only after it has met them.
 
-use likewise_replica::shards::Shard;
-
 use super::cluster::Cluster;
 use super::*;
 
 #[test]
 fn only_peers_of_the_same_shard_count_and_only_once() {
     let mut cluster = Cluster::new(4);
-    cluster.nodes[3].shard = Shard(1);
+    cluster.nodes[3].shard = "b".into();
     cluster.handle(0, Input::Joining { peers: 2 });
     (1..4).for_each(|node| cluster.handle(node, Input::Alone));
     for peer in [1, 3, 1] {

@@ -11,6 +11,7 @@ mod joining;
 mod membership;
 mod memory;
 mod messages;
+mod moving;
 mod pages;
 mod queries;
 mod quorum;

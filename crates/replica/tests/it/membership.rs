@@ -185,6 +185,7 @@ impl World {
             incarnation,
             takes_contexts: false,
             shard: Default::default(),
+            can_move: false,
         };
         let now = self.now;
         self.nodes.get_mut(&to).unwrap().membership.handle_introduction(&peer, now);

@@ -5,6 +5,7 @@ use std::path::Path;
 use likewise_replica::limits::{CONTEXTS_MAX, QUORUM_MESSAGE_ITEMS_MAX};
 use likewise_replica::member::{Direction, LinkId, Peer};
 use likewise_replica::message::{GROUP_SLOTS, GROUPS, Message};
+use likewise_replica::moving::message::MoveMessage;
 use likewise_replica::query::TABLE;
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::quorum::identities::{VoterIdentities, VoterIdentity};
@@ -102,12 +103,22 @@ fn every_shard_message() -> Vec<Message> {
     ]
 }
 
+/// One message of each kind for slots that move. `payloads.txt` has the others of the second kind.
+fn moving_messages() -> Vec<Message> {
+    let holding = MoveMessage::Holding { map: Default::default(), held: Default::default() };
+    vec![
+        Message::CoverSlots { salt: 7, slots: vec![0, 1_023], entries: 300 },
+        Message::Moving(Box::new(holding)),
+    ]
+}
+
 fn all_messages() -> impl Iterator<Item = Message> {
     let between_shards = every_shard_message();
     every_message()
         .into_iter()
         .chain(every_quorum_message())
         .chain(between_shards)
+        .chain(moving_messages())
         .chain([contexts(2)])
 }
 
@@ -133,6 +144,7 @@ fn messages_match_the_golden_files() {
     }
     compare_with_golden("contexts-1.bin", Format::V1, &[contexts(2)]);
     compare_with_golden("shards-2.bin", Format::V2, &every_shard_message());
+    compare_with_golden("moving-3.bin", Format::V3, &moving_messages());
 }
 
 /// Nodes of different releases exchange messages, so the encoding of a version never changes. `LIKEWISE_BLESS=1` writes

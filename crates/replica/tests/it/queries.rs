@@ -14,6 +14,7 @@ use likewise_replica::query::{
 use likewise_state::delta::Delta;
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::slot::Slots;
 use likewise_state::state::entries::Position;
 use likewise_state::state::{Keys, State};
 use likewise_state::value::{Time, Value};
@@ -37,16 +38,20 @@ fn state(is_held: impl Fn(usize) -> bool) -> State {
 
 pub(crate) fn check<Q: Tagged<Answer: PartialEq + std::fmt::Debug>>(state: &State, query: &Q) {
     let bytes = encode(query);
-    let answered = answer(&bytes, state, true).unwrap().unwrap();
+    let answered = answer(&bytes, state, &Slots::ALL, true).unwrap().unwrap();
     let here = query.answer(state);
     assert_eq!(decode_answer::<Q>(&answered).unwrap(), here);
     assert_eq!(
-        answer(&bytes, state, false).unwrap().is_none(),
+        answer(&bytes, state, &Slots::ALL, false).unwrap().is_none(),
         query.work(state) > likewise_replica::query::SHORT_WORK_MAX
     );
     // No prefix of a query is another valid one, and a node survives any of them.
     for end in 1..bytes.len() {
-        assert!(answer(&bytes[..end], state, true).is_err(), "{end} of {} bytes", bytes.len());
+        assert!(
+            answer(&bytes[..end], state, &Slots::ALL, true).is_err(),
+            "{end} of {} bytes",
+            bytes.len()
+        );
     }
 }
 
@@ -82,14 +87,17 @@ fn an_encoded_query_has_the_same_answer() {
         let (posts, user) = (vec![post], Some(user));
         check(&state, &NextRound { posts, kind: None, user, is_first: true, after });
     }
-    assert_eq!(answer(&[0, 1], &state, true), Err(QueryError::Unknown(0)));
+    assert_eq!(answer(&[0, 1], &state, &Slots::ALL, true), Err(QueryError::Unknown(0)));
 }
 
 #[test]
 fn invalid_ids_in_a_query_are_errors() {
     let state = state(|_| false);
     for query in [[1, 0, 0].as_slice(), &[1, 1, b'p', 1, b'*'], &[1, 1, 0xff, 1, b'k']] {
-        assert!(matches!(answer(query, &state, true), Err(QueryError::Invalid(_))), "{query:?}");
+        assert!(
+            matches!(answer(query, &state, &Slots::ALL, true), Err(QueryError::Invalid(_))),
+            "{query:?}"
+        );
     }
 }
 

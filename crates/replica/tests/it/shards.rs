@@ -19,6 +19,7 @@ use likewise_state::codec::Format;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::slot::Slots;
 use likewise_state::state::{Keys, State};
 use serde::{Deserialize, Serialize};
 
@@ -32,23 +33,27 @@ const OTHER: &str = "shard-1";
 
 type Result<T> = std::result::Result<T, RequestError>;
 
+fn shard(number: usize) -> Shard {
+    format!("shard-{number}").into()
+}
+
 struct Sharded {
     cluster: Cluster,
-    shards: Arc<Shards>,
+    shards: Shards,
 }
 
 impl Sharded {
     /// Connected nodes: the first two are of shard 0, the next two of shard 1, and so on.
     fn new(count: usize, bounds: Bounds) -> Self {
         let names = (0..count).map(|number| format!("shard-{number}"));
-        let shards = Arc::new(Shards::new(names).unwrap());
+        let shards = Shards::new(names).unwrap();
         let mut cluster = Cluster::with_bounds(count * NODES, bounds);
         for (number, node) in cluster.nodes.iter_mut().enumerate() {
-            node.shard = Shard((number / NODES) as u16);
+            node.shard = shard(number / NODES);
             let me = NodeId(number as u64);
             let replica = Replica::with_bounds(me, node.state.clone(), bounds);
-            let own = OwnShard { list: shards.clone(), shard: node.shard };
-            node.replica = replica.with_shard(me, own);
+            let own = OwnShard { list: Some(shards.clone()), shard: node.shard.clone() };
+            node.replica = replica.with_shard(me, &own, None);
         }
         for one in 0..count * NODES {
             cluster.handle(one, Input::Alone);
@@ -72,19 +77,23 @@ impl Sharded {
         (0..self.cluster.nodes.len()).for_each(|other| self.cluster.disconnect(number, other));
         let (node, me) = (&mut self.cluster.nodes[number], NodeId(number as u64));
         node.state = Arc::new(State::new(Keys::for_tests()));
-        let own = OwnShard { list: self.shards.clone(), shard: node.shard };
-        node.replica = Replica::new(me, node.state.clone()).with_shard(me, own);
+        let own = OwnShard { list: Some(self.shards.clone()), shard: node.shard.clone() };
+        node.replica = Replica::new(me, node.state.clone()).with_shard(me, &own, None);
     }
 
     /// A post of a shard.
-    fn post_of(&self, shard: u16) -> String {
+    fn post_of(&self, number: usize) -> String {
         let state = &self.cluster.nodes[0].state;
         let holder = |post: &String| self.shards.holder(state.slot(PostId::new(post).unwrap()));
-        (0..).map(|number| format!("post-{number}")).find(|it| holder(it) == Shard(shard)).unwrap()
+        (0..)
+            .map(|number| format!("post-{number}"))
+            .find(|it| *holder(it) == shard(number))
+            .unwrap()
     }
 
-    fn ask(&mut self, node: usize, shard: Shard, question: Question) -> u64 {
-        self.cluster.request(node, |request| Input::Ask { request, shard, question })
+    fn ask(&mut self, node: usize, shard: &Shard, query: &impl Tagged) -> u64 {
+        let question = Question::read(query, self.shards.slots(shard));
+        self.cluster.request(node, |request| Input::Ask { request, question })
     }
 
     fn like(&mut self, node: usize, post: &str, user: &str) -> Result<Written> {
@@ -104,13 +113,13 @@ impl Sharded {
     }
 
     fn read<Q: PostQuery + Tagged>(&mut self, node: usize, query: &Q) -> Result<Q::Answer> {
-        let shard = self.shards.holder(self.cluster.nodes[0].state.slot(query.post()));
+        let shard = self.shards.holder(self.cluster.nodes[0].state.slot(query.post())).clone();
         if shard == self.cluster.nodes[node].shard {
             return Ok(query.answer(&self.cluster.nodes[node].state));
         }
-        let request = self.ask(node, shard, Question::read(query));
+        let request = self.ask(node, &shard, query);
         let Answer::Query(answer) = self.cluster.answer(node, request) else { panic!("no query") };
-        Ok(decode_answer::<Q>(&answer?).unwrap())
+        Ok(decode_answer::<Q>(&answer?.unwrap().answer).unwrap())
     }
 
     /// Stops the disk of a node that node 0 asks, and sends it a like with `seen`, which may be done twice, and one
@@ -124,8 +133,9 @@ impl Sharded {
     }
 
     /// The node that `node` asks for a shard, and the other one there.
-    fn asked(&self, node: usize, shard: u16) -> [usize; 2] {
-        let asked = self.cluster.nodes[node].replica.asked_node(Shard(shard)).unwrap().0 as usize;
+    fn asked(&self, node: usize, number: usize) -> [usize; 2] {
+        let slot = self.shards.slots(&shard(number)).iter().next().unwrap();
+        let asked = self.cluster.nodes[node].replica.asked_node(slot).unwrap().0 as usize;
         [asked, asked ^ 1]
     }
 }
@@ -194,7 +204,7 @@ fn when_a_link_breaks_only_what_may_be_done_twice_goes_to_another_node() {
     assert_eq!(it.count(0, &post), Err(ShardUnreachable(OTHER.into())));
     let own = it.post_of(0);
     it.like(0, &own, "dan").unwrap();
-    let status = it.cluster.nodes[0].replica.other_shards()[&Shard(1)];
+    let status = it.cluster.nodes[0].replica.other_shards()[&shard(1)];
     assert!(!status.is_reachable && status.answer_time > Duration::ZERO, "{status:?}");
     assert_eq!((status.waiting, status.answered), (0, 2));
     assert_eq!((status.unreachable, status.overloaded, status.outcome_unknown), (2, 0, 1));
@@ -254,7 +264,7 @@ struct Later;
 impl Tagged for Later {
     const TAG: u8 = u8::MAX;
 
-    fn answer_encoded(_: &[u8], _: &State) {}
+    fn answer_encoded(_: &[u8], _: &State, _: &Slots) {}
 }
 
 impl Query for Later {
@@ -267,7 +277,7 @@ impl Query for Later {
 fn a_question_without_an_answer_fails_alone() {
     let mut it = Sharded::new(2, Bounds::default());
     let post = it.post_of(1);
-    let unknown = it.ask(0, Shard(1), Question::read(&Later));
+    let unknown = it.ask(0, &shard(1), &Later);
     assert_eq!(it.cluster.answer(0, unknown), Answer::Query(Err(Unanswerable(OTHER.into()))));
 
     // The names of these users fill more than a frame.
@@ -278,10 +288,10 @@ fn a_question_without_an_answer_fails_alone() {
     let posts = vec![PostId::new(&post).unwrap(); 1_000];
     let among = users.iter().map(|user| UserId::new(user).unwrap()).collect();
     let mut feed = Feed { posts, kind: Kind::LIKE, user: None, among: Some(among), names_max: 10 };
-    let too_long = it.ask(0, Shard(1), Question::read(&feed));
+    let too_long = it.ask(0, &shard(1), &feed);
     assert_eq!(it.cluster.answer(0, too_long), Answer::Query(Err(Unanswerable(OTHER.into()))));
     feed.posts.truncate(AMONG_POSTS_MAX);
-    let longest = it.ask(0, Shard(1), Question::read(&feed));
+    let longest = it.ask(0, &shard(1), &feed);
     assert!(matches!(it.cluster.answer(0, longest), Answer::Query(Ok(_))));
     assert!(it.cluster.closed.is_empty(), "{:?}", it.cluster.closed);
 }
@@ -298,7 +308,7 @@ fn a_node_that_leaves_takes_no_more_questions() {
     assert_eq!(it.asked(0, 1)[0], other);
     it.cluster.handle(other, Input::Leaving);
     assert_eq!(it.like(0, &post, "cid"), Err(ShardUnreachable(OTHER.into())));
-    assert!(!it.cluster.nodes[0].replica.other_shards()[&Shard(1)].is_reachable);
+    assert!(!it.cluster.nodes[0].replica.other_shards()[&shard(1)].is_reachable);
 }
 
 #[test]
@@ -307,7 +317,7 @@ fn too_many_questions_are_refused_and_the_others_answered() {
     let mut it = Sharded::new(2, bounds);
     let post = it.post_of(1);
     let query = Count { post: PostId::new(&post).unwrap(), kind: Kind::LIKE };
-    let requests = [0; 5].map(|_| it.ask(0, Shard(1), Question::read(&query)));
+    let requests = [0; 5].map(|_| it.ask(0, &shard(1), &query));
     let answers = requests.map(|request| it.cluster.answer(0, request));
     let refused = answers.iter().filter(|it| matches!(it, Answer::Query(Err(ShardOverloaded(_)))));
     assert_eq!(refused.count(), 2, "{answers:?}");
@@ -373,7 +383,7 @@ fn questions_to_a_shard_that_is_not_ready_fail_quickly_under_load() {
     let query = Count { post: PostId::new(&post).unwrap(), kind: Kind::LIKE };
     let requests = [0; 500].map(|_| {
         it.cluster.run_for(Duration::from_micros(300));
-        it.ask(0, Shard(1), Question::read(&query))
+        it.ask(0, &shard(1), &query)
     });
     let unreachable = Answer::Query(Err(ShardUnreachable(OTHER.into())));
     for request in &requests[..450] {

@@ -36,7 +36,7 @@ impl Service {
         let quorum =
             Some(QuorumConfig { voters, name: name.clone(), restarts: 1, persisted: None });
         let (node, thread) =
-            Node::start::<MemoryDisk>(NodeId(1), name.clone(), state, None, quorum, None);
+            Node::start::<MemoryDisk>(NodeId(1), name.clone(), state, None, quorum.into());
         let me = Peer {
             node: NodeId(1),
             name,
@@ -44,6 +44,7 @@ impl Service {
             incarnation: 1,
             takes_contexts: false,
             shard: Default::default(),
+            can_move: false,
         };
         let cluster = Cluster::standalone("fuzz".to_owned(), me, node);
         let api = Api::new(cluster, ApiConfig::default());

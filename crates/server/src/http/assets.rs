@@ -79,6 +79,7 @@ assets! {
     "processes.js"
     "removal.js"
     "ring.js"
+    "shards.js"
     "stage.js"
     "stories.js"
     "stream.js"

@@ -32,6 +32,7 @@ mod original;
 mod pages;
 pub mod cluster;
 mod cluster_events;
+pub mod shards;
 mod monitoring;
 
 // Each path, whether overload sheds its requests, and the permission and the handler of each method.
@@ -80,6 +81,8 @@ routes! {
     "/v1/cluster/events", ShedsOverload: GET Read => cluster_events::stream;
     "/v1/cluster/leave", AlwaysServed: POST Admin => cluster::leave;
     "/v1/cluster/members/{name}", AlwaysServed: DELETE Admin => cluster::forget;
+    "/v1/cluster/shards", AlwaysServed: GET Read => shards::list;
+    "/v1/cluster/shards/{name}", AlwaysServed: PUT Admin => shards::open, DELETE Admin => shards::close;
     "/livez", AlwaysServed: GET Public => monitoring::livez;
     "/readyz", AlwaysServed: GET Public => monitoring::readyz;
     "/readyz/reads", AlwaysServed: GET Public => monitoring::ready_for_reads;

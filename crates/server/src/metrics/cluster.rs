@@ -17,6 +17,8 @@ pub(super) fn encode(lines: &mut Lines<'_>, cluster: &Cluster) -> fmt::Result {
     let (members, shards) = (cluster.members(), cluster.shards());
     of_members(lines, &members, Verdict::of(&members, &shards).sync)?;
     shards::encode(lines, &shards)?;
+    let moves = cluster.node().move_status().filter(|_| !shards.is_empty());
+    moves.iter().try_for_each(|moves| shards::of_moves(lines, moves))?;
     of_peers(lines, &members)?;
     of_gossip(lines, cluster)?;
     of_links(lines, cluster)?;
@@ -190,6 +192,7 @@ mod tests {
             incarnation: 1,
             takes_contexts: false,
             shard: Default::default(),
+            can_move: false,
         };
         let link = PeerStatus { outgoing: true, incoming: true, ..PeerStatus::new(peer) };
         MemberView {

@@ -1,9 +1,10 @@
 //! Metrics of the shards, if there are any: which of them this node can reach, and what became of the requests that it
-//! forwarded to them.
+//! forwarded to them; and of the slots that move here.
 
 use std::fmt;
 
 use likewise_node::cluster::shards::ShardView;
+use likewise_replica::moving::status::{MoveStatus, Obstacle};
 use prometheus_client::registry::Unit;
 
 use crate::metrics::lines::Lines;
@@ -33,4 +34,32 @@ pub(super) fn encode(lines: &mut Lines<'_>, shards: &[ShardView]) -> fmt::Result
     let times = others().map(|(name, it)| ([("shard", name)], it.answer_time.as_secs_f64()));
     let help = "Total time until the shard answered forwarded requests";
     lines.counters_by("shard_answer", help, Some(Unit::Seconds), &times.collect::<Vec<_>>())
+}
+
+pub(super) fn of_moves(lines: &mut Lines<'_>, moves: &MoveStatus) -> fmt::Result {
+    let MoveStatus { held, incoming, outgoing, orphaned, dropped, obstacle, .. } = moves;
+    let states =
+        [("held", held), ("incoming", incoming), ("outgoing", outgoing), ("orphaned", orphaned)];
+    let states = states.map(|(state, slots)| (state.to_owned(), slots.len() as u64));
+    lines.gauges(
+        "shard_slots",
+        "Slots of this node by state; all but `held` are moving",
+        None,
+        "state",
+        &states,
+    )?;
+    lines.counter(
+        "shard_dropped_slots",
+        "Slots that this node has dropped after they moved",
+        *dropped,
+    )?;
+    let is_it = |reason| u64::from(obstacle.as_ref().is_some_and(|it| it.reason() == reason));
+    let reasons = Obstacle::REASONS.map(|reason| (reason.to_owned(), is_it(reason)));
+    lines.gauges(
+        "shard_move_stuck",
+        "1 for the reason why slots can't move at this node",
+        None,
+        "reason",
+        &reasons,
+    )
 }

@@ -84,3 +84,6 @@ pub(crate) const TOKEN_TIME: Duration = Duration::from_secs(1);
 
 /// How long a connection may be idle before the system checks whether the client still exists. Redis has the same time.
 pub(crate) const KEEPALIVE_TIME: Duration = Duration::from_secs(300);
+
+/// Nodes that one `SCAN` asks one after the other. Then it returns what it has found, which may be nothing.
+pub(crate) const SCAN_STEPS_MAX: usize = 64;

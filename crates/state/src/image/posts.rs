@@ -111,6 +111,7 @@ pub(super) fn read(
     }
     slot.posts = posts.finish(&state.keys.table);
     let entries = slot.totals.entries + slot.totals.floors;
+    state.store.occupied.insert(number);
     *state.store.slots[number].write() = slot;
     state.chores.check_posts(empty);
     Ok(entries)

@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 
+use crate::indexes::tallies::ScopeKey;
 use crate::storage::slot::PostRef;
 
 /// The boards that are kept: those that were read last. One takes 8 bytes for each post.
@@ -18,8 +19,8 @@ const BOARDS_MAX: usize = 1_024;
 /// The place of a post in a ranking: more likes come first, then lower ids.
 type Place = (Reverse<u64>, String);
 
-/// A kind, a prefix, and the size of the board.
-pub(crate) type BoardKey = (String, String, usize);
+/// A scope, and the size of the board.
+pub(crate) type BoardKey = (ScopeKey, usize);
 
 /// The boards.
 #[derive(Default)]

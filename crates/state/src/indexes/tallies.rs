@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use parking_lot::Mutex;
 
 use crate::algebra::value::Time;
-use crate::storage::slot::PostRef;
+use crate::storage::slot::{PostRef, Slots};
 
 /// The bytes of all tallies, unless another limit is set.
 const BYTES_MAX: usize = 1 << 30;
@@ -23,12 +23,12 @@ const TALLIES_MAX: usize = 1_024;
 const RUN_BYTES: usize = 144;
 const KIND_BYTES: usize = 24;
 
-/// The selected kinds and the prefix.
-pub(crate) type TallyKey = (String, String);
+/// The selected kinds, the prefix, and the slots unless they are all.
+pub(crate) type ScopeKey = (String, String, Option<Box<Slots>>);
 
 /// The tallies.
 pub(crate) struct Tallies {
-    kept: Mutex<BTreeMap<TallyKey, Kept>>,
+    kept: Mutex<BTreeMap<ScopeKey, Kept>>,
     bytes_max: AtomicUsize,
 }
 
@@ -75,12 +75,12 @@ impl Tallies {
     }
 
     /// The epoch of a tally at the end of its last read, or 0.
-    pub(crate) fn epoch(&self, key: &TallyKey) -> u64 {
+    pub(crate) fn epoch(&self, key: &ScopeKey) -> u64 {
         self.kept.lock().get(key).map_or(0, |kept| kept.epoch)
     }
 
     /// Calls `read` with a tally, which is empty if there was none. Then drops others if all take too much.
-    pub(crate) fn read<T>(&self, key: TallyKey, read: impl FnOnce(&mut Tally) -> T) -> T {
+    pub(crate) fn read<T>(&self, key: ScopeKey, read: impl FnOnce(&mut Tally) -> T) -> T {
         let tally = self.kept.lock().entry(key.clone()).or_default().tally.clone();
         let mut locked = tally.lock();
         let (answer, epoch, bytes) = (read(&mut locked), locked.epoch, locked.bytes);

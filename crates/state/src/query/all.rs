@@ -13,6 +13,7 @@ use crate::algebra::value::Time;
 use crate::reads::liked_posts::TimedPost;
 use crate::reads::scope::Scope;
 use crate::state::State;
+use crate::storage::slot::Slots;
 
 /// How many posts a user likes, and whether the user was erased.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -28,12 +29,18 @@ pub struct LikesOfUser<'a> {
 impl Query for LikesOfUser<'_> {
     type Answer = (u64, bool);
 
+    const IS_ABOUT_ALL: bool = true;
+
     fn work(&self, state: &State) -> u64 {
         state.work_of_user(self.user, Scope::everywhere(self.kind))
     }
 
     fn answer(&self, state: &State) -> (u64, bool) {
         (state.liked_posts_count(self.user, self.kind), state.is_erased(self.user))
+    }
+
+    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
+        CountOfUser(self.user, Scope::everywhere(self.kind)).answer_in(state, slots)
     }
 }
 
@@ -61,6 +68,8 @@ pub struct LikedPosts<'a> {
 impl Query for LikedPosts<'_> {
     type Answer = Vec<TimedPost>;
 
+    const IS_ABOUT_ALL: bool = true;
+
     fn work(&self, state: &State) -> u64 {
         state
             .work_of_user(self.user, Scope::everywhere(self.kind))
@@ -69,6 +78,11 @@ impl Query for LikedPosts<'_> {
 
     fn answer(&self, state: &State) -> Vec<TimedPost> {
         state.liked_posts(self.user, self.kind, self.after, self.limit)
+    }
+
+    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
+        let scope = Scope::everywhere(self.kind).within(slots);
+        state.liked_posts_in(self.user, scope, self.after, self.limit)
     }
 }
 
@@ -98,12 +112,18 @@ pub struct Top<'a> {
 impl Query for Top<'_> {
     type Answer = Vec<(String, u64)>;
 
+    const IS_ABOUT_ALL: bool = true;
+
     fn work(&self, state: &State) -> u64 {
         Until { query: *self, now: u32::MAX }.work(state)
     }
 
     fn answer(&self, state: &State) -> Vec<(String, u64)> {
         Until { query: *self, now: u32::MAX }.answer(state)
+    }
+
+    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
+        Until { query: *self, now: u32::MAX }.answer_in(state, slots)
     }
 }
 

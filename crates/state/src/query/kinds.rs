@@ -15,6 +15,7 @@ use crate::reads::page::{Listed, Order, Page};
 use crate::reads::scope::{Scope, Total};
 use crate::reads::top::Ranking;
 use crate::state::State;
+use crate::storage::slot::Slots;
 
 /// About the most bytes in the answer to a feed of [`FeedKinds`], so that it fits a frame.
 pub const FEED_BYTES_MAX: usize = 3 << 20;
@@ -163,12 +164,18 @@ pub struct CountOfUser<'a>(#[serde(borrow)] pub UserId<'a>, #[serde(borrow)] pub
 impl Query for CountOfUser<'_> {
     type Answer = (u64, bool);
 
+    const IS_ABOUT_ALL: bool = true;
+
     fn work(&self, state: &State) -> u64 {
         state.work_of_user(self.0, self.1)
     }
 
     fn answer(&self, state: &State) -> (u64, bool) {
         (state.count_of_user(self.0, self.1), state.is_erased(self.0))
+    }
+
+    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
+        CountOfUser(self.0, self.1.within(slots)).answer(state)
     }
 }
 
@@ -195,6 +202,8 @@ pub struct PageOfScope<'a> {
 impl Query for PageOfScope<'_> {
     type Answer = Vec<Listed>;
 
+    const IS_ABOUT_ALL: bool = true;
+
     fn work(&self, state: &State) -> u64 {
         let before = match self.user {
             Some(user) => state.work_of_user(user, self.scope),
@@ -210,6 +219,10 @@ impl Query for PageOfScope<'_> {
             None => state.likes_of_scope(self.scope, &self.page),
         }
     }
+
+    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
+        PageOfScope { scope: self.scope.within(slots), ..self.clone() }.answer(state)
+    }
 }
 
 impl GlobalQuery for PageOfScope<'_> {
@@ -221,12 +234,18 @@ impl GlobalQuery for PageOfScope<'_> {
 impl Query for Scope<'_> {
     type Answer = Total;
 
+    const IS_ABOUT_ALL: bool = true;
+
     fn work(&self, state: &State) -> u64 {
         state.work_of_scope(*self)
     }
 
     fn answer(&self, state: &State) -> Total {
         state.total(*self)
+    }
+
+    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
+        state.total(self.within(slots))
     }
 }
 
@@ -246,12 +265,18 @@ impl GlobalQuery for Scope<'_> {
 impl Query for Ranking<'_> {
     type Answer = Vec<(String, u64)>;
 
+    const IS_ABOUT_ALL: bool = true;
+
     fn work(&self, state: &State) -> u64 {
         state.work_of_top(self)
     }
 
     fn answer(&self, state: &State) -> Self::Answer {
         state.top(self)
+    }
+
+    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
+        state.top(&Ranking { scope: self.scope.within(slots), ..self.clone() })
     }
 }
 

@@ -9,7 +9,7 @@ use crate::algebra::id::{Kind, PostId};
 use crate::reads::listing::Combination;
 use crate::reads::posts::CURSOR_BITS;
 use crate::state::State;
-use crate::storage::slot::SLOTS;
+use crate::storage::slot::{SLOTS, Slots};
 
 /// A page of ids, and the cursor of the next one, which is 0 at the end. `None` if another process has issued the cursor.
 pub type ScannedPage = Option<(Vec<String>, u64)>;
@@ -73,7 +73,7 @@ impl Query for ScanLikers<'_> {
     }
 }
 
-post_query!(ScanLikers<'_>, posts[0]);
+post_query!(ScanLikers<'_>; posts);
 
 /// A page of the posts of one shard that have likes of the default kind.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -87,12 +87,18 @@ pub struct ScanPosts {
 impl Query for ScanPosts {
     type Answer = ScannedPage;
 
+    const IS_ABOUT_ALL: bool = true;
+
     fn work(&self, _: &State) -> u64 {
         (self.limit as u64).saturating_add(SLOTS as u64)
     }
 
     fn answer(&self, state: &State) -> ScannedPage {
-        let read = |from, limit| state.scan_posts(from, limit);
+        self.answer_in(state, &Slots::ALL)
+    }
+
+    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
+        let read = |from, limit| state.scan_posts_in(slots, from, limit);
         Cursors::new(state, CURSOR_BITS).page(self.cursor, self.limit, read)
     }
 }
@@ -104,8 +110,14 @@ pub struct LikedPostsTotal;
 impl Query for LikedPostsTotal {
     type Answer = u64;
 
+    const IS_ABOUT_ALL: bool = true;
+
     fn answer(&self, state: &State) -> u64 {
-        state.liked_posts_total()
+        self.answer_in(state, &Slots::ALL)
+    }
+
+    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
+        state.liked_posts_total(slots)
     }
 }
 

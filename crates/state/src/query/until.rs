@@ -11,6 +11,7 @@ use crate::algebra::value::Time;
 use crate::reads::scope::Scope;
 use crate::reads::top::Ranking;
 use crate::state::State;
+use crate::storage::slot::Slots;
 
 /// A query whose window of time ends now.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -30,7 +31,7 @@ impl<Q> Until<Q> {
 impl Until<Top<'_>> {
     fn ranking(&self) -> Ranking<'_> {
         let Top { kind, since, prefix, limit } = self.query;
-        let first = Ranking::first(Scope { prefix, kinds: kind.into() }, limit);
+        let first = Ranking::first(Scope::new(prefix, kind), limit);
         Ranking { times: since.map(|since| since..=self.end()), ..first }
     }
 }
@@ -38,12 +39,18 @@ impl Until<Top<'_>> {
 impl Query for Until<Top<'_>> {
     type Answer = Vec<(String, u64)>;
 
+    const IS_ABOUT_ALL: bool = true;
+
     fn work(&self, state: &State) -> u64 {
         state.work_of_top(&self.ranking())
     }
 
     fn answer(&self, state: &State) -> Vec<(String, u64)> {
         state.top(&self.ranking())
+    }
+
+    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
+        self.ranking().answer_in(state, slots)
     }
 }
 

@@ -54,7 +54,7 @@ impl Query for AreLiked<'_> {
     }
 }
 
-post_query!(AreLiked<'_>, posts[0]);
+post_query!(AreLiked<'_>; posts);
 
 /// The likes of several users.
 #[derive(Clone, Debug, Serialize, Deserialize)]

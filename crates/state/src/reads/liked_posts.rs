@@ -50,10 +50,21 @@ impl State {
         after: Option<(Option<Time>, &str)>,
         limit: usize,
     ) -> Vec<TimedPost> {
+        self.liked_posts_in(user, Scope::everywhere(kind), after, limit)
+    }
+
+    /// The same for a scope of one kind.
+    pub(crate) fn liked_posts_in(
+        &self,
+        user: UserId<'_>,
+        scope: Scope<'_>,
+        after: Option<(Option<Time>, &str)>,
+        limit: usize,
+    ) -> Vec<TimedPost> {
         let after =
             after.map(|(at, post)| Listed { post: post.to_owned(), at, ..Listed::default() });
         let page = Page { after, ..Page::first(Order::Newest, limit) };
-        let likes = self.likes_of_user(user, Scope::everywhere(kind), &page);
+        let likes = self.likes_of_user(user, scope, &page);
         likes.into_iter().map(|like| (like.post, like.at)).collect()
     }
 
@@ -83,13 +94,8 @@ impl State {
         })
     }
 
-    fn history_key(&self, user: u32, Scope { prefix, kinds }: Scope<'_>) -> OrderKey {
-        let hash = |text: &str| self.store.ids.key.hash(text.as_bytes());
-        let is_default = prefix.is_empty() && kinds == Kind::LIKE.into();
-        (
-            user.into(),
-            if is_default { 0 } else { hash(kinds.as_str()) ^ hash(prefix).rotate_left(1) },
-        )
+    fn history_key(&self, user: u32, scope: Scope<'_>) -> OrderKey {
+        (user.into(), scope.number(&self.store.ids.key))
     }
 
     /// Calls `read` with the sorted likes of a user.
@@ -136,7 +142,8 @@ impl State {
 
     fn is_in(&self, scope: Scope<'_>, posts: &Posts, post: PostRef, id: &mut Vec<u8>) -> bool {
         id.clear();
-        posts.get(post.number).is_some_and(|(name, _)| name.is_of(scope.kinds))
+        scope.reaches(post.slot())
+            && posts.get(post.number).is_some_and(|(name, _)| name.is_of(scope.kinds))
             && (scope.prefix.is_empty()
                 || posts.append_id(&self.store.ids, post.number, id).is_some()
                     && id.starts_with(scope.prefix.as_bytes()))

@@ -3,7 +3,7 @@
 use crate::algebra::id::{Kind, Kinds, Like, PostId};
 use crate::state::State;
 use crate::storage::likers::Likers;
-use crate::storage::slot::SLOTS;
+use crate::storage::slot::{SLOTS, Slots};
 use crate::storage::table::NUMBERS_MAX;
 
 /// The bits of a cursor of [`State::scan_posts`].
@@ -21,9 +21,19 @@ impl State {
     /// of them that have likes.
     #[must_use]
     pub fn scan_posts(&self, cursor: u64, limit: usize) -> (Vec<String>, Option<u64>) {
+        self.scan_posts_in(&Slots::ALL, cursor, limit)
+    }
+
+    /// The same for the posts in some slots.
+    pub(crate) fn scan_posts_in(
+        &self,
+        slots: &Slots,
+        cursor: u64,
+        limit: usize,
+    ) -> (Vec<String>, Option<u64>) {
         let (mut found, mut read, mut buffer) = (Vec::new(), 0, Vec::new());
-        let mut first = (cursor % SLOT_POSTS_MAX) as u32;
-        for slot in (cursor / SLOT_POSTS_MAX) as usize..SLOTS {
+        for slot in slots.iter().filter(|&slot| slot as u64 >= cursor / SLOT_POSTS_MAX) {
+            let first = cursor.saturating_sub(slot as u64 * SLOT_POSTS_MAX) as u32;
             let posts = &self.store.slots[slot].read().posts;
             for number in first..posts.end() {
                 if read == limit {
@@ -37,7 +47,6 @@ impl State {
                     found.push(post.as_str().to_owned());
                 }
             }
-            first = 0;
         }
         (found, None)
     }

@@ -9,11 +9,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::algebra::id::{Kind, Kinds, PostId};
 use crate::indexes::bounds::{Bound, FAN_OUT, kind_bits};
-use crate::indexes::tallies::{Run, Tally, TallyKey};
+use crate::indexes::tallies::{Run, ScopeKey, Tally};
 use crate::reads::page::{Listed, Merger, Order, Page, overlap};
 use crate::state::State;
 use crate::storage::posts::{Name, Posts};
-use crate::storage::slot::{PostRef, SLOTS};
+use crate::storage::slot::{PostRef, SLOTS, Slots};
+use crate::storage::table_key::TableKey;
 
 /// A scope with up to so many posts is read anew each time.
 pub(super) const FEW_POSTS: usize = 256;
@@ -32,6 +33,9 @@ pub struct Scope<'a> {
     /// The kinds.
     #[serde(borrow)]
     pub kinds: Kinds<'a>,
+    /// Only the posts in these slots. A node sets it for itself: see [`crate::query::answer_within`].
+    #[serde(skip)]
+    slots: Option<&'a Slots>,
 }
 
 /// What a scope adds up to.
@@ -44,19 +48,52 @@ pub struct Total {
 }
 
 impl<'a> Scope<'a> {
+    /// These kinds of the posts with a prefix.
+    #[must_use]
+    pub fn new(prefix: &'a str, kinds: impl Into<Kinds<'a>>) -> Self {
+        Self { prefix, kinds: kinds.into(), slots: None }
+    }
+
     /// These kinds of all posts.
     #[must_use]
     pub fn everywhere(kinds: impl Into<Kinds<'a>>) -> Self {
-        Self { prefix: "", kinds: kinds.into() }
+        Self::new("", kinds)
+    }
+
+    /// The part of it that is in these slots.
+    #[must_use]
+    pub const fn within(self, slots: &'a Slots) -> Self {
+        Self { slots: Some(slots), ..self }
+    }
+
+    /// Whether it can have posts of a slot.
+    #[inline]
+    pub(super) fn reaches(self, slot: usize) -> bool {
+        self.slots.is_none_or(|slots| slots.contains(slot))
+    }
+
+    /// What tells it from other scopes, in the keys of indexes.
+    pub(super) fn key(self) -> ScopeKey {
+        let slots = self.slots.map(|&slots| Box::new(slots));
+        (self.kinds.as_str().to_owned(), self.prefix.to_owned(), slots)
+    }
+
+    /// The same as a number, which is 0 for the likes of all posts.
+    pub(super) fn number(self, key: &TableKey) -> u64 {
+        if self.prefix.is_empty() && self.kinds == Kind::LIKE.into() && self.slots.is_none() {
+            return 0;
+        }
+        let slots = self.slots.into_iter().flat_map(Slots::iter);
+        let slots = Vec::from_iter(slots.flat_map(|slot| (slot as u16).to_le_bytes()));
+        let slots = self.slots.map_or(0, |_| key.hash(&slots).rotate_left(2));
+        key.hash(self.kinds.as_str().as_bytes())
+            ^ key.hash(self.prefix.as_bytes()).rotate_left(1)
+            ^ slots
     }
 
     /// What the bound of a post has to reach if it may have changed since an epoch.
     pub(super) fn changed_since(self, epoch: u64) -> Bound {
         Bound { kinds: self.kinds.named().map_or(0, kind_bits), changed: epoch, ..Bound::default() }
-    }
-
-    fn key(self) -> TallyKey {
-        (self.kinds.as_str().to_owned(), self.prefix.to_owned())
     }
 }
 
@@ -182,6 +219,9 @@ impl State {
         first: PostRef,
         numbers: impl Iterator<Item = u32>,
     ) {
+        if !scope.reaches(first.slot()) {
+            return;
+        }
         let (ids, mut id) = (&self.store.ids, Vec::new());
         let (mut liked, mut likes) = (0, BTreeMap::new());
         let (mut newest, mut oldest) = Page::ALL_TIMES.into_inner();

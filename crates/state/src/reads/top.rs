@@ -63,8 +63,7 @@ impl<'a> Ranking<'a> {
     /// their likes.
     fn board_key(&self) -> Option<BoardKey> {
         let len = self.limit.clamp(16, usize::MAX / 8).next_power_of_two() * 2;
-        let key = || (self.scope.kinds.as_str().to_owned(), self.scope.prefix.to_owned(), len);
-        (self.times.is_none() && self.after.is_none()).then(key)
+        (self.times.is_none() && self.after.is_none()).then(|| (self.scope.key(), len))
     }
 
     /// What the bound of a post has to reach if it has changed since an epoch, and has so many likes.
@@ -98,9 +97,9 @@ impl State {
             return first(limit, few.or_else(|| self.candidates_of(ranking))).finish(limit, 0).0;
         };
         let epoch = leaders.begin_epoch();
-        let updated = leaders.get(&key).map(|board| search(key.2, &board).in_slots(&board));
+        let updated = leaders.get(&key).map(|board| search(key.1, &board).in_slots(&board));
         let updated = updated.filter(|best| best.has(limit));
-        let best = updated.unwrap_or_else(|| first(key.2, self.candidates_of(ranking)));
+        let best = updated.unwrap_or_else(|| first(key.1, self.candidates_of(ranking)));
         let (top, board) = best.finish(limit, epoch);
         leaders.put(key, board);
         top
@@ -138,6 +137,9 @@ impl Search<'_> {
         }
         let mut least = ranking.least(board.epoch, self.best.likes_min());
         for (number, slot) in store.slots.iter().enumerate() {
+            if !ranking.scope.reaches(number) {
+                continue;
+            }
             let slot = slot.read();
             slot.bounds.search(&mut least, &mut |range, least| {
                 range.clone().for_each(|post| slot.posts.prefetch(post));
@@ -154,7 +156,7 @@ impl Search<'_> {
 
     /// Reads some posts, by their default kinds.
     fn in_scope(mut self, scope: &[PostRef]) -> Best {
-        for &post in scope {
+        for &post in scope.iter().filter(|it| self.ranking.scope.reaches(it.slot())) {
             let posts = &self.store.slots[post.slot()].read().posts;
             let number = match self.kind {
                 Some(kind) => posts.find_kind(&self.store.ids, post.number, kind).number,
@@ -170,7 +172,7 @@ impl Search<'_> {
     /// Offers the record of the wanted kind, or for several kinds that of the default kind. Other records are skipped.
     #[inline]
     fn offer(&mut self, posts: &Posts, post: PostRef) {
-        let Ranking { scope: Scope { prefix, kinds }, ref times, after, .. } = *self.ranking;
+        let Ranking { scope: Scope { prefix, kinds, .. }, ref times, after, .. } = *self.ranking;
         let Some((name, likers)) = posts.get(post.number) else { return };
         let count = |likers: Likers<'_>| {
             let Some(times) = times else { return likers.count() };

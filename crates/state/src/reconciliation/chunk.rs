@@ -69,6 +69,8 @@ impl State {
 #[derive(Default)]
 pub struct ChunkWriter {
     format: Format,
+    /// By how many bytes its chunks are shorter than usual.
+    shorter_by: usize,
     /// The number in this stream of each user, by the user's number on this node, and that of the user of floors.
     numbers: Vec<u32>,
     floor_number: Option<u32>,
@@ -105,6 +107,12 @@ impl ChunkWriter {
         Self { format, ..Self::default() }
     }
 
+    /// The same with chunks that end when they have so many bytes.
+    #[must_use]
+    pub fn with_chunks_of(self, bytes: usize) -> Self {
+        Self { shorter_by: CHUNK_BYTES.saturating_sub(bytes), ..self }
+    }
+
     /// The chunks that are full after a slot. Its last entries are in the first chunk of the next slot.
     pub fn slot(&mut self, state: &State, slot: usize) -> Vec<Vec<u8>> {
         let mut full = Vec::new();
@@ -133,7 +141,7 @@ impl ChunkWriter {
 
     fn take_if_full(&mut self) -> Option<Vec<u8>> {
         let bytes = self.chunk.groups.len() + self.chunk.new_user_bytes.len();
-        if bytes >= CHUNK_BYTES { self.chunk.take(self.format) } else { None }
+        if bytes + self.shorter_by >= CHUNK_BYTES { self.chunk.take(self.format) } else { None }
     }
 
     /// The last chunk, unless it is empty.

@@ -13,7 +13,7 @@ use crate::state::State;
 use crate::state::entry_ref::EntryRef;
 use crate::storage::kinds::Selected;
 use crate::storage::posts::Found;
-use crate::storage::slot::{PostRef, SLOTS};
+use crate::storage::slot::{PostRef, Slots};
 use crate::store::{KIND_FLOOR, POST_FLOOR, floor_entries, floor_of};
 
 /// Where a page of entries begins. It is only valid in the process that returned it: see [`State::instance_id`].
@@ -37,10 +37,22 @@ pub enum Visit {
 }
 
 impl Position {
+    /// The beginning of a slot.
+    #[must_use]
+    pub const fn start_of(slot: usize) -> Self {
+        Self { slot: slot as u16, post: 0, after: None }
+    }
+
+    /// Its slot.
+    #[must_use]
+    pub const fn slot(self) -> usize {
+        self.slot as usize
+    }
+
     /// The beginning of the same slot, which is valid in every process.
     #[must_use]
     pub const fn of_slot(self) -> Self {
-        Self { slot: self.slot, post: 0, after: None }
+        Self::start_of(self.slot())
     }
 }
 
@@ -68,23 +80,22 @@ impl State {
         for (pseudonym, floor) in self.copy_user_floors(slot) {
             pseudonym.with_entry(None, |entry| visit(entry, floor.into()))?;
         }
-        let first = Position { slot: slot as u16, ..Position::default() };
+        let first = Position::start_of(slot);
         self.visit_slot(first, Visit::All, visit).map_break(|(_, stop)| stop)
     }
 
-    /// Calls `visit` for each entry from a position on, until it breaks. Returns the position after the last one, or `None`
+    /// Calls `visit` for each entry of some slots from a position on, until it breaks. Returns the position after the last one, or `None`
     /// at the end. Floors of users are left out. An entry that is there
     /// during the whole reading is on one page, because posts and users keep their numbers. O(entries).
     pub fn visit_entries(
         &self,
+        within: &Slots,
         from: Position,
         which: Visit,
         mut visit: impl FnMut(Entry<'_>, Value) -> ControlFlow<()>,
     ) -> Option<Position> {
-        let later =
-            (from.slot + 1..SLOTS as u16).map(|slot| Position { slot, ..Position::default() });
-        let mut slots =
-            std::iter::once(from).chain(later).filter(|it| usize::from(it.slot) < SLOTS);
+        let slots = within.iter().filter(|&slot| slot >= from.slot());
+        let mut slots = slots.map(|slot| from.max(Position::start_of(slot)));
         let visited = slots.try_for_each(|first| self.visit_slot(first, which, &mut visit));
         visited.break_value().map(|(position, ())| position)
     }
@@ -148,7 +159,7 @@ impl State {
         for (pseudonym, length) in self.copy_user_floors(slot) {
             pseudonym.with_entry(None, |entry| floors.push(entry, length));
         }
-        let first = Position { slot: slot as u16, ..Position::default() };
+        let first = Position::start_of(slot);
         let _: ControlFlow<(_, ())> = self.visit_slot(first, Visit::Floors, |entry, value| {
             floors.push(entry, value);
             ControlFlow::Continue(())

@@ -42,7 +42,9 @@ impl EntryRef {
         self.user == DISPLACED
     }
 
-    pub(super) fn is_of_user_floor(self) -> bool {
+    /// Whether it is the floor of a user.
+    #[must_use]
+    pub fn is_of_user_floor(self) -> bool {
         self.post == USER_FLOORS
     }
 

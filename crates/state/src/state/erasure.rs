@@ -42,6 +42,11 @@ impl State {
         Some(KeptUserFloors { _guard: self.user_floors_change.try_read()? })
     }
 
+    /// Waits until the threads that [keep the floors](Self::keep_user_floors) now have written their likes.
+    pub fn wait_for_writers(&self) {
+        drop(self.user_floors_change.write());
+    }
+
     /// The length under which all likes of a user are void. O(1).
     #[must_use]
     #[inline]

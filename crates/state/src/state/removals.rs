@@ -68,6 +68,13 @@ impl State {
         self.pending.removals.lock().clone()
     }
 
+    /// Likes may have been removed elsewhere while this node did not have their slots.
+    pub fn note_unknown_removals(&self) {
+        let mut removals = self.pending.removals.lock();
+        removals.is_incomplete = true;
+        self.pending.are_some.store(true, Ordering::Relaxed);
+    }
+
     /// A recovery begins, which [`Self::end_recovery`] ends.
     pub fn begin_recovery(&self) {
         self.pending.is_recovering.store(true, Ordering::Relaxed);

@@ -404,7 +404,7 @@ impl State {
     }
 
     /// Removes a post that nothing uses, now or later.
-    fn remove_post(&self, writer: &mut Writer<'_>, post: PostRef) {
+    pub(super) fn remove_post(&self, writer: &mut Writer<'_>, post: PostRef) {
         if !writer.remove_unused(post.number) {
             self.chores.add(|queues| queues.posts.push(post));
         }

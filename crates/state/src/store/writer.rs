@@ -15,7 +15,7 @@ use crate::storage::posts::{Found, Name, Posts};
 use crate::storage::slot::PostRef;
 use crate::storage::table::Key;
 use crate::store::cut::Cut;
-use crate::store::{By, Slot, Store};
+use crate::store::{By, Slot, Store, floor_entries, floor_of};
 
 /// From this many entries on, the digests of a post are stored. For fewer, computing them again is worth the memory.
 const DIGEST_ENTRIES_MIN: u64 = 16;
@@ -88,6 +88,9 @@ impl Writer<'_> {
         kind: Kind<'k>,
         [default, number]: [Option<u32>; 2],
     ) -> Target<'k> {
+        if !self.store.occupied.contains(self.number) {
+            self.store.occupied.insert(self.number);
+        }
         let number = number.unwrap_or_else(|| {
             let default = default.unwrap_or_else(|| self.insert_post(post));
             if kind.is_like() {
@@ -211,6 +214,28 @@ impl Writer<'_> {
         }
         let taken = taken.filter(|taken| taken.likers().entries_len() > kept.len() as u64)?;
         Some(Cut { post: target.at, floor, taken })
+    }
+
+    /// Takes all entries and floors out of one kind of a post. The users are still linked.
+    pub(crate) fn empty(&mut self, post: PostId<'_>, target: &Target<'_>) -> Option<Cut> {
+        let (store, number) = (self.store, target.at.number);
+        let likers = self.slot.posts.likers(number);
+        let mut digests = store.digests(&target.hasher, likers);
+        for (floor, length) in floor_entries(likers.floors(), target.kind) {
+            digests += store.floor_digests(floor_of(post, target.kind, floor), length);
+        }
+        self.slot.digests -= digests;
+        let mut taken = None;
+        if self.change(target, None, |posts| taken = Some(posts.take(number, Floors::default()))) {
+            store.likers.remove(target.at.to_link());
+        }
+        let taken = taken.filter(|taken| taken.likers().entries_len() > 0)?;
+        Some(Cut { post: target.at, floor: CausalLength::MAX, taken })
+    }
+
+    /// The digests of all entries and floors.
+    pub(crate) fn digests(&self) -> Digests {
+        self.slot.digests
     }
 
     /// Removes one kind of a post if nothing would be lost, and then the post and its folder if they are unused too.

@@ -7,6 +7,7 @@ use likewise_state::by_time::{Times, UsersByTime};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
 use likewise_state::listing::Combination;
+use likewise_state::slot::Slots;
 use likewise_state::state::{Keys, State};
 use likewise_state::value::{Time, Value};
 
@@ -79,7 +80,7 @@ pub(crate) fn check_posts(state: &State, reference: &Reference) {
     let users: Vec<(String, BTreeSet<&str>)> = users.collect();
     let liked: Vec<&String> =
         users.iter().filter(|(_, users)| !users.is_empty()).map(|(post, _)| post).collect();
-    assert_eq!(state.liked_posts_total(), liked.len() as u64);
+    assert_eq!(state.liked_posts_total(&Slots::ALL), liked.len() as u64);
     for limit in [1, 3, 1_000] {
         let (mut found, mut cursor) = (Vec::new(), Some(0));
         while let Some(from) = cursor {

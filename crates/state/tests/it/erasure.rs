@@ -9,7 +9,7 @@ use likewise_state::entry::Entry;
 use likewise_state::floor::{Deleted, Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::Action;
-use likewise_state::slot::SLOTS;
+use likewise_state::slot::{SLOTS, Slots};
 use likewise_state::slot_reader::SlotReader;
 use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::state::{Keys, State};
@@ -237,7 +237,7 @@ fn send_deltas(from: &State, to: &State) {
 fn check_totals(state: &State, model: &Model) {
     let liked = model.likes.iter().filter(|(_, length)| *length % 2 == 1);
     let liked_posts: BTreeSet<usize> = liked.map(|(&(post, _), _)| post).collect();
-    assert_eq!(state.liked_posts_total(), liked_posts.len() as u64);
+    assert_eq!(state.liked_posts_total(&Slots::ALL), liked_posts.len() as u64);
     let mut posts: BTreeSet<usize> = model.likes.keys().map(|&(post, _)| post).collect();
     let with_entries = posts.len() as u64;
     // A post without a floor stays when its last user is erased.

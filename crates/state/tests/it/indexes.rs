@@ -9,12 +9,13 @@ use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::Action;
 use likewise_state::page::Listed;
 use likewise_state::scope::Scope;
-use likewise_state::slot::SLOTS;
+use likewise_state::slot::{SLOTS, Slots};
 use likewise_state::state::{Keys, State, Totals};
 use likewise_state::top::Ranking;
 use likewise_state::value::{Time, Value};
 use proptest::prelude::*;
 
+use crate::dropping::drop_slot;
 use crate::{image, scopes};
 
 const KINDS: [&str; 4] = ["like", "vote:up", "vote:down", "rare"];
@@ -42,6 +43,8 @@ enum Step {
     ClearKind(u32, usize),
     User(u32, FloorChange),
     Sweep(usize),
+    /// Drops every third slot from this one on, in steps of so many entries.
+    Drop(usize, usize),
     Restart,
     LimitLists(usize),
 }
@@ -61,6 +64,7 @@ fn any_step() -> impl Strategy<Value = Step> {
         1 => (number(), kind()).prop_map(|(post, kind)| Step::ClearKind(post, kind)),
         2 => (number(), change()).prop_map(|(user, change)| Step::User(user, change)),
         1 => (1..500usize).prop_map(Step::Sweep),
+        1 => (0..3usize, 1..500usize).prop_map(|(first, entries)| Step::Drop(first, entries)),
         1 => prop_oneof![Just(Step::Restart), (0..20_000usize).prop_map(Step::LimitLists)],
     ]
 }
@@ -94,6 +98,9 @@ fn apply(state: &mut State, step: &Step) {
         Step::Sweep(entries) => {
             state.forget_kinds();
             state.sweep(entries);
+        }
+        Step::Drop(first, entries) => {
+            (first..SLOTS).step_by(3).for_each(|slot| drop_slot(state, slot, entries));
         }
         Step::Restart => *state = image::load(&image::write(state), Keys::for_tests()).unwrap(),
         Step::LimitLists(bytes) => state.limit_sorted_lists(bytes),
@@ -162,7 +169,7 @@ fn check_top(state: &State, scan: &Scan<'_>, kind: Kind<'_>) {
         for (prefix, limit) in PREFIXES.into_iter().zip([16, 3, 16, 40].into_iter().cycle()) {
             let expected = ranking.iter().filter(|(post, _)| post.starts_with(prefix)).take(limit);
             let expected = Vec::from_iter(expected.map(|&(post, likes)| (post.to_owned(), likes)));
-            let scope = Scope { prefix, kinds: kind.into() };
+            let scope = Scope::new(prefix, kind);
             assert_eq!(
                 state.top(&Ranking { scope, times: times.clone(), after: None, limit }),
                 expected,
@@ -206,7 +213,7 @@ fn check_totals(state: &State) {
     };
     assert_eq!(state.totals(), expected);
     let liked = BTreeSet::from_iter(likes.filter(|entry| entry.1 == "like").map(|entry| &entry.0));
-    assert_eq!(state.liked_posts_total(), liked.len() as u64);
+    assert_eq!(state.liked_posts_total(&Slots::ALL), liked.len() as u64);
     let (copy, mut loader) = (State::new(Keys::for_tests()), ChunkLoader::default());
     state.chunks().for_each(|chunk| _ = loader.load(&copy, &chunk).unwrap());
     assert_eq!(state.root_digest(), copy.root_digest());

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 
 mod by_time;
+mod dropping;
 mod erasure;
 mod exclusive;
 mod lives;

@@ -294,7 +294,7 @@ pub(crate) fn check(state: &State, reference: &Reference) {
             for since in [None, Time::new(1), Time::new(3), Time::new(800_000_000)] {
                 for prefix in ["", "p", "post-1", "\u{e9}"] {
                     let times = since.map(|since| since..=Time::new(u32::MAX).unwrap());
-                    let scope = Scope { prefix, kinds: Kind::new(kind).unwrap().into() };
+                    let scope = Scope::new(prefix, Kind::new(kind).unwrap());
                     let top = state.top(&Ranking { scope, times, after: None, limit });
                     assert_eq!(top, reference.top(kind, since, prefix, limit));
                 }

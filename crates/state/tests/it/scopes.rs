@@ -14,7 +14,7 @@ use likewise_state::value::Time;
 pub(crate) fn check(state: &State, likes: &[Listed], posts: [&str; 2], users: [&str; 2]) {
     let scopes = [("*", ""), ("*", "a/"), ("vote:", "a/1/"), ("like", "b/"), ("vote:up", "b/3/")];
     for (kinds, prefix) in scopes {
-        let scope = Scope { prefix, kinds: Kinds::new(kinds).unwrap() };
+        let scope = Scope::new(prefix, Kinds::new(kinds).unwrap());
         let of_kinds =
             likes.iter().filter(|like| scope.kinds.contains(Kind::new(&like.kind).unwrap()));
         let in_scope =

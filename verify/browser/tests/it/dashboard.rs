@@ -166,6 +166,34 @@ fn the_dashboard_groups_members_by_shard() {
 }
 
 #[test]
+fn the_dashboard_shows_a_move_and_why_it_is_stuck() {
+    browse("the_dashboard_shows_a_move", Site::start_before_growth, |browser, site| {
+        site.seed();
+        browser.open(&format!("{}/ui/", site.nodes[1].url));
+        browser.wait_for_text(&at("move"), "No slots are moving");
+        browser.wait_for_text("[data-node=node-2]", "closed");
+
+        let address = site.nodes[2].address.clone();
+        site.nodes[0].cut(&[&address]);
+        assert!(run(&["shard", "open", "b", "--url", &site.nodes[1].url]).status.success());
+        browser.wait_for_text(&at("move"), "slots from 0 to b");
+        browser.wait_for_text("[data-node=node-1]", "to go");
+        wait_until("the reason is shown", DETECTION_TIMEOUT, || {
+            let text = browser.text(&at("stuck"))?;
+            check(text.contains("node-1 is stuck: it has links to 1 of the 2 nodes"), || text)
+        });
+        accessibility::check(browser, "the dashboard during a move");
+        screenshots::take(browser, "move");
+
+        site.nodes[0].cut(&[]);
+        wait_until("the move is over", DETECTION_TIMEOUT, || {
+            let text = browser.text(&at("move"))?;
+            check(text.contains("No slots are moving"), || text)
+        });
+    });
+}
+
+#[test]
 fn the_dashboard_reconnects_to_its_node() {
     browse(
         "the_dashboard_reconnects_to_its_node",

@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 
 use likewise_harness::client::{agent, get};
 use likewise_harness::cluster::wait_until_formed;
-use likewise_harness::node::{Node, Setup};
+use likewise_harness::node::{FAULTS, Node, Setup};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::json;
 use tempfile::TempDir;
@@ -52,6 +52,12 @@ impl Site {
     pub(crate) fn start_with_shards(shards: &[&str]) -> Self {
         let more = |number: usize| vec!["--shards", "a,b", "--shard", shards[number - 1]];
         Self::start_each(shards.len(), more).formed()
+    }
+
+    /// Starts a node without shards, and two of the shard b, which is not open.
+    pub(crate) fn start_before_growth() -> Self {
+        Self::start_each(3, |number| if number > 1 { vec!["--shard", "b"] } else { vec![FAULTS] })
+            .formed()
     }
 
     /// Waits until the cluster is complete.

@@ -75,7 +75,7 @@ fn rounds(round: impl Fn(u32)) {
 }
 
 fn top(likes: u32, kinds: &str, is_recent: bool, prefix: &str) {
-    let scope = Scope { prefix, kinds: Kinds::new(kinds).expect("these are kinds") };
+    let scope = Scope::new(prefix, Kinds::new(kinds).expect("these are kinds"));
     let kind = scope.kinds.one().map_or("vote:up", Kind::as_str);
     let state = state(likes, |number| (number, number % 100));
     (0..20).for_each(|number| like(&state, &post_id(number * 499), kind, "ann", NOW));
@@ -103,7 +103,7 @@ fn of_scope(likes: u32) {
     for number in 0..likes {
         like(&state, &format!("topic-{}/{number}", number % 9), "vote:up", "ann", 1 + number);
     }
-    let scope = Scope { prefix: "topic-0/", kinds: Kinds::ALL };
+    let scope = Scope::new("topic-0/", Kinds::ALL);
     rounds(|round| {
         like(&state, "topic-0/0", "vote:down", &format!("new-{round}"), NOW + round);
         assert_eq!(state.total(scope).kinds["vote:down"], u64::from(round + 1));
@@ -114,7 +114,7 @@ fn of_scope(likes: u32) {
 fn of_user_in_scope(likes: u32) {
     let state = state(likes, |number| (number, 0));
     let user = UserId::new("user-0").expect("it is an id");
-    let scope = Scope { prefix: "author-7/", kinds: Kinds::ALL };
+    let scope = Scope::new("author-7/", Kinds::ALL);
     rounds(|round| {
         like(&state, &post_id(70), &format!("kind-{round}"), user.as_str(), NOW + round);
         assert_eq!(state.likes_of_user(user, scope, &Page::first(Order::Oldest, 10)).len(), 10);

@@ -8,6 +8,7 @@ use likewise_state::id::{Kind, Like};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::scope::Scope;
 use likewise_state::sketch::{Encoder, decode, element};
+use likewise_state::slot::Slots;
 use likewise_state::slot_reader::SlotReader;
 use likewise_state::state::{Keys, State};
 use likewise_state::top::Ranking;
@@ -124,7 +125,10 @@ fn totals() {
     for like in likes(&names((0..5_000).map(|post| (post, 0)))) {
         state.change_floor(Floor::Post(like.post), FloorChange::Close, 0);
     }
-    assert_eq!(counted(|| (state.totals().posts, state.liked_posts_total())), (5_000, 5_000));
+    assert_eq!(
+        counted(|| (state.totals().posts, state.liked_posts_total(&Slots::ALL))),
+        (5_000, 5_000)
+    );
 }
 
 fn delete_kinds() {

@@ -64,13 +64,18 @@ impl Cluster {
     pub(super) fn new(seed: u64, wanted: &[Vec<usize>], shards: usize) -> Self {
         let names = (0..shards).map(|number| format!("shard-{number:02}"));
         // A single shard has no list.
-        let list = Shards::new(names).ok().map(Arc::new);
+        let list = Shards::new(names).ok();
         let nodes = (0..wanted.len()).map(|node| {
             let replica = Replica::new(id(node), Arc::new(State::new(Keys::for_tests())));
-            let shard = Shard((node % shards) as u16);
+            let shard: Shard =
+                list.as_ref().map(|it| it.names()[node % shards].into()).unwrap_or_default();
             Node {
                 replica: match list.clone() {
-                    Some(list) => replica.with_shard(id(node), OwnShard { list, shard }),
+                    Some(list) => replica.with_shard(
+                        id(node),
+                        &OwnShard { list: Some(list), shard: shard.clone() },
+                        None,
+                    ),
                     None => replica,
                 },
                 shard,
@@ -247,8 +252,16 @@ impl Cluster {
 
     fn peer(&self, node: usize) -> Peer {
         let (name, http) = (format!("n{node}"), format!("n{node}:7000"));
-        let shard = self.nodes[node].shard;
-        Peer { node: id(node), name, http, incarnation: 1, takes_contexts: false, shard }
+        let shard = self.nodes[node].shard.clone();
+        Peer {
+            node: id(node),
+            name,
+            http,
+            incarnation: 1,
+            takes_contexts: false,
+            shard,
+            can_move: true,
+        }
     }
 
     /// Counts the keep-alives on all links until now.

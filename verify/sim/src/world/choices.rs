@@ -74,6 +74,11 @@ impl Choices {
         })
     }
 
+    /// A machine has dropped a slot, which may be that of the poll.
+    pub(super) fn forget_shown(&mut self, machine: usize) {
+        self.shown.retain(|&(it, _), _| it != machine);
+    }
+
     fn next_write(
         &mut self,
         state: &State,
@@ -218,7 +223,7 @@ impl World {
     pub(super) fn check_choices_stand(&mut self, machine: usize, state: &State) {
         let (Some(told), false) = (&self.choices, self.model.has_lost_disk) else { return };
         let slot = all_likes().map(|like| state.slot(like.post)).next().expect("there are likes");
-        if self.holder(slot).is_some_and(|holder| holder != self.shard_of(machine)) {
+        if !self.owns(machine, slot) {
             return;
         }
         let lost = told.durable.iter().find(|&(&like, &version)| state.length(like) < version);

@@ -12,6 +12,7 @@ use likewise_replica::write::{Writes, Written};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
 use super::{Event, World};
@@ -76,7 +77,7 @@ impl Deletions {
         })
     }
 
-    fn next_request(&mut self, state: &State, by_majority: bool) -> (Writes, Request) {
+    fn next_request(&mut self, state: &State, here: Slots, by_majority: bool) -> (Writes, Request) {
         let rng = &mut self.rng;
         let like = *rng.choose(&all_likes().collect::<Vec<_>>());
         if rng.chance(0.75) {
@@ -98,7 +99,8 @@ impl Deletions {
             self.reopened.insert(floor);
         }
         let shown = covered_by(floor).map(|like| (like, state.length(like)));
-        let shown = shown.filter(|(_, version)| version.liked()).collect();
+        let shown =
+            shown.filter(|(like, it)| it.liked() && here.contains(state.slot(like.post))).collect();
         let mut writes = Writes::default();
         writes.push_floor(floor, change, Writes::NOW);
         (writes, Request::Change { floor, change, by_majority, shown })
@@ -117,7 +119,8 @@ impl World {
         let it = &self.machines[machine];
         if it.is_ready() || it.is_open() && self.options.has_update() {
             let node = self.machines[machine].node.as_mut().expect("the node is open");
-            let (mut writes, asked) = deletions.next_request(&node.state, by_majority);
+            let (mut writes, asked) =
+                deletions.next_request(&node.state, node.replica.directory().here(), by_majority);
             if by_majority {
                 writes =
                     writes.with_consistency(Consistency::Majority(level, Duration::from_secs(1)));
@@ -177,7 +180,7 @@ impl World {
 
     /// Whether the answer of a node means that the writes are on a disk. Nodes of other shards may have answered it.
     pub(super) fn is_durable(&self, machine: usize) -> bool {
-        if self.shards.is_some() {
+        if self.options.shards > 1 {
             return self.machines.iter().all(|it| it.durability == Some(Durability::Always));
         }
         self.machines[machine].durability == Some(Durability::Always)
@@ -228,8 +231,7 @@ impl World {
     /// Checks what holds when all nodes agree.
     pub(super) fn check_deletions_stand(&mut self, machine: usize, state: &State) {
         let (Some(told), false) = (&self.deletions, self.model.has_lost_disk) else { return };
-        let holds =
-            |post| self.holder(state.slot(post)).is_none_or(|it| it == self.shard_of(machine));
+        let holds = |post| self.owns(machine, state.slot(post));
         let mut broken = Vec::new();
         for &floor in told.deleted.iter().filter(|it| it.post().is_none_or(holds)) {
             if is_for_good(floor) && !is_deleted(state, floor) {

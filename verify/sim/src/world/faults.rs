@@ -8,6 +8,7 @@ use likewise_replica::memory::Memory;
 
 use super::nodes::address;
 use super::{Event, World};
+use crate::machine::Machine;
 use crate::schedule::Fault;
 
 /// The most machines of a run.
@@ -42,6 +43,7 @@ impl World {
     pub(super) fn inject_planned(&mut self, number: usize) {
         let fault = self.planned[number].fault.clone();
         let is_injected = self.inject(&fault);
+        self.disturb(matches!(fault, Fault::Add { .. } | Fault::Forget { .. }));
         self.stats.faults += u64::from(is_injected);
         self.stats.faults_by_kind[fault.kind() as usize] += u64::from(is_injected);
         self.record(number, "fault", u64::from(is_injected), || {
@@ -249,8 +251,13 @@ impl World {
         let others = self.machines.iter().enumerate();
         let is_other =
             |number| number != machine && self.shard_of(number) == self.shard_of(machine);
-        let others = others.filter(|&(number, it)| is_other(number) && !it.is_gone).count();
-        others > 0 && self.machines[machine].node.is_some()
+        let is_leaving = |it: &Machine| {
+            self.moves.is_some() && it.node.as_ref().is_some_and(|it| it.leaving.is_some())
+        };
+        let others = others
+            .filter(|&(number, it)| is_other(number) && !it.is_gone && !is_leaving(it))
+            .count();
+        others >= self.copies() && self.machines[machine].node.is_some()
     }
 
     fn break_disk(
@@ -291,7 +298,7 @@ impl World {
         left.unwrap_or(fresh)
     }
 
-    fn forget_gone(&mut self, machine: usize) -> bool {
+    pub(super) fn forget_gone(&mut self, machine: usize) -> bool {
         let local = self.machines[machine].clock.shows(self.now);
         let Some(node) = &mut self.machines[machine].node else { return false };
         let members = node.membership.members().filter(|member| !member.state.is_active());

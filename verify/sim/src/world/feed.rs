@@ -16,8 +16,8 @@ use likewise_replica::forwarding;
 use likewise_replica::input::Input;
 use likewise_replica::member::NodeId;
 use likewise_replica::query::changes::Changes;
-use likewise_replica::shards::{ONLY_SHARD, Shard};
 use likewise_state::id::PostId;
+use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
 use super::following::{Asker, Waiting};
@@ -51,8 +51,8 @@ pub(super) struct Feed {
     settled: BTreeSet<Source>,
     attempts: u64,
     attempt: Option<Attempt>,
-    /// By shard: the last answer of a node that had nothing more, and the likes of that node.
-    pub(super) complete: BTreeMap<usize, (Vec<u8>, Likes)>,
+    /// By the slots of a shard: the last answer of a node that had nothing more, and the likes of that node.
+    pub(super) complete: BTreeMap<Slots, (Vec<u8>, Likes)>,
     /// By source: the likes that its node has held whenever the replay was asked.
     pub(super) held: BTreeMap<Source, Likes>,
 }
@@ -63,6 +63,8 @@ struct Attempt {
     epoch: u64,
     state: Arc<State>,
     request: Request,
+    /// The slots of each shard.
+    shards: Vec<Slots>,
     /// By shard, once it has answered or failed.
     answers: BTreeMap<usize, Option<Answer>>,
 }
@@ -72,6 +74,7 @@ struct Attempt {
 pub(crate) struct Asked {
     attempt: u64,
     shard: usize,
+    pub(super) slots: Slots,
     /// The node that it is for, unless any node can answer it.
     node: Option<Followed>,
 }
@@ -90,7 +93,7 @@ impl Feed {
             })),
             rest: Duration::from_millis(*rng.choose(&[10, 100, 1_000])),
             lags: !loses_no_records && rng.chance(0.5),
-            forgets: loses_no_records,
+            forgets: loses_no_records && options.moves == 0,
             rng,
             cursor: None,
             tables: Tables::default(),
@@ -120,9 +123,9 @@ impl World {
         let Some(node) = it.node.as_ref().filter(|_| it.is_ready() && !it.is_paused()) else {
             return self.after(Duration::from_millis(20), Event::Consume { attempts });
         };
-        let names =
-            self.shards.as_ref().map(|it| Vec::from_iter(it.names().iter().map(|it| &**it)));
-        let names = names.unwrap_or_else(|| vec![ONLY_SHARD]);
+        let layout = node.replica.directory().layout();
+        let names = Vec::from_iter(layout.labels.iter().map(String::as_str));
+        let shards = Vec::from_iter(layout.shards.iter().map(|(_, slots)| slots));
         let open = |text| Cursor::open(text, &names, &node.state).expect("a node has made it");
         let limits: &[u32] = match (self.is_recovering, feed.lags && !feed.settled.is_empty()) {
             (true, _) => &[1_000],
@@ -138,24 +141,34 @@ impl World {
         };
         let questions = Vec::from_iter((0..names.len()).map(|shard| request.question(shard)));
         let (epoch, state, answers) = (it.epoch, node.state.clone(), BTreeMap::new());
-        feed.attempt = Some(Attempt { machine, epoch, state, request, answers });
+        feed.attempt =
+            Some(Attempt { machine, epoch, state, request, shards: shards.clone(), answers });
         self.after(TIMEOUT, Event::Consume { attempts });
         for (shard, (node, read)) in questions.into_iter().enumerate() {
-            self.ask_for_changes(machine, Asked { attempt: attempts, shard, node }, read);
+            self.ask_for_changes(
+                machine,
+                Asked { attempt: attempts, shard, slots: shards[shard], node },
+                read,
+            );
         }
     }
 
     fn ask_for_changes(&mut self, machine: usize, asked: Asked, read: Read) {
-        let (shard, own) = (Shard(asked.shard as u16), self.shard_of(machine));
         let node = self.machines[machine].node.as_mut().expect("the node has the request");
-        if asked.node.map_or(shard == own, |it| it.id == node.me.node.0) {
-            return self.read_changes(machine, &read, Asker::Consumer(asked));
+        let is_here = node.replica.directory().here().includes(&asked.slots);
+        match asked.node.map_or(is_here, |it| it.id == node.me.node.0) {
+            true if is_here => {
+                return self.read_changes(machine, &read, asked.slots, Asker::Consumer(asked));
+            }
+            true => return self.changes_answered(asked, None),
+            false => {}
         }
-        let question = forwarding::Question::read(&Changes(&Question::Read(read).encode()));
+        let question =
+            forwarding::Question::read(&Changes(&Question::Read(read).encode()), asked.slots);
         let question = asked.node.iter().fold(question, |question, it| question.to(NodeId(it.id)));
         let request = node.next_request();
         node.waiting.insert(request.0, Waiting::Answer(asked));
-        self.enqueue(machine, Input::Ask { request, shard, question });
+        self.enqueue(machine, Input::Ask { request, question });
     }
 
     /// A question has its answer, or has failed.
@@ -173,7 +186,7 @@ impl World {
             }
         }
         attempt.answers.insert(asked.shard, answer);
-        if attempt.answers.len() == self.options.shards {
+        if attempt.answers.len() == attempt.shards.len() {
             self.end_attempt();
         }
     }
@@ -181,18 +194,17 @@ impl World {
     /// Gives the consumer its page, unless the node has stopped.
     fn end_attempt(&mut self) {
         let feed = self.feed.as_mut().expect("the run has a consumer");
-        let Attempt { machine, epoch, state, request, mut answers } =
+        let Attempt { machine, epoch, state, request, shards, mut answers } =
             feed.attempt.take().expect("it has asked");
         feed.attempts += 1;
         let (attempts, mut rest) = (feed.attempts, feed.rng.jitter(feed.rest, 0.1).min(REST_MAX));
         let lags = feed.lags && !feed.settled.is_empty() && !self.is_recovering;
         if self.machines[machine].is_current(epoch) {
-            let answers =
-                Vec::from_iter((0..self.options.shards).map(|it| answers.remove(&it).flatten()));
+            let answers = Vec::from_iter((0..shards.len()).map(|it| answers.remove(&it).flatten()));
             let encoded = Vec::from_iter(answers.iter().map(|it| it.as_ref().map(Answer::encode)));
             let page = request.finish(answers);
             self.apply(&page, &state);
-            self.compare(&page, &encoded, &state);
+            self.compare(&page, shards.into_iter().zip(encoded), &state);
             let items = page.items().count() as u64;
             self.record(machine, "page", items, || format!("{items} items, more: {}", page.more));
             rest = if page.more && !lags { rest.min(Duration::from_millis(10)) } else { rest };
@@ -226,14 +238,18 @@ impl World {
     }
 
     /// A node goes on with a source, so no sweep will come. Checks that the consumer has no row that this node has never had.
-    pub(super) fn check_rows(&mut self, machine: usize, source: Source, state: &State) {
+    pub(super) fn check_rows(
+        &mut self,
+        machine: usize,
+        source: Source,
+        state: &State,
+        slots: &Slots,
+    ) {
         let Some(feed) = self.feed.as_ref().filter(|it| it.settled.contains(&source)) else {
             return;
         };
-        let is_held = |post: &str| {
-            let holder = PostId::new(post).ok().and_then(|post| self.holder(state.slot(post)));
-            holder.is_none_or(|holder| holder == self.shard_of(machine))
-        };
+        let is_held =
+            |post: &str| PostId::new(post).is_ok_and(|post| slots.contains(state.slot(post)));
         let mut rows = feed.tables.rows().filter(|(((post, _), _), _)| is_held(post));
         let lost = rows.find(|(like, version)| !self.machines[machine].ledger.has(like, *version));
         drop(rows);
@@ -243,22 +259,26 @@ impl World {
     }
 
     /// Compares the tables with each node that had nothing more for this page.
-    fn compare(&mut self, page: &Page, answers: &[Option<Vec<u8>>], state: &State) {
-        for (shard, answer) in answers.iter().enumerate().filter(|_| !page.is_replaying()) {
+    fn compare(
+        &mut self,
+        page: &Page,
+        answers: impl Iterator<Item = (Slots, Option<Vec<u8>>)>,
+        state: &State,
+    ) {
+        for (shard, answer) in answers.filter(|_| !page.is_replaying()) {
             let feed = self.feed.as_ref().expect("the run has a consumer");
             let complete = feed.complete.get(&shard).filter(|it| Some(&it.0) == answer.as_ref());
             let Some((_, likes)) = complete else { continue };
-            let compared = self.compare_shard(shard, likes, state);
+            let compared = self.compare_shard(&shard, likes, state);
             self.stats.pages_compared += 1;
             compared.unwrap_or_else(|detail| self.fail(EQUAL, detail));
         }
     }
 
-    fn compare_shard(&self, shard: usize, likes: &Likes, state: &State) -> Result<(), String> {
+    fn compare_shard(&self, slots: &Slots, likes: &Likes, state: &State) -> Result<(), String> {
         let Some(feed) = &self.feed else { return Ok(()) };
-        feed.tables.compare(likes, feed.wanted == Wanted::Likes, |post| {
-            self.holder(state.slot(post)).is_none_or(|holder| usize::from(holder.0) == shard)
-        })
+        feed.tables
+            .compare(likes, feed.wanted == Wanted::Likes, |post| slots.contains(state.slot(post)))
     }
 
     /// Checks that the consumer has what all nodes have.
@@ -267,7 +287,7 @@ impl World {
             let Some(node) = &self.machines[machine].node else { continue };
             let (shard, likes) =
                 (self.shard_of(machine), likes_in(&node.state, self.model.slots()));
-            let compared = self.compare_shard(shard.0.into(), &likes, &node.state);
+            let compared = self.compare_shard(&self.owners.slots(&shard), &likes, &node.state);
             compared.map_err(|detail| format!("the consumer differs from n{machine}: {detail}"))?;
         }
         Ok(())

@@ -10,10 +10,12 @@ use likewise_replica::output::Answer;
 use likewise_replica::query::{self, changes};
 use likewise_replica::write::{RequestId, Writes};
 use likewise_state::codec::Format;
+use likewise_state::slot::Slots;
+use likewise_state::state::State;
 
 use super::World;
 use super::feed::Asked;
-use crate::consumer::{likes_in, row};
+use crate::consumer::{Likes, likes_in, row};
 
 /// What a node waits for.
 pub(crate) enum Waiting {
@@ -21,8 +23,8 @@ pub(crate) enum Waiting {
     Answer(Asked),
     /// The barrier of a snapshot.
     Snapshot,
-    /// The barrier of an answer, which was read when the state had this digest.
-    Draft(Box<Draft>, u128, Asker),
+    /// The barrier of an answer about these slots, which was read when the state had this digest.
+    Draft(Box<Draft>, Slots, u128, Asker),
 }
 
 /// Who gets an answer.
@@ -33,19 +35,25 @@ pub(crate) enum Asker {
 
 impl World {
     /// Another node has sent a question of the change feed.
-    pub(super) fn read_for_feed(&mut self, machine: usize, request: RequestId, query: &[u8]) {
+    pub(super) fn read_for_feed(
+        &mut self,
+        machine: usize,
+        request: RequestId,
+        query: &[u8],
+        slots: Slots,
+    ) {
         let changes::Changes(question) = query::decode(query).expect("the replica has read it");
         let Some(Question::Read(read)) = Question::decode(question) else {
             unreachable!("the consumer does not wait")
         };
-        self.read_changes(machine, &read, Asker::Node(request));
+        self.read_changes(machine, &read, slots, Asker::Node(request));
     }
 
-    pub(super) fn read_changes(&mut self, machine: usize, read: &Read, asker: Asker) {
+    pub(super) fn read_changes(&mut self, machine: usize, read: &Read, slots: Slots, asker: Asker) {
         let it = &self.machines[machine];
         let node = it.node.as_ref().expect("the node runs");
         let tail = node.storage.as_ref().expect("nodes of such a run have journals").tail();
-        let Ok(draft) = Draft::read(read, &tail, &node.state) else {
+        let Ok(draft) = Draft::read(read, &tail, &node.state, &slots) else {
             return self.send_changes(machine, asker, None);
         };
         let state = node.state.clone();
@@ -53,7 +61,7 @@ impl World {
             Some(TailError::Expired) => self.options.keep_changes() > self.now,
             lost => lost.is_some(),
         };
-        if is_needless && !it.may_have_lost_records {
+        if is_needless && !it.may_have_lost_records && self.moves.is_none() {
             return self
                 .fail("a restart causes no replay", format!("n{machine}: {:?}", draft.lost));
         }
@@ -62,13 +70,13 @@ impl World {
         if let Some(item) = answer.items().find(is_void) {
             return self.fail("no removed like leaves a node", format!("n{machine}: {item:?}"));
         }
-        self.check_rows(machine, answer.progress().source(), &state);
-        let likes = likes_in(&state, self.model.slots());
+        self.check_rows(machine, answer.progress().source(), &state, &slots);
+        let likes = self.likes_within(&state, &slots);
         let feed = self.feed.as_mut().expect("the run has a consumer");
         let held = feed.held.entry(answer.progress().source()).or_insert_with(|| likes.clone());
         held.retain(|like, version| !state.is_erasing() && likes.get(like) == Some(version));
         let digest = self.model.digest(Format::V2, &state);
-        self.wait_at_barrier(machine, Waiting::Draft(Box::new(draft), digest, asker));
+        self.wait_at_barrier(machine, Waiting::Draft(Box::new(draft), slots, digest, asker));
     }
 
     /// Sends the replica a write of nothing.
@@ -90,8 +98,10 @@ impl World {
         let Some(waiting) = node.waiting.remove(&request.0) else { return false };
         let has_passed = matches!(answer, Answer::Write(Ok(_)));
         match (waiting, answer) {
-            (Waiting::Answer(asked), Answer::Query(Ok(bytes))) => {
-                let answer = query::decode_answer::<changes::Changes<'_>>(bytes);
+            (Waiting::Answer(asked), Answer::Query(Ok(Some(read))))
+                if read.slots == asked.slots =>
+            {
+                let answer = query::decode_answer::<changes::Changes<'_>>(&read.answer);
                 let decode = |bytes: Vec<u8>| Changes::decode(&bytes).expect("it is valid");
                 self.changes_answered(asked, answer.expect("it is valid").map(decode));
             }
@@ -102,16 +112,19 @@ impl World {
                 storage.barrier_ended((!is_overloaded).then_some(has_passed));
                 self.schedule_disk(machine);
             }
-            (Waiting::Draft(draft, digest, asker), _) => {
-                let answer = has_passed.then(|| self.finish(machine, *draft, digest));
+            (Waiting::Draft(draft, slots, digest, asker), _) => {
+                let has_passed = has_passed
+                    && (matches!(asker, Asker::Node(_))
+                        || node.replica.directory().here().includes(&slots));
+                let answer = has_passed.then(|| self.finish(machine, *draft, slots, digest));
                 self.send_changes(machine, asker, answer);
             }
         }
         true
     }
 
-    fn finish(&mut self, machine: usize, draft: Draft, digest: u128) -> Changes {
-        let (it, shard) = (&self.machines[machine], self.shard_of(machine));
+    fn finish(&mut self, machine: usize, draft: Draft, slots: Slots, digest: u128) -> Changes {
+        let it = &self.machines[machine];
         let node = it.node.as_ref().expect("the node has just answered");
         let (state, tail) = (node.state.clone(), node.storage.as_ref().expect("it has one").tail());
         let answer = draft.finish(&tail, Followed::new(node.me.node.0, &node.me.name));
@@ -121,10 +134,17 @@ impl World {
         }
         let is_settled = self.model.digest(Format::V2, &state) == digest && !state.is_erasing();
         if is_settled && answer.progress().has_reached(tail.end()) {
-            let complete = (answer.encode(), likes_in(&state, self.model.slots()));
-            self.feed.as_mut().expect("it has asked").complete.insert(shard.0.into(), complete);
+            let complete = (answer.encode(), self.likes_within(&state, &slots));
+            self.feed.as_mut().expect("it has asked").complete.insert(slots, complete);
         }
         answer
+    }
+
+    fn likes_within(&self, state: &State, slots: &Slots) -> Likes {
+        likes_in(
+            state,
+            &Vec::from_iter(self.model.slots().iter().copied().filter(|&it| slots.contains(it))),
+        )
     }
 
     fn send_changes(&mut self, machine: usize, asker: Asker, answer: Option<Changes>) {

@@ -11,8 +11,8 @@ use likewise_journal::store::StoreId;
 use likewise_replica::input::Input;
 use likewise_replica::member::{NodeId, Peer};
 use likewise_replica::membership::{Identity, JoinTimeout, Membership};
+use likewise_replica::moving::placement::Saved;
 use likewise_replica::replica::Replica;
-use likewise_replica::shards::OwnShard;
 use likewise_state::codec::Format;
 use likewise_state::state::{Keys, State};
 use likewise_state::table_key::TableKey;
@@ -42,6 +42,7 @@ impl World {
         let rate = 1.0 + self.options.drift * (self.rng.range(0..2_001) as f64 / 1_000.0 - 1.0);
         self.machines.push(Machine::new(
             address(number),
+            super::shards::own_shard(&self.options, number),
             durability,
             rate,
             self.options.format(number),
@@ -80,7 +81,9 @@ impl World {
         match Journal::open(disk.clone(), options, &state) {
             Ok((journal, recovery)) => {
                 self.check_ledger(machine, journal.tail().end().seen, &state);
-                let storage = Some(Storage::new(disk, journal, state.clone()));
+                let mut storage = Storage::new(disk, journal, state.clone());
+                storage.placement = recovery.placement;
+                let storage = Some(storage);
                 let (store, incarnation, identities) =
                     (recovery.store.0, recovery.incarnation, recovery.voter_state);
                 self.record(machine, "recovered", incarnation, || {
@@ -139,7 +142,8 @@ impl World {
         let (node, incarnation, address) = (NodeId(id), found.incarnation, it.address);
         let name = format!("n{machine}");
         let (http, takes_contexts) = (String::new(), self.options.takes_contexts(machine));
-        let me = Peer { node, name, http, incarnation, takes_contexts, shard };
+        let can_move = it.format == Format::V3 && self.options.quorum.is_none();
+        let me = Peer { node, name, http, incarnation, takes_contexts, shard, can_move };
         let identity = Identity { node, incarnation, address };
         let is_alone = !has_seeds && it.known_addresses.is_empty();
         let bounds = self.options.bounds;
@@ -147,10 +151,11 @@ impl World {
         let replica = Replica::with_bounds(node, found.state.clone(), bounds);
         let was_older = self.options.format(machine) < Format::V3;
         let replica = if was_older { replica.after_older_release() } else { replica };
-        let replica = match (quorum_config, self.shards.clone()) {
-            (Some(config), _) => replica.with_voters(node, config).with_forwarding(node),
-            (None, Some(list)) => replica.with_shard(node, OwnShard { list, shard }),
-            (None, None) => replica.with_forwarding(node),
+        let saved = found.storage.as_ref().and_then(|storage| storage.placement.as_deref());
+        let saved = saved.map(|it| Saved::decode(it, &found.state).expect("a node has written it"));
+        let replica = match quorum_config {
+            Some(config) => replica.with_voters(node, config).with_forwarding(node),
+            None => replica.with_shard(node, &self.machines[machine].own, saved),
         };
         let seed = self.rng.u64();
         let mark = self.model.digest(Format::V2, &found.state);
@@ -177,6 +182,7 @@ impl World {
             waiting: Default::default(),
             versions: Default::default(),
             shards: Default::default(),
+            moves: None,
             may_be_ready: is_alone,
             memory: Default::default(),
             merged: (0, 0),
@@ -319,7 +325,7 @@ impl World {
     /// the same durability.
     fn check_handed_over(&mut self, machine: usize, is_handed_over: bool, lost: Option<Key>) {
         let of = |durability| self.machines.iter().all(|it| it.durability == durability);
-        if let Some(lost) = lost.filter(|_| is_handed_over)
+        if let Some(lost) = lost.filter(|_| is_handed_over && self.moves.is_none())
             && (of(Some(Durability::Always)) || of(None))
         {
             let detail = format!("n{machine} left, and no other node has {lost:?}");

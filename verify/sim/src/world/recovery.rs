@@ -23,6 +23,9 @@ const CONVERGENCE_MAX: Duration = Duration::from_secs(60);
 /// The most time until clients are done and leaving nodes have left.
 const IDLE_AFTER_MAX: Duration = Duration::from_secs(120);
 
+/// How long an operator waits before forgetting the members that have not come back.
+const FORGET_AFTER: Duration = Duration::from_secs(15);
+
 /// How long the agreement must last.
 const STABLE_TIME: Duration = Duration::from_secs(6);
 
@@ -58,7 +61,11 @@ impl World {
                 }
                 continue;
             }
-            match self.check_convergence() {
+            // Slots whose disks are lost wait for their old members.
+            if self.moves.is_some() && waited == FORGET_AFTER {
+                Vec::from_iter(self.running()).into_iter().for_each(|it| _ = self.forget_gone(it));
+            }
+            match self.check_settled().and_then(|()| self.check_convergence()) {
                 Ok(()) => {
                     self.stats.converged_after = waited;
                     return self.check_stability();
@@ -151,8 +158,8 @@ impl World {
                 return Err(format!("n{machine} knows {known}, there are {ids}"));
             }
             let shard = self.shard_of(machine);
-            shards.insert(shard);
-            roots.insert((shard, self.model.digest(Format::V1, &node.state)));
+            shards.insert(shard.clone());
+            roots.insert((shard.clone(), self.model.digest(Format::V1, &node.state)));
             // Machines of an older release learn no times.
             if self.options.format(machine) >= Format::V2 {
                 timed_roots.insert((shard, self.model.digest(Format::V2, &node.state)));
@@ -173,7 +180,7 @@ impl World {
         self.read_all_posts();
         self.run_until(self.now + STABLE_TIME);
         self.check_histories();
-        if let Err(why) = self.check_convergence() {
+        if let Err(why) = self.check_settled().and_then(|()| self.check_convergence()) {
             self.fail("equal states stay equal", why);
         }
         if self.stats.marked_down > marked_down {
@@ -186,7 +193,7 @@ impl World {
             let Some(state) = state else { continue };
             // Over all slots: until now only the slots of posts were compared.
             let shard = self.shard_of(machine);
-            roots.insert((shard, state.root_digest_in(Format::V1).to_bytes()));
+            roots.insert((shard.clone(), state.root_digest_in(Format::V1).to_bytes()));
             user_floors.insert(state.user_floors_digest(Format::V2).to_bytes());
             self.check_idle_queues(machine);
             let checked = self.model.check_state(machine, &state);
@@ -198,9 +205,11 @@ impl World {
             }
             let returned = self.check_returned(machine, &state);
             self.check("no like after a deletion is lost", machine, returned);
-            let lost = self.model.check_promises(machine, |post| self.holds(machine, post));
+            let lost = self
+                .model
+                .check_promises(machine, |post| self.owns(machine, self.model.slot(post)));
             self.check("no acknowledged write is lost", machine, lost);
-            let first = self.shard_machines(shard)[0];
+            let first = self.shard_machines(&shard)[0];
             let equal = self.model.check_equal(first, machine);
             self.check("equal digests mean equal states", machine, equal);
         }

@@ -6,7 +6,7 @@ use likewise_replica::error::RequestError;
 use likewise_replica::input::Input;
 use likewise_replica::output::Answer;
 use likewise_replica::trace::TraceContext;
-use likewise_replica::write::{Merged, RequestId, Writes};
+use likewise_replica::write::{Merged, Refusal, RequestId, Writes};
 use likewise_state::length::CausalLength;
 
 use super::{Event, World};
@@ -111,9 +111,7 @@ impl World {
         let result = match answer {
             Answer::Write(result) => result.map(|durable| durable.outcomes),
             Answer::Quorum(result) => return self.quorum_read_answered(machine, request, result),
-            Answer::Query(result) => {
-                return self.read_answered(machine, request, result.as_deref().ok());
-            }
+            Answer::Query(result) => return self.read_answered(machine, request, result),
         };
         if self.returning_answered(machine, request, result.as_deref().ok()) {
             return;
@@ -133,6 +131,7 @@ impl World {
         let outcomes = match result {
             Ok(outcomes) => outcomes,
             Err(refused) => {
+                self.check_failure(machine, matches!(refused, RequestError::ShardUnreachable(_)));
                 self.stats.rejected += u64::from(refused == RequestError::Overloaded);
                 self.record(machine, "refuse", request.0, || format!("{refused:?}"));
                 return self.refuse(client, operation);
@@ -143,6 +142,7 @@ impl World {
         let mut is_whole = true;
         for (write, outcome) in writes.iter().zip(&outcomes) {
             if matches!(outcome, Err(refusal) if refusal.is_temporary()) {
+                self.check_failure(machine, *outcome == Err(Refusal::ShardUnreachable));
                 is_whole = false;
                 continue;
             }
@@ -157,6 +157,13 @@ impl World {
                 return self.fail("an answer has the requested length or a larger one", detail);
             }
             lengths.push(length);
+            if self.is_undisturbed() {
+                self.has_read(
+                    machine,
+                    (write.key, CausalLength::UNTOUCHED),
+                    written.value.length(),
+                );
+            }
             let checked = self.acknowledge(machine, write.key, length);
             self.check("an acknowledged write is durable", machine, checked);
         }
@@ -177,11 +184,14 @@ impl World {
 
     fn acknowledge(&mut self, machine: usize, key: Key, length: u64) -> Result<(), Violation> {
         let is_durable = self.is_durable(machine);
-        if self.holds(machine, key.0) {
+        let slot = self.model.slot(key.0);
+        if self.moves.is_none() && self.owns(machine, slot) {
             return self.model.acknowledge(machine, key, length, is_durable);
         }
-        let shard = self.holder(self.model.slot(key.0)).expect("another shard holds it");
-        let machines = self.shard_machines(shard);
+        let machines = match self.moves {
+            Some(_) => self.running().collect(),
+            None => self.shard_machines(self.owners.holder(slot)),
+        };
         self.model.acknowledge_of_shard(&machines, key, length, is_durable)
     }
 
@@ -219,6 +229,8 @@ impl World {
 
     fn pause_client(&mut self, client: usize) {
         let wait = self.clients[client].rest(self.options.rest);
+        // Clients of moves rest longer, and some rests are a hundred times the usual one.
+        let wait = if self.moves.is_some() { wait.min(self.options.fault_phase / 2) } else { wait };
         self.after(wait, Event::NextRequest { client });
     }
 }

@@ -224,8 +224,7 @@ impl World {
         for (&(owner, other), &is_liked) in &it.liked {
             let (post, user) = it.side.ids(owner, other);
             let like = like(post, &user);
-            let is_held =
-                self.holder(state.slot(like.post)).is_none_or(|it| it == self.shard_of(machine));
+            let is_held = self.owns(machine, state.slot(like.post));
             let length = state.length(like);
             if is_held && Some(owner) != unclear && length.liked() != is_liked {
                 let floors = state.floors_of(like);

@@ -3,19 +3,23 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use likewise_replica::error::RequestError;
 use likewise_replica::forwarding::{Question, Received};
 use likewise_replica::input::Input;
 use likewise_replica::member::NodeId;
 use likewise_replica::message::Message;
+use likewise_replica::output::Read;
 use likewise_replica::query::posts::ValueOf;
 use likewise_replica::query::{self, all};
-use likewise_replica::shards::Shard;
+use likewise_replica::shards::{OwnShard, Shard, Shards};
 use likewise_replica::write::RequestId;
 use likewise_state::id::Kind;
 use likewise_state::length::CausalLength;
+use likewise_state::slot::Slots;
 
 use super::{Event, World};
 use crate::model::{KIND, Key};
+use crate::options::Options;
 
 /// The usual time between two reads.
 const READ_INTERVAL: Duration = Duration::from_millis(40);
@@ -23,8 +27,8 @@ const READ_INTERVAL: Duration = Duration::from_millis(40);
 /// What a node knows of its clients' requests to other shards.
 #[derive(Default)]
 pub(crate) struct ShardRequests {
-    /// What each read is about, if it is a single like, and the `choices` when it was sent.
-    reads: BTreeMap<u64, (Option<Key>, u64)>,
+    /// The like that each read is about with its least length, if it is about one, and the `choices` when it was sent.
+    reads: BTreeMap<u64, (Option<(Key, CausalLength)>, u64)>,
     /// The lengths that were read since the node last chose another node to ask.
     read: BTreeMap<Key, CausalLength>,
     /// The numbers of questions that must not be done twice, were sent, and have no reply.
@@ -35,24 +39,36 @@ pub(crate) struct ShardRequests {
     pub(super) choices: u64,
 }
 
+impl ShardRequests {
+    /// Clients may see older likes from now on.
+    pub(super) fn begin_anew(&mut self) {
+        self.choices += 1;
+        self.read.clear();
+    }
+}
+
+/// The settings of a machine. Some nodes of later shards have the list of the first ones too.
+pub(super) fn own_shard(options: &Options, machine: usize) -> OwnShard {
+    let (number, first) = (machine % options.shards, options.first_shards);
+    let name = |number| format!("shard-{number}");
+    let list = Shards::new((0..first).map(name)).ok();
+    let shard = if first == 1 && number == 0 { Shard::default() } else { name(number).into() };
+    OwnShard { list: list.filter(|_| number < first || options.seed.is_multiple_of(3)), shard }
+}
+
 impl World {
     pub(super) fn shard_of(&self, machine: usize) -> Shard {
-        Shard((machine % self.options.shards) as u16)
+        self.machines[machine].own.shard.clone()
     }
 
     /// The machines of a shard that are still there.
-    pub(super) fn shard_machines(&self, shard: Shard) -> Vec<usize> {
-        self.running().filter(|&machine| self.shard_of(machine) == shard).collect()
+    pub(super) fn shard_machines(&self, shard: &Shard) -> Vec<usize> {
+        self.running().filter(|&machine| self.machines[machine].own.shard == *shard).collect()
     }
 
-    /// Whether a machine holds a post.
-    pub(super) fn holds(&self, machine: usize, post: usize) -> bool {
-        self.holder(self.model.slot(post)).is_none_or(|shard| shard == self.shard_of(machine))
-    }
-
-    /// The shard that holds a slot, if there are several.
-    pub(super) fn holder(&self, slot: usize) -> Option<Shard> {
-        self.shards.as_ref().map(|shards| shards.holder(slot))
+    /// Whether the shard of a machine owns a slot.
+    pub(super) fn owns(&self, machine: usize, slot: usize) -> bool {
+        *self.owners.holder(slot) == self.machines[machine].own.shard
     }
 
     /// Checks that a write which must not be done twice is sent again only after a reply. `is_sent` tells whether the
@@ -84,55 +100,89 @@ impl World {
     /// Reads a like, or all posts, of another shard through some machine.
     pub(super) fn read_elsewhere(&mut self) {
         let wait = self.read_rng.jitter(READ_INTERVAL, 0.1);
-        if self.shards.is_none() || self.is_recovering {
+        if self.is_recovering {
             return;
         }
         self.after(wait, Event::ReadElsewhere);
         let machine = self.read_rng.below(self.machines.len());
         let key =
             (self.read_rng.below(self.options.posts), self.read_rng.below(self.options.users));
-        if !self.machines[machine].is_open() || self.holds(machine, key.0) {
-            return;
+        let (it, slot) = (&self.machines[machine], self.model.slot(key.0));
+        let Some(node) = it.node.as_ref().filter(|_| it.is_open()) else { return };
+        let least = node.shards.read.get(&key).copied().unwrap_or_default();
+        if node.replica.directory().has(slot) {
+            let length = node.state.length(self.model.like(key));
+            return self.has_read(machine, (key, least), length);
         }
-        let shard = self.holder(self.model.slot(key.0)).expect("there are shards");
         let (question, about) = if self.read_rng.chance(0.1) {
             let kind = Kind::new(KIND).expect("it is a kind");
             let top = all::Top { kind, since: None, prefix: "", limit: 3 };
-            (Question::read(&top), None)
+            (Question::read(&top, Slots::one(slot)), None)
         } else {
-            (Question::read(&ValueOf(self.model.like(key))), Some(key))
+            (Question::read(&ValueOf(self.model.like(key)), Slots::one(slot)), Some((key, least)))
         };
         let node = self.machines[machine].node.as_mut().expect("it is open");
         let request = node.next_request();
         node.shards.reads.insert(request.0, (about, node.shards.choices));
-        self.enqueue(machine, Input::Ask { request, shard, question });
+        self.enqueue(machine, Input::Ask { request, question });
     }
 
-    /// A read from another shard has ended, with this answer or without one.
-    pub(super) fn read_answered(&mut self, machine: usize, id: RequestId, answer: Option<&[u8]>) {
+    /// A read from another shard has ended.
+    pub(super) fn read_answered(
+        &mut self,
+        machine: usize,
+        id: RequestId,
+        result: Result<Option<Box<Read>>, RequestError>,
+    ) {
         let node = self.machines[machine].node.as_mut().expect("the node has just answered");
         let (about, choices) = node.shards.reads.remove(&id.0).expect("a read is answered once");
-        let (Some(bytes), Some(key)) = (answer, about) else { return };
-        if node.shards.choices != choices {
-            return;
+        let is_same = node.shards.choices == choices;
+        match (result, about.filter(|_| is_same)) {
+            (Ok(Some(read)), Some(about)) => {
+                let value = query::decode_answer::<ValueOf<'_>>(&read.answer);
+                self.has_read(
+                    machine,
+                    about,
+                    value.expect("nodes answer with valid values").length(),
+                );
+            }
+            (Err(error), _) => {
+                self.check_failure(machine, matches!(error, RequestError::ShardUnreachable(_)))
+            }
+            (Ok(_), _) => {}
         }
-        let value =
-            query::decode_answer::<ValueOf<'_>>(bytes).expect("nodes answer with valid values");
-        let length = value.length();
+    }
+
+    /// A client has seen a length at a ready machine, after it had seen the least one there.
+    pub(super) fn has_read(
+        &mut self,
+        machine: usize,
+        (key, least): (Key, CausalLength),
+        length: CausalLength,
+    ) {
+        let Some(node) =
+            self.machines[machine].node.as_mut().filter(|it| it.replica.has_caught_up())
+        else {
+            return;
+        };
         let known = node.shards.read.entry(key).or_default();
-        let before = std::mem::replace(known, length);
-        if length < before {
-            let detail = format!("n{machine} read {key:?} at {before}, then at {length}");
+        *known = length.max(*known);
+        if length < least {
+            let detail = format!("n{machine} read {key:?} at {least}, then at {length}");
             self.fail("no count goes back while links live", detail);
         }
     }
 
-    /// The nodes that a machine asks at present.
+    /// The nodes that answer for the slots with posts at a machine, as far as it has chosen any.
     pub(super) fn asked_nodes(&self, machine: usize) -> Vec<Option<NodeId>> {
-        let (Some(shards), Some(node)) = (&self.shards, &self.machines[machine].node) else {
+        let node = self.machines[machine].node.as_ref().filter(|_| self.options.shards > 1);
+        let Some((node, directory)) = node.map(|it| (it, it.replica.directory())) else {
             return Vec::new();
         };
-        shards.all().map(|shard| node.replica.asked_node(shard)).collect()
+        let asked = |&slot| {
+            directory.has(slot).then_some(node.me.node).or_else(|| node.replica.asked_node(slot))
+        };
+        self.model.slots().iter().map(asked).collect()
     }
 
     /// Whether an input at this local time may make a node ask another one from now on.
@@ -148,7 +198,7 @@ impl World {
             Input::Received { message, .. } => is_reply(message),
             _ => false,
         };
-        self.shards.is_none() || has_changed || has_timeout()
+        self.options.shards == 1 || self.moves.is_some() || has_changed || has_timeout()
     }
 
     /// Checks that a node keeps asking the same nodes, unless a link was closed, or one of them replied or was too slow.
@@ -158,6 +208,10 @@ impl World {
         before: &[Option<NodeId>],
         may_change: bool,
     ) {
+        // A move without faults must not show.
+        if self.is_undisturbed() {
+            return;
+        }
         let now = self.asked_nodes(machine);
         if before.iter().zip(&now).all(|(one, other)| one.is_none() || one == other) {
             return;
@@ -166,19 +220,16 @@ impl World {
             let detail = format!("n{machine} asked {before:?}, and now {now:?}");
             self.fail("no count goes back while links live", detail);
         }
-        let node = self.machines[machine].node.as_mut().expect("it has a choice");
-        node.shards.choices += 1;
-        node.shards.read.clear();
+        self.machines[machine].node.as_mut().expect("it has a choice").shards.begin_anew();
     }
 
     /// Checks that a node holds only posts of its shard, and is ready only if a node of its shard has helped it.
     pub(super) fn check_shard(&mut self, machine: usize) {
-        if self.shards.is_none() {
+        if self.options.shards == 1 || self.moves.is_some() {
             return;
         }
         let Some(node) = &self.machines[machine].node else { return };
-        let own = self.shard_of(machine);
-        let foreign = |&&slot: &&usize| self.holder(slot) != Some(own);
+        let foreign = |&&slot: &&usize| !self.owns(machine, slot);
         let has_posts =
             |&&slot: &&usize| node.state.entries_in(slot) > node.state.user_floors_in(slot);
         if let Some(slot) = self.model.slots().iter().filter(foreign).find(has_posts) {

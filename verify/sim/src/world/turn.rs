@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use likewise_journal::placement::Placement;
 use likewise_replica::input::Input;
 use likewise_replica::member::LinkId;
 use likewise_replica::message::Message;
@@ -105,7 +106,16 @@ impl World {
         let asked = self.asked_nodes(machine);
         let may_change = self.may_change_choice(machine, &input, local);
         let node = self.machines[machine].node.as_mut().expect("the node runs");
+        let occupied = node.state.occupied();
+        let is_closing = matches!(input, Input::LinkClosed { .. });
         node.replica.handle(input, local);
+        let dropped = occupied - node.state.occupied();
+        if is_closing {
+            self.disturb(false);
+        }
+        if !dropped.is_empty() {
+            self.check_dropped(machine, dropped);
+        }
         self.check_choice(machine, &asked, may_change);
     }
 
@@ -116,19 +126,23 @@ impl World {
     fn execute(&mut self, machine: usize, output: Output) {
         let Some(node) = &mut self.machines[machine].node else { return };
         match output {
-            Output::Persist { batch, delta, removals, identities } => match &mut node.storage {
-                Some(storage) => {
-                    storage.submit(Batch { id: batch, delta, removals, identities });
-                    self.schedule_disk(machine);
-                }
-                None => {
-                    if let Some(identities) = identities {
-                        self.identities_persisted(machine, &identities);
+            Output::Persist { batch, delta, removals, identities, placement } => {
+                match &mut node.storage {
+                    Some(storage) => {
+                        let placement = placement
+                            .map(|it| Placement { bytes: it.bytes, has_shrunk: it.has_shrunk });
+                        storage.submit(Batch { id: batch, delta, removals, identities, placement });
+                        self.schedule_disk(machine);
                     }
-                    let local = self.machines[machine].clock.shows(self.now);
-                    self.give(machine, Input::Persisted { batch }, local);
+                    None => {
+                        if let Some(identities) = identities {
+                            self.identities_persisted(machine, &identities);
+                        }
+                        let local = self.machines[machine].clock.shows(self.now);
+                        self.give(machine, Input::Persisted { batch }, local);
+                    }
                 }
-            },
+            }
             Output::Send { link, message } => {
                 let Some(&end) = node.links.get(&link) else { return };
                 self.note_sent(machine, link, &message);
@@ -149,11 +163,11 @@ impl World {
                 });
             }
             Output::Answer { request, answer } => self.answer(machine, request, answer),
-            Output::Read { request, query } if Changes::is(&query) => {
-                self.read_for_feed(machine, request, &query);
+            Output::Read { request, query, slots } if Changes::is(&query) => {
+                self.read_for_feed(machine, request, &query, *slots);
             }
-            Output::Read { request, query } => {
-                let answer = query::answer(&query, &node.state, true).ok().flatten();
+            Output::Read { request, query, slots } => {
+                let answer = query::answer(&query, &node.state, &slots, true).ok().flatten();
                 let answer = answer.expect("the replica has read the query");
                 self.enqueue(machine, Input::Read { request, answer });
             }
@@ -250,6 +264,7 @@ impl World {
     fn note_sent(&mut self, machine: usize, link: LinkId, message: &[u8]) {
         let Ok(decoded) = Message::decode(message) else { return };
         self.check_questions(machine, &decoded, true);
+        self.check_told(machine, &decoded);
         let Message::Ack { frame } = decoded else { return };
         let Some(node) = &mut self.machines[machine].node else { return };
         let Some(entries) = node.frames.remove(&(link, frame)) else { return };
@@ -276,6 +291,7 @@ impl World {
             }
         }
         self.check_shard(machine);
+        self.check_serving(machine);
         self.check_bounds(machine);
     }
 

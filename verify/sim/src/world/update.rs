@@ -50,10 +50,11 @@ impl World {
         self.record(machine, "update", 0, || "gets the new release".to_owned());
     }
 
-    /// Tells a replica who the members are. Only deletions depend on that.
+    /// Tells a replica who the members are. Only deletions and moves depend on that.
     pub(super) fn tell_members(&mut self, machine: usize) {
         let it = &self.machines[machine];
-        if let (Some(node), Format::V3, Some(_)) = (&it.node, it.format, &self.deletions) {
+        let is_needed = self.deletions.is_some() || self.moves.is_some();
+        if let (Some(node), Format::V3, true) = (&it.node, it.format, is_needed) {
             let members = node.membership.members().map(|member| member.identity.node).collect();
             self.enqueue(machine, Input::Members(members));
         }

@@ -11,6 +11,7 @@ use std::sync::Mutex;
 use std::thread;
 
 use likewise_sim::mistakes::{MISTAKES, Mistake};
+use likewise_sim::options::FIRST_MOVING_SEED;
 
 const SIMULATOR: &str = env!("CARGO_BIN_EXE_likewise-sim");
 
@@ -125,7 +126,8 @@ fn search(mistake: &Mistake) -> Result<String, String> {
     if let Ok(found) = search_in(mistake, &["--start", &known, "--runs", "1"]) {
         return Ok(found);
     }
-    let found = search_in(mistake, &["--runs", RUNS])?;
+    let first = if mistake.seed < FIRST_MOVING_SEED { 1 } else { FIRST_MOVING_SEED }.to_string();
+    let found = search_in(mistake, &["--start", &first, "--runs", RUNS])?;
     Ok(format!("{found} (no longer with seed {known}: record the new one, which saves the search)"))
 }
 

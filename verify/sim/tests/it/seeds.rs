@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use likewise_sim::options::Options;
+use likewise_sim::options::{FIRST_MOVING_SEED, Options};
 use likewise_sim::run::Totals;
 use likewise_sim::schedule::{Fault, Kind, Planned};
 use likewise_sim::world::World;
@@ -41,6 +41,16 @@ fn seeds_that_found_a_bug_pass() {
         let (result, _) = run(&RunSpec::seed(*seed), Trace::hashing());
         assert!(result.is_ok(), "seed {seed} ({bug}): {result:?}");
     }
+}
+
+#[test]
+fn runs_with_moves_pass_and_drop_slots() {
+    let mut sum = Totals::default();
+    for seed in FIRST_MOVING_SEED..FIRST_MOVING_SEED + RUNS / 2 {
+        let (result, _) = run(&RunSpec::seed(seed), Trace::hashing());
+        sum.add(&result.unwrap_or_else(|failure| panic!("--seed {seed}: {failure}")));
+    }
+    assert!(sum.stats.dropped_slots > RUNS, "{} slots were dropped", sum.stats.dropped_slots);
 }
 
 /// The nodes would rightly refuse such a machine, and it is never updated.

@@ -53,6 +53,9 @@ const REQUIRED: &[(&str, &str, &str)] = &[
     ("GET", "/v1/events", "read"),
     ("GET", "/v1/posts/{post}/events", "read"),
     ("DELETE", "/v1/cluster/members/{name}", "admin"),
+    ("GET", "/v1/cluster/shards", "read"),
+    ("PUT", "/v1/cluster/shards/{name}", "admin"),
+    ("DELETE", "/v1/cluster/shards/{name}", "admin"),
     ("GET", "/livez", "-"),
     ("GET", "/readyz", "-"),
     ("GET", "/readyz/reads", "-"),
@@ -73,6 +76,7 @@ const HIDDEN_FROM_USERS: &[&str] = &[
     "/v1/events",
     "/v1/cluster",
     "/v1/cluster/events",
+    "/v1/cluster/shards",
 ];
 
 /// What a JWT reads only of its own user.

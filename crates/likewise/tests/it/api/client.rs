@@ -125,7 +125,7 @@ fn cluster(quorum: Option<QuorumConfig>) -> (Cluster, NodeThread) {
     let state = Arc::new(State::new(Keys::for_tests()));
     let journal = None::<Journal<FileDisk>>;
     let (node, thread) =
-        Node::start(NodeId(1), "test-node".to_owned(), state, journal, quorum, None);
+        Node::start(NodeId(1), "test-node".to_owned(), state, journal, quorum.into());
     let http = String::new();
     let me = Peer {
         node: NodeId(1),
@@ -134,6 +134,7 @@ fn cluster(quorum: Option<QuorumConfig>) -> (Cluster, NodeThread) {
         incarnation: 1,
         takes_contexts: false,
         shard: Default::default(),
+        can_move: false,
     };
     (Cluster::standalone("likewise".to_owned(), me, node), thread)
 }

@@ -18,7 +18,8 @@ async fn gossip_with_faults(secret: &Arc<Secret>, node: u64, faults: Option<Faul
     let keys = Keys { digest: secret.digest_key(), table: TableKey::new([0; 16]), instance: 0 };
     let state = Arc::new(State::new(keys));
     // The node thread ends with the process.
-    let (handle, _) = Node::start::<FileDisk>(me.node, me.name.clone(), state, None, None, None);
+    let (handle, _) =
+        Node::start::<FileDisk>(me.node, me.name.clone(), state, None, Default::default());
     let socket = UdpSocket::bind("127.0.0.1:0").await.unwrap();
     let address = socket.local_addr().unwrap();
     let identity = Identity { node: me.node, incarnation: me.incarnation, address };

@@ -167,6 +167,7 @@ mod tests {
         let shards = ["a", "b", "c"].map(|name| ShardView {
             name: name.to_owned(),
             is_reachable: !lost.contains(&name),
+            slots: 341,
             forwarded: None,
         });
         Verdict::of(&members, &shards)

@@ -1,6 +1,5 @@
 //! `GET /v1/backup`: a blocking thread produces the backup as fast as the client reads it.
 
-use std::ops::ControlFlow;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use axum::body::Body;
@@ -13,9 +12,7 @@ use likewise_changes::question;
 use likewise_node::node::{PAGE_WORK, RequestError};
 use likewise_replica::query::entries::{CountAll, Wanted};
 use likewise_state::entry::Entry;
-use likewise_state::slot::SLOTS;
 use likewise_state::state::Totals;
-use likewise_state::value::Value;
 use tokio::runtime::Handle;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::timeout;
@@ -84,8 +81,9 @@ async fn page<const N: usize>(
 ) -> Result<Response, ApiError> {
     let (cluster, node) = (api.cluster.name().to_owned(), api.node.name().to_owned());
     let header = Header { cluster, node, begun: now(), ..Header::default() };
-    let (page, _permit) = pages::read(api, parameters, &[question::Wanted::Entries]).await?;
-    let unavailable = Some(pages::unavailable(api, &page).join(",")).filter(|it| !it.is_empty());
+    let (page, unavailable, _permit) =
+        pages::read(api, parameters, &[question::Wanted::Entries]).await?;
+    let unavailable = Some(unavailable.join(",")).filter(|it| !it.is_empty());
     let fields = [
         ("content-type", Some(MEDIA_TYPE.to_owned())),
         (NEXT, Some(page.cursor.seal(api.node.state()))),
@@ -127,14 +125,13 @@ enum Stopped {
     Missing(RequestError),
 }
 
-/// Produces the backup. Holds one slot, or one page of another shard, and one block in memory.
+/// Produces the backup. Holds one page of entries and one block in memory.
 fn produce(
     api: &Api,
     totals: Totals,
     to: &Download,
     _permit: OwnedSemaphorePermit,
 ) -> Result<(), Stopped> {
-    let state = api.node.state();
     let header = Header {
         cluster: api.cluster.name().to_owned(),
         node: api.node.name().to_owned(),
@@ -150,33 +147,16 @@ fn produce(
     let (mut writer, first) = Writer::begin(&header);
     send(first)?;
     let mut push = |entry: Entry<'_>, value| writer.push(entry, value).map_or(Ok(()), send);
-    for slot in 0..SLOTS {
-        let written = state.try_for_each_entry(slot, |entry, value| match push(entry, value) {
-            Ok(()) => ControlFlow::Continue(()),
-            Err(stopped) => ControlFlow::Break(stopped),
-        });
-        written.break_value().map_or(Ok(()), Err)?;
+    // The floors again, and last: a post may have been deleted after its likes were written.
+    for wanted in [Wanted::Everything, Wanted::Floors] {
+        let floors = api.node.state().some_user_floors(0, usize::MAX);
+        floors.entries().try_for_each(|(entry, value)| push(entry, value))?;
+        let mut pages = api.node.entries(wanted);
+        while let Some(page) = Handle::current().block_on(pages.next()).map_err(Stopped::Missing)? {
+            page.entries().try_for_each(|(entry, value)| push(entry, value))?;
+        }
     }
-    push_others(api, Wanted::Everything, &mut push)?;
-    // Again, and last: a post may have been deleted after its likes were written.
-    for slot in 0..SLOTS {
-        state.floors(slot).entries().try_for_each(|(entry, value)| push(entry, value))?;
-    }
-    push_others(api, Wanted::Floors, &mut push)?;
     send(writer.finish(now()))
-}
-
-/// Adds what other shards hold.
-fn push_others(
-    api: &Api,
-    wanted: Wanted,
-    push: &mut impl FnMut(Entry<'_>, Value) -> Result<(), Stopped>,
-) -> Result<(), Stopped> {
-    let mut others = api.node.other_shards(wanted);
-    while let Some(page) = Handle::current().block_on(others.next()).map_err(Stopped::Missing)? {
-        page.entries().try_for_each(|(entry, value)| push(entry, value))?;
-    }
-    Ok(())
 }
 
 fn now() -> u64 {

@@ -143,8 +143,7 @@ pub(crate) async fn read(State(api): State<Api>, uri: Uri) -> Result<Response, A
         Some("counts") => &[Wanted::Counts],
         Some(other) => return Err(ONLY.invalid(other, "counts, or omit it")),
     };
-    let (page, _permit) = pages::read(&api, &parameters, wanted).await?;
-    let unavailable = pages::unavailable(&api, &page);
+    let (page, unavailable, _permit) = pages::read(&api, &parameters, wanted).await?;
     let work = if page.is_idle() { 0 } else { PAGE_WORK };
     let json = api.node.scan(work, move |state| answer(&page, unavailable, state)).await;
     Ok((pages::alone(&api), written_json(json)).into_response())

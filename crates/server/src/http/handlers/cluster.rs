@@ -51,7 +51,7 @@ pub struct ClusterAnswer<'a> {
     /// All members that this node knows, itself first. With shards, they are grouped by shard, beginning with the shard of
     /// this node.
     pub members: Vec<MemberAnswer<'a>>,
-    /// All shards, sorted by name. Left out without `--shards`: then each node has all likes.
+    /// All shards, sorted by name. Left out if there are none: then each node has all likes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub shards: Vec<ShardAnswer>,
@@ -73,6 +73,10 @@ pub struct ShardAnswer {
     pub name: String,
     /// Whether this node can reach a node of it. If not, its posts can't be read or liked here.
     pub reachable: bool,
+    /// How many of the 1,024 slots it owns.
+    #[serde(default)]
+    #[schema(required)]
+    pub slots: usize,
 }
 
 /// A voter as one node sees it.
@@ -122,7 +126,7 @@ pub struct MemberAnswer<'a> {
     pub since: String,
     /// Its incarnation, which grows with each start.
     pub incarnation: u64,
-    /// Its shard. Left out without `--shards`, and until this node has had a link to it.
+    /// Its shard. Left out without shards, and until this node has had a link to it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "a")]
     pub shard: Option<String>,
@@ -172,7 +176,7 @@ pub(crate) struct ForgetAnswer {
 
 impl From<ShardView> for ShardAnswer {
     fn from(shard: ShardView) -> Self {
-        Self { name: shard.name, reachable: shard.is_reachable }
+        Self { name: shard.name, reachable: shard.is_reachable, slots: shard.slots }
     }
 }
 

@@ -16,6 +16,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use likewise_node::changes::{Cursor, PURGE_INTERVAL, Subscription, Watcher};
+use likewise_replica::directory::Ticket;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, sleep_until};
 use utoipa::ToSchema;
@@ -192,7 +193,7 @@ fn after<const N: usize>(
         return Ok(Some(id.unwrap_or(EventId(Vec::new()))));
     }
     let Some(text) = parameters.text(&AFTER) else { return Ok(None) };
-    let may_be_id = |id: &EventId| api.node.own_shard().is_some() || matches!(*id.0, [Some(_)]);
+    let may_be_id = |id: &EventId| api.node.has_shards() || matches!(*id.0, [Some(_)]);
     let id = EventId::parse(text).filter(may_be_id).ok_or_else(|| {
         AFTER.error(format!(
             "is not the id of an event: {text:?}; use the id of the last event, or omit it to get new events only"
@@ -216,10 +217,10 @@ async fn open(
     };
     let (to, response) = sse::stream(&api, pool, visitor).await?;
     let open = OpenGuard::new(gauge);
-    if let Some(own) = api.node.own_shard().cloned() {
-        tokio::spawn(MergedStream::open(api, own, filter, after).await.run(to, open));
+    let Some(ticket) = api.node.ticket_for_all() else {
+        tokio::spawn(MergedStream::open(api, filter, after).await.run(to, open));
         return Ok(response);
-    }
+    };
     let changes = api.node.changes();
     let source = if filter.counts_only {
         Source::State(Counts::default(), changes.watch())
@@ -230,7 +231,7 @@ async fn open(
         });
         Source::Log(changes.subscribe(after))
     };
-    tokio::spawn(Stream { api, filter, source }.run(to, open));
+    tokio::spawn(Stream { api, filter, source }.run(ticket, to, open));
     Ok(response)
 }
 
@@ -264,7 +265,7 @@ enum Source {
 
 impl Stream {
     /// Sends events until the client disconnects or the node shuts down: an open stream must not delay that.
-    async fn run(mut self, to: EventSender, _open: OpenGuard) {
+    async fn run(mut self, ticket: Ticket, to: EventSender, open: OpenGuard) {
         let end = Instant::now() + STREAM_TIME_MAX;
         let mut sent = Instant::now();
         // The first text contains an id, so that a client that is disconnected early can resume.
@@ -272,6 +273,12 @@ impl Stream {
         let mut text = RETRY.to_owned() + &first + &self.heartbeat();
         let mut work = sent.elapsed();
         while !self.api.node.is_draining() {
+            if !self.api.node.is_valid(ticket) {
+                return MergedStream::after_move(self.api, self.filter, text)
+                    .await
+                    .run(to, open)
+                    .await;
+            }
             let next = Instant::now() + ROUND;
             if !text.is_empty() {
                 // The channel holds one round, so a slow client delays the next one.

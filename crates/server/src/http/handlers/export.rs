@@ -7,10 +7,9 @@ use axum::http::Uri;
 use axum::response::Response;
 use bytes::Bytes;
 use likewise_replica::limits::SEEN_AHEAD_MAX;
-use likewise_replica::query::entries::{CountAll, Wanted, exported};
+use likewise_replica::query::entries::{CountAll, Wanted};
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
-use likewise_state::slot::SLOTS;
 use likewise_state::value::Value;
 use serde::Serialize;
 use tokio::runtime::Handle;
@@ -78,17 +77,10 @@ pub(crate) async fn export(State(api): State<Api>, uri: Uri) -> Result<Response,
 fn send(api: &Api, to: Download, _permit: OwnedSemaphorePermit) -> ControlFlow<()> {
     let runtime = Handle::current();
     let mut pieces = Pieces::new(|piece| runtime.block_on(to.send(piece)).is_ok());
-    let state = api.node.state();
-    for slot in 0..SLOTS {
-        state.try_for_each_entry(slot, |entry, value| {
-            let like = entry.like().and_then(|like| Some((like, exported(state, like, value)?)));
-            like.map_or(ControlFlow::Continue(()), |(like, value)| pieces.push(like, value))
-        })?;
-    }
-    let mut others = api.node.other_shards(Wanted::Exported);
+    let mut pages = api.node.entries(Wanted::Exported);
     loop {
         pieces.flush()?;
-        match runtime.block_on(others.next()) {
+        match runtime.block_on(pages.next()) {
             Ok(Some(page)) => {
                 page.likes().try_for_each(|(like, value)| pieces.push(like, value))?
             }

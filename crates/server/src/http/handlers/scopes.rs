@@ -103,7 +103,7 @@ fn scope<'a, const N: usize>(
         let valid = "a prefix that ends in \"/\", such as ann/ for the posts ann/1 and ann/2";
         return Err(SCOPE.invalid(prefix, valid));
     }
-    Ok(Scope { prefix, kinds: parameters.kinds(requester, disclosure)? })
+    Ok(Scope::new(prefix, parameters.kinds(requester, disclosure)?))
 }
 
 /// What the posts with a prefix add up to.

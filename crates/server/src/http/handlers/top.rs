@@ -44,7 +44,7 @@ pub(crate) async fn list(
     let since = parameters.time(&SINCE)?.and_then(|since| Time::new(since.max(1)));
     let last = parameters.text(&CURSOR).map(|it| cursor::read(it, true, [true])).transpose()?;
     let ranking = Ranking {
-        scope: Scope { prefix: parameters.text(&PREFIX).unwrap_or_default(), kinds },
+        scope: Scope::new(parameters.text(&PREFIX).unwrap_or_default(), kinds),
         times: since.zip(Time::new(now().max(1))).map(|(since, now)| since..=now),
         after: last.as_ref().map(|(likes, [post])| (post.as_str(), *likes)),
         // One more shows whether there is a next page.
@@ -58,7 +58,7 @@ pub(crate) async fn list(
 
 /// Falls back to the queries of older releases if a shard runs one.
 async fn read(api: &Api, ranking: &Ranking<'_>) -> Result<Vec<(String, u64)>, RequestError> {
-    let Ranking { scope: Scope { prefix, kinds }, ref times, after, limit } = *ranking;
+    let Ranking { scope: Scope { prefix, kinds, .. }, ref times, after, limit } = *ranking;
     let kind = match (api.node.read_all(ranking).await, kinds.one()) {
         (Err(RequestError::Unanswerable(_)), Some(kind)) if after.is_none() => kind,
         (top, _) => return top,

@@ -110,7 +110,7 @@ fn scope<'a, const N: usize>(
 ) -> Result<Scope<'a>, ApiError> {
     requester.may_read_user(user)?;
     let kinds = parameters.kinds(requester, Disclosure::User(user.as_str()))?;
-    Ok(Scope { prefix: parameters.text(&PREFIX).unwrap_or_default(), kinds })
+    Ok(Scope::new(parameters.text(&PREFIX).unwrap_or_default(), kinds))
 }
 
 /// The kind of a scope that a query of release 0.2.0 can ask for. Other shards may still run that release.

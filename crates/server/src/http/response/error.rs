@@ -9,6 +9,7 @@ use axum::response::{IntoResponse, Response};
 use likewise_access::denial::Denial;
 use likewise_access::kinds::UnlistedKind;
 use likewise_backup::error::BackupError;
+use likewise_node::cluster::moves::ChangeError;
 use likewise_node::node::RequestError;
 use likewise_replica::membership::ForgetError;
 use likewise_replica::write::Refusal;
@@ -104,6 +105,8 @@ pub(crate) enum ApiError {
     #[error("member {name:?}: {error}")]
     Forget { name: String, error: ForgetError },
     #[error(transparent)]
+    Shards(ChangeError),
+    #[error(transparent)]
     Denied(Denial),
     #[error("invalid backup: {0}; send the header of a backup, then its blocks, unchanged")]
     Backup(BackupError),
@@ -179,6 +182,7 @@ impl ApiError {
             Self::Unanswered { .. } => &problem::OUTCOME_UNKNOWN,
             Self::Consistency(error) => error.problem(),
             Self::NotReady(_) => &problem::NOT_READY,
+            Self::Shards(_) => &problem::SHARDS_UNCHANGED,
             Self::Forget { error: ForgetError::Unknown, .. } => &problem::NO_MEMBER,
             Self::Forget { error: ForgetError::Active, .. } => &problem::MEMBER_ACTIVE,
             Self::Denied(Denial::Missing | Denial::NotPublic) => &problem::MISSING_TOKEN,

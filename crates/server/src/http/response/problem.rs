@@ -108,7 +108,7 @@ problems! {
     CONSISTENCY_NOT_OFFERED = "consistency-not-offered", BAD_REQUEST, "Consistency not supported by this route", None,
         "With consistency quorum, each like is linearizable by itself, but several likes together are not. Counts, lists and queries read several likes: use linearizable or local.";
     NO_VOTERS = "no-voters", BAD_REQUEST, "No voters configured", None,
-        "Consistency quorum and linearizable require a majority of a fixed list of voters. Use consistency local, or start all nodes with the same --voters. A cluster with --shards can't have voters.";
+        "Consistency quorum and linearizable require a majority of a fixed list of voters. Use consistency local, or start all nodes with the same --voters. A cluster that has ever had shards can't have voters.";
     NO_MAJORITY = "no-majority", SERVICE_UNAVAILABLE, "No majority of the voters answered in time", Some(1),
         "Too few voters answered within the timeout; `voters` says what each of them did. Retrying a read is safe. If the detail says that a write may still take effect, retry it with the same `seen`. If it had no `seen`, read the version first and send it as `seen`. Consistency local still works.";
     CONTENDED = "contended", SERVICE_UNAVAILABLE, "Too many concurrent writes to the post", Some(1),
@@ -117,6 +117,8 @@ problems! {
         "There is no member with this name or id. /v1/cluster lists all members.";
     MEMBER_ACTIVE = "member-active", CONFLICT, "The member is active", None,
         "Only members that are down or have left can be removed. Stop the member first.";
+    SHARDS_UNCHANGED = "shards-unchanged", CONFLICT, "The shards can't be changed", None,
+        "The move could not end, or the cluster has voters. Nothing has changed. The detail says what to do first.";
     NOT_READY = "not-ready", SERVICE_UNAVAILABLE, "The node is not ready", Some(1),
         "The node is alive but not ready for requests. The detail says why.";
 }

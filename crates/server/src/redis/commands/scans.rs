@@ -11,12 +11,12 @@ use likewise_replica::shards::{Shard, Shards};
 use likewise_state::id::{Kind, UserId};
 use likewise_state::listing::Combination;
 use likewise_state::posts::{CURSOR_BITS, SLOT_POSTS_MAX};
-use likewise_state::slot::SLOTS;
+use likewise_state::slot::{SLOTS, Slots};
 
 use crate::redis::arguments::pattern::matches;
 use crate::redis::arguments::{NOT_AN_INTEGER, SYNTAX_ERROR, post, score, user};
 use crate::redis::commands::sets::try_again;
-use crate::redis::limits::{SCAN_PAGE_MAX, SCAN_PAGE_MIN};
+use crate::redis::limits::{SCAN_PAGE_MAX, SCAN_PAGE_MIN, SCAN_STEPS_MAX};
 use crate::redis::protocol::request::{Arguments, number};
 use crate::redis::session::{CommandError, Session};
 
@@ -72,22 +72,41 @@ impl Session {
         Ok(())
     }
 
-    /// Reads a page of posts. Shards are read one after the other, in the order of their first slots. The position in a
-    /// cursor has a slot, and so it tells the shard.
-    async fn scan_posts(&self, cursor: u64, limit: usize) -> Result<ScannedPage, CommandError> {
+    /// Reads a page of posts. The first shards of the cluster give the order, because they never change: one after the other,
+    /// by their first slots. The position in a cursor has a slot, and so it tells the shard.
+    async fn scan_posts(&self, mut cursor: u64, limit: usize) -> Result<ScannedPage, CommandError> {
         let node = &self.api.node;
-        let Some(own) = node.own_shard() else {
-            return node.read_at(Shard(0), &ScanPosts { cursor, limit }).await.map_err(try_again);
-        };
-        let slot = cursor % (1 << CURSOR_BITS) / SLOT_POSTS_MAX;
-        let shard = own.list.holder(slot as usize);
-        // No process has issued this cursor: it is the first one of the shard.
-        let cursor = if cursor == slot * SLOT_POSTS_MAX { 0 } else { cursor };
-        let page = node.read_at(shard, &ScanPosts { cursor, limit }).await.map_err(try_again)?;
-        Ok(page.map(|(posts, next)| match next {
-            0 => (posts, first_slot_after(&own.list, shard) * SLOT_POSTS_MAX),
-            next => (posts, next),
-        }))
+        let (first, mut found) = (node.own_shard().list.clone().unwrap_or_default(), Vec::new());
+        for _ in 0..SCAN_STEPS_MAX {
+            let slot = (cursor % (1 << CURSOR_BITS) / SLOT_POSTS_MAX) as usize;
+            let (layout, shard) = (node.layout(), first.holder(slot));
+            let rest = Vec::from_iter(first.slots(shard).iter().filter(|&it| it >= slot));
+            // After a move, the slots of a first shard alternate between several nodes.
+            let together = layout.shards.slots(layout.shards.holder(slot));
+            let run: Slots = rest.iter().copied().take_while(|&it| together.contains(it)).collect();
+            // No process has issued a cursor that is only a slot.
+            let start = slot as u64 * SLOT_POSTS_MAX;
+            let query = ScanPosts { cursor: if cursor == start { 0 } else { cursor }, limit };
+            let (posts, next) = match node.read_at(run, &query).await {
+                Err(_) if !node.has_layout(&layout) => continue,
+                Ok(None) if layout.shards != first => {
+                    cursor = start;
+                    continue;
+                }
+                page => match page.map_err(try_again)? {
+                    Some(page) => page,
+                    None => return Ok(None),
+                },
+            };
+            found.extend(posts);
+            let after =
+                rest.get(run.len()).copied().unwrap_or_else(|| first_slot_after(&first, shard));
+            cursor = if next == 0 { after as u64 * SLOT_POSTS_MAX } else { next };
+            if next != 0 || run.len() == rest.len() || found.len() >= limit {
+                break;
+            }
+        }
+        Ok(Some((found, cursor)))
     }
 
     pub(crate) async fn dbsize(&mut self) -> Result<(), CommandError> {
@@ -120,11 +139,11 @@ fn matching(page: ScannedPage, pattern: Option<&[u8]>) -> Result<(Vec<String>, u
 }
 
 /// The first slot of the shard that is scanned after this one, or 0 after the last one.
-fn first_slot_after(shards: &Shards, shard: Shard) -> u64 {
+fn first_slot_after(shards: &Shards, shard: &Shard) -> usize {
     let mut seen = BTreeSet::new();
     let first_slots = (0..SLOTS).filter(|&slot| seen.insert(shards.holder(slot)));
     let next = first_slots.skip_while(|&slot| shards.holder(slot) != shard).nth(1);
-    next.unwrap_or(0) as u64
+    next.unwrap_or(0)
 }
 
 fn cursor(text: &[u8]) -> Result<u64, CommandError> {

@@ -7,7 +7,6 @@ use std::collections::HashSet;
 use likewise_replica::query::by_time::{LikersByTime, Page};
 use likewise_replica::query::users::{RandomLikers, pick};
 use likewise_replica::query::{SHORT_WORK_MAX, work_of_sets};
-use likewise_replica::shards::Shard;
 use likewise_state::by_time::TimedUser;
 use likewise_state::id::{Kind, PostId, UserId};
 use likewise_state::listing::Combination;
@@ -31,15 +30,17 @@ impl Session {
         posts: &[PostId<'_>],
         combination: Combination,
     ) -> Result<Members, CommandError> {
-        if posts.iter().all(|&post| self.holds(post)) {
-            let read = move |state: &State, posts: &[PostId<'_>]| {
-                state.combined(posts.iter().copied(), Kind::LIKE, combination)
-            };
-            return Ok(Members::All(self.snapshot(posts, self.work_of_sets(posts), read).await));
+        let read = move |state: &State, posts: &[PostId<'_>]| {
+            state.combined(posts.iter().copied(), Kind::LIKE, combination)
+        };
+        if let Some(listing) = self.snapshot(posts, || self.work_of_sets(posts), read).await {
+            return Ok(Members::All(listing));
         }
-        let mut by_shard: Vec<(Shard, Vec<PostId<'_>>)> = Vec::new();
+        // Posts that have the same owner too stay together if they move during the command.
+        let (node, layout) = (&self.api.node, self.api.node.layout());
+        let (owners, mut by_shard) = (node.owners(), Vec::<(_, Vec<PostId<'_>>)>::new());
         for &post in posts {
-            let shard = self.api.node.shard_of(post);
+            let shard = [&layout.shards, &owners].map(|it| it.holder(node.state().slot(post)));
             match by_shard.iter_mut().find(|(other, _)| *other == shard) {
                 Some((_, posts)) => posts.push(post),
                 None => by_shard.push((shard, vec![post])),
@@ -59,17 +60,17 @@ impl Session {
         post: PostId<'_>,
         range: MemberRange,
     ) -> Result<Members, CommandError> {
-        if !self.holds(post) {
-            return self.fetch_range(post, range).await.map(Members::Fetched);
-        }
-        let MemberRange { times, ranks, is_reversed, with_scores } = range;
+        let MemberRange { times, ranks, is_reversed, with_scores } = range.clone();
         let state = self.api.node.state();
-        let copied = ranks.len_max(state.count(post, Kind::LIKE));
-        let work = state.work_by_time(post, Kind::LIKE) + work_of_sets(copied);
+        let copied = || ranks.len_max(state.count(post, Kind::LIKE));
+        let work = || state.work_by_time(post, Kind::LIKE) + work_of_sets(copied());
         let read = move |state: &State, posts: &[PostId<'_>]| {
             state.by_time(posts[0], Kind::LIKE, &times, is_reversed, |len| ranks.within(len))
         };
-        Ok(Members::ByTime { users: self.snapshot(&[post], work, read).await, with_scores })
+        match self.snapshot(&[post], work, read).await {
+            Some(users) => Ok(Members::ByTime { users, with_scores }),
+            None => self.fetch_range(post, range).await.map(Members::Fetched),
+        }
     }
 
     /// Random users who like a post.
@@ -88,12 +89,8 @@ impl Session {
         if many > RANDOM_MEMBERS_MAX {
             return Err(too_many(many));
         }
-        if self.holds(post) {
-            let listing = self
-                .snapshot(&[post], self.work_of_sets(&[post]), |state, posts| {
-                    state.listing(posts[0], Kind::LIKE)
-                })
-                .await;
+        let read = |state: &State, posts: &[PostId<'_>]| state.listing(posts[0], Kind::LIKE);
+        if let Some(listing) = self.snapshot(&[post], || self.work_of_sets(&[post]), read).await {
             let len = listing.len();
             if len == 0 || is_distinct && many >= len as u64 {
                 return Ok(Members::All(listing));
@@ -134,32 +131,28 @@ impl Session {
         Ok(Members::Fetched(members))
     }
 
-    /// Whether this node holds the likes of a post, and not only nodes of another shard.
-    fn holds(&self, post: PostId<'_>) -> bool {
-        let node = &self.api.node;
-        node.own_shard().is_none_or(|own| own.shard == node.shard_of(post))
-    }
-
     fn work_of_sets(&self, posts: &[PostId<'_>]) -> u64 {
         work_of_sets(posts.iter().map(|&post| self.api.node.state().count(post, Kind::LIKE)).sum())
     }
 
-    /// Reads posts that this node holds, on a blocking thread if that is much work.
+    /// Reads posts, on a blocking thread if that is much work. `None` unless this node answers for all of them.
     async fn snapshot<T: Send + 'static>(
         &self,
         posts: &[PostId<'_>],
-        work: u64,
+        work: impl FnOnce() -> u64,
         read: impl FnOnce(&State, &[PostId<'_>]) -> T + Send + 'static,
-    ) -> T {
+    ) -> Option<T> {
+        let node = &self.api.node;
+        let (ticket, work) = (node.ticket_for(posts.iter().copied())?, work());
         if work <= SHORT_WORK_MAX {
-            return read(self.api.node.state(), posts);
+            return Some(read(node.state(), posts)).filter(|_| node.is_valid(ticket));
         }
         let posts: Vec<String> = posts.iter().map(|post| post.as_str().to_owned()).collect();
-        let snapshot = self.api.node.scan(work, move |state| {
+        let snapshot = node.scan(work, move |state| {
             let posts = posts.iter().map(|post| PostId::new(post).expect("the id was valid"));
             read(state, &Vec::from_iter(posts))
         });
-        snapshot.await
+        Some(snapshot.await).filter(|_| node.is_valid(ticket))
     }
 
     /// The users who like any post. Each shard combines its own posts.

@@ -10,6 +10,7 @@ use likewise_changes::page::Page;
 use likewise_changes::question::Wanted;
 use likewise_changes::request::Request;
 use likewise_node::node::RequestError;
+use likewise_replica::directory::Layout;
 use tokio::sync::SemaphorePermit;
 use tokio::time::Instant;
 
@@ -38,20 +39,21 @@ pub(crate) const PATIENCE: Parameter = query(
     "How long a node may be unavailable before another one replays its shard, 5m by default",
 );
 
-/// The next page of a consumer, and its place among the consumers of this node. A cursor must be for one of the `wanted`,
+/// The next page of a consumer, the shards that have not answered, and its place among the consumers of this node. A cursor must be for one of the `wanted`,
 /// and a new one is for the first.
 pub(crate) async fn read<'a, const N: usize>(
     api: &'a Api,
     parameters: &Parameters<'_, N>,
     wanted: &[Wanted],
-) -> Result<(Page, SemaphorePermit<'a>), ApiError> {
+) -> Result<(Page, Vec<String>, SemaphorePermit<'a>), ApiError> {
     let limit = parameters.limit_up_to(LIMIT_DEFAULT as usize, LIMIT_MAX as usize)? as u32;
     let wait = duration(parameters, &WAIT, WAIT_MAX, "a time of at most 30s, such as 10s")?;
     let patience = duration(parameters, &PATIENCE, Duration::MAX, "a time such as 30s or 5m")?;
     let (patience, end) =
         (patience.unwrap_or(PATIENCE_DEFAULT), Instant::now() + wait.unwrap_or_default());
     let after = parameters.text(&AFTER).unwrap_or("start");
-    let mut cursor = cursor(api, after, wanted)?;
+    let mut layout = api.node.layout();
+    let mut cursor = cursor(api, &layout, after, wanted)?;
     let permit = api.consumers.try_acquire();
     let permit = permit
         .map_err(|_| ApiError::TooMany { what: "requests for changes", max: CONSUMERS_MAX })?;
@@ -62,21 +64,28 @@ pub(crate) async fn read<'a, const N: usize>(
         }
         let (now, random) = (timestamp::now(), RandomState::new().hash_one(()));
         let request = Request { cursor, limit, patience, now, random };
-        let page = api.node.read_page(request, api.cluster.address().is_none()).await;
-        if after == "now"
-            && let Some(shard) = unavailable(api, &page).pop()
-        {
+        let page = api.node.read_page(&layout, request, api.cluster.address().is_none()).await;
+        let names = layout.shards.names();
+        let mut unavailable =
+            Vec::from_iter(page.unavailable.iter().map(|&it| names[it].to_owned()));
+        if !api.node.has_layout(&layout) {
+            // Slots have moved, so the cursor begins again.
+            layout = api.node.layout();
+            cursor = self::cursor(api, &layout, after, wanted)?;
+            continue;
+        }
+        if let Some(shard) = unavailable.pop_if(|_| after == "now") {
             // Its changes until it answers would be missing.
             return Err(RequestError::ShardUnreachable(shard).into());
         }
         let left = end.saturating_duration_since(Instant::now());
         // A cursor that is only known here would be lost with this node, and the changes since with it.
         if !page.is_idle() || left.is_zero() || after == "now" {
-            return Ok((page, permit));
+            return Ok((page, unavailable, permit));
         }
-        api.node.wait_after(&page, left).await;
+        api.node.wait_after(&layout, &page, left).await;
         if api.node.is_draining() {
-            return Ok((page, permit));
+            return Ok((page, unavailable, permit));
         }
         cursor = page.cursor;
     }
@@ -88,14 +97,8 @@ pub(crate) fn alone(api: &Api) -> AppendHeaders<Option<(&'static str, &'static s
     AppendHeaders(is_alone.then_some((super::ALONE, "true")))
 }
 
-/// The names of the shards that have not answered.
-pub(crate) fn unavailable(api: &Api, page: &Page) -> Vec<String> {
-    let names = api.node.shard_names();
-    page.unavailable.iter().map(|&shard| names[shard].to_owned()).collect()
-}
-
-fn cursor(api: &Api, after: &str, wanted: &[Wanted]) -> Result<Cursor, ApiError> {
-    let shards = api.node.shard_names();
+fn cursor(api: &Api, layout: &Layout, after: &str, wanted: &[Wanted]) -> Result<Cursor, ApiError> {
+    let shards = Vec::from_iter(layout.labels.iter().map(String::as_str));
     let invalid = |problem: &str| ApiError::Cursor(problem.to_owned());
     let cursor = match after {
         "start" => Cursor::start(wanted[0], &shards),

@@ -2,11 +2,13 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use likewise_access::visitors::Disclosure;
-use likewise_node::changes::slots::Slots;
 use likewise_replica::query::streams::{NextRound, Position};
 use likewise_state::id::{Kind, Kinds, PostId, UserId};
+use likewise_state::slot::Slots;
+use likewise_state::state::State;
 use serde::Deserialize;
 
 use super::{CHANGES, POSTS, VIEWER};
@@ -21,7 +23,9 @@ pub(super) struct Filter {
     /// The selected posts with their slots; `None` for all posts.
     pub(super) posts: Option<BTreeMap<String, usize>>,
     /// The slots of these posts.
-    pub(super) slots: Slots,
+    slots: Slots,
+    /// The slots that all posts stand for, and the state that tells the slot of a post. `None` for all slots.
+    within: Option<(Slots, Arc<State>)>,
     kinds: String,
     /// The user whose like each count includes.
     pub(super) user: Option<String>,
@@ -49,6 +53,7 @@ impl Filter {
         let mut filter = Self {
             posts: None,
             slots: Slots::default(),
+            within: None,
             kinds: kinds.as_str().to_owned(),
             user: match parameters.text(&VIEWER) {
                 None => None,
@@ -76,10 +81,11 @@ impl Filter {
     }
 
     /// The filter of a stream whose client is at another node.
-    pub(super) fn of_query(query: &NextRound<'_>, api: &Api) -> Self {
+    pub(super) fn of_query(query: &NextRound<'_>, slots: Slots, api: &Api) -> Self {
         let mut filter = Self {
             posts: None,
             slots: Slots::default(),
+            within: (slots != Slots::ALL).then(|| (slots, api.node.state().clone())),
             kinds: query.kinds().as_str().to_owned(),
             user: query.user.map(|user| user.as_str().to_owned()),
             counts_only: matches!(query.after, Position::Counts(_)),
@@ -97,7 +103,9 @@ impl Filter {
 
     /// Whether the filter selects a change.
     pub(super) fn includes(&self, post: PostId<'_>, kind: Kind<'_>) -> bool {
-        self.posts.as_ref().is_none_or(|posts| posts.contains_key(post.as_str()))
+        let is_within =
+            || self.within.as_ref().is_none_or(|(it, state)| it.contains(state.slot(post)));
+        self.posts.as_ref().map_or_else(is_within, |posts| posts.contains_key(post.as_str()))
             && (self.kinds == kind.as_str() || self.selected().contains(kind))
     }
 

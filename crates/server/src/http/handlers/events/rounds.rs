@@ -18,9 +18,9 @@ use crate::http::limits::ROUND;
 pub(crate) fn serve(api: &Api) {
     // The node must not keep the API alive, which has the node.
     let weak = Arc::downgrade(&api.0);
-    api.node.write_rounds_with(move |query| {
+    api.node.write_rounds_with(move |query, slots| {
         let api = Api(weak.upgrade()?);
-        let filter = Filter::of_query(&query, &api);
+        let filter = Filter::of_query(&query, slots, &api);
         let stream = Stream { source: Source::at(query.after, &api), api, filter };
         Some(Box::pin(next_round(stream, query.is_first)))
     });

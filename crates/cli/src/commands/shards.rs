@@ -1,0 +1,160 @@
+//! `likewise shard`: lists, opens and closes shards, and follows a move.
+
+use std::collections::BTreeSet;
+use std::thread::sleep;
+use std::time::Duration;
+
+use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
+use likewise_server::http::handlers::shards::{MoveAnswer, ShardNode, ShardState, ShardsAnswer};
+
+use super::members::table;
+use super::print;
+use crate::args::shards::{ChangeArgs, ShardCommand};
+use crate::client::answer::Answer;
+use crate::client::{Client, ClientError, counted, encoded};
+use crate::consumers::note;
+use crate::top::wording::{count, sanitized};
+
+const PATH: &str = "/v1/cluster/shards";
+
+/// The time between two looks at a move.
+const LOOK_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Looks in a row that may find the node unreachable, for a minute. It may be restarting.
+const MISSES_MAX: u32 = 120;
+
+pub(super) fn run(command: &ShardCommand) -> Result<(), ClientError> {
+    match command {
+        ShardCommand::List(args) => {
+            let answer = Client::of(&args.node)?.get(PATH)?;
+            print(if args.json { format!("{answer}\n") } else { listing(&answer.read()?) })
+        }
+        ShardCommand::Open(args) => {
+            let copies = args.copies.map(|copies| format!("&copies={copies}")).unwrap_or_default();
+            change(&args.change, "open", |client, path| client.put(&(path + &copies)))
+        }
+        ShardCommand::Close(args) => change(args, "closed", |client, path| client.delete(&path)),
+        ShardCommand::Check(args) => {
+            let client = Client::of(&args.node)?;
+            // A node that has not caught up may not know the map yet.
+            client.get("/readyz/reads")?;
+            check(&client.get(PATH)?.read()?, &args.names)
+        }
+    }
+}
+
+/// Fails unless the nodes of all other shards can be removed.
+fn check(shards: &ShardsAnswer, staying: &[String]) -> Result<(), ClientError> {
+    let is_needed = |shard: &&ShardState| {
+        shard.slots > 0 || shard.nodes.iter().any(|node| node.outgoing + node.orphaned > 0)
+    };
+    let needed = shards.shards.iter().filter(|it| !staying.contains(&it.name)).find(is_needed);
+    match (needed, shards.unreachable.first()) {
+        (Some(shard), _) => Err(ClientError::ShardInUse(sanitized(&shard.name))),
+        (None, Some(member)) => Err(ClientError::MemberSilent(sanitized(member))),
+        (None, None) => print("No other shard has posts.\n"),
+    }
+}
+
+fn change(
+    args: &ChangeArgs,
+    state: &str,
+    send: impl FnOnce(&Client, String) -> Result<Answer, ClientError>,
+) -> Result<(), ClientError> {
+    let (client, name) = (Client::of(&args.node)?, sanitized(&args.name));
+    let path = format!("{PATH}/{}?dry_run={}", encoded(&args.name), args.dry_run);
+    let shards: ShardsAnswer = send(&client, path)?.read()?;
+    if args.dry_run {
+        return print(format!(
+            "If shard {name} were {state}:\n\n{}\nNothing was changed.\n",
+            listing(&shards)
+        ));
+    }
+    print(format!("Shard {name} is {state}.\n{}", moves(&shards.moves)))?;
+    match args.wait {
+        true => print(listing(&wait(&client, shards)?)),
+        false if shards.settled => Ok(()),
+        false => print("`likewise shard list` shows how far that has come.\n"),
+    }
+}
+
+/// Shows a move until it is over, and tells once of each thing that it waits for. Returns the shards at the end.
+fn wait(client: &Client, mut shards: ShardsAnswer) -> Result<ShardsAnswer, ClientError> {
+    let style = ProgressStyle::with_template("{msg} {wide_bar} {percent}%");
+    let bar = ProgressBar::new(1).with_style(style.expect("the template is valid"));
+    let (mut told, mut misses) = (BTreeSet::new(), 0);
+    while !shards.settled {
+        let left = shards.to_copy + shards.to_drop;
+        bar.set_length(left.max(bar.length().unwrap_or(1)));
+        bar.set_position(bar.length().unwrap_or(1) - left);
+        bar.set_message(if shards.to_copy > 0 { "copying" } else { "dropping" });
+        for warning in warnings(&shards).into_iter().filter(|it| told.insert(it.clone())) {
+            bar.suspend(|| note(warning.trim_end()));
+        }
+        sleep(LOOK_INTERVAL);
+        match client.get(PATH) {
+            Err(ClientError::Unreachable { .. }) if misses < MISSES_MAX => misses += 1,
+            answer => (shards, misses) = (answer?.read()?, 0),
+        }
+    }
+    bar.finish_and_clear();
+    Ok(shards)
+}
+
+/// The nodes by shard, and then what moves and what is in its way.
+fn listing(shards: &ShardsAnswer) -> String {
+    let headings = ["SHARD", "SLOTS", "NODE", "ENTRIES", "MEMORY", "AFTERWARDS", "MOVING"];
+    let mut rows = vec![headings.map(str::to_owned).to_vec()];
+    rows.extend(shards.shards.iter().flat_map(rows_of));
+    if shards.settled {
+        rows.iter_mut().for_each(|row| row.truncate(headings.len() - 2));
+    }
+    let notes = moves(&shards.moves) + &warnings(shards).concat();
+    table(&rows) + if notes.is_empty() { "" } else { "\n" } + &notes
+}
+
+fn rows_of(shard: &ShardState) -> Vec<Vec<String>> {
+    let slots = if shard.slots > 0 { shard.slots.to_string() } else { "closed".to_owned() };
+    let bytes =
+        |bytes: Option<u64>| bytes.map_or_else(|| "?".to_owned(), |it| HumanBytes(it).to_string());
+    let row = |cells: [String; 5]| {
+        [sanitized(&shard.name), slots.clone()].into_iter().chain(cells).collect()
+    };
+    let of_node = |node: &ShardNode| {
+        let states =
+            [(node.incoming, "to come"), (node.outgoing, "to go"), (node.orphaned, "to drop")];
+        let states = states.into_iter().filter(|&(slots, _)| slots > 0);
+        let moving =
+            Vec::from_iter(states.map(|(slots, state)| format!("{slots} {state}"))).join(", ");
+        row([
+            sanitized(&node.name),
+            count(node.entries),
+            bytes(node.memory_bytes),
+            bytes(node.memory_after_bytes),
+            moving,
+        ])
+    };
+    match shard.nodes.is_empty() {
+        true => vec![row(["none answers", "", "", "", ""].map(str::to_owned))],
+        false => shard.nodes.iter().map(of_node).collect(),
+    }
+}
+
+fn moves(moves: &[MoveAnswer]) -> String {
+    let line = |MoveAnswer { from, to, slots, entries }: &MoveAnswer| {
+        let (from, to, slots) = (sanitized(from), sanitized(to), counted(*slots as u64, "slot"));
+        format!("From {from} to {to}: {slots}, with {} likes and unlikes.\n", count(*entries))
+    };
+    moves.iter().map(line).collect()
+}
+
+/// A line for each node that is stuck or does not answer.
+fn warnings(shards: &ShardsAnswer) -> Vec<String> {
+    let nodes = shards.shards.iter().flat_map(|shard| &shard.nodes);
+    let stuck =
+        nodes.filter_map(|it| Some(format!("{} is stuck: {}.", it.name, it.stuck.as_ref()?)));
+    let silent = shards.unreachable.iter().map(|name| {
+        format!("{name} does not answer, and may have likes to hand over: start it before you delete its data.")
+    });
+    stuck.chain(silent).map(|line| sanitized(&line) + "\n").collect()
+}

@@ -1,0 +1,49 @@
+//! Reads the entries of posts page by page, from whichever nodes answer for them: for a backup or an export.
+
+use likewise_replica::error::RequestError;
+use likewise_replica::query::entries::{Entries, Wanted};
+use likewise_state::delta::Delta;
+use likewise_state::slot::Slots;
+use likewise_state::state::entries::Position;
+
+use super::Node;
+
+/// The pages that are still to be read.
+pub struct EntryPages {
+    node: Node,
+    /// The slots that are not read yet, and those of them that one node is being asked for.
+    left: Slots,
+    asked: Slots,
+    page: Entries,
+}
+
+impl Node {
+    /// All entries, without the floors of users.
+    #[must_use]
+    pub fn entries(&self, wanted: Wanted) -> EntryPages {
+        let page = Entries { wanted, position: Position::default(), instance: 0 };
+        EntryPages { node: self.clone(), left: Slots::ALL, asked: Slots::NONE, page }
+    }
+}
+
+impl EntryPages {
+    /// The next page, or `None` at the end. A page can be empty.
+    ///
+    /// # Errors
+    /// If a shard does not answer: what was read until then is not everything.
+    pub async fn next(&mut self) -> Result<Option<Delta>, RequestError> {
+        if self.left.is_empty() {
+            return Ok(None);
+        }
+        if self.asked.is_empty() {
+            (self.asked, self.page.position) = (self.left, Position::default());
+        }
+        let (slots, page) = self.node.send_query(&self.page, self.asked).receive().await?;
+        let is_read = |&slot: &usize| page.next.is_none_or(|next| slot < next.slot());
+        self.left -= slots.iter().filter(is_read).collect();
+        self.asked = slots & self.left;
+        (self.page.instance, self.page.position) = (page.instance, page.next.unwrap_or_default());
+        let invalid = |_| RequestError::ShardUnreachable(self.node.shard_name(slots));
+        Delta::decode(page.delta).map(Some).map_err(invalid)
+    }
+}

@@ -1,0 +1,95 @@
+//! What a node tells operators of moving slots, and how it takes their changes of the map.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use likewise_replica::error::RequestError;
+use likewise_replica::forwarding::{Question, ShardStatus};
+use likewise_replica::input::Input;
+use likewise_replica::member::NodeId;
+use likewise_replica::memory::Memory;
+use likewise_replica::moving::status::MoveStatus;
+use likewise_replica::query::census::{Census, Report};
+use likewise_replica::query::decode_answer;
+use likewise_replica::shards::map::ShardMap;
+use likewise_replica::shards::{Shard, Shards};
+use likewise_state::slot::{SLOTS, Slots};
+use tokio::time::timeout;
+
+use super::{Event, Node};
+
+/// How long a node may take for its report. Then it counts as unreachable.
+const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
+
+impl Node {
+    /// The map of this node, and what moves here. `None` where there are voters.
+    #[must_use]
+    pub fn move_status(&self) -> Option<MoveStatus> {
+        self.0.cluster.lock().moves.clone()
+    }
+
+    /// The owners of the slots.
+    #[must_use]
+    pub fn owners(&self) -> Shards {
+        self.0.cluster.lock().moves.as_ref().map(|it| it.owners.clone()).unwrap_or_default()
+    }
+
+    /// Whether the cluster has shards, or has had any, or this node is of one that is to come.
+    #[must_use]
+    pub fn has_shards(&self) -> bool {
+        let has_map = |it: &MoveStatus| it.map.all().len() > 0;
+        *self.own_shard() != Default::default()
+            || self.0.cluster.lock().moves.as_ref().is_some_and(has_map)
+    }
+
+    /// The other shards that this node has a link to, or has asked.
+    pub(crate) fn other_shards(&self) -> BTreeMap<Shard, ShardStatus> {
+        self.0.cluster.lock().other_shards.clone()
+    }
+
+    /// What this node holds. O(slots).
+    pub(crate) fn report(&self) -> Option<Report> {
+        let state = self.state();
+        let entries = (0..SLOTS)
+            .map(|slot| (state.entries_in(slot).saturating_sub(state.user_floors_in(slot))) as u64);
+        let memory = self.memory().map(|(_, usage)| (usage.used, usage.threshold(Memory::Full)));
+        Some(Report { status: self.move_status()?, entries: entries.collect(), memory })
+    }
+
+    /// What another node holds, if it tells.
+    pub(crate) async fn report_of(&self, node: NodeId) -> Option<Report> {
+        let pending = self.send_question(Question::read(&Census, Slots::NONE).to(node)).ok()?;
+        let read = timeout(REPORT_TIMEOUT, pending).await.ok()?.ok()?.ok()??;
+        decode_answer::<Census>(&read.answer).ok()?
+    }
+
+    /// Merges the map of an operator, and waits until it is on the disk.
+    pub(crate) async fn raise_map(&self, map: ShardMap) -> Result<(), RequestError> {
+        // A node that can't write must not take a map that the operator is told has failed.
+        self.barrier().await?;
+        self.0.turns.events.send(Event::Input(Input::Map(map)));
+        self.barrier().await
+    }
+}
+
+/// Tells the operator when the map has changed, and when a move ends or gets stuck.
+pub(super) fn log_moves(before: Option<MoveStatus>, now: Option<&MoveStatus>) {
+    let Some((before, now)) = before.zip(now) else { return };
+    if before.map != now.map {
+        let (incoming, outgoing) = (now.incoming.len(), now.outgoing.len());
+        tracing::info!(
+            open = now.owners.names().join(","),
+            incoming,
+            outgoing,
+            "the shards have changed"
+        );
+    } else if before.is_moving() && !now.is_moving() {
+        tracing::info!(
+            slots = now.held.len(),
+            "this node holds the slots of its shard, and no others"
+        );
+    }
+    if let Some(obstacle) = now.obstacle.as_ref().filter(|_| before.obstacle != now.obstacle) {
+        tracing::warn!(reason = obstacle.reason(), "slots can't move at this node: {obstacle}");
+    }
+}

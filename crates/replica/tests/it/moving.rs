@@ -1,0 +1,227 @@
+//! Slots move between shards. The simulator does that under faults; these tests show single rules.
+
+use likewise_replica::forwarding::Question;
+use likewise_replica::limits::Bounds;
+use likewise_replica::moving::placement::Saved;
+use likewise_replica::moving::status::{MoveStatus, Obstacle};
+use likewise_replica::query::Tagged;
+use likewise_replica::query::changes::Changes;
+use likewise_replica::query::entries::CountAll;
+use likewise_replica::shards::map::ShardMap;
+use likewise_replica::shards::{OwnShard, Shard};
+use likewise_state::floor::{Floor, FloorChange};
+use likewise_state::id::{PostId, UserId};
+use likewise_state::lattice::Lattice;
+use likewise_state::lattice_laws;
+use likewise_state::slot::Slots;
+use proptest::prelude::*;
+
+use super::cluster::Cluster;
+use super::*;
+
+const POSTS: usize = 200;
+
+/// Maps after some openings and closings of three shards.
+fn any_map() -> impl Strategy<Value = ShardMap> {
+    let change = |map: ShardMap, (name, copies): (&str, u8)| match copies {
+        0 => map.closed(&name.into()),
+        _ => map.completed(|_| copies).opened(&name.into(), copies),
+    };
+    prop::collection::vec((prop::sample::select(vec!["0", "b", "c"]), 0..3u8), 0..8)
+        .prop_map(move |changes| changes.into_iter().fold(ShardMap::default(), change))
+}
+
+lattice_laws!(shard_map, any_map());
+
+fn b() -> Shard {
+    "b".into()
+}
+
+fn grown() -> ShardMap {
+    ShardMap::default().completed(|_| 2).opened(&b(), 2)
+}
+
+/// Starts a node with its state and its last placement.
+fn start(cluster: &mut Cluster, number: usize, bounds: Bounds) {
+    let (node, me) = (&mut cluster.nodes[number], NodeId(number as u64));
+    let saved = node.placement.as_ref().map(|bytes| Saved::decode(bytes, &node.state).unwrap());
+    let own = OwnShard { list: None, shard: node.shard.clone() };
+    node.replica = Replica::with_bounds(me, node.state.clone(), bounds).with_shard(me, &own, saved);
+}
+
+/// Nodes 0 and 1 have a like of each post. Nodes 2 and 3 are of shard b, which is not open.
+fn cluster(bounds: Bounds) -> Cluster {
+    let mut cluster = Cluster::with_bounds(4, bounds);
+    cluster.nodes[2..].iter_mut().for_each(|node| node.shard = b());
+    (0..4).for_each(|node| start(&mut cluster, node, bounds));
+    (0..2).for_each(|node| cluster.handle(node, Input::Alone));
+    (0..4).for_each(|one| (0..one).for_each(|other| cluster.connect(one, other)));
+    for post in 0..POSTS {
+        cluster.like(0, post, 0);
+        cluster.run_for(Duration::from_millis(20));
+    }
+    cluster
+}
+
+fn status(cluster: &Cluster, node: usize) -> MoveStatus {
+    cluster.nodes[node].replica.move_status().unwrap()
+}
+
+fn settle(cluster: &mut Cluster, map: &ShardMap) {
+    cluster.run_until("settled", |cluster| {
+        (0..4).map(|node| status(cluster, node)).all(|it| it.map == *map && !it.is_moving())
+    });
+    cluster.run_for(Duration::from_secs(1));
+}
+
+fn likes(cluster: &Cluster) -> [u64; 4] {
+    [0, 1, 2, 3].map(|node| cluster.nodes[node].likes())
+}
+
+/// The numbers of the posts that shard b gets.
+fn posts_of_b(cluster: &Cluster) -> Vec<usize> {
+    let slots = grown().owners().slots(&b());
+    let slot = |post| cluster.nodes[0].state.slot(PostId::new(&format!("post-{post}")).unwrap());
+    (0..POSTS).filter(|&post| slots.contains(slot(post))).collect()
+}
+
+#[test]
+fn opening_divides_the_likes_and_closing_brings_them_back() {
+    let mut cluster = cluster(Bounds::default());
+    let (all, moved) = (POSTS as u64, posts_of_b(&cluster).len() as u64);
+    assert_eq!(likes(&cluster), [all, all, 0, 0]);
+    cluster.handle(3, Input::Map(grown()));
+    settle(&mut cluster, &grown());
+    assert_eq!(likes(&cluster), [all - moved, all - moved, moved, moved]);
+    let closed = grown().closed(&b());
+    cluster.handle(0, Input::Map(closed.clone()));
+    settle(&mut cluster, &closed);
+    assert_eq!(likes(&cluster), [all, all, 0, 0]);
+    assert!(cluster.closed.is_empty(), "{:?}", cluster.closed);
+}
+
+#[test]
+fn other_copies_never_undo_a_closing() {
+    let mut map = grown().closed(&b());
+    let _ = map.merge(&ShardMap::default().completed(|_| 2).opened(&b(), 3));
+    assert!(!map.is_open(&b()));
+}
+
+/// Node 3 is missing, so the slots stay outgoing.
+fn stuck() -> Cluster {
+    let mut cluster = cluster(Bounds::default());
+    (0..3).for_each(|other| cluster.disconnect(3, other));
+    cluster.handle(0, Input::Map(grown()));
+    cluster.run_for(Duration::from_secs(30));
+    cluster
+}
+
+#[test]
+fn without_enough_copies_nothing_is_dropped_and_the_status_says_why() {
+    let mut cluster = stuck();
+    assert_eq!(likes(&cluster)[..2], [POSTS as u64; 2]);
+    let obstacle = Obstacle::TooFewNodes { shard: b(), linked: 1, copies: 2 };
+    assert_eq!(status(&cluster, 0).obstacle, Some(obstacle));
+    (0..3).for_each(|other| cluster.connect(3, other));
+    settle(&mut cluster, &grown());
+}
+
+#[test]
+fn a_confirmation_ends_with_its_link() {
+    let mut cluster = cluster(Bounds::default());
+    cluster.handle(0, Input::Map(grown()));
+    cluster.run_until("handed over", |cluster| !status(cluster, 0).orphaned.is_empty());
+    // Node 2 confirms, and node 3 only when the link to node 2 is gone.
+    cluster.nodes[3].disk_is_paused = true;
+    cluster.run_for(Duration::from_secs(1));
+    cluster.disconnect(0, 2);
+    cluster.nodes[3].disk_is_paused = false;
+    cluster.persist(3);
+    cluster.run_for(Duration::from_secs(10));
+    assert_eq!(likes(&cluster)[0], POSTS as u64);
+    cluster.connect(0, 2);
+    settle(&mut cluster, &grown());
+}
+
+#[test]
+fn a_like_goes_at_once_to_all_that_serve_its_slot_whoever_owns_it() {
+    let mut cluster = stuck();
+    let (post, before) = (posts_of_b(&cluster)[0], likes(&cluster));
+    cluster.like(2, post, 1);
+    cluster.like(0, post, 2);
+    cluster.run_for(Duration::from_millis(50));
+    assert_eq!(likes(&cluster), [before[0] + 2, before[1] + 2, before[2] + 2, 0]);
+}
+
+#[test]
+fn a_node_that_was_away_hands_over_what_only_it_has_and_serves_no_old_counts() {
+    let mut cluster = cluster(Bounds::default());
+    let (post, moved) = (posts_of_b(&cluster)[0], posts_of_b(&cluster).len() as u64);
+    [0, 2, 3].into_iter().for_each(|other| cluster.disconnect(1, other));
+    cluster.like(1, post, 1);
+    cluster.handle(0, Input::Map(grown()));
+    cluster.run_for(Duration::from_secs(10));
+    cluster.like(2, post, 2);
+    start(&mut cluster, 1, Bounds::default());
+    [0, 2, 3].into_iter().for_each(|other| cluster.connect(1, other));
+    cluster.run_until("ready", |it| {
+        it.nodes[1].replica.has_caught_up() && !it.nodes[1].replica.is_starting()
+    });
+    assert_eq!(status(&cluster, 1).outgoing, Slots::NONE);
+    settle(&mut cluster, &grown());
+    assert_eq!(likes(&cluster)[2..], [moved + 2; 2]);
+}
+
+/// The slots that node 0 gets an answer about.
+fn answered(cluster: &mut Cluster, query: &impl Tagged, slots: Slots) -> Slots {
+    let question = Question::read(query, slots);
+    let request = cluster.request(0, |request| Input::Ask { request, question });
+    let Answer::Query(Ok(Some(read))) = cluster.answer(0, request) else { panic!("no answer") };
+    read.slots
+}
+
+#[test]
+fn the_change_feed_asks_one_node_although_reads_stay_at_two() {
+    let were_at_two = [2, 3].map(|absent| {
+        let (mut cluster, closed) = (cluster(Bounds::default()), grown().closed(&Shard::default()));
+        cluster.handle(0, Input::Map(grown()));
+        settle(&mut cluster, &grown());
+        cluster.disconnect(0, absent);
+        answered(&mut cluster, &CountAll, grown().owners().slots(&b()));
+        cluster.connect(0, absent);
+        cluster.handle(0, Input::Map(closed.clone()));
+        settle(&mut cluster, &closed);
+        assert_eq!(answered(&mut cluster, &Changes(&[]), Slots::ALL), Slots::ALL);
+        answered(&mut cluster, &CountAll, Slots::ALL) != Slots::ALL
+    });
+    assert!(were_at_two.contains(&true));
+}
+
+#[test]
+fn more_missing_entries_than_an_outbox_holds_are_handed_over() {
+    let bounds = Bounds { outbox_entries: 2, ..Bounds::default() };
+    let mut cluster = cluster(bounds);
+    let posts = posts_of_b(&cluster);
+    cluster.handle(0, Input::Map(grown()));
+    settle(&mut cluster, &grown());
+    // An old copy of a disk has nearly what shard b has, and floors of users that nobody knows.
+    [0, 2, 3].into_iter().for_each(|other| cluster.disconnect(1, other));
+    let state = cluster.nodes[1].state.clone();
+    let recover = |post: usize, user| {
+        state.raise(Like::new(&format!("post-{post}"), "like", user).unwrap(), |_| {
+            Some(CausalLength::LIKED_ONCE)
+        });
+    };
+    posts.iter().for_each(|&post| recover(post, "user-0"));
+    for (number, &post) in (1..10).zip(&posts) {
+        recover(post, "user-1");
+        let user = format!("erased-{number}");
+        let floor = Floor::User(UserId::new(&user).unwrap());
+        state.change_floor(floor, FloorChange::Close, 0);
+    }
+    start(&mut cluster, 1, bounds);
+    [0, 2, 3].into_iter().for_each(|other| cluster.connect(1, other));
+    settle(&mut cluster, &grown());
+    assert_eq!(likes(&cluster)[2..], [posts.len() as u64 + 9; 2]);
+    assert!(cluster.nodes[2].state.is_erased(UserId::new("erased-9").unwrap()));
+}

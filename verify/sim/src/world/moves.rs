@@ -1,0 +1,249 @@
+//! An operator who opens and closes shards at any node and any moment, and what docs/scaling.md promises meanwhile.
+
+use std::time::Duration;
+
+use likewise_journal::journal::Durability;
+use likewise_replica::input::Input;
+use likewise_replica::limits::JOIN_TIMEOUT;
+use likewise_replica::message::Message;
+use likewise_replica::moving::message::MoveMessage;
+use likewise_replica::moving::placement::Saved;
+use likewise_state::lattice::Lattice;
+use likewise_state::slot::Slots;
+
+use super::{Event, World};
+use crate::machine::Node;
+use crate::model::Lengths;
+use crate::options::Options;
+use crate::rng::Rng;
+
+/// How long after the start of the last node requests may still fail.
+const STARTING_TIME: Duration = Duration::from_secs(2);
+
+/// The operator, and what the checks remember.
+pub(super) struct Moves {
+    rng: Rng,
+    /// Since when all nodes are ready and linked, and have what they sent each other before.
+    ready_at: Option<Duration>,
+    /// Whether a fault has happened, a link has closed, or the shards changed before all nodes were ready.
+    is_disturbed: bool,
+    /// What all nodes that served a slot had of it when a shard was opened or closed.
+    settled: Lengths,
+    /// Whether a node may serve less than that: a machine was added, or an operator has forgotten members.
+    may_serve_less: bool,
+}
+
+impl Moves {
+    pub(super) fn of(options: &Options) -> Option<Self> {
+        (options.moves > 0).then(|| Self {
+            rng: Rng::new(options.seed, "operator"),
+            ready_at: None,
+            is_disturbed: false,
+            settled: Lengths::new(),
+            may_serve_less: options.durability.iter().any(|it| *it != Some(Durability::Always)),
+        })
+    }
+}
+
+impl World {
+    /// Most changes come when the cluster is ready, and many while the last one is under way.
+    pub(super) fn plan_moves(&mut self) {
+        let mut last = None;
+        for _ in 0..self.options.moves {
+            let (Some(Moves { rng, .. }), end) = (&mut self.moves, self.options.fault_phase) else {
+                return;
+            };
+            let first = if rng.chance(0.1) {
+                Duration::ZERO
+            } else {
+                JOIN_TIMEOUT + Duration::from_secs(1)
+            };
+            let soon = last
+                .filter(|_| rng.chance(0.5))
+                .map(|at| at + rng.duration(Duration::ZERO..Duration::from_secs(1)));
+            let at = soon.unwrap_or_else(|| rng.duration(first..end)).min(end);
+            last = Some(at);
+            self.at(at, Event::ChangeShards);
+        }
+    }
+
+    /// How many nodes of a shard must stay, so that a move can end.
+    pub(super) fn copies(&self) -> usize {
+        if self.moves.is_some() { (self.options.machines / self.options.shards).min(2) } else { 1 }
+    }
+
+    /// Opens or closes a shard by what one node knows, without the checks that spare real operators a stuck move.
+    pub(super) fn change_shards(&mut self) {
+        let copies = self.copies() as u8;
+        let moves = self.moves.as_mut().expect("the run has an operator");
+        let machine = moves.rng.below(self.machines.len());
+        let shard = self.machines[moves.rng.below(self.options.shards)].own.shard.clone();
+        let copies_of_new = if moves.rng.chance(0.2) { 1 } else { copies };
+        let it = &self.machines[machine];
+        let knows_first = it.own.first_shards().is_some() || it.is_ready();
+        let Some(status) =
+            it.node.as_ref().filter(|_| knows_first).and_then(|it| it.replica.move_status())
+        else {
+            return;
+        };
+        let map = status.map.completed(|_| copies);
+        let map = match map.is_open(&shard) {
+            true if status.owners.iter().len() == 1 => return,
+            true => map.closed(&shard),
+            false => map.opened(&shard, copies_of_new),
+        };
+        // A node may have all of a slot already, and begin to serve it when its disk has caught up.
+        let nodes = self.machines.iter().flat_map(|it| it.node.as_ref()?.replica.move_status());
+        let incoming: Slots = nodes.map(|it| it.incoming).collect();
+        let holds =
+            |machine: usize, slot| (self.machines[machine].serving - incoming).contains(slot);
+        for (key, length) in self.model.common(holds) {
+            let known = moves.settled.entry(key).or_default();
+            *known = length.max(*known);
+        }
+        if moves.ready_at.is_none() {
+            self.disturb(false);
+        }
+        self.record(machine, "shards", map.hash(), || format!("{:?}", map.owners().names()));
+        self.enqueue(machine, Input::Map(map));
+    }
+
+    /// From now on clients may notice that slots move. If `changes_members`, a node may also serve less than there was.
+    pub(super) fn disturb(&mut self, changes_members: bool) {
+        let Some(moves) = &mut self.moves else { return };
+        moves.may_serve_less |= changes_members;
+        if !std::mem::replace(&mut moves.is_disturbed, true) {
+            self.machines
+                .iter_mut()
+                .flat_map(|it| &mut it.node)
+                .for_each(|it| it.shards.begin_anew());
+        }
+    }
+
+    /// Whether slots move in this run, and nothing else has happened since all nodes were ready.
+    pub(super) fn is_undisturbed(&self) -> bool {
+        self.moves.as_ref().is_some_and(|it| !it.is_disturbed && it.ready_at.is_some())
+    }
+
+    /// A request has failed, perhaps because no node answered for its post.
+    pub(super) fn check_failure(&mut self, machine: usize, is_unreachable: bool) {
+        let ready_at = self.moves.as_ref().and_then(|it| it.ready_at).unwrap_or_default();
+        if is_unreachable && self.is_undisturbed() && self.now > ready_at + STARTING_TIME {
+            self.fail("no request fails while slots move", format!("n{machine}"));
+        }
+    }
+
+    /// Whether all nodes are ready, and each has a link to every other one.
+    fn is_formed(&self) -> bool {
+        let linked = |node: &Node| node.replica.peers().iter().filter(|it| it.outgoing).count();
+        let mut nodes = self.machines.iter().flat_map(|it| &it.node);
+        self.machines.iter().all(|it| it.is_ready())
+            && nodes.all(|it| linked(it) + 1 == self.machines.len())
+    }
+
+    /// Checks what a node has begun to serve in a turn.
+    pub(super) fn check_serving(&mut self, machine: usize) {
+        if self.moves.as_ref().is_some_and(|it| it.ready_at.is_none()) && self.is_formed() {
+            let at = self.now.max(self.last_arrival());
+            self.moves.iter_mut().for_each(|moves| moves.ready_at = Some(at));
+        }
+        let it = &mut self.machines[machine];
+        let (Some(moves), Some(node)) = (&mut self.moves, &mut it.node) else { return };
+        let is_first = node.moves.is_none();
+        if node.moves.replace(node.replica.moves()) == Some(node.replica.moves()) {
+            return;
+        }
+        let status = node.replica.move_status().expect("it has no voters");
+        let before = std::mem::replace(&mut it.serving, status.held | status.outgoing);
+        let begun = if is_first { Slots::NONE } else { it.serving - before };
+        let is_lacking = |&(&key, &length): &(&_, &u64)| {
+            let (post, _) = key;
+            begun.contains(self.model.slot(post))
+                && node.state.length(self.model.like(key)).value() < length
+        };
+        let lacking =
+            moves.settled.iter().find(is_lacking).map(|it| format!("n{machine} lacks {it:?}"));
+        if let Some(detail) = lacking.filter(|_| !moves.may_serve_less && !self.model.has_lost_disk)
+        {
+            self.fail("a node serves a slot only when it has all of it", detail);
+        }
+    }
+
+    /// The map in the file of a machine, and the slots that it serves by the file. `None` if it has no disk.
+    fn saved(&self, machine: usize) -> Option<Saved> {
+        let (it, node) = (&self.machines[machine], self.machines[machine].node.as_ref()?);
+        let decode = |bytes| Saved::decode(bytes, &node.state).expect("the node has written it");
+        Some(
+            node.storage
+                .as_ref()?
+                .placement
+                .as_deref()
+                .map_or_else(|| Saved::first(&it.own), decode),
+        )
+    }
+
+    /// Checks that a node tells only a map that it will still know after a restart.
+    pub(super) fn check_told(&mut self, machine: usize, message: &Message) {
+        if let Message::Moving(message) = message
+            && let MoveMessage::Holding { map, .. } = &**message
+            && self.saved(machine).is_some_and(|mut saved| saved.map.merge(map).0)
+        {
+            self.fail("a map is durable before it is told", format!("n{machine}: {map:?}"));
+        }
+    }
+
+    /// A node has dropped these slots.
+    pub(super) fn check_dropped(&mut self, machine: usize, slots: Slots) {
+        let Some(node) = &self.machines[machine].node else { return };
+        let (status, peers) =
+            (node.replica.move_status().expect("it has no voters"), node.replica.peers());
+        let have_disks = self.machines.iter().all(|it| it.durability.is_some());
+        for slot in slots.iter() {
+            let (owner, entries) =
+                (status.owners.holder(slot), self.model.drop_slot(machine, slot));
+            let owners = Vec::from_iter(
+                (0..self.machines.len()).filter(|&it| self.machines[it].own.shard == *owner),
+            );
+            let linked = peers.iter().filter(|it| it.outgoing && it.peer.shard == *owner).count();
+            let copies = status.map.copies(owner);
+            let checked = match self.saved(machine) {
+                Some(saved) if saved.serving.contains(slot) => {
+                    Err("its file still names it".to_owned())
+                }
+                _ if linked < copies && !entries.is_empty() => {
+                    Err(format!("{linked} nodes of {owner} are linked"))
+                }
+                _ if have_disks => self.model.check_copies(machine, &entries, &owners, copies),
+                _ => Ok(()),
+            };
+            self.stats.dropped_slots += u64::from(!entries.is_empty());
+            self.record(machine, "drop", slot as u64, || format!("slot {slot}: {entries:?}"));
+            self.check("what is dropped is on the disks of its owner", machine, checked);
+        }
+        self.machines[machine].node.iter_mut().for_each(|node| node.versions.clear());
+        self.choices.iter_mut().for_each(|choices| choices.forget_shown(machine));
+    }
+
+    /// Checks that all nodes have the same map, and hold the slots of their shards and no others.
+    pub(super) fn check_settled(&mut self) -> Result<(), String> {
+        let mut maps = Vec::new();
+        for machine in Vec::from_iter(self.running().filter(|_| self.moves.is_some())) {
+            let node = self.machines[machine]
+                .node
+                .as_ref()
+                .ok_or_else(|| format!("n{machine} is down"))?;
+            let status = node.replica.move_status().expect("it has no voters");
+            let layout = node.replica.directory().layout();
+            if status.is_moving()
+                || layout.shards != status.owners
+                || node.replica.directory().here() != status.held
+            {
+                return Err(format!("n{machine} is at {status:?}, with {layout:?}"));
+            }
+            maps.push(status.map);
+            self.owners = status.owners;
+        }
+        maps.dedup();
+        if maps.len() > 1 { Err(format!("there are several maps: {maps:?}")) } else { Ok(()) }
+    }
+}
