@@ -237,3 +237,23 @@ tests:
               description: >-
                 It has lost data, or is another cluster. Until you restore the target into it or follow into another
                 target, no new full backup replaces the last one, and erased ids stay in that.
+
+  - name: a move that stays stuck is reported once with its reason, and one that waits for a restart is not
+    interval: 1m
+    input_series:
+      - {series: 'likewise_shard_move_stuck{job="likewise", instance="a", reason="no-room"}', values: "1x14 0x5"}
+      - {series: 'likewise_shard_move_stuck{job="likewise", instance="b", reason="no-room"}', values: "1x14 0x5"}
+      - {series: 'likewise_shard_move_stuck{job="likewise", instance="a", reason="disk"}', values: "0x20"}
+      - {series: 'likewise_shard_move_stuck{job="likewise", instance="c", reason="not-ready"}', values: "0x8 1x4 0x6"}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: LikewiseMoveStuck, exp_alerts: []}
+      - eval_time: 12m
+        alertname: LikewiseMoveStuck
+        exp_alerts:
+          - exp_labels: {severity: warning, job: likewise, reason: no-room}
+            exp_annotations:
+              summary: "a move between shards is stuck: no-room; nodes that report it: 2"
+              description: >-
+                The move goes on when the cause is gone. `likewise shard list` names the nodes in the way and says what
+                to do, and docs/monitoring.md explains each reason.
+      - {eval_time: 16m, alertname: LikewiseMoveStuck, exp_alerts: []}

@@ -209,6 +209,17 @@ groups:
             shows the nodes of the shard. If all are down, start them again with their data. If they are alive, check
             the network between them and the nodes that report it, and `GET /readyz` on them.
 
+      - alert: LikewiseMoveStuck
+        # One alert for a reason, not one for each node. The restart of a node holds a move up for less time.
+        expr: count by (job, reason) (likewise_shard_move_stuck == 1)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "a move between shards is stuck: {{ $labels.reason }}; nodes that report it: {{ $value }}"
+          description: >-
+            The move goes on when the cause is gone. `likewise shard list` names the nodes in the way and says what to
+            do, and docs/monitoring.md explains each reason.
+
   - name: likewise-votes
     rules:
       - alert: LikewiseNoMajority
