@@ -9,9 +9,17 @@ externalScaling: false
 
 # Names of shards: groups of nodes that each hold a part of the posts, for more likes than fit into the memory of a node.
 #   []          every node holds everything, which is better while all likes fit into one node's memory
-#   [a, b, c]   2 to 85 names with at most 20 lower-case letters, digits and hyphens. There are no voters then
-# This can't be changed for an installed release; see README.md.
+#   [a, b, c]   up to 85 names with at most 20 lower-case letters, digits and hyphens. There are no voters then
+# Add a name to grow a running release. One without shards is the shard 0, so it grows to [0, b]; see README.md.
 shards: []
+# The shards with which the cluster began, or [0] if it had none. Helm reads them from the installed release, so set this
+# only to render without access to the cluster, or to install again on the volumes of a release whose shards have changed.
+firstShards: []
+# The Jobs that run when an upgrade adds or removes a shard.
+shardJobs:
+  # A Secret with a client token that has the permission `admin`; needed if the nodes check tokens.
+  tokenSecret: ""
+  tokenKey: token
 
 image:
   repository: likewise
@@ -202,7 +210,7 @@ tests:
   # A Secret with a client token that has the permission `like` or `write`; needed with `auth`.
   tokenSecret: ""
   tokenKey: token
-  # The test and `backup` connect to <pod>.<domain>. Defaults to <fullname>-nodes.<namespace>.svc.
+  # The test, `backup` and `shardJobs` connect to <pod>.<domain>. Defaults to <fullname>-nodes.<namespace>.svc.
   domain: ""
 
 podAnnotations: {}

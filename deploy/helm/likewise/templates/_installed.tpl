@@ -12,11 +12,13 @@
 {{- or $record (lookup "v1" "ConfigMap" .Release.Namespace $fullname) | dig "data" dict | toYaml }}
 {{- end }}
 
-{{/* The variables to record for the next upgrade. Overrides count only for the protections. */}}
+{{/* The variables and the shards to record for the next upgrade. Overrides count only for the protections. */}}
 {{- define "likewise.record" -}}
 {{- $overrides := include "likewise.overrides" . | fromYaml }}
 {{- $protections := pick $overrides "LIKEWISE_TOKENS_FILE" "LIKEWISE_JWKS_FILE" "LIKEWISE_JWKS_URL" "LIKEWISE_PUBLIC" "LIKEWISE_TLS_KEY_FILE" }}
-{{- merge (include "likewise.settings" . | fromYaml) $protections | toYaml }}
+{{- $record := merge (include "likewise.settings" . | fromYaml) $protections }}
+{{- if .Values.shards }}{{ $_ := set $record "shards" (include "likewise.shards" .) }}{{ end }}
+{{- toYaml $record }}
 {{- end }}
 
 {{/*
@@ -27,7 +29,7 @@ conflicts with no other manager. If Helm dropped a field that it owns, Kubernete
 {{- if not .Values.externalScaling }}
 {{- .Values.replicas | default "" }}
 {{- else if include "likewise.online" . }}
-{{- lookup "apps/v1" "StatefulSet" .Release.Namespace (include "likewise.set" .) | dig "spec" "replicas" .Values.replicas }}
+{{- lookup "apps/v1" "StatefulSet" .Release.Namespace .Set | dig "spec" "replicas" .Values.replicas }}
 {{- end }}
 {{- end }}
 

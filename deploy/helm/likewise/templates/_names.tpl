@@ -52,7 +52,12 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- ternary "https" "http" (not (empty .Values.tls.secret)) }}
 {{- end }}
 
-{{/* For the pods of `helm test`. They differ from those of nodes, so that no Service selects them. */}}
+{{/* Clients connect to <pod>.<domain>. With TLS they accept a wildcard only if at least two labels follow it. */}}
+{{- define "likewise.domain" -}}
+{{- .Values.tests.domain | default (printf "%s-nodes.%s.svc" (include "likewise.fullname" .) .Release.Namespace) }}
+{{- end }}
+
+{{/* For the pods of `helm test` and of Jobs. They differ from those of nodes, so that no Service selects them. */}}
 {{- define "likewise.testLabels" -}}
 app.kubernetes.io/name: {{ include "likewise.name" . }}-test
 app.kubernetes.io/instance: {{ .Release.Name }}

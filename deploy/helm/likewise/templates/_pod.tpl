@@ -29,3 +29,46 @@ capabilities:
 - {name: tls, secret: {{ . }}}
 {{- end }}
 {{- end }}
+
+{{/* The container of a client command, without its name and arguments. `.Token` has `tokenSecret` and `tokenKey`. */}}
+{{- define "likewise.client" -}}
+image: {{ include "likewise.image" . | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{- if or .Values.tls.secret .Token.tokenSecret }}
+env:
+  {{- if .Values.tls.secret }}
+  - name: LIKEWISE_CA_FILE
+    value: /etc/likewise/tls/ca.crt
+  {{- end }}
+  {{- with .Token.tokenSecret }}
+  - name: LIKEWISE_TOKEN
+    valueFrom:
+      secretKeyRef:
+        name: {{ . }}
+        key: {{ $.Token.tokenKey | default "token" }}
+  {{- end }}
+{{- end }}
+resources:
+  requests: {cpu: 10m, memory: 16Mi}
+  limits: {memory: 64Mi}
+securityContext: {{- include "likewise.containerSecurity" . | nindent 2 }}
+{{- if .Values.tls.secret }}
+volumeMounts:
+  - name: tls
+    mountPath: /etc/likewise/tls
+    readOnly: true
+{{- end }}
+{{- end }}
+
+{{- define "likewise.clientVolumes" -}}
+{{- with .Values.tls.secret -}}
+volumes:
+  - name: tls
+    secret:
+      secretName: {{ . }}
+      # Only the CA certificate, because clients don't need the key. The mode is 0444 in decimal.
+      items:
+        - {key: ca.crt, path: ca.crt}
+      defaultMode: 292
+{{- end }}
+{{- end }}

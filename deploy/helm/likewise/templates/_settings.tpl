@@ -20,8 +20,9 @@ LIKEWISE_JOIN: {{ $fullname }}-nodes:9293
 {{- /* With three, two empty nodes don't take each other for the cluster, and a larger cluster may have nodes down. */}}
 LIKEWISE_EXPECT_NODES: {{ min 3 .Values.replicas | max 1 | quote }}
 {{- end }}
-{{- with include "likewise.shards" . }}
-LIKEWISE_SHARDS: {{ . | quote }}
+{{- $first := include "likewise.firstShards" . }}
+{{- if ne $first "0" }}
+LIKEWISE_SHARDS: {{ $first | quote }}
 {{- end }}
 {{- with include "likewise.voters" . }}
 LIKEWISE_VOTERS: {{ . }}

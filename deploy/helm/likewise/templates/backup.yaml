@@ -11,12 +11,12 @@
 {{- fail "backup.tokenSecret: the nodes check tokens; name a Secret with a token from `likewise token admin`" }}
 {{- end }}
 {{- /* By name, as in `helm test`, so that the same certificate fits. Any node serves the changes of all shards. */}}
-{{- $domain := $.Values.tests.domain | default (printf "%s-nodes.%s.svc" (include "likewise.fullname" $) $.Release.Namespace) }}
+{{- $domain := include "likewise.domain" $ }}
+{{- $sets := include "likewise.sets" $ | fromYamlArray }}
 {{- $urls := list }}
 {{- range $number := until (int (min 3 $.Values.replicas)) }}
-{{- range default (list "") $.Values.shards }}
-{{- $set := include "likewise.set" (merge (dict "Shard" .) $) }}
-{{- $urls = append $urls (printf "%s://%s-%d.%s:8080" (include "likewise.portName" $) $set $number $domain) }}
+{{- range $sets }}
+{{- $urls = append $urls (printf "%s://%s-%d.%s:8080" (include "likewise.portName" $) .Set $number $domain) }}
 {{- end }}
 {{- end }}
 # An account of its own, so that a role for the bucket does not reach the nodes.

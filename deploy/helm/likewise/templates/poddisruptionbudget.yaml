@@ -1,18 +1,19 @@
 {{- if and .Values.podDisruptionBudget.enabled (gt (int .Values.replicas) 1) }}
-{{- range default (list "") .Values.shards }}
-{{- with merge (dict "Shard" .) $ }}
+{{- range include "likewise.sets" . | fromYamlArray }}
+{{- with merge . $ }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ include "likewise.set" . }}
+  name: {{ .Set }}
   labels: {{- include "likewise.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
   # A node that is not ready serves no requests, so it must not block a drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
-    matchLabels: {{- include "likewise.selector" . | nindent 6 }}
+    {{- /* Pods of earlier charts have the label of a shard only in a release with shards. */}}
+    matchLabels: {{- include "likewise.selector" (ternary $ . (empty .Values.shards)) | nindent 6 }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1,14 +1,17 @@
 {{- $fullname := include "likewise.fullname" . }}
 {{- $scheme := ternary "HTTPS" "HTTP" (not (empty .Values.tls.secret)) }}
 {{- $overrides := include "likewise.overrides" . | fromYaml }}
-{{- range default (list "") .Values.shards }}
-{{- with merge (dict "Shard" .) $ }}
+{{- $settings := include "likewise.settings" . | fromYaml }}
+{{- range include "likewise.sets" . | fromYamlArray }}
+{{- with merge . $ }}
 {{- $selector := include "likewise.selector" . }}
+{{- /* The original set also selects the pods of later shards. Kubernetes leaves those alone, because they have an owner. */}}
+{{- $fixedSelector := include "likewise.selector" (ternary $ . .IsOriginal) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ include "likewise.set" . }}
+  name: {{ .Set }}
   labels: {{- include "likewise.labels" . | nindent 4 }}
 spec:
   {{- with include "likewise.replicas" . }}
@@ -19,7 +22,7 @@ spec:
   podManagementPolicy: Parallel
   minReadySeconds: {{ .Values.minReadySeconds }}
   selector:
-    matchLabels: {{- $selector | nindent 6 }}
+    matchLabels: {{- $fixedSelector | nindent 6 }}
   {{- if not .Values.inMemory }}
   # The identity of a node is its data. When the cluster is scaled down, the volume stays, and a later node reuses it.
   persistentVolumeClaimRetentionPolicy:
@@ -28,7 +31,7 @@ spec:
   volumeClaimTemplates:
     - metadata:
         name: data
-        labels: {{- $selector | nindent 10 }}
+        labels: {{- $fixedSelector | nindent 10 }}
         {{- with .Values.storage.annotations }}
         annotations: {{- toYaml . | nindent 10 }}
         {{- end }}
@@ -106,7 +109,7 @@ spec:
           {{- end }}
           # The settings are part of the pod, so an upgrade changes nothing for the pods that it has not replaced yet.
           env:
-            {{- range $name, $value := include "likewise.settings" . | fromYaml }}
+            {{- range $name, $value := $settings }}
             {{- if not (hasKey $overrides $name) }}
             - name: {{ $name }}
               value: {{ $value | replace "$" "$$" | quote }}
@@ -122,9 +125,9 @@ spec:
                   fieldPath: status.podIP
             - name: LIKEWISE_ADVERTISE
               value: $(POD_IP):9293
-            {{- with .Shard }}
+            {{- if not .IsOriginal }}
             - name: LIKEWISE_SHARD
-              value: {{ . | quote }}
+              value: {{ .Shard | quote }}
             {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}

@@ -42,6 +42,10 @@ fn each_rendering_has_the_expected_objects() {
     chart.sort_unstable();
     assert_eq!(contents("helm-default"), chart);
     assert_eq!(contents("helm-memory"), chart);
+    let added = ["Pod likewise-b-test", "PodDisruptionBudget likewise-b", "StatefulSet likewise-b"];
+    let mut grown = [&chart[..], &added[..]].concat();
+    grown.sort_unstable();
+    assert_eq!(contents("helm-grown"), grown);
     let disabled = ["NetworkPolicy", "PodDisruptionBudget", "ServiceAccount"];
     chart.retain(|object| !disabled.contains(&object.split(' ').next().unwrap()));
     assert_eq!(contents("helm-single"), chart);
@@ -81,5 +85,5 @@ fn each_rendering_has_the_expected_objects() {
             "StatefulSet likewise-c",
         ]
     );
-    assert_eq!(rendering_names().len(), 8, "a rendering is missing in this test");
+    assert_eq!(rendering_names().len(), 9, "a rendering is missing in this test");
 }

@@ -120,7 +120,7 @@ fn the_first_nodes_are_voters() {
         let voters = config(&rendering, 0).voters.map(|voters| voters.names().to_vec());
         let set = name(rendering.the("StatefulSet"));
         let count = match rendering.name.as_str() {
-            "kustomize-memory" | "helm-memory" | "helm-shards" => 0,
+            "kustomize-memory" | "helm-memory" | "helm-shards" | "helm-grown" => 0,
             "helm-single" => 1,
             "helm-everything" => 5,
             _ => 3,

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::rendering::{documents, list, rendering, text};
+use super::rendering::{Rendering, documents, list, name, rendering, text};
 use super::services::{matches, node_labels};
 use super::settings::config;
 
@@ -18,21 +18,43 @@ fn every_shard_has_its_nodes() {
         for number in 0..rendering.replicas() {
             let config = config(rendering, number);
             assert_eq!(config.name, format!("likewise-{shard}-{number}"));
-            let own = config.own_shard.unwrap();
-            assert_eq!(own.list.names(), shards);
-            assert_eq!(own.list.name(own.shard), *shard);
+            let own = config.own_shard;
+            assert_eq!(own.list.unwrap().names(), shards);
+            assert_eq!(own.shard.name(), *shard);
         }
     }
 }
 
 #[test]
+fn a_release_that_began_without_shards_keeps_its_volumes_and_has_no_list() {
+    let renderings = rendering("helm-grown").by_shard();
+    assert_eq!(renderings.len(), 2);
+    for (rendering, shard) in renderings.iter().zip(["0", "b"]) {
+        let own = config(rendering, 0).own_shard;
+        assert_eq!((own.list.is_none(), own.shard.name()), (true, shard));
+    }
+    let without_shards = rendering("helm-default");
+    for field in ["selector", "serviceName", "volumeClaimTemplates"] {
+        assert_eq!(renderings[0].set()[field], without_shards.set()[field]);
+    }
+    // Released charts have this selector, and Kubernetes can't change it.
+    assert!(without_shards.set()["selector"]["matchLabels"]["likewise/shard"].is_null());
+}
+
+#[test]
 fn nodes_are_spread_and_evicted_by_shard() {
-    let renderings = rendering("helm-shards").by_shard();
+    assert_own_selectors(&rendering("helm-shards").by_shard());
+    assert_own_selectors(&rendering("helm-grown").by_shard());
+}
+
+fn assert_own_selectors(renderings: &[Rendering]) {
     for (number, one) in renderings.iter().enumerate() {
         let spread = list(&one.pod()["topologySpreadConstraints"]).map(|it| &it["labelSelector"]);
         let budget = &one.the("PodDisruptionBudget")["spec"]["selector"];
-        let selectors: Vec<&Value> = spread.chain([budget, &one.set()["selector"]]).collect();
-        assert_eq!(selectors.len(), 4);
+        let is_original = name(one.the("StatefulSet")) == "likewise";
+        let set = (!is_original).then(|| &one.set()["selector"]);
+        let selectors: Vec<&Value> = spread.chain([budget]).chain(set).collect();
+        assert!(selectors.len() >= 3);
         for (other_number, other) in renderings.iter().enumerate() {
             for selector in &selectors {
                 let is_selected = matches(selector, node_labels(other));

@@ -1,10 +1,9 @@
-{{- $fullname := include "likewise.fullname" . }}
 {{- $scheme := include "likewise.portName" . }}
-{{- /* TLS clients accept a wildcard only if at least two labels follow it. */}}
-{{- $domain := .Values.tests.domain | default (printf "%s-nodes.%s.svc" $fullname .Release.Namespace) }}
-{{- range default (list "") .Values.shards }}
-{{- with merge (dict "Shard" .) $ }}
-{{- $set := include "likewise.set" . }}
+{{- $domain := include "likewise.domain" . }}
+{{- range include "likewise.sets" . | fromYamlArray }}
+{{- with merge . (dict "Token" $.Values.tests) $ }}
+{{- $set := .Set }}
+{{- $client := include "likewise.client" . }}
 {{- $nodes := list }}
 {{- range until (int .Values.replicas) }}
 {{- $nodes = append $nodes (printf "%s://%s-%d.%s:8080" $scheme $set . $domain) }}
@@ -36,61 +35,23 @@ spec:
   initContainers:
     - name: like
       args: [like, helm-test, {{ .Release.Name | quote }}, --consistency, local, --url, {{ first $nodes | quote }}]
-      {{- include "likewise.testStep" . | nindent 6 }}
+      {{- $client | nindent 6 }}
     {{- range $number, $url := $nodes }}
     - name: read-{{ $number }}
       args: [count, helm-test, --expect, "1", --consistency, local, --url, {{ $url | quote }}]
-      {{- include "likewise.testStep" $ | nindent 6 }}
+      {{- $client | nindent 6 }}
     {{- end }}
     - name: unlike
       args: [unlike, helm-test, {{ .Release.Name | quote }}, --consistency, local, --url, {{ last $nodes | quote }}]
-      {{- include "likewise.testStep" . | nindent 6 }}
+      {{- $client | nindent 6 }}
     {{- range $number, $url := $nodes }}
     {{- if eq $url (last $nodes) }}
   containers:
     {{- end }}
     - name: read-again-{{ $number }}
       args: [count, helm-test, --expect, "0", --consistency, local, --url, {{ $url | quote }}]
-      {{- include "likewise.testStep" $ | nindent 6 }}
+      {{- $client | nindent 6 }}
     {{- end }}
-  {{- with .Values.tls.secret }}
-  volumes:
-    - name: tls
-      secret:
-        secretName: {{ . }}
-        # Only the CA certificate, because clients don't need the key. The mode is 0444 in decimal.
-        items:
-          - {key: ca.crt, path: ca.crt}
-        defaultMode: 292
-  {{- end }}
-{{- end }}
-{{- end }}
-
-{{- define "likewise.testStep" -}}
-image: {{ include "likewise.image" . | quote }}
-imagePullPolicy: {{ .Values.image.pullPolicy }}
-{{- if or .Values.tls.secret .Values.tests.tokenSecret }}
-env:
-  {{- if .Values.tls.secret }}
-  - name: LIKEWISE_CA_FILE
-    value: /etc/likewise/tls/ca.crt
-  {{- end }}
-  {{- with .Values.tests.tokenSecret }}
-  - name: LIKEWISE_TOKEN
-    valueFrom:
-      secretKeyRef:
-        name: {{ . }}
-        key: {{ $.Values.tests.tokenKey }}
-  {{- end }}
-{{- end }}
-resources:
-  requests: {cpu: 10m, memory: 16Mi}
-  limits: {memory: 64Mi}
-securityContext: {{- include "likewise.containerSecurity" . | nindent 2 }}
-{{- if .Values.tls.secret }}
-volumeMounts:
-  - name: tls
-    mountPath: /etc/likewise/tls
-    readOnly: true
+  {{- with include "likewise.clientVolumes" . }}{{ nindent 2 . }}{{ end }}
 {{- end }}
 {{- end }}

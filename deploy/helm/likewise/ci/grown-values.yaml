@@ -1,0 +1,5 @@
+# A release that began without shards, and has grown by one.
+shards: [0, b]
+firstShards: [0]
+cluster:
+  existingSecret: likewise-cluster
