@@ -51,7 +51,6 @@ def helm(namespace: Namespace) -> None:
     assert_one_cluster(namespace, 3)
     key = namespace.get("secret/likes-likewise-cluster")["data"]
     namespace.refuses(f"{UPGRADE} --set cluster.secretKey=other.key", "With a new key")
-    namespace.refuses(f"{UPGRADE} --set 'shards={{a,b}}'", "can't change from no shards to a,b,")
     with under_load(namespace) as client:
         upgrade_badly(namespace, client, UPGRADE)
         namespace.run(block("helm rollback"))
@@ -75,7 +74,9 @@ def protections(namespace: Namespace) -> None:
         f"{certify} -keyout tls.key -out tls.crt -subj /CN=likes -CA ca.crt -CAkey ca.key"
         f" -addext basicConstraints=CA:FALSE -addext 'subjectAltName=DNS:*.{domain}'"
     )
-    namespace.run(f"{INSTALL} --set replicas=2 --wait")
+    namespace.run(f"{INSTALL} --set replicas=2,voters=none --wait")
+    namespace.run("likewise token admin > admin 2> tokens")
+    namespace.run("kubectl create secret generic likes-admin --from-file=token=admin")
     namespace.run(block("tls.secret"))
     assert "1  helm-test" in namespace.run(block("--all-containers"))
     namespace.refuses(f"{FORGETFUL_UPGRADE} --set replicas=2", "would turn off TLS and authentication")
@@ -92,7 +93,11 @@ def protections(namespace: Namespace) -> None:
     overridden = f"{UPGRADE} --dry-run=server --set 'extraEnvFrom[0].secretRef.name=more'"
     assert "name: LIKEWISE_TOKENS_FILE" not in namespace.run(overridden), "the chart overrides extraEnvFrom"
     namespace.run(f"{overridden} --set auth.tokensSecret=")
-    namespace.run(f"{FORGETFUL_UPGRADE} --set allowInsecureUpgrade=true")
+
+    namespace.refuses(f"{UPGRADE} --set 'shards={{0,b}}'", "shardJobs.tokenSecret: the nodes check tokens")
+    namespace.run(f"{UPGRADE} --set 'shards={{0,b}}' --set shardJobs.tokenSecret=likes-admin --wait")
+    namespace.refuses(f"{UPGRADE} --set 'shards={{0}}'", "likewise shard close")
+    namespace.run(f"{FORGETFUL_UPGRADE} --set 'shards={{0,b}}' --set allowInsecureUpgrade=true")
 
 
 def voters(namespace: Namespace) -> None:
@@ -131,8 +136,7 @@ def shards(namespace: Namespace) -> None:
     namespace.rolled_out()
     namespace.run("helm test likes --logs")
     assert_one_cluster(namespace, 9)
-    namespace.refuses(f"{UPGRADE} --set 'shards={{a,b}}'", "can't change from a,b,c to a,b,")
-    namespace.refuses(f"{FORGETFUL_UPGRADE} --set replicas=3", "can't change from a,b,c to no shards,")
+    namespace.refuses(f"{FORGETFUL_UPGRADE} --set replicas=3", "the list can't be empty")
     namespace.run(f"{UPGRADE} --set 'shards={{c,b,a}}'")
     assert [each["metadata"]["generation"] for each in namespace.get("statefulsets")["items"]] == [1, 1, 1]
 
