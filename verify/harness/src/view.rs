@@ -43,6 +43,8 @@ pub struct Member {
     pub lag_entries: u64,
     /// The age of the oldest unacknowledged entry in milliseconds.
     pub lag_ms: f64,
+    /// Whether the member may lack entries that only a repair brings.
+    pub owed: bool,
 }
 
 impl View {
