@@ -9,6 +9,7 @@ mod leaving;
 mod memory;
 mod rolling;
 mod shards;
+mod moving;
 #[cfg(target_os = "linux")]
 mod partition;
 mod cut_links;

@@ -17,7 +17,7 @@ const REQUESTS_MAX: usize = 50;
 const LIMITED: [&str; 4] = ["env", "TOKIO_WORKER_THREADS=2", "prlimit", "--data=184549376"];
 
 /// Lets users with long ids like a post, or new ones, until the node refuses. Returns how many likes it has acknowledged.
-fn fill(node: &Node, post: Option<&str>) -> f64 {
+pub(crate) fn fill(node: &Node, post: Option<&str>) -> f64 {
     let agent = agent(TIMEOUT);
     for request in 0..REQUESTS_MAX {
         let line = |number| {

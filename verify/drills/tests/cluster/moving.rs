@@ -1,0 +1,79 @@
+//! Shards are opened and closed while the cluster serves.
+
+mod growth;
+mod once;
+#[cfg(target_os = "linux")]
+mod memory;
+mod operators;
+
+use std::path::Path;
+
+use likewise_harness::growing::{Growing, shard};
+use likewise_harness::node::FAULTS;
+use likewise_harness::stock::Stock;
+use likewise_harness::toggling::{Clicks, Toggling};
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
+
+/// The likes of a cluster at the start of a test.
+const STOCK: Stock = Stock { likes: 20_000 };
+
+/// The number of acknowledged clicks between two steps.
+const CLICKS: u64 = 200;
+
+/// Writes the stock, and waits until all nodes of each shard have their part.
+fn fill(cluster: &Growing) {
+    STOCK.write(&cluster.nodes[0].url);
+    cluster.wait_until_equal();
+}
+
+/// Fills the cluster, and starts clients at all its nodes.
+fn fill_and_toggle(cluster: &Growing) -> Toggling {
+    fill(cluster);
+    let mut users = Toggling::new(STOCK);
+    users.add(cluster.running());
+    users.wait_for_clicks(CLICKS);
+    users
+}
+
+/// Asserts that the first and the last node export every last click, and that only one shard holds each like.
+fn assert_standing(cluster: &Growing, clicks: &Clicks) {
+    let entries = cluster.entries();
+    for node in [cluster.running().next(), cluster.running().last()] {
+        let export = STOCK.export(&node.unwrap().url);
+        clicks.assert_standing(STOCK, &export);
+        assert_eq!(export.iter().count() as u64, entries);
+    }
+}
+
+/// Starts two nodes without shards and two of shard `b`, whose links can be cut.
+fn start_with_faults(folder: &Path) -> Growing {
+    let mut cluster = Growing::new(folder);
+    cluster.add("0", 2, &[FAULTS]);
+    cluster.add("b", 2, &[FAULTS]);
+    cluster
+}
+
+/// Opens shard `b` while `b-2` is cut off from shard `0`. So `b` gets its slots, and `0` goes on serving them.
+fn hold_move(cluster: &mut Growing) {
+    let [first, second, cut_off] = ["0-1", "0-2", "b-2"].map(|it| cluster.node(it).address.clone());
+    cluster.node_mut("b-2").cut(&[&first, &second]);
+    cluster.node_mut("0-1").cut(&[&cut_off]);
+    cluster.node_mut("0-2").cut(&[&cut_off]);
+    let output = shard(cluster.node("b-1"), &["open", "b"]);
+    assert!(output.status.success(), "{output:?}");
+    wait_until("two shards serve the slots of b", TIMEOUT, || {
+        let survey = cluster.survey()?;
+        let is_held = survey.holders().all(|it| match it.name.starts_with("0-") {
+            true => it.outgoing > 0 && it.stuck.is_some(),
+            false => it.held == survey.shards[1].slots,
+        });
+        check(is_held && survey.holders().count() == 3, || format!("{survey:?}"))
+    });
+}
+
+/// Heals the links, and waits for the end of the move.
+fn release_move(cluster: &mut Growing) {
+    cluster.nodes.iter_mut().for_each(|node| node.cut(&[]));
+    cluster.wait_until_formed();
+    cluster.wait_until_settled(&["0", "b"]);
+}

@@ -1,0 +1,115 @@
+//! What operators are told: what would move, why a move is stuck, and how to go without voters.
+
+use likewise_harness::client::{fetch, metric};
+use likewise_harness::growing::Growing;
+use likewise_harness::node::Node;
+use likewise_harness::toggling::Toggling;
+use serde_json::json;
+
+use super::{
+    CLICKS, STOCK, assert_standing, fill, fill_and_toggle, hold_move, release_move,
+    start_with_faults,
+};
+use crate::voters::{LINEARIZABLE, request};
+
+/// The shards with their slots, and the slots and entries of each node.
+fn holdings(cluster: &Growing) -> String {
+    let survey = cluster.survey().unwrap();
+    assert!(survey.settled, "{survey:?}");
+    format!("{:?}", survey.shards)
+}
+
+/// The line of an output that tells what moves.
+fn what_moves(output: &str) -> &str {
+    output.lines().find(|line| line.starts_with("From ")).unwrap_or_else(|| panic!("{output}"))
+}
+
+#[test]
+fn a_dry_run_tells_what_would_move_and_changes_nothing() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut cluster = Growing::new(folder.path());
+    cluster.add("0", 1, &[]);
+    fill(&cluster);
+    cluster.add("b", 1, &[]);
+    for (change, owners) in [("open", &["0", "b"][..]), ("close", &["0"])] {
+        let before = holdings(&cluster);
+        let planned = cluster.shard(&[change, "b", "--dry-run"]);
+        assert!(planned.contains("AFTERWARDS") && planned.ends_with("Nothing was changed.\n"));
+        assert_eq!(holdings(&cluster), before);
+        // A map that was only saved would show after a restart.
+        cluster.node_mut("0-1").kill();
+        cluster.restart("0-1");
+        cluster.wait_until_formed();
+        cluster.wait_until_settled(if change == "open" { &["0"] } else { &["0", "b"] });
+        assert_eq!(holdings(&cluster), before);
+        let done = cluster.shard(&[change, "b", "--wait"]);
+        assert_eq!(what_moves(&done), what_moves(&planned));
+        let survey = cluster.survey().unwrap();
+        assert!(survey.settled && survey.owners() == owners, "{survey:?}");
+    }
+    assert_standing(&cluster, &Toggling::new(STOCK).stop());
+}
+
+#[test]
+fn a_stuck_move_shows_its_reason_and_goes_on_when_that_is_gone() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut cluster = start_with_faults(folder.path());
+    fill(&cluster);
+    hold_move(&mut cluster);
+    let mut users = Toggling::new(STOCK);
+    users.add(cluster.of("0"));
+    users.wait_for_clicks(CLICKS);
+    let listing = cluster.shard(&["list"]);
+    for node in cluster.of("0") {
+        let name = &node.setup.name;
+        let reason =
+            format!("{name} is stuck: it has links to 1 of the 2 nodes that shard b needs");
+        assert!(listing.contains(&reason), "{listing}");
+        let (_, metrics) = fetch(&format!("{}/metrics", node.url)).unwrap();
+        let line = "likewise_shard_move_stuck{reason=\"too-few-nodes\"} 1\n";
+        assert!(metrics.contains(line), "{metrics}");
+        assert_eq!(metric(&node.url, "likewise_shard_move_stuck"), Ok(1.0));
+    }
+    assert!(listing.contains("b-2 does not answer"), "{listing}");
+    release_move(&mut cluster);
+    for node in cluster.running() {
+        assert_eq!(metric(&node.url, "likewise_shard_move_stuck"), Ok(0.0));
+    }
+    let listing = cluster.shard(&["list"]);
+    assert!(!listing.contains("stuck") && !listing.contains("does not answer"), "{listing}");
+    let clicks = users.stop();
+    clicks.assert_undisturbed();
+    assert_standing(&cluster, &clicks);
+}
+
+#[test]
+fn a_cluster_with_voters_is_refused_and_grows_after_restarts_without_them() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut cluster = Growing::new(folder.path());
+    cluster.add("0", 3, &["--voters", "0-1,0-2,0-3"]);
+    cluster.running().for_each(Node::wait_until_voting);
+    // These clients use the consistency `local`.
+    let users = fill_and_toggle(&cluster);
+    let path = "/v1/posts/agreed/likes/ann";
+    assert_eq!(request("PUT", &cluster.nodes[0], &format!("{path}?{LINEARIZABLE}")).0, 200);
+    for name in ["0-1", "0-2", "0-3"] {
+        let refusal = cluster.refusal(&["open", "b"]);
+        assert!(refusal.contains("voters") && refusal.contains("without --voters"), "{refusal}");
+        assert!(cluster.node_mut(name).stop().success());
+        cluster.node_mut(name).setup.more.clear();
+        cluster.restart(name);
+        cluster.wait_until_formed();
+        users.wait_for_clicks(CLICKS);
+    }
+    cluster.add("b", 2, &[]);
+    cluster.shard(&["open", "b"]);
+    cluster.wait_until_settled(&["0", "b"]);
+    users.wait_for_clicks(CLICKS);
+    let clicks = users.stop();
+    assert_eq!(clicks.stale, [""; 0]);
+    cluster.wait_until_equal();
+    for node in cluster.running() {
+        clicks.assert_standing(STOCK, &STOCK.export(&node.url));
+        assert_eq!(request("GET", node, path).1["liked"], json!(true));
+    }
+}
