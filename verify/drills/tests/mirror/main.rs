@@ -8,3 +8,4 @@ mod tables;
 mod connections;
 mod manual;
 mod drill;
+mod moving;
