@@ -42,7 +42,10 @@ fn a_node_compares_itself_with_its_shard_and_reports_others_that_are_lost() {
     let lost = "Shard b can't be reached: its posts can't be read or liked here. Both nodes of shard a are in sync.";
     let cluster = says(lost, DETECTION_TIMEOUT);
     assert_eq!(cluster["sync"], "unreachable");
-    let expected = json!([{ "name": "a", "reachable": true }, { "name": "b", "reachable": false }]);
+    let expected = json!([
+        { "name": "a", "reachable": true, "slots": 510 },
+        { "name": "b", "reachable": false, "slots": 514 },
+    ]);
     assert_eq!(cluster["shards"], expected);
     let (_, metrics) = fetch(&format!("{}/metrics", nodes[0].url)).unwrap();
     assert!(metrics.contains("likewise_shard_reachable{shard=\"b\"} 0\n"), "{metrics}");

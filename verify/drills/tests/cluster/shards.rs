@@ -1,4 +1,4 @@
-//! Clusters with shards: faults under load, and the way to more shards.
+//! Clusters with shards: faults under load, and backups for a cluster with other shards.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -167,9 +167,9 @@ fn both_sides_of_a_partition_with_all_shards_accept_likes() {
     assert_exactly(&nodes, &record);
 }
 
-/// As in docs/scaling.md: two backups of the old cluster, before and after the clients move.
+/// Two backups of the old cluster, before and after the clients move. Their requests may arrive in any order.
 #[test]
-fn a_cluster_grows_from_two_to_four_shards_under_load() {
+fn backups_of_two_shards_are_restored_into_four_under_load() {
     let [before, after] = [0; 2].map(|_| tempfile::tempdir().unwrap());
     let old = start(before.path(), &["a", "b"], 2);
     let load = Load::start(urls(&old), 0);

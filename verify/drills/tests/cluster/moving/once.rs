@@ -80,7 +80,8 @@ fn assert_erased(cluster: &Growing, erasures: &[(String, Value)]) {
             assert_eq!(request("PUT", node, &path).0, 410, "{path} at {}", node.setup.name);
         }
     }
-    assert!(erasures.iter().all(|(_, removed)| removed == POSTS), "{erasures:?}");
+    let wrong = Vec::from_iter(erasures.iter().filter(|(_, removed)| removed != POSTS));
+    assert!(wrong.is_empty(), "of {users} erasures of {POSTS} likes: {wrong:?}");
 }
 
 /// Runs `backup` or `restore`, and returns its summary.
