@@ -8,6 +8,7 @@
 //! - `growth`: a node with a hundred times the data, next to the binary in `LIKEWISE_BENCH_BASELINE` if that is set.
 //! - `changes`: how fast consumers read the change feed, and what the feed costs writes, next to the same baseline.
 //! - `import`: the time and the memory of `likewise import`, next to the same baseline.
+//! - `moving`: latency and bytes while shards are opened and closed, and a cluster without shards next to the same baseline.
 //!
 //! `LIKEWISE_BENCH_LIKES` is the size of the data, a million by default. `-- --quick` only checks that everything
 //! works. The files need about 15 GB in the target folder, or in the folder that `LIKEWISE_BENCH_FOLDER` names.
@@ -36,6 +37,7 @@ mod kinds;
 mod growth;
 mod changes;
 mod import;
+mod moving;
 
 use std::path::Path;
 use std::time::Duration;
@@ -70,13 +72,14 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Part = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Part); 6] = [
+const PARTS: [(&str, Part); 7] = [
     ("comparison", comparison::run),
     ("scaling", scaling::run),
     ("kinds", kinds::run),
     ("growth", growth::run),
     ("changes", changes::run),
     ("import", import::run),
+    ("moving", moving::run),
 ];
 
 fn main() {
