@@ -137,3 +137,19 @@ def grow_shards(namespace: Namespace) -> None:
         namespace.run(f"{UPGRADE} --set 'shards={{b,c,d}}' --wait")
         wait_for_shards(namespace, "b,c,d")
     assert not next_upgrade_has_job(namespace)
+
+
+def grow_offline(namespace: Namespace) -> None:
+    """Without access to the cluster, the operator names the first shards, and opens a new one."""
+
+    def apply(values: str) -> None:
+        template = "helm template likes deploy/helm/likewise --skip-tests --set cluster.existingSecret=key"
+        namespace.run(f"{template} {SMALL} --set '{values}' | kubectl apply -f -")
+        namespace.rolled_out()
+
+    namespace.run("likewise keygen cluster.key; kubectl create secret generic key --from-file=cluster.key")
+    apply("voters=none")
+    with while_toggling(namespace):
+        apply("shards={0,b},firstShards={0}")
+        namespace.run("kubectl exec likes-likewise-0 -- /likewise shard open b --wait")
+        wait_for_shards(namespace, "0,b")
