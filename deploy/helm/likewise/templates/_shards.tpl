@@ -79,8 +79,6 @@ and its selector, which Kubernetes can't change.
 {{- fail (printf "firstShards: a new cluster would have no nodes for shard %s; unset firstShards, which is for a cluster that has data" .) }}
 {{- end }}
 {{- end }}
-{{- else if and (has "0" $shards) (ne $first "0") (not .Values.firstShards) }}
-{{- fail (printf "firstShards: required with shard 0 and without access to the cluster, because it decides which volumes that shard has. Set it to [0] if the release began without shards, and otherwise to the list with which it began, such as [%s]" $first) }}
 {{- end }}
 {{- end }}
 
