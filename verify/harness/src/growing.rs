@@ -1,6 +1,6 @@
 //! A cluster whose shards are opened and closed.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::Output;
 use std::time::Duration;
@@ -159,18 +159,23 @@ impl Growing {
         })
     }
 
-    /// Waits until the nodes of each shard have the same digest, and returns the entries of all shards.
-    pub fn wait_until_equal(&self) -> u64 {
+    /// Waits until the running nodes of each shard have the same digest.
+    pub fn wait_until_equal(&self) {
         wait_until("the nodes of each shard are equal", self.timeout, || {
-            for shard in self.survey()?.shards {
-                let views = shard.nodes.iter().map(|it| self.node(&it.name).view());
-                let digests = views.map(|view| Ok(view?.digest));
-                let digests: BTreeSet<String> = digests.collect::<Result<_, String>>()?;
-                check(digests.len() <= 1, || format!("{shard:?}: {digests:?}"))?;
+            let mut digests: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
+            for node in self.running() {
+                let (shard, _) = node.setup.name.rsplit_once('-').expect("a name has its shard");
+                digests.entry(shard).or_default().insert(node.view()?.digest);
             }
-            let shards = self.survey()?.shards;
-            Ok(shards.iter().filter_map(|it| it.nodes.first()).map(|it| it.entries).sum())
-        })
+            check(digests.values().all(|it| it.len() == 1), || format!("{digests:?}"))
+        });
+    }
+
+    /// The likes and unlikes of all shards, once the nodes of each are equal.
+    pub fn entries(&self) -> u64 {
+        self.wait_until_equal();
+        let shards = self.survey().unwrap().shards;
+        shards.iter().filter_map(|it| it.nodes.first()).map(|it| it.entries).sum()
     }
 
     fn first(&self) -> &Node {
