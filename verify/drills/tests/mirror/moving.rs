@@ -258,6 +258,7 @@ impl Drill {
         self.users.as_ref().unwrap().wait_for_clicks(CLICKS);
     }
 
+    #[expect(clippy::print_stderr, reason = "the times of the drill")]
     fn tell(&self, what: &str) {
         eprintln!("{:6.1} s  {what}", self.start.elapsed().as_secs_f64());
     }
