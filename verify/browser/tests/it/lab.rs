@@ -34,13 +34,18 @@ fn test(name: &str, fragment: &str, run: impl Fn(&Browser, &str)) {
     );
 }
 
+/// Fails while a node is killed.
+fn try_counts(browser: &Browser) -> Result<Vec<u64>, String> {
+    (1..=5).map(|node| browser.number(&at(&format!("count-node-{node}")))).collect()
+}
+
 fn counts(browser: &Browser) -> Vec<u64> {
-    (1..=5).map(|node| browser.number(&at(&format!("count-node-{node}"))).unwrap()).collect()
+    try_counts(browser).unwrap()
 }
 
 fn wait_for_counts(browser: &Browser, wanted: [u64; 5]) {
     wait_until(&format!("the counts are {wanted:?}"), TIMEOUT, || {
-        let counts = counts(browser);
+        let counts = try_counts(browser)?;
         check(counts == wanted, || format!("{counts:?}"))
     });
 }
