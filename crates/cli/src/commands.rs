@@ -72,6 +72,12 @@ pub fn print_and_go_on(text: impl AsRef<[u8]>) -> Result<(), ClientError> {
     is_printed(text.as_ref()).map(|_| ())
 }
 
+/// Writes lines to standard error. If that is closed, the command goes on.
+pub(crate) fn note(text: &str) {
+    let lines: String = text.split_terminator('\n').flat_map(|line| [line, "\n"]).collect();
+    let _ = io::stderr().write_all(lines.as_bytes());
+}
+
 /// Writes to standard output. `false` if its reader has stopped.
 fn is_printed(text: &[u8]) -> Result<bool, ClientError> {
     let mut output = io::stdout().lock();

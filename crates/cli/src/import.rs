@@ -8,11 +8,11 @@
 //!
 //! Nothing is written before the whole file has been read once. Each pass streams, so memory does not grow with the file.
 
-use std::io::{self, Write};
+use std::io;
 
 use crate::args::import::{ImportArgs, Reading};
 use crate::client::{Client, ClientError};
-use crate::commands::print_and_go_on;
+use crate::commands::{note, print_and_go_on};
 use crate::import::look::Look;
 use crate::import::source::Source;
 
@@ -88,11 +88,6 @@ fn end_dry_run(plan: &str, look: &Look, source: &Source) -> Result<(), ClientErr
             "{count} of its rows would be rejected; an import takes the others"
         )))),
     }
-}
-
-/// Writes to standard error. If that is closed, the import still matters.
-fn note(text: &str) {
-    let _ = io::stderr().write_all(text.as_bytes());
 }
 
 /// The requests for a file: the number of lines of each, and its bytes.

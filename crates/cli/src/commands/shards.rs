@@ -8,11 +8,10 @@ use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
 use likewise_server::http::handlers::shards::{MoveAnswer, ShardNode, ShardState, ShardsAnswer};
 
 use super::members::table;
-use super::print;
+use super::{note, print};
 use crate::args::shards::{ChangeArgs, ShardCommand};
 use crate::client::answer::Answer;
 use crate::client::{Client, ClientError, counted, encoded};
-use crate::consumers::note;
 use crate::top::wording::{count, sanitized};
 
 const PATH: &str = "/v1/cluster/shards";
@@ -89,7 +88,7 @@ fn wait(client: &Client, mut shards: ShardsAnswer) -> Result<ShardsAnswer, Clien
         bar.set_position(bar.length().unwrap_or(1) - left);
         bar.set_message(if shards.to_copy > 0 { "copying" } else { "dropping" });
         for warning in warnings(&shards).into_iter().filter(|it| told.insert(it.clone())) {
-            bar.suspend(|| note(warning.trim_end()));
+            bar.suspend(|| note(&warning));
         }
         sleep(LOOK_INTERVAL);
         match client.get(PATH) {

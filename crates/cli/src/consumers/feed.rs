@@ -7,9 +7,9 @@ use serde_json::value::RawValue;
 
 use crate::client::failover::{Failover, Fetched};
 use crate::client::{ClientError, encoded};
+use crate::commands::note;
 use crate::consumers::args::FeedArgs;
 use crate::consumers::error::ConsumerError;
-use crate::consumers::note;
 use crate::consumers::retries::{RETRY_TIME_MAX, Retries};
 use crate::top::wording::sanitized;
 

@@ -11,6 +11,7 @@ use parking_lot::Mutex;
 use tokio::task::JoinHandle;
 
 use crate::client::ClientError;
+use crate::commands::note;
 use crate::consumers::args::MirrorArgs;
 use crate::consumers::error::{ConsumerError, of_saved_cursor};
 use crate::consumers::feed::{Feed, Page, Position};
@@ -19,7 +20,6 @@ use crate::consumers::mirror::database::Database;
 use crate::consumers::mirror::progress::Progress;
 use crate::consumers::mirror::settings::Settings;
 use crate::consumers::mirror::tables::Tables;
-use crate::consumers::note;
 use crate::consumers::retries::Retries;
 
 mod settings;

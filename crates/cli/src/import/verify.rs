@@ -11,10 +11,9 @@ use std::ops::Bound::{Included, Unbounded};
 use likewise_server::timestamp::At;
 
 use crate::client::{Client, ClientError, counted};
-use crate::commands::print_and_go_on;
+use crate::commands::{note, print_and_go_on};
 use crate::import::like::{LINE_BYTES_MAX, Line};
 use crate::import::look::Look;
-use crate::import::note;
 use crate::import::source::Source;
 use crate::top::wording::sanitized;
 use crate::transfer::BLOCK_BYTES;

@@ -8,12 +8,12 @@ use serde_json::json;
 
 use crate::args::import::ImportArgs;
 use crate::client::{Client, ClientError, counted};
-use crate::commands::print_and_go_on;
+use crate::commands::{note, print_and_go_on};
+use crate::import::REQUEST_BYTES_MAX;
 use crate::import::like::{LINE_BYTES_MAX, Line};
 use crate::import::look::Look;
 use crate::import::source::Source;
 use crate::import::summary::Rejected;
-use crate::import::{REQUEST_BYTES_MAX, note};
 
 /// The lines of one request, with their numbers in the file.
 #[derive(Debug, Default)]
