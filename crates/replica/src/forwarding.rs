@@ -58,17 +58,15 @@ pub struct Question {
     pub(crate) slots: Box<Slots>,
     /// Whether the other node must be told them, because it can't tell them from the posts of writes.
     names_slots: bool,
+    /// Whether answers about parts of them can't be put together.
+    pub(crate) is_whole: bool,
 }
 
 impl Question {
     /// Whether it is a request to a shard: neither about one node, nor one whose answer waits for changes.
     pub(crate) fn is_counted(&self) -> bool {
-        self.is_write() || !self.follows_a_log() && self.node.is_none()
-    }
-
-    /// Whether it is of an event stream or of the change feed.
-    pub(crate) fn follows_a_log(&self) -> bool {
-        !self.is_write() && (NextRound::is(self.query()) || Changes::is(self.query()))
+        let waits = |query| NextRound::is(query) || Changes::is(query);
+        self.is_write() || !waits(self.query()) && self.node.is_none()
     }
 
     /// Whether it writes.
@@ -80,7 +78,14 @@ impl Question {
     #[must_use]
     pub fn read<Q: Tagged>(query: &Q, slots: Slots) -> Self {
         let bytes = [&[READ], &*query::encode(query)].concat().into();
-        Self { bytes, is_repeatable: true, node: None, slots: Box::new(slots), names_slots: true }
+        let slots = Box::new(slots);
+        Self { bytes, is_repeatable: true, node: None, slots, names_slots: true, is_whole: false }
+    }
+
+    /// The same question for one node that serves all its slots, even if some of them were last asked of another node.
+    #[must_use]
+    pub fn whole(self) -> Self {
+        Self { is_whole: true, ..self }
     }
 
     /// The same question about other slots.
@@ -123,7 +128,7 @@ impl Question {
         let is_repeatable =
             writes.are_repeatable() || mistake!("a write without a version is sent again");
         let (slots, names_slots) = (Box::new(slots), writes.counted_in.is_some());
-        Self { bytes: bytes.into(), is_repeatable, node: None, slots, names_slots }
+        Self { bytes: bytes.into(), is_repeatable, node: None, slots, names_slots, is_whole: false }
     }
 }
 

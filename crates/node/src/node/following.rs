@@ -102,7 +102,7 @@ impl Node {
         }
         let question = forwarding::Question::read(&Changes(&Question::Read(read).encode()), slots);
         let decode = |bytes: &[u8]| Answer::decode(&decode_answer::<Changes<'_>>(bytes).ok()??);
-        let asked = self.ask_anywhere(question, || self.answer_here(read, slots), decode);
+        let asked = self.ask_anywhere(question.whole(), || self.answer_here(read, slots), decode);
         timeout(ANSWER_TIMEOUT, asked).await.ok()?.ok()?
     }
 

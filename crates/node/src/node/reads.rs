@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use likewise_replica::forwarding::Question;
 use likewise_replica::query::feed::{AMONG_POSTS_MAX, Feed};
 use likewise_replica::query::{self, GlobalQuery, PostQuery, SHORT_WORK_MAX, Tagged};
 use likewise_replica::shards::Shard;
@@ -86,7 +87,7 @@ impl Node {
         slots: Slots,
         query: &Q,
     ) -> Result<Q::Answer, RequestError> {
-        match self.send_query(query, slots).receive().await? {
+        match self.send_read::<Q>(Question::read(query, slots).whole()).receive().await? {
             (answered, answer) if answered == slots => Ok(answer),
             (answered, _) => Err(RequestError::ShardUnreachable(self.shard_name(slots - answered))),
         }

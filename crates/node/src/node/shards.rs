@@ -137,7 +137,11 @@ impl Node {
 
     /// Asks a query about some slots.
     pub(super) fn send_query<Q: Tagged>(&self, query: &Q, slots: Slots) -> Asked<Q::Answer> {
-        let question = Question::read(query, slots);
+        self.send_read::<Q>(Question::read(query, slots))
+    }
+
+    /// The same for a question that has the query.
+    pub(super) fn send_read<Q: Tagged>(&self, question: Question) -> Asked<Q::Answer> {
         let (node, pending) = (self.clone(), self.send_if_elsewhere(&question));
         Asked {
             node,

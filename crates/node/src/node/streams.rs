@@ -61,7 +61,7 @@ impl Node {
         slots: Slots,
         query: &NextRound<'_>,
     ) -> impl Future<Output = Result<Round, RequestError>> + Send + use<> {
-        let (node, question) = (self.clone(), Question::read(query, slots));
+        let (node, question) = (self.clone(), Question::read(query, slots).whole());
         async move {
             let unreachable = || RequestError::ShardUnreachable(node.shard_name(slots));
             let here = || node.write_round(question.query(), slots);

@@ -175,9 +175,9 @@ impl Asking {
             (None, Some(first)) => {
                 let mut plan = routes.plan(all, now).into_iter();
                 match plan.find(|(_, slots)| slots.contains(first)).expect("each slot has a way") {
-                    // The slots of a shard may be chosen at several of its nodes, and such an answer comes from one log.
+                    // The slots of a shard may be chosen at several of its nodes.
                     (Way::Link(link), _)
-                        if open.question.follows_a_log()
+                        if open.question.is_whole
                             && routes.links[&link].held.serving.includes(&all) =>
                     {
                         (Way::Link(link), all)

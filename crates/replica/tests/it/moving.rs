@@ -4,8 +4,6 @@ use likewise_replica::forwarding::Question;
 use likewise_replica::limits::Bounds;
 use likewise_replica::moving::placement::Saved;
 use likewise_replica::moving::status::{MoveStatus, Obstacle};
-use likewise_replica::query::Tagged;
-use likewise_replica::query::changes::Changes;
 use likewise_replica::query::entries::CountAll;
 use likewise_replica::shards::map::ShardMap;
 use likewise_replica::shards::{OwnShard, Shard};
@@ -173,26 +171,26 @@ fn a_node_that_was_away_hands_over_what_only_it_has_and_serves_no_old_counts() {
 }
 
 /// The slots that node 0 gets an answer about.
-fn answered(cluster: &mut Cluster, query: &impl Tagged, slots: Slots) -> Slots {
-    let question = Question::read(query, slots);
+fn answered(cluster: &mut Cluster, question: Question) -> Slots {
     let request = cluster.request(0, |request| Input::Ask { request, question });
     let Answer::Query(Ok(Some(read))) = cluster.answer(0, request) else { panic!("no answer") };
     read.slots
 }
 
 #[test]
-fn the_change_feed_asks_one_node_although_reads_stay_at_two() {
+fn a_whole_question_goes_to_one_node_although_other_reads_stay_at_two() {
     let were_at_two = [2, 3].map(|absent| {
         let (mut cluster, closed) = (cluster(Bounds::default()), grown().closed(&Shard::default()));
         cluster.handle(0, Input::Map(grown()));
         settle(&mut cluster, &grown());
         cluster.disconnect(0, absent);
-        answered(&mut cluster, &CountAll, grown().owners().slots(&b()));
+        answered(&mut cluster, Question::read(&CountAll, grown().owners().slots(&b())));
         cluster.connect(0, absent);
         cluster.handle(0, Input::Map(closed.clone()));
         settle(&mut cluster, &closed);
-        assert_eq!(answered(&mut cluster, &Changes(&[]), Slots::ALL), Slots::ALL);
-        answered(&mut cluster, &CountAll, Slots::ALL) != Slots::ALL
+        let all = Question::read(&CountAll, Slots::ALL);
+        assert_eq!(answered(&mut cluster, all.clone().whole()), Slots::ALL);
+        answered(&mut cluster, all) != Slots::ALL
     });
     assert!(were_at_two.contains(&true));
 }

@@ -165,7 +165,8 @@ impl World {
         }
         let question =
             forwarding::Question::read(&Changes(&Question::Read(read).encode()), asked.slots);
-        let question = asked.node.iter().fold(question, |question, it| question.to(NodeId(it.id)));
+        let question =
+            asked.node.iter().fold(question.whole(), |question, it| question.to(NodeId(it.id)));
         let request = node.next_request();
         node.waiting.insert(request.0, Waiting::Answer(asked));
         self.enqueue(machine, Input::Ask { request, question });
