@@ -117,6 +117,8 @@ pub struct Journal<D: Disk> {
     pub(crate) poison: Option<JournalError>,
     /// Whether the state has become much smaller since the last snapshot began.
     pub(crate) has_shrunk: bool,
+    /// Whether slots of other shards are still to come.
+    pub(crate) is_filling: bool,
     pub(crate) record: Builder,
     /// At most [`SNAPSHOTS_KEPT`](crate::limits::SNAPSHOTS_KEPT), the oldest first.
     pub(crate) snapshots: Vec<Snapshot>,

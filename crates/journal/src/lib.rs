@@ -41,6 +41,7 @@ mod header;
 mod record;
 pub mod segment;
 pub mod snapshot;
+mod blocks;
 pub mod recovery;
 pub mod tail;
 mod runs;

@@ -23,12 +23,20 @@ pub const GROUP_BYTES_MAX: usize = 8 << 20;
 /// A start takes half a second to replay them. In return, up to eight of nine bytes written to disk are snapshots.
 pub const SNAPSHOT_JOURNAL_BYTES_MIN: u64 = 8 << 20;
 
+/// While slots move to a node, its journal grows by so many times those bytes. Otherwise the node would write what it has got
+/// many times over. In return, a start during the move takes up to a quarter of a minute longer.
+pub const SNAPSHOT_FILLING_FACTOR: u64 = 32;
+
 /// The part of the last snapshot by which the journal grows before the next one.
 pub const SNAPSHOT_JOURNAL_SHARE: u64 = 8;
 
-/// After a snapshot, the next one waits four times as long as this one took. So snapshots take a fifth of one core at
-/// most, and the journal grows further while more likes come in than that allows.
-pub const SNAPSHOT_PAUSE: u32 = 4;
+/// After each [block](BLOCK_BYTES), a writer in the background rests twice as long as it has worked. After a snapshot, the next
+/// one waits as long as this one took. So snapshots take a sixth of one core and of the disk's time at most, and the journal
+/// grows further while more likes come in than that allows.
+pub const REST_FACTOR: u32 = 2;
+
+/// The longest such rest. A stop may have to wait for it.
+pub const REST_MAX: Duration = Duration::from_millis(100);
 
 /// An orderly stop takes a snapshot if the journal has grown by this many bytes. A start replays fewer in less time than
 /// a snapshot takes.
@@ -66,8 +74,8 @@ pub const SNAPSHOTS_KEPT: usize = 2;
 /// The largest chunk of a snapshot in bytes: a slot with about 700 million likes of one post. A larger one is a panic.
 pub const CHUNK_BYTES_MAX: usize = u32::MAX as usize;
 
-/// The bytes of one write of a snapshot.
-pub const BLOCK_BYTES: usize = 1 << 20;
+/// The bytes of one write of a snapshot or a spare segment. A solid-state disk syncs them in under a millisecond.
+pub const BLOCK_BYTES: usize = 256 << 10;
 
 /// The bytes of a snapshot that are read at once for small chunks.
 pub const READ_AHEAD_BYTES: usize = 16 << 10;

@@ -24,6 +24,8 @@ pub struct Placement {
     pub bytes: Vec<u8>,
     /// Whether the node has dropped much of its state. Without a snapshot, the next start would need memory for it.
     pub has_shrunk: bool,
+    /// Whether it waits for slots. Meanwhile it takes [fewer snapshots](crate::limits::SNAPSHOT_FILLING_FACTOR).
+    pub is_filling: bool,
 }
 
 impl<D: Disk> Journal<D> {
@@ -34,6 +36,7 @@ impl<D: Disk> Journal<D> {
     pub fn write_placement(&mut self, placement: &Placement) -> Result<(), JournalError> {
         self.sync()?;
         self.has_shrunk |= placement.has_shrunk;
+        self.is_filling = placement.is_filling;
         let written = FILE.write_opaque(&self.disk, self.store, &placement.bytes);
         written.map_err(|error| self.poison_with(error))
     }

@@ -135,6 +135,7 @@ impl<D: Disk> Journal<D> {
             spares_made: 0,
             poison: None,
             has_shrunk: false,
+            is_filling: false,
             record: Builder::default(),
             snapshots,
             snapshot_number,

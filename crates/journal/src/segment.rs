@@ -6,6 +6,7 @@
 
 use std::collections::VecDeque;
 
+use crate::blocks::{self, Rest};
 use crate::disk::{Disk, DiskFile};
 use crate::error::{Corruption, JournalError, START_EMPTY};
 use crate::header::{Begun, FileKind, HEADER_BYTES, Header, number_in};
@@ -63,13 +64,18 @@ impl<D: Disk> SpareJob<D> {
     /// # Errors
     /// [`JournalError::NoSpace`] on a full disk, else [`JournalError::Io`].
     pub fn run(self) -> Result<Spare<D::File>, JournalError> {
-        let fill = || {
+        self.run_with(None)
+    }
+
+    /// The same with rests.
+    pub(crate) fn run_with(self, mut rest: Rest<'_>) -> Result<Spare<D::File>, JournalError> {
+        let mut fill = || {
             let mut file = self.disk.create(&self.name)?;
             let zeros = vec![0; BLOCK_BYTES.min(self.bytes as usize)];
             let mut at = 0;
             while at < self.bytes {
                 let len = (zeros.len() as u64).min(self.bytes - at);
-                file.write_at(at, &zeros[..len as usize])?;
+                blocks::write(&mut file, at, &zeros[..len as usize], &mut rest)?;
                 at += len;
             }
             file.sync()?;

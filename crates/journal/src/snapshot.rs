@@ -20,6 +20,7 @@ use likewise_state::mistake;
 use likewise_state::state::State;
 use likewise_state::table_key::TableKey;
 
+use crate::blocks::{self, Rest};
 use crate::disk::{Disk, DiskFile};
 use crate::error::{Corruption, JournalError};
 use crate::header::{Begun, FileKind, HEADER_BYTES, Header, number_in, u32_at, u64_at};
@@ -132,7 +133,18 @@ impl<D: Disk> SnapshotJob<D> {
     /// [`JournalError::NoSpace`], [`JournalError::TooManyOpenFiles`], [`JournalError::Io`], or
     /// [`JournalError::Interrupted`] if `go_on` has returned false.
     pub fn run(&self, state: &State, go_on: impl Fn() -> bool) -> Result<Draft, JournalError> {
-        let snapshot = self.write(state, go_on).inspect_err(|_| remove(&self.disk, self.number))?;
+        self.run_with(state, go_on, None)
+    }
+
+    /// The same with rests.
+    pub(crate) fn run_with(
+        &self,
+        state: &State,
+        go_on: impl Fn() -> bool,
+        rest: Rest<'_>,
+    ) -> Result<Draft, JournalError> {
+        let snapshot =
+            self.write(state, go_on, rest).inspect_err(|_| remove(&self.disk, self.number))?;
         Ok(Draft { snapshot, journal_bytes: self.journal_bytes })
     }
 
@@ -142,13 +154,19 @@ impl<D: Disk> SnapshotJob<D> {
         JournalError::Interrupted { file: name(self.number) }
     }
 
-    fn write(&self, state: &State, go_on: impl Fn() -> bool) -> Result<Snapshot, JournalError> {
+    fn write(
+        &self,
+        state: &State,
+        go_on: impl Fn() -> bool,
+        rest: Rest<'_>,
+    ) -> Result<Snapshot, JournalError> {
         let name = &name(self.number);
         let failed = |error| JournalError::failed("write", name, error);
         let mut out = Output {
             file: self.disk.create(&temporary(self.number)).map_err(failed)?,
             written: 0,
             block: Vec::new(),
+            rest,
         };
         let header = Header {
             version: SNAPSHOT.version,
@@ -193,20 +211,21 @@ pub(crate) fn checksum(number: u64, index: u64, chunk: &[u8]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c(header.as_flattened()), chunk)
 }
 
-struct Output<F> {
+struct Output<'a, F> {
     file: F,
     written: u64,
     block: Vec<u8>,
+    rest: Rest<'a>,
 }
 
-impl<F: DiskFile> Output<F> {
+impl<F: DiskFile> Output<'_, F> {
     fn put(&mut self, bytes: &[u8]) -> std::io::Result<()> {
         self.block.extend_from_slice(bytes);
         if self.block.len() >= BLOCK_BYTES { self.flush() } else { Ok(()) }
     }
 
     fn flush(&mut self) -> std::io::Result<()> {
-        self.file.write_at(self.written, &self.block)?;
+        blocks::write(&mut self.file, self.written, &self.block, &mut self.rest)?;
         self.written += self.block.len() as u64;
         self.block.clear();
         Ok(())

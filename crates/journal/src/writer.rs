@@ -21,7 +21,10 @@ use likewise_state::state::State;
 use crate::disk::Disk;
 use crate::error::JournalError;
 use crate::journal::{Durability, Journal};
-use crate::limits::{EXPIRY_INTERVAL, GROUP_BYTES_MAX, SNAPSHOT_RETRY, STALL_RETRY, SYNC_INTERVAL};
+use crate::limits::{
+    EXPIRY_INTERVAL, GROUP_BYTES_MAX, REST_FACTOR, REST_MAX, SNAPSHOT_RETRY, STALL_RETRY,
+    SYNC_INTERVAL,
+};
 use crate::placement::Placement;
 use crate::segment::Spare;
 use crate::snapshot::Draft;
@@ -235,6 +238,15 @@ fn start<T: Send + 'static>(name: &str, run: impl FnOnce() -> T + Send + 'static
     thread.expect("the system starts a thread")
 }
 
+/// The rests of a job in the background that begins now.
+fn rests() -> impl FnMut() {
+    let mut rested = Instant::now();
+    move || {
+        thread::sleep((rested.elapsed() * REST_FACTOR).min(REST_MAX));
+        rested = Instant::now();
+    }
+}
+
 struct Core<D: Disk, F> {
     journal: Journal<D>,
     state: Arc<State>,
@@ -440,7 +452,7 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
             && self.spare_refused != Some(self.journal.active.number)
             && let Some(job) = self.journal.spare_job()
         {
-            self.spare_job = Some(start("journal-spare", move || job.run()));
+            self.spare_job = Some(start("journal-spare", move || job.run_with(Some(&mut rests()))));
         }
     }
 

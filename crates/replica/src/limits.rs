@@ -310,10 +310,12 @@ pub const FORWARDED_ANSWER_BYTES_MAX: usize = 7 << 19;
 
 // Moving slots.
 
-/// Bytes of a chunk for a node of another shard, which merges it in about a millisecond.
-pub const MOVED_CHUNK_BYTES: usize = 8 << 10;
-/// The time between two such chunks of one node. So it sends up to 2.7 MB a second, and clients get most of the time.
+/// Bytes of a chunk for a node of another shard, which merges it in a third of a millisecond.
+pub const MOVED_CHUNK_BYTES: usize = 2 << 10;
+/// The time between two such chunks of one node. So it sends about 0.7 MB a second, and clients get most of the time.
 pub const MOVED_CHUNK_INTERVAL: Duration = Duration::from_millis(3);
+/// A node with a full memory refuses likes until it has dropped slots. So it sends and drops so many times as fast.
+pub const HURRY_FACTOR: u32 = 4;
 /// Offers before the slots that still differ are sketched. Most differ only by changes on their way.
 pub const OFFERS_MAX: u32 = 3;
 /// The time between two steps of a move that wait for nothing else.
@@ -322,8 +324,10 @@ pub const MOVE_STEP_INTERVAL: Duration = Duration::from_millis(50);
 pub const MOVE_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// How long requests wait while their slots are handed over. Then the old node answers them, and tries again later.
 pub const HANDOVER_TIME_MAX: Duration = Duration::from_secs(2);
-/// The time between two [steps](SWEEP_STEP) of dropping a slot.
-pub const DROP_INTERVAL: Duration = Duration::from_millis(2);
+/// Entries that one step drops of a slot. It takes a fifth of a millisecond.
+pub const DROP_STEP: usize = 128;
+/// The time between two such steps.
+pub const DROP_INTERVAL: Duration = Duration::from_millis(1);
 /// How long a node waits to hear who serves the slots: after it has caught up, and before it serves those that nobody does.
 pub const HEARING_TIME: Duration = Duration::from_secs(3);
 

@@ -33,6 +33,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use likewise_state::lattice::Lattice;
+use likewise_state::mistake;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
@@ -87,8 +88,8 @@ pub(crate) struct Moving {
     starting: Option<Starting>,
     /// When to look for something to do.
     next_look: Duration,
-    /// How often the map or the slots of a node have changed, and how many of these changes requests have followed.
-    changes: [u64; 2],
+    /// Whether the map or the slots of a node have changed since requests last followed them.
+    has_changed: bool,
 }
 
 /// What this node knows of the peer on a link.
@@ -117,7 +118,7 @@ impl Moving {
             handover: Handover::default(),
             dropping: Dropping::default(),
             next_look: Duration::ZERO,
-            changes: [1, 0],
+            has_changed: true,
         }
     }
 
@@ -133,7 +134,7 @@ impl Moving {
 
     /// The map has changed, or what a node holds.
     const fn changed(&mut self) {
-        self.changes[0] += 1;
+        self.has_changed = true;
         self.next_look = Duration::ZERO;
     }
 
@@ -149,6 +150,10 @@ impl Moving {
     }
 
     pub(crate) fn link_closed(&mut self, link: LinkId) {
+        mistake!("the assignment looks at who is alive" => if let Some(gone) = self.heard.get(&link) {
+            self.placement.owners = self.placement.map().clone().closed(&gone.shard).owners();
+            self.placement.changes += 1;
+        });
         self.heard.remove(&link);
         self.taking.link_closed(link);
         self.changed();
@@ -165,7 +170,9 @@ impl Moving {
         self.placement.merge(map);
         self.told.get_or_insert_default();
         self.taking.covered.clear();
-        self.gifts.clear();
+        if !mistake!("a confirmation counts under another map") {
+            self.gifts.clear();
+        }
         self.dropping.remainder = None;
         self.changed();
     }
@@ -234,18 +241,16 @@ impl Moving {
     /// Does what is due. If it returns true, requests must follow the slots, and then it must be called again.
     #[inline]
     pub(crate) fn advance(&mut self, replication: &mut Replication) -> bool {
-        let [changes, followed] = self.changes;
-        (self.told.is_some() || changes != followed) && self.step(replication)
+        (self.told.is_some() || self.has_changed) && self.step(replication)
     }
 
     fn step(&mut self, replication: &mut Replication) -> bool {
-        if self.changes[0] == self.changes[1] {
+        if !self.has_changed {
             self.work(replication);
         }
         self.tell(&mut replication.peers);
-        let has_changed = self.changes[0] != self.changes[1];
+        let has_changed = std::mem::take(&mut self.has_changed);
         if has_changed {
-            self.changes[1] = self.changes[0];
             self.adapt_replication(&mut replication.peers);
         }
         has_changed
@@ -286,7 +291,7 @@ impl Moving {
             self.dropping.next_step.is_some() && told.1.orphans.includes(&held.orphans);
         let held = if is_dropping { Held { orphans: told.1.orphans, ..held } } else { held };
         let is_news = std::mem::replace(told, (hash, held)) != (hash, held);
-        if !is_news && self.changes[0] == self.changes[1] {
+        if !is_news && !self.has_changed {
             return;
         }
         let tells_all = self.placement.needs_telling();
@@ -318,6 +323,7 @@ impl Moving {
         let is_saved = self.placement.saved_hash().is_some();
         let own =
             if is_saved { self.placement.owners.slots(&heard.shard) | theirs } else { theirs };
+        mistake!("replication follows the map only" => let own = self.placement.owners.slots(&heard.shard));
         let relayed = self.gifts.get(&heard.node).map_or(Slots::NONE, |gift| gift.slots);
         let is_near =
             heard.shard == self.placement.shard || ours.intersects(&theirs) || theirs.is_empty();

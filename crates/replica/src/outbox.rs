@@ -36,9 +36,8 @@ pub(crate) struct Outbox {
     after_contexts: Option<Message>,
     /// Slots that are to be sent as a whole.
     slots: VecDeque<u16>,
-    /// The stream of a bulk transfer, and the chunks of it that are ready.
+    /// The stream of a bulk transfer.
     stream: Option<ChunkWriter>,
-    chunks: VecDeque<Vec<u8>>,
     chunks_sent: u64,
     in_flight: VecDeque<Frame>,
     in_flight_bytes: usize,
@@ -84,7 +83,6 @@ impl Outbox {
             after_contexts: None,
             slots: VecDeque::new(),
             stream: None,
-            chunks: VecDeque::new(),
             chunks_sent: 0,
             in_flight: VecDeque::new(),
             in_flight_bytes: 0,
@@ -238,7 +236,7 @@ impl Outbox {
 
     fn next_chunk(&mut self, state: &State) -> Option<Vec<u8>> {
         loop {
-            if let Some(chunk) = self.chunks.pop_front() {
+            if let Some(chunk) = self.stream.as_mut().and_then(|it| it.next_of_slot(state)) {
                 return Some(chunk);
             }
             match self.slots.pop_front() {
@@ -248,8 +246,7 @@ impl Outbox {
                     }
                     let bytes = self.chunk_due.map_or(usize::MAX, |_| MOVED_CHUNK_BYTES);
                     let new = || ChunkWriter::new(self.format).with_chunks_of(bytes);
-                    let stream = self.stream.get_or_insert_with(new);
-                    self.chunks = stream.slot(state, usize::from(slot)).into();
+                    self.stream.get_or_insert_with(new).begin(state, usize::from(slot));
                 }
                 None => return self.stream.take()?.finish(),
             }
@@ -267,7 +264,7 @@ impl Outbox {
 
     /// Whether whole slots are still to be sent.
     pub(crate) fn is_transferring(&self) -> bool {
-        !self.slots.is_empty() || !self.chunks.is_empty() || self.stream.is_some()
+        !self.slots.is_empty() || self.stream.is_some()
     }
 
     /// Whether a part of the backlog has not been acknowledged.

@@ -450,7 +450,7 @@ impl Peers {
         let peers = self.of_this_shard().count() as u32;
         let tick = (TICK_PER_PEER * peers).clamp(TICK_MIN, TICK_MAX);
         let pacing = self.receivers.values().filter(|it| it.outbox.is_pacing()).count();
-        let (mut frames, pause) = (Vec::new(), MOVED_CHUNK_INTERVAL * pacing as u32);
+        let (mut frames, pause) = (Vec::new(), self.paced(MOVED_CHUNK_INTERVAL) * pacing as u32);
         self.frames_due = Duration::MAX;
         for receiver in self.receivers.values_mut() {
             while let Some(frame) = receiver.outbox.poll(&self.state, self.now, [tick, pause]) {

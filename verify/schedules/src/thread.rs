@@ -5,7 +5,7 @@ use std::io;
 use shuttle::sync::Arc;
 use shuttle::sync::atomic::{AtomicBool, Ordering};
 
-pub use shuttle::thread::{Result, yield_now};
+pub use shuttle::thread::{Result, sleep, yield_now};
 
 /// Configures a thread.
 #[derive(Debug, Default)]

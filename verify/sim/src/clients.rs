@@ -128,6 +128,13 @@ impl Client {
         self.operations.len() - 1
     }
 
+    /// The same for one that the client neither waits for nor retries.
+    pub(crate) fn unawaited_operation(&mut self, model: &mut Model) -> usize {
+        let operation = self.new_operation(model);
+        self.operations[operation].is_done = true;
+        operation
+    }
+
     /// An answer contains the length of a like.
     pub(crate) fn observe(&mut self, key: Key, length: CausalLength) {
         let known = self.seen.entry(key).or_default();

@@ -30,6 +30,8 @@ const ONE_CHOICE: &str = "a user has at most one choice";
 
 const DROPPED: &str = "what is dropped is on the disks";
 
+const GOES_BACK: &str = "no count goes back while links live";
+
 const CONSUMER: &[&str] = &["a consumer ", "a sweep keeps", "all nodes converge"];
 
 const JOURNALED: &[&str] =
@@ -278,11 +280,7 @@ pub const MISTAKES: &[Mistake] = &[
         seed: 26,
         found_by: &["a node catches up with its shard"],
     },
-    Mistake {
-        name: "a node asks another one each time",
-        seed: 10,
-        found_by: &["no count goes back while links live"],
-    },
+    Mistake { name: "a node asks another one each time", seed: 10, found_by: &[GOES_BACK] },
     Mistake {
         name: "the floor of a user stays in one shard",
         seed: 8,
@@ -315,6 +313,38 @@ pub const MISTAKES: &[Mistake] = &[
         name: "a slot is served after its first chunk",
         seed: MOVING + 183,
         found_by: &["a node serves a slot only when", DROPPED],
+    },
+    Mistake { name: "a confirmation counts under another map", seed: MOVING, found_by: &[DROPPED] },
+    Mistake {
+        name: "a confirmation counts although something came since",
+        seed: MOVING,
+        found_by: &[DROPPED],
+    },
+    Mistake { name: "a confirmation outlives its link", seed: MOVING, found_by: &[DROPPED] },
+    Mistake {
+        name: "a node answers for a slot that it has stopped serving",
+        seed: MOVING,
+        found_by: &[GOES_BACK],
+    },
+    Mistake {
+        name: "a node stops serving before its outbox has arrived",
+        seed: MOVING,
+        found_by: &[GOES_BACK],
+    },
+    Mistake {
+        name: "replication follows the map only",
+        seed: MOVING,
+        found_by: &["a like reaches all"],
+    },
+    Mistake {
+        name: "the assignment looks at who is alive",
+        seed: MOVING,
+        found_by: &["only an operator moves"],
+    },
+    Mistake {
+        name: "a consumer goes on at a node that has a slot again",
+        seed: MOVING,
+        found_by: CONSUMER,
     },
     Mistake {
         name: "the feed has slots that the node does not answer for",

@@ -54,6 +54,8 @@ pub struct Options {
     pub first_shards: usize,
     /// How often an operator opens or closes a shard.
     pub moves: usize,
+    /// Whether requests, lags and faults are aimed at the moments at which slots change hands.
+    pub troubles_handovers: bool,
     /// What each machine keeps; `None` for memory only. A machine that is added later has the durability of machine 0.
     pub durability: Vec<Option<Durability>>,
     /// The usual one-way latency.
@@ -136,6 +138,7 @@ impl Options {
             shards: 1,
             first_shards: 1,
             moves: 0,
+            troubles_handovers: false,
             durability: durabilities(rng, machines),
             latency,
             tail: if is_gentle { 0.0 } else { some(rng, tail as f64 / 1_000.0) },
@@ -208,6 +211,7 @@ impl Options {
         self.divide(&mut rng);
         self.first_shards = 1 + rng.below(self.shards);
         self.moves = 1 + rng.below(MOVES_MAX);
+        self.troubles_handovers = Rng::new(self.seed, "troubles").chance(0.5);
         self.faults *= usize::from(rng.chance(0.67));
         // A new cluster waits so long for others, and clients should still be at work when slots move.
         self.fault_phase = self.fault_phase / 2 + JOIN_TIMEOUT;
@@ -330,6 +334,7 @@ impl Options {
         ("all-but-one-post", |it| it.posts = 1),
         ("all-but-two-users", |it| it.users = it.users.min(2)),
         ("shards", |it| (it.shards, it.first_shards, it.moves) = (1, 1, 0)),
+        ("troubles", |it| it.troubles_handovers = false),
         ("last-move", |it| it.moves -= usize::from(it.moves > 1)),
         ("votes", |it| it.quorum = None),
         ("quorum-posts", |it| it.quorum.iter_mut().for_each(|quorum| quorum.quorum_level = 0.0)),

@@ -11,8 +11,8 @@ use likewise_replica::shards::Shards;
 use likewise_replica::write::{Merged, RequestId};
 
 use crate::clients::Client;
-use crate::machine::{GossipInput, Machine};
-use crate::model::{Model, Violation};
+use crate::machine::{ConnectionEnd, GossipInput, Machine};
+use crate::model::{Key, Model, Violation};
 use crate::network::Network;
 use crate::options::Options;
 use crate::quorum_clients::QuorumClients;
@@ -36,6 +36,7 @@ mod following;
 mod update;
 mod shards;
 mod moves;
+mod handovers;
 mod returning;
 mod quorum_calls;
 mod voters;
@@ -47,13 +48,13 @@ pub(crate) use following::Waiting;
 pub(crate) use quorum_calls::CallAttempt;
 pub(crate) use shards::ShardRequests;
 
-use moves::Moves;
-
 use choices::Choices;
 use connections::Connection;
 use deletions::Deletions;
 use faults::FaultEnd;
 use feed::Feed;
+use handovers::Handovers;
+use moves::Moves;
 use quorum_calls::Step;
 use returning::Returning;
 
@@ -85,6 +86,7 @@ pub struct World {
     owners: Shards,
     /// Exists if shards are opened and closed in the run.
     moves: Option<Moves>,
+    handovers: Option<Handovers>,
     returning: Option<Returning>,
     model: Model,
     planned: Vec<Planned>,
@@ -126,7 +128,9 @@ enum Event {
     Update { machine: usize },
     Returning,
     ReadElsewhere,
+    ReadBack { machine: usize, key: Key },
     ChangeShards,
+    Break(ConnectionEnd),
 }
 
 /// A failed check.
@@ -236,6 +240,7 @@ impl World {
             model: Model::new(options.all_posts(), options.all_users(), options.padding),
             owners: shards::own_shard(&options, 0).first_shards().unwrap_or_default(),
             moves: Moves::of(&options),
+            handovers: Handovers::of(&options),
             returning: Returning::of(&options),
             planned,
             rng: Rng::new(options.seed, "world"),
@@ -367,7 +372,9 @@ impl World {
             Event::Consume { attempts } => self.consume(attempts),
             Event::Returning => self.return_owner(),
             Event::ReadElsewhere => self.read_elsewhere(),
+            Event::ReadBack { machine, key } => self.read_like(machine, key),
             Event::ChangeShards => self.change_shards(),
+            Event::Break(end) => self.close_end(end, "a fault"),
         }
     }
 

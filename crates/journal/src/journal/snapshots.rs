@@ -6,7 +6,7 @@ use super::Journal;
 use crate::disk::Disk;
 use crate::error::JournalError;
 use crate::header::HEADER_BYTES;
-use crate::limits::{SNAPSHOT_JOURNAL_SHARE, SNAPSHOTS_KEPT};
+use crate::limits::{SNAPSHOT_FILLING_FACTOR, SNAPSHOT_JOURNAL_SHARE, SNAPSHOTS_KEPT};
 use crate::snapshot::{Draft, SnapshotJob};
 
 impl<D: Disk> Journal<D> {
@@ -14,7 +14,12 @@ impl<D: Disk> Journal<D> {
     #[must_use]
     pub fn snapshot_is_due(&self) -> bool {
         let last = self.snapshots.last().map_or(0, |snapshot| snapshot.bytes);
-        let bytes_min = self.options.snapshot_journal_bytes_min.max(last / SNAPSHOT_JOURNAL_SHARE);
+        let factor = if self.is_filling { SNAPSHOT_FILLING_FACTOR } else { 1 };
+        let bytes_min = self
+            .options
+            .snapshot_journal_bytes_min
+            .saturating_mul(factor)
+            .max(last / SNAPSHOT_JOURNAL_SHARE);
         self.poison.is_none() && (self.stats.journal_bytes >= bytes_min || self.has_shrunk)
     }
 

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use super::{Core, Event, Message, start};
+use super::{Core, Event, Message, rests, start};
 use crate::disk::Disk;
 use crate::error::JournalError;
-use crate::limits::{SNAPSHOT_PAUSE, SNAPSHOT_RETRY, SNAPSHOT_RETRY_MAX, STOP_JOURNAL_BYTES_MIN};
+use crate::limits::{SNAPSHOT_RETRY, SNAPSHOT_RETRY_MAX, STOP_JOURNAL_BYTES_MIN};
 use crate::snapshot::Draft;
 use crate::sync::Instant;
 use crate::sync::atomic::Ordering;
@@ -36,7 +36,7 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
         let barrier = self.barrier.clone();
         self.snapshot_job = Some(start("journal-snapshot", move || {
             let began = Instant::now();
-            let result = job.run(&state, || !stop.load(Ordering::Relaxed));
+            let result = job.run_with(&state, || !stop.load(Ordering::Relaxed), Some(&mut rests()));
             let (journal_bytes, took) = (job.journal_bytes(), began.elapsed());
             let result =
                 result.and_then(|draft| if barrier() { Ok(draft) } else { Err(job.abandon()) });
@@ -99,7 +99,7 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
         if self.journal.stats.snapshots > before {
             (self.on_event)(Event::SnapshotWritten { bytes: draft.bytes(), took });
         }
-        self.snapshot_due = Instant::now() + took * SNAPSHOT_PAUSE;
+        self.snapshot_due = Instant::now() + took;
         match written {
             Ok(()) => self.snapshot_retry = SNAPSHOT_RETRY,
             Err(error @ JournalError::Poisoned { .. }) if self.failed.is_none() => self.fail(error),

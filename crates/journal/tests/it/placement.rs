@@ -6,7 +6,7 @@ use likewise_journal::placement::{PLACEMENT_NAME, Placement};
 use super::*;
 
 fn placement(has_shrunk: bool) -> Placement {
-    Placement { bytes: vec![1, 2, 255], has_shrunk }
+    Placement { bytes: vec![1, 2, 255], has_shrunk, is_filling: false }
 }
 
 #[test]
@@ -41,4 +41,18 @@ fn a_snapshot_is_due_when_the_state_has_shrunk() {
         journal.write_placement(&placement(has_shrunk)).unwrap();
         assert_eq!(journal.snapshot_is_due(), has_shrunk);
     }
+}
+
+#[test]
+fn a_node_that_gets_slots_takes_its_snapshot_later() {
+    let options = Options { snapshot_journal_bytes_min: 100, ..options() };
+    let (state, filling) = (state(), Placement { is_filling: true, ..placement(false) });
+    let (mut journal, _) = Journal::open(MemoryDisk::default(), options, &state).unwrap();
+    commit(&mut journal, &state, 0..10);
+    for (placement, is_due) in [(&filling, false), (&placement(false), true), (&filling, false)] {
+        journal.write_placement(placement).unwrap();
+        assert_eq!(journal.snapshot_is_due(), is_due);
+    }
+    commit(&mut journal, &state, 10..200);
+    assert!(journal.snapshot_is_due());
 }

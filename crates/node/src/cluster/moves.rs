@@ -58,8 +58,8 @@ pub enum ChangeError {
     #[error("a cluster can have {SHARDS_MAX} open shards, and {} names in all; close one, or use an earlier name", MAP_SHARDS_MAX / 4)]
     TooMany,
     #[error(
-        "shard {shard} has {linked} ready of the {copies} nodes that it needs to take slots; start them with --shard {shard} and \
-         --join, and repeat this when they are ready"
+        "shard {shard} has too few ready nodes to take slots: {linked} of {copies}; start them with --shard {shard} and --join, \
+         and repeat this when they are ready"
     )]
     TooFewNodes { shard: Shard, linked: usize, copies: usize },
     #[error("no node of shard {0} answers, and it has slots to give; start one, and repeat this")]

@@ -28,8 +28,7 @@ use likewise_journal::writer::{self, Writer};
 use likewise_replica::input::Input;
 use likewise_replica::member::LinkId;
 use likewise_replica::memory::Memory;
-use likewise_replica::output::Read;
-use likewise_replica::output::{Answer, BatchId, Durable, Output};
+use likewise_replica::output::{Answer, BatchId, Durable, Output, Read};
 use likewise_replica::peers::RepairMetrics;
 use likewise_replica::quorum::request::Agreed;
 use likewise_replica::quorum::status::VoterStatus;
@@ -378,8 +377,11 @@ impl EventLoop {
                     return self.persisted(batch);
                 }
                 let id = writer::BatchId(batch.0);
-                let placement =
-                    placement.map(|it| Placement { bytes: it.bytes, has_shrunk: it.has_shrunk });
+                let placement = placement.map(|it| Placement {
+                    bytes: it.bytes,
+                    has_shrunk: it.has_shrunk,
+                    is_filling: it.is_filling,
+                });
                 writer.submit_batch(writer::Batch {
                     id,
                     delta,

@@ -12,7 +12,7 @@ use likewise_state::state::State;
 use likewise_state::state::dropping::Remainder;
 
 use super::Moving;
-use crate::limits::{DROP_INTERVAL, SWEEP_STEP};
+use crate::limits::{DROP_INTERVAL, DROP_STEP};
 use crate::peers::Peers;
 
 /// The slot that is being dropped.
@@ -32,7 +32,11 @@ impl Moving {
         let placement = &self.placement;
         let copies = placement.map().copies(placement.owners.holder(slot));
         mistake!("one confirmation is enough" => let copies = 1);
-        let confirmed = self.gifts.values().filter(|it| it.confirmed.get(&slot) == Some(&digest));
+        let is_same = |it: &Digest| {
+            *it == digest || mistake!("a confirmation counts although something came since")
+        };
+        let confirmed =
+            self.gifts.values().filter(|it| it.confirmed.get(&slot).is_some_and(is_same));
         let is_served = placement.served_on_disk().contains(slot)
             && !mistake!("the file still names a dropped slot");
         !is_served
@@ -41,13 +45,14 @@ impl Moving {
     }
 
     /// Does a step if one is due, or if the node `is_looking` for work.
-    pub(super) fn advance_dropping(&mut self, is_looking: bool, Peers { state, now, .. }: &Peers) {
+    pub(super) fn advance_dropping(&mut self, is_looking: bool, peers: &Peers) {
+        let Peers { state, now, .. } = peers;
         if !self.dropping.next_step.map_or(is_looking, |at| at <= *now) {
             return;
         }
         let remainder = self.dropping.remainder.take().or_else(|| self.choose_orphan(state));
-        self.dropping.next_step = remainder.map(|_| *now + DROP_INTERVAL);
-        self.dropping.remainder = remainder.and_then(|it| state.drop_step(it, SWEEP_STEP));
+        self.dropping.next_step = remainder.map(|_| *now + peers.paced(DROP_INTERVAL));
+        self.dropping.remainder = remainder.and_then(|it| state.drop_step(it, DROP_STEP));
         let dropped = self.dropping.entries;
         if remainder.is_none() && dropped > 0 && dropped > state.totals().likes / 8 {
             self.dropping.entries = 0;

@@ -100,6 +100,7 @@ impl Moving {
     pub(super) fn end_lapsed_gifts(&mut self, peers: &Peers) {
         self.gifts.retain(|node, gift| {
             let receiver = peers.receivers.get(node);
+            mistake!("a confirmation outlives its link" => if receiver.is_none() { return true });
             receiver.is_some_and(|it| it.link == gift.link && it.lapses == gift.lapses)
         });
     }
@@ -108,7 +109,9 @@ impl Moving {
     pub(super) fn begin_gifts(&mut self, peers: &mut Peers) {
         let due = self.receivers(peers).map(|(link, it)| (link, it.node, self.due_to(it, peers)));
         for (link, node, slots) in Vec::from_iter(due) {
-            if slots.is_empty() {
+            let is_kept = mistake!("a confirmation counts under another map")
+                && self.gifts.contains_key(&node);
+            if slots.is_empty() && !is_kept {
                 self.gifts.remove(&node);
             } else {
                 let gift = self.gifts.entry(node).or_insert_with(|| Gift {

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
 use super::giving::Gift;
@@ -68,7 +69,7 @@ impl Moving {
             self.handover.marks.extend(mark.map(|mark| (node, mark)));
             is_done &= mark.is_some_and(|mark| peers.has_delivered(node, mark));
         }
-        if is_done {
+        if is_done || mistake!("a node stops serving before its outbox has arrived") {
             self.handover = Handover::default();
             self.placement.stop_serving(paused);
             self.changed();

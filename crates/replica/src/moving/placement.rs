@@ -70,6 +70,8 @@ pub struct Save {
     pub bytes: Vec<u8>,
     /// Whether much of the state was dropped, so that a snapshot is due.
     pub has_shrunk: bool,
+    /// Whether slots are still to come, so that a snapshot would soon be outdated.
+    pub is_filling: bool,
 }
 
 /// The placement of a running node.
@@ -85,7 +87,8 @@ pub(crate) struct Placement {
     pub(super) has_unsaved: bool,
     pub(super) has_shrunk: bool,
     /// The hashes of the latest map and of the saved one.
-    hashes: [u64; 2],
+    hash: u64,
+    hash_on_disk: u64,
     /// The owners of the slots by the latest map.
     pub(crate) owners: Shards,
     /// The slots that this node serves, and those of them that it is handing over.
@@ -109,7 +112,8 @@ impl Placement {
             saving: None,
             has_unsaved: false,
             has_shrunk: false,
-            hashes: [saved.map.hash(); 2],
+            hash: saved.map.hash(),
+            hash_on_disk: saved.map.hash(),
             owners: saved.map.owners(),
             serving: saved.serving,
             paused: Slots::NONE,
@@ -126,13 +130,13 @@ impl Placement {
 
     /// The map that peers are told, and its hash.
     pub(super) fn told_map(&self) -> (&ShardMap, u64) {
-        mistake!("the map is told before it is durable" => return (&self.next.map, self.hashes[0]));
-        (&self.saved.map, self.hashes[1])
+        mistake!("the map is told before it is durable" => return (&self.next.map, self.hash));
+        (&self.saved.map, self.hash_on_disk)
     }
 
     /// The hash of the latest map, unless it is not saved yet.
     pub(super) fn saved_hash(&self) -> Option<u64> {
-        Some(self.hashes[0]).filter(|&hash| hash == self.told_map().1)
+        Some(self.hash).filter(|&hash| hash == self.told_map().1)
     }
 
     /// Whether the settings don't tell what this node holds, so that its peers have to be told.
@@ -174,7 +178,7 @@ impl Placement {
     pub(super) fn merge(&mut self, map: &ShardMap) {
         let _ = self.next.map.merge(map);
         let before = std::mem::replace(&mut self.owners, self.next.map.owners());
-        self.hashes[0] = self.next.map.hash();
+        self.hash = self.next.map.hash();
         // A new node begins with a map that may be very old. Its closed shards may have been emptied and removed long ago.
         if !self.next.serving.is_empty() || !self.next.sources.is_empty() {
             self.next.sources.extend(before.iter().map(|(shard, _)| shard.clone()));
@@ -184,7 +188,9 @@ impl Placement {
 
     /// Begins to serve slots once that is saved.
     pub(super) fn begin_serving(&mut self, slots: Slots, state: &State) {
-        if !self.next.serving.includes(&slots) {
+        if !self.next.serving.includes(&slots)
+            && !mistake!("a consumer goes on at a node that has a slot again")
+        {
             state.note_unknown_removals();
         }
         self.next.serving |= slots;
@@ -215,13 +221,14 @@ impl Placement {
         let bytes = postcard::to_allocvec(&(state.tag(Digest::default()), &saved));
         (self.saving, self.has_unsaved) = (Some((batch, saved)), false);
         let has_shrunk = std::mem::take(&mut self.has_shrunk);
-        Save { bytes: bytes.expect("a placement fits the memory"), has_shrunk }
+        let is_filling = !self.awaited().is_empty();
+        Save { bytes: bytes.expect("a placement fits the memory"), has_shrunk, is_filling }
     }
 
     /// A batch is durable. Returns whether it had the file.
     pub(super) fn persisted(&mut self, batch: BatchId) -> bool {
         let Some((_, saved)) = self.saving.take_if(|(id, _)| *id <= batch) else { return false };
-        self.hashes[1] = saved.map.hash();
+        self.hash_on_disk = saved.map.hash();
         self.serving = saved.serving & self.next.serving;
         self.saved = saved;
         self.changes += 1;

@@ -19,7 +19,8 @@ use crate::peers::Peers;
 #[derive(Default)]
 pub(super) struct Taking {
     /// The confirmations that wait for the next save, and for the one on its way: the request and its map, by link.
-    owed: [BTreeMap<LinkId, (u64, u64)>; 2],
+    unsaved: BTreeMap<LinkId, (u64, u64)>,
+    saving: BTreeMap<LinkId, (u64, u64)>,
     /// The orphans of the peer on each link when it last covered them.
     pub(super) covered: BTreeMap<LinkId, Slots>,
     /// Slots that nobody has served since this time.
@@ -28,12 +29,13 @@ pub(super) struct Taking {
 
 impl Taking {
     pub(super) fn link_closed(&mut self, link: LinkId) {
-        self.owed.iter_mut().for_each(|owed| _ = owed.remove(&link));
+        self.unsaved.remove(&link);
+        self.saving.remove(&link);
         self.covered.remove(&link);
     }
 
     pub(super) fn saving(&mut self) {
-        self.owed[1] = std::mem::take(&mut self.owed[0]);
+        self.saving = std::mem::take(&mut self.unsaved);
     }
 }
 
@@ -71,12 +73,12 @@ impl Moving {
         self.taking.covered.insert(link, self.held_on(link).orphans);
         self.placement.begin_serving(served & self.placement.owned(), &peers.state);
         mistake!("a confirmation is given before the sync" => return send(peers, link, MoveMessage::Confirm { number }));
-        self.taking.owed[0].insert(link, (number, map));
+        self.taking.unsaved.insert(link, (number, map));
     }
 
     /// The placement is saved, and all before it is synced.
     pub(super) fn confirm(&mut self, peers: &mut Peers) {
-        for (link, (number, map)) in std::mem::take(&mut self.taking.owed[1]) {
+        for (link, (number, map)) in std::mem::take(&mut self.taking.saving) {
             match self.placement.saved_hash() == Some(map) {
                 true => send(peers, link, MoveMessage::Confirm { number }),
                 false => send(peers, link, MoveMessage::Refusal { number }),

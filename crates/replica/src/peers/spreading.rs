@@ -3,11 +3,15 @@
 //! An entry travels one hop, with one exception. A node that gives a slot to a peer *relays* to it what others send for that
 //! slot. So the peer has all that this node has, once it has acknowledged the outbox.
 
+use std::time::Duration;
+
 use likewise_state::slot::Slots;
 use likewise_state::state::entry_ref::EntryRef;
 
 use super::{Peers, Receiver};
+use crate::limits::HURRY_FACTOR;
 use crate::member::{LinkId, NodeId};
+use crate::memory::Memory;
 use crate::outbox::Mark;
 
 /// The slots whose changes go to one peer.
@@ -36,6 +40,11 @@ impl Peers {
             known.view.slots = ours & theirs;
             known.has_all_of_theirs = helps;
         }
+    }
+
+    /// The time between two steps of a move, of which this is the usual one.
+    pub(crate) fn paced(&self, interval: Duration) -> Duration {
+        if self.memory == Memory::Available { interval } else { interval / HURRY_FACTOR }
     }
 
     /// Sets which changes go to a peer.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use likewise_state::codec::{DecodeCause, DecodeError};
+use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
 use crate::directory::Directory;
@@ -132,7 +133,9 @@ impl Replica {
             Received::Read(_) => slots,
             Received::Write(writes) => writes.slots(&state, &slots),
         };
-        if !answered.includes(&needed) {
+        if !answered.includes(&needed)
+            && !mistake!("a node answers for a slot that it has stopped serving")
+        {
             return Ok(Some(Reply::Moved));
         }
         let serving = &mut self.forwarding.as_mut().expect("the caller has checked it").serving;

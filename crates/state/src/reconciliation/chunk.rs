@@ -16,7 +16,7 @@
 //! stream, and later chunks refer to these numbers. So chunks must be read in order. Within a group the numbers
 //! ascend, so that most gaps take one or two bytes. A large post is split into several groups.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use crate::algebra::entry::Entry;
 use crate::algebra::floor::Floor;
@@ -28,6 +28,7 @@ use crate::mistake;
 use crate::state::State;
 use crate::storage::gaps::UserEntry;
 use crate::storage::holds::Hold;
+use crate::storage::posts::Posts;
 use crate::storage::slot::SLOTS;
 use crate::store::{POST_FLOOR, floor_entries, floor_of};
 
@@ -76,6 +77,9 @@ pub struct ChunkWriter {
     floor_number: Option<u32>,
     users: u32,
     chunk: Chunk,
+    /// The copy of the slot that it has begun, the number of its next post, and the chunks that are full.
+    slot: Option<(Posts, u32)>,
+    full: VecDeque<Vec<u8>>,
 }
 
 #[derive(Default)]
@@ -115,33 +119,38 @@ impl ChunkWriter {
 
     /// The chunks that are full after a slot. Its last entries are in the first chunk of the next slot.
     pub fn slot(&mut self, state: &State, slot: usize) -> Vec<Vec<u8>> {
-        let mut full = Vec::new();
+        self.begin(state, slot);
+        std::iter::from_fn(|| self.next_of_slot(state)).collect()
+    }
+
+    /// Copies a slot, for a caller that wants its chunks one by one. The previous slot must have none left.
+    pub fn begin(&mut self, state: &State, slot: usize) {
         // Floors first, because they cover likes in all slots.
         for (pseudonym, floor) in state.copy_user_floors(slot) {
             pseudonym.with_floor(None, |it| self.floor(state, it, floor));
-            full.extend(self.take_if_full());
         }
-        let (posts, mut buffer) = (state.store.copy(slot), Vec::new());
-        for number in 0..posts.end() {
-            let Some((post, kind)) = posts.ids(&state.store.ids, number, &mut buffer) else {
-                continue;
-            };
-            let likers = posts.likers(number);
-            for (floor, length) in floor_entries(likers.floors(), kind) {
-                self.floor(state, floor_of(post, kind, floor), length);
-                full.extend(self.take_if_full());
-            }
-            for entries in likers.entries().chunks(GROUP_ENTRIES_MAX) {
-                self.group(state, post, kind, entries);
-                full.extend(self.take_if_full());
-            }
-        }
-        full
+        self.slot = Some((state.store.copy(slot), 0));
     }
 
-    fn take_if_full(&mut self) -> Option<Vec<u8>> {
-        let bytes = self.chunk.groups.len() + self.chunk.new_user_bytes.len();
-        if bytes + self.shorter_by >= CHUNK_BYTES { self.chunk.take(self.format) } else { None }
+    /// The next full chunk of that slot. It writes only so many posts as fill one.
+    pub fn next_of_slot(&mut self, state: &State) -> Option<Vec<u8>> {
+        if let Some((posts, mut number)) = self.slot.take() {
+            let mut buffer = Vec::new();
+            while self.full.is_empty() && number < posts.end() {
+                if let Some((post, kind)) = posts.ids(&state.store.ids, number, &mut buffer) {
+                    let likers = posts.likers(number);
+                    for (floor, length) in floor_entries(likers.floors(), kind) {
+                        self.floor(state, floor_of(post, kind, floor), length);
+                    }
+                    for entries in likers.entries().chunks(GROUP_ENTRIES_MAX) {
+                        self.group(state, post, kind, entries);
+                    }
+                }
+                number += 1;
+            }
+            self.slot = (number < posts.end()).then_some((posts, number));
+        }
+        self.full.pop_front()
     }
 
     /// The last chunk, unless it is empty.
@@ -182,6 +191,9 @@ impl ChunkWriter {
                 groups.extend(value.at().map_or(0, Time::seconds).to_le_bytes());
             }
             last = number;
+        }
+        if groups.len() + self.chunk.new_user_bytes.len() + self.shorter_by >= CHUNK_BYTES {
+            self.full.extend(self.chunk.take(self.format));
         }
     }
 

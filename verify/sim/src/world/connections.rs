@@ -51,6 +51,16 @@ pub(super) struct End {
     is_open: bool,
 }
 
+impl Connection {
+    /// What a machine sends from now on arrives no earlier than at some time.
+    pub(super) fn delay_from(&mut self, machine: usize, until: impl FnOnce() -> Duration) {
+        if let Some(side) = self.ends.iter().position(|end| end.machine == machine) {
+            let end = &mut self.ends[1 - side];
+            end.last_arrival = end.last_arrival.max(until());
+        }
+    }
+}
+
 impl End {
     pub(super) fn new(
         machine: usize,

@@ -218,9 +218,7 @@ impl World {
     fn burst(&mut self, machine: usize, requests: usize) {
         let client = self.rng.below(self.clients.len());
         for _ in 0..requests {
-            let operation = self.clients[client].new_operation(&mut self.model);
-            // The clients don't wait for these.
-            self.clients[client].operations[operation].is_done = true;
+            let operation = self.clients[client].unawaited_operation(&mut self.model);
             self.after(Duration::ZERO, Event::Request { client, operation, machine });
         }
     }

@@ -1,10 +1,11 @@
 //! An operator who opens and closes shards at any node and any moment, and what docs/scaling.md promises meanwhile.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use likewise_journal::journal::Durability;
 use likewise_replica::input::Input;
-use likewise_replica::limits::JOIN_TIMEOUT;
+use likewise_replica::limits::{Bounds, JOIN_TIMEOUT};
 use likewise_replica::message::Message;
 use likewise_replica::moving::message::MoveMessage;
 use likewise_replica::moving::placement::Saved;
@@ -13,7 +14,7 @@ use likewise_state::slot::Slots;
 
 use super::{Event, World};
 use crate::machine::Node;
-use crate::model::Lengths;
+use crate::model::{Key, Lengths};
 use crate::options::Options;
 use crate::rng::Rng;
 
@@ -31,6 +32,10 @@ pub(super) struct Moves {
     settled: Lengths,
     /// Whether a node may serve less than that: a machine was added, or an operator has forgotten members.
     may_serve_less: bool,
+    /// The slots that each machine has served from its start until now.
+    kept: BTreeMap<usize, Slots>,
+    /// What each machine has written to these slots since its peers last acknowledged everything.
+    written: BTreeMap<usize, Lengths>,
 }
 
 impl Moves {
@@ -40,6 +45,8 @@ impl Moves {
             ready_at: None,
             is_disturbed: false,
             settled: Lengths::new(),
+            kept: BTreeMap::new(),
+            written: BTreeMap::new(),
             may_serve_less: options.durability.iter().any(|it| *it != Some(Durability::Always)),
         })
     }
@@ -155,6 +162,8 @@ impl World {
         }
         let status = node.replica.move_status().expect("it has no voters");
         let before = std::mem::replace(&mut it.serving, status.held | status.outgoing);
+        *moves.kept.entry(machine).or_insert(Slots::ALL) &= it.serving;
+        let unasked = (status.held | status.incoming) - status.map.owners().slots(&it.own.shard);
         let begun = if is_first { Slots::NONE } else { it.serving - before };
         let is_lacking = |&(&key, &length): &(&_, &u64)| {
             let (post, _) = key;
@@ -166,6 +175,43 @@ impl World {
         if let Some(detail) = lacking.filter(|_| !moves.may_serve_less && !self.model.has_lost_disk)
         {
             self.fail("a node serves a slot only when it has all of it", detail);
+        }
+        if !unasked.is_empty() {
+            self.fail("only an operator moves slots", format!("n{machine} takes {unasked:?}"));
+        }
+    }
+
+    /// A machine has acknowledged a change. After an outbox has overflowed, only repair brings it to a peer, at any time.
+    pub(super) fn note_written(&mut self, machine: usize, key: Key, length: u64) {
+        let may_overflow = self.options.bounds.outbox_entries < Bounds::default().outbox_entries;
+        let Some(moves) = self.moves.as_mut().filter(|_| !may_overflow) else { return };
+        if moves.kept.get(&machine).is_some_and(|it| it.contains(self.model.slot(key.0))) {
+            moves.written.entry(machine).or_default().insert(key, length);
+        }
+    }
+
+    /// Checks that the writes of a node with empty outboxes are at all nodes that serve their slots, even if these are to go.
+    pub(super) fn check_spread(&mut self, machine: usize) {
+        let is_due = |moves: &Moves| moves.written.contains_key(&machine);
+        let node = self.machines[machine].node.as_ref();
+        if !(self.is_undisturbed()
+            && self.moves.as_ref().is_some_and(is_due)
+            && node.is_some_and(|it| it.replica.is_flushed()))
+        {
+            return;
+        }
+        let moves = self.moves.as_mut().expect("the run has an operator");
+        let written = moves.written.remove(&machine).unwrap_or_default();
+        let lacking = moves.kept.iter().find_map(|(&other, kept)| {
+            let state = &self.machines[other].node.as_ref()?.state;
+            let lacks = |&(&key, &length): &(&Key, &u64)| {
+                kept.contains(self.model.slot(key.0))
+                    && state.length(self.model.like(key)).value() < length
+            };
+            written.iter().find(lacks).map(|it| format!("n{other} lacks {it:?} of n{machine}"))
+        });
+        if let Some(detail) = lacking {
+            self.fail("a like reaches all nodes that serve it", detail);
         }
     }
 

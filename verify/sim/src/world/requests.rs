@@ -163,6 +163,10 @@ impl World {
                     (write.key, CausalLength::UNTOUCHED),
                     written.value.length(),
                 );
+                self.read_back(machine, write.key);
+                if written.changed {
+                    self.note_written(machine, write.key, length);
+                }
             }
             let checked = self.acknowledge(machine, write.key, length);
             self.check("an acknowledged write is durable", machine, checked);

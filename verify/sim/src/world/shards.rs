@@ -107,6 +107,11 @@ impl World {
         let machine = self.read_rng.below(self.machines.len());
         let key =
             (self.read_rng.below(self.options.posts), self.read_rng.below(self.options.users));
+        self.read_like(machine, key);
+    }
+
+    /// The same for a given like and machine.
+    pub(super) fn read_like(&mut self, machine: usize, key: Key) {
         let (it, slot) = (&self.machines[machine], self.model.slot(key.0));
         let Some(node) = it.node.as_ref().filter(|_| it.is_open()) else { return };
         let least = node.shards.read.get(&key).copied().unwrap_or_default();

@@ -16,7 +16,7 @@ use likewise_state::delta::Delta;
 
 use super::deletions::USERS;
 use super::{Event, Waiting, World};
-use crate::machine::{Leaving, Node};
+use crate::machine::{ConnectionEnd, Leaving, Node};
 use crate::model::Lengths;
 use crate::storage::{Batch, JournalEvent, Work};
 
@@ -129,8 +129,11 @@ impl World {
             Output::Persist { batch, delta, removals, identities, placement } => {
                 match &mut node.storage {
                     Some(storage) => {
-                        let placement = placement
-                            .map(|it| Placement { bytes: it.bytes, has_shrunk: it.has_shrunk });
+                        let placement = placement.map(|it| Placement {
+                            bytes: it.bytes,
+                            has_shrunk: it.has_shrunk,
+                            is_filling: it.is_filling,
+                        });
                         storage.submit(Batch { id: batch, delta, removals, identities, placement });
                         self.schedule_disk(machine);
                     }
@@ -145,7 +148,7 @@ impl World {
             }
             Output::Send { link, message } => {
                 let Some(&end) = node.links.get(&link) else { return };
-                self.note_sent(machine, link, &message);
+                self.note_sent(machine, (link, end), &message);
                 self.send_message(end, message);
             }
             Output::Close { link, reason } => {
@@ -261,10 +264,11 @@ impl World {
     }
 
     /// Checks that an acknowledged frame is durable.
-    fn note_sent(&mut self, machine: usize, link: LinkId, message: &[u8]) {
+    fn note_sent(&mut self, machine: usize, (link, end): (LinkId, ConnectionEnd), message: &[u8]) {
         let Ok(decoded) = Message::decode(message) else { return };
         self.check_questions(machine, &decoded, true);
         self.check_told(machine, &decoded);
+        self.trouble_handover(end, &decoded);
         let Message::Ack { frame } = decoded else { return };
         let Some(node) = &mut self.machines[machine].node else { return };
         let Some(entries) = node.frames.remove(&(link, frame)) else { return };
@@ -292,6 +296,7 @@ impl World {
         }
         self.check_shard(machine);
         self.check_serving(machine);
+        self.check_spread(machine);
         self.check_bounds(machine);
     }
 
