@@ -51,6 +51,26 @@ fn a_dry_run_tells_what_would_move_and_changes_nothing() {
 }
 
 #[test]
+fn nodes_can_be_removed_only_when_their_shard_is_empty_and_all_members_answer() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut cluster = Growing::new(folder.path());
+    cluster.add("0", 1, &[]);
+    fill(&cluster);
+    let refusal = cluster.refusal(&["open", "b"]);
+    assert!(refusal.contains("too few ready nodes to take slots: 0 of 1"), "{refusal}");
+    cluster.add("b", 1, &[]);
+    cluster.shard(&["open", "b", "--wait"]);
+    cluster.shard(&["check", "0,b"]);
+    let refusal = cluster.refusal(&["check", "0"]);
+    assert!(refusal.contains("likewise shard close b"), "{refusal}");
+    cluster.shard(&["close", "b", "--wait"]);
+    cluster.shard(&["check", "0"]);
+    cluster.node_mut("b-1").kill();
+    let refusal = cluster.refusal(&["check", "0"]);
+    assert!(refusal.contains("b-1 does not answer"), "{refusal}");
+}
+
+#[test]
 fn a_stuck_move_shows_its_reason_and_goes_on_when_that_is_gone() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = start_with_faults(folder.path());
