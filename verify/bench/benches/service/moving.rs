@@ -30,7 +30,7 @@ const LIKES_PER_USER: u32 = 20;
 const COPIES: usize = 2;
 
 /// How long latency is measured before a move, in times of a run.
-const RUNS_BEFORE: u32 = 8;
+const RUNS_BEFORE: u32 = 30;
 
 /// The name of a row, its command, and the `n` of the share 1/n that must move.
 const MOVES: [(&str, [&str; 2], u32); 3] =

@@ -20,6 +20,9 @@ use crate::protocol::{Protocol, Request};
 /// The turns of each cluster in a run. They are short, because the speed of a shared machine changes from second to second.
 const TURNS: u32 = 20;
 
+/// It makes more runs than other benchmarks, because it looks for a difference of a few percent.
+const RUNS_FACTOR: usize = 3;
+
 const CLIENTS: usize = 64;
 
 /// The posts and users of the requests.
@@ -27,8 +30,11 @@ const DATA: Data = Data { likes: 1_000_000 };
 
 type Ask = fn(Like) -> Request;
 
-const ROWS: [(&str, Ask); 2] =
-    [("likes, not synced", Request::Like), ("counts", |like| Request::Count { post: like.post })];
+const ROWS: [(&str, Ask); 3] = [
+    ("likes, not synced", Request::Like),
+    ("counts", |like| Request::Count { post: like.post }),
+    ("top of the day", |_| Request::TopOfDay),
+];
 
 /// The requests of one cluster for a second of time, and for a second of CPU of its nodes.
 type Rates = [f64; 2];
@@ -37,7 +43,7 @@ pub(super) fn run(scale: Scale) {
     let baseline = std::env::var_os("LIKEWISE_BENCH_BASELINE").map(PathBuf::from);
     let name = if baseline.is_some() { "baseline" } else { "this binary again" };
     let binaries = [baseline.unwrap_or_else(binary::path), binary::path()];
-    let runs = Vec::from_iter((0..scale.runs).map(|_| {
+    let runs = Vec::from_iter((0..RUNS_FACTOR * scale.runs).map(|_| {
         let flags = ["--log", "warn", "--durability", "never"];
         let clusters =
             binaries.each_ref().map(|it| Cluster::start_binary(it, COPIES as u8, &flags));
