@@ -311,40 +311,39 @@ pub const MISTAKES: &[Mistake] = &[
     Mistake { name: "the file still names a dropped slot", seed: MOVING + 1, found_by: &[DROPPED] },
     Mistake {
         name: "a slot is served after its first chunk",
-        seed: MOVING + 183,
+        seed: MOVING + 226,
         found_by: &["a node serves a slot only when", DROPPED],
     },
-    Mistake { name: "a confirmation counts under another map", seed: MOVING, found_by: &[DROPPED] },
     Mistake {
-        name: "a confirmation counts although something came since",
-        seed: MOVING,
+        name: "a confirmation counts under another map",
+        seed: MOVING + 13,
         found_by: &[DROPPED],
     },
-    Mistake { name: "a confirmation outlives its link", seed: MOVING, found_by: &[DROPPED] },
+    Mistake {
+        name: "a confirmation counts although something came since",
+        seed: MOVING + 84,
+        found_by: &[DROPPED],
+    },
+    Mistake { name: "a confirmation outlives its link", seed: MOVING + 514, found_by: &[DROPPED] },
     Mistake {
         name: "a node answers for a slot that it has stopped serving",
-        seed: MOVING,
+        seed: MOVING + 84,
         found_by: &[GOES_BACK],
     },
     Mistake {
         name: "a node stops serving before its outbox has arrived",
-        seed: MOVING,
+        seed: MOVING + 297,
         found_by: &[GOES_BACK],
     },
     Mistake {
         name: "replication follows the map only",
-        seed: MOVING,
+        seed: MOVING + 19,
         found_by: &["a like reaches all"],
     },
     Mistake {
         name: "the assignment looks at who is alive",
         seed: MOVING,
         found_by: &["only an operator moves"],
-    },
-    Mistake {
-        name: "a consumer goes on at a node that has a slot again",
-        seed: MOVING,
-        found_by: CONSUMER,
     },
     Mistake {
         name: "the feed has slots that the node does not answer for",

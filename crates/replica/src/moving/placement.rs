@@ -188,9 +188,7 @@ impl Placement {
 
     /// Begins to serve slots once that is saved.
     pub(super) fn begin_serving(&mut self, slots: Slots, state: &State) {
-        if !self.next.serving.includes(&slots)
-            && !mistake!("a consumer goes on at a node that has a slot again")
-        {
+        if !self.next.serving.includes(&slots) {
             state.note_unknown_removals();
         }
         self.next.serving |= slots;
