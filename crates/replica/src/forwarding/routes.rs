@@ -1,8 +1,8 @@
 //! Which node answers for each slot, for the clients of this one.
 //!
-//! The first question for a slot chooses a node that serves it: this one, or else one of the owner, by a hash of both ids,
-//! which spreads the load. The choice stays as long as it can, even if this node begins to serve the slot: the chosen one may
-//! have shown a like that has not arrived here yet.
+//! The first question for a slot chooses a node that serves it: this one, or else one of another shard, the owner first, by a
+//! hash of both ids, which spreads the load. The choice stays as long as it can, even if this node begins to serve the slot: the
+//! chosen one may have shown a like that has not arrived here yet.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -185,7 +185,9 @@ impl Routes {
                 held.serving - self.released.get(&peer.shard).map_or(Slots::NONE, |it| it.0);
             let owned = slots & self.owners.slots(&peer.shard);
             let doubts = (route.recent_refusal(now), !held.is_ready, !route.can_write(now));
-            let rank = |is_owner: bool| (doubts, !is_owner, salted(peer.node.0, salt));
+            // A node of this shard would hand nothing over when this one begins to serve, so a count could go back.
+            let is_near = peer.shard == self.own;
+            let rank = |is_owner: bool| (doubts, is_near, !is_owner, salted(peer.node.0, salt));
             ranked.extend([(rank(true), link, owned), (rank(false), link, slots - owned)]);
         }
         ranked.sort_by_key(|&(rank, ..)| rank);

@@ -30,6 +30,7 @@ const FOUND: &[(u64, &str)] = &[
     (91_200_319, "the same"),
     (91_306_889, "each round of repair queued the entries again that waited for a slow link"),
     (93_075_349, "an old erasure was not repeated once no other floor could be its reopening"),
+    (1_000_001_581, "a node asked one of its own shard, and then began to serve the slot itself"),
 ];
 
 /// The number of other seeds, starting at 1.
