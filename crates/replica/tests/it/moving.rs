@@ -196,6 +196,20 @@ fn a_whole_question_goes_to_one_node_although_other_reads_stay_at_two() {
 }
 
 #[test]
+fn a_node_that_waits_for_its_slots_asks_those_who_will_hand_them_over() {
+    let mut cluster = stuck();
+    cluster.nodes[3].disk_is_paused = true;
+    (0..3).for_each(|other| cluster.connect(3, other));
+    cluster.run_for(Duration::from_secs(1));
+    let slots = status(&cluster, 3).incoming;
+    assert!(!slots.is_empty() && status(&cluster, 2).held == slots);
+    let question = Question::read(&CountAll, slots);
+    cluster.request(3, |request| Input::Ask { request, question });
+    let asked = cluster.nodes[3].replica.asked_node(slots.iter().next().unwrap());
+    assert!(matches!(asked, Some(NodeId(0 | 1))), "{asked:?}");
+}
+
+#[test]
 fn more_missing_entries_than_an_outbox_holds_are_handed_over() {
     let bounds = Bounds { outbox_entries: 2, ..Bounds::default() };
     let mut cluster = cluster(bounds);
