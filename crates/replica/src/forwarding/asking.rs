@@ -79,6 +79,15 @@ impl Asking {
     /// This node or a peer serves other slots than before.
     pub(crate) fn follow(&mut self, moving: &Moving, now: Duration) {
         self.routes.follow(moving, now);
+        self.drain(now);
+    }
+
+    /// Lets questions follow the slots that have left a node, as far as it has answered the earlier ones.
+    fn drain(&mut self, now: Duration) {
+        let counted = self.open.values().filter(|it| it.question.is_counted());
+        let asked =
+            |link| counted.clone().filter(|it| it.link == Some(link)).map(|it| it.slots).collect();
+        self.routes.drain(asked, now);
         self.unpark(now);
     }
 
@@ -129,6 +138,7 @@ impl Asking {
             if is_open {
                 self.send_no_writes(link, now);
                 self.ask_again(number, now);
+                self.unpark(now);
             }
         }
     }
@@ -227,7 +237,8 @@ impl Asking {
 
     /// Replies have come in. False if one is to a question that this node has not sent.
     pub(crate) fn replied(&mut self, link: LinkId, replies: &Numbered, now: Duration) -> bool {
-        replies.iter().all(|(number, reply)| {
+        let is_draining = self.routes.is_draining(link);
+        let are_valid = replies.iter().all(|(number, reply)| {
             let open = self.open.get(number).filter(|open| open.link == Some(link) && open.is_sent);
             let Some(open) = open else {
                 // The node was too slow, and the question has gone to another one.
@@ -260,7 +271,11 @@ impl Asking {
                 }
             }
             true
-        })
+        });
+        if is_draining {
+            self.drain(now);
+        }
+        are_valid
     }
 
     /// The node at the other end of a link can't write to its disk. If no other node can, it still gets the reads.

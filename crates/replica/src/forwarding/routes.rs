@@ -87,7 +87,7 @@ impl Routes {
         self.links.insert(link, route);
     }
 
-    /// Takes over who serves what.
+    /// Takes over who serves what. [`Self::drain`] must follow.
     pub(super) fn follow(&mut self, moving: &Moving, now: Duration) {
         let placement = &moving.placement;
         self.own.clone_from(&placement.shard);
@@ -102,13 +102,26 @@ impl Routes {
         for (&link, route) in &mut self.links {
             let before = std::mem::replace(&mut route.held, moving.held_on(link));
             release(&route.peer.shard, (route.chosen & before.paused) - route.held.serving);
-            route.chosen &= route.held.serving;
             // Nodes of one shard hand nothing over to each other.
             if route.peer.shard == self.own {
                 route.chosen -= placement.serving;
             }
         }
         (self.here, self.paused) = (placement.serving, placement.paused);
+    }
+
+    /// Whether a node has stopped serving slots that it is still chosen for.
+    pub(super) fn is_draining(&self, link: LinkId) -> bool {
+        self.links.get(&link).is_some_and(|it| !it.held.serving.includes(&it.chosen))
+    }
+
+    /// Chooses anew for such slots, unless the node is still `asked` about them: it may serve them again when the question arrives.
+    pub(super) fn drain(&mut self, asked: impl Fn(LinkId) -> Slots, now: Duration) {
+        for (&link, route) in &mut self.links {
+            if !route.held.serving.includes(&route.chosen) {
+                route.chosen &= route.held.serving | asked(link);
+            }
+        }
         self.publish(now);
     }
 
@@ -198,7 +211,10 @@ impl Routes {
     pub(super) fn must_wait(&self, way: Way, slots: &Slots) -> bool {
         match way {
             Way::Here => self.paused.intersects(slots),
-            Way::Link(link) => self.links[&link].held.paused.intersects(slots),
+            Way::Link(link) => {
+                let Route { held, chosen, .. } = &self.links[&link];
+                (held.paused | (*chosen - held.serving)).intersects(slots)
+            }
             Way::Nowhere => self.released.values().any(|(released, _)| released.intersects(slots)),
         }
     }

@@ -127,6 +127,14 @@ impl World {
         }
     }
 
+    /// A node hears that another one is not ready. If that is late news from the start, it asks two nodes for a moment.
+    pub(super) fn note_not_ready(&mut self) {
+        let ready_at = self.moves.as_ref().and_then(|it| it.ready_at);
+        if ready_at.is_some_and(|at| self.now <= at + STARTING_TIME) {
+            self.disturb(false);
+        }
+    }
+
     /// Whether slots move in this run, and nothing else has happened since all nodes were ready.
     pub(super) fn is_undisturbed(&self) -> bool {
         self.moves.as_ref().is_some_and(|it| !it.is_disturbed && it.ready_at.is_some())
@@ -163,7 +171,10 @@ impl World {
         let status = node.replica.move_status().expect("it has no voters");
         let before = std::mem::replace(&mut it.serving, status.held | status.outgoing);
         *moves.kept.entry(machine).or_insert(Slots::ALL) &= it.serving;
-        let unasked = (status.held | status.incoming) - status.map.owners().slots(&it.own.shard);
+        let unasked = match status.incoming.is_empty() {
+            true => Slots::NONE,
+            false => status.incoming - status.map.owners().slots(&it.own.shard),
+        };
         let begun = if is_first { Slots::NONE } else { it.serving - before };
         let is_lacking = |&(&key, &length): &(&_, &u64)| {
             let (post, _) = key;

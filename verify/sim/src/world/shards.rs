@@ -24,6 +24,9 @@ use crate::options::Options;
 /// The usual time between two reads.
 const READ_INTERVAL: Duration = Duration::from_millis(40);
 
+/// The reply of a node that is not ready: see docs/protocol.md.
+const NOT_READY: [u8; 1] = [2];
+
 /// What a node knows of its clients' requests to other shards.
 #[derive(Default)]
 pub(crate) struct ShardRequests {
@@ -91,6 +94,9 @@ impl World {
             Message::Forwarded { replies } if !is_sent => {
                 for (number, _) in replies {
                     shards.sent_once.remove(number);
+                }
+                if replies.iter().any(|(_, reply)| **reply == NOT_READY) {
+                    self.note_not_ready();
                 }
             }
             _ => {}

@@ -31,6 +31,10 @@ const FOUND: &[(u64, &str)] = &[
     (91_306_889, "each round of repair queued the entries again that waited for a slow link"),
     (93_075_349, "an old erasure was not repeated once no other floor could be its reopening"),
     (1_000_001_581, "a node asked one of its own shard, and then began to serve the slot itself"),
+    (
+        1_000_009_040,
+        "a node asked another one while the first could still do a write, having got the slot back",
+    ),
 ];
 
 /// The number of other seeds, starting at 1.
