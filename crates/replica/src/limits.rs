@@ -314,6 +314,8 @@ pub const FORWARDED_ANSWER_BYTES_MAX: usize = 7 << 19;
 pub const MOVED_CHUNK_BYTES: usize = 2 << 10;
 /// The time between two such chunks of one node. So it sends about 0.7 MB a second, and clients get most of the time.
 pub const MOVED_CHUNK_INTERVAL: Duration = Duration::from_millis(3);
+/// Entries that one step of a sketch reads of slots that move. It takes a fifth of a millisecond.
+pub const MOVED_SKETCH_STEP: usize = 256;
 /// A node with a full memory refuses likes until it has dropped slots. So it sends and drops so many times as fast.
 pub const HURRY_FACTOR: u32 = 4;
 /// Offers before the slots that still differ are sketched. Most differ only by changes on their way.

@@ -47,7 +47,7 @@ pub(crate) mod cover;
 mod responder;
 mod sketch;
 
-use cover::{Cover, view_of};
+use cover::{Cover, sketch_step, view_of};
 use responder::{Request, Response, compare};
 use sketch::SlotSketch;
 
@@ -427,7 +427,7 @@ impl Repair {
         };
         peers.send(round.link, &request);
         let until = round.symbols_for(&slots);
-        let sketch = SlotSketch::new(slots, view, salt, peers.bounds.sketch_step);
+        let sketch = SlotSketch::new(slots, view, salt, sketch_step(peers, round.cover.is_some()));
         round.stage = Stage::Sketching(sketch, until);
         self.round = Some(round);
     }

@@ -7,6 +7,7 @@ use likewise_state::slot::Slots;
 use likewise_state::state::entry_ref::EntryRef;
 
 use super::{Repair, Round, batches};
+use crate::limits::MOVED_SKETCH_STEP;
 use crate::member::{LinkId, NodeId};
 use crate::peers::Peers;
 use crate::peers::view::View;
@@ -33,6 +34,11 @@ impl Cover {
 pub(super) fn view_of(peers: &Peers, link: LinkId, is_cover: bool) -> View {
     let view = peers.view(link);
     if is_cover { View { slots: Slots::ALL, ..view } } else { view }
+}
+
+/// The entries of one step of a sketch. A move is not urgent, so its steps are short.
+pub(super) fn sketch_step(peers: &Peers, is_cover: bool) -> usize {
+    peers.bounds.sketch_step.min(if is_cover { MOVED_SKETCH_STEP } else { usize::MAX })
 }
 
 impl Repair {

@@ -7,7 +7,7 @@ use likewise_state::mistake;
 use likewise_state::sketch::decode;
 use likewise_state::state::entry_ref::EntryRef;
 
-use super::cover::view_of;
+use super::cover::{sketch_step, view_of};
 use super::sketch::SlotSketch;
 use super::{Repair, group_digest, mark};
 use crate::limits::{REPAIR_TIMEOUT, SYMBOLS_MAX, SYMBOLS_PER_DIFFERENCE};
@@ -115,7 +115,7 @@ impl Repair {
         }
         self.response = Some(Response {
             link,
-            sketch: SlotSketch::new(slots, view, salt, peers.bounds.sketch_step),
+            sketch: SlotSketch::new(slots, view, salt, sketch_step(peers, is_cover)),
             theirs,
             is_cover,
             received: None,
