@@ -142,6 +142,7 @@ impl Search<'_> {
             }
             let slot = slot.read();
             slot.bounds.search(&mut least, &mut |range, least| {
+                let range = range.start..range.end.min(slot.posts.end());
                 range.clone().for_each(|post| slot.posts.prefetch(post));
                 let posts = range.map(|post| PostRef::new(number, post));
                 let posts = posts.filter(|post| board.posts.binary_search(post).is_err());
