@@ -213,10 +213,12 @@ impl World {
         }
         let moves = self.moves.as_mut().expect("the run has an operator");
         let written = moves.written.remove(&machine).unwrap_or_default();
-        let lacking = moves.kept.iter().find_map(|(&other, kept)| {
+        // An entry that was dropped while it waited in an outbox is at the owner, and repair brings it from there.
+        let own = moves.kept[&machine];
+        let lacking = moves.kept.iter().find_map(|(&other, &kept)| {
             let state = &self.machines[other].node.as_ref()?.state;
             let lacks = |&(&key, &length): &(&Key, &u64)| {
-                kept.contains(self.model.slot(key.0))
+                (own & kept).contains(self.model.slot(key.0))
                     && state.length(self.model.like(key)).value() < length
             };
             written.iter().find(lacks).map(|it| format!("n{other} lacks {it:?} of n{machine}"))

@@ -35,6 +35,7 @@ const FOUND: &[(u64, &str)] = &[
         1_000_009_040,
         "a node asked another one while the first could still do a write, having got the slot back",
     ),
+    (1_000_016_208, "the simulator expected a like at a lagging peer after its slot was dropped"),
 ];
 
 /// The number of other seeds, starting at 1.
