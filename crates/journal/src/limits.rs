@@ -31,7 +31,7 @@ pub const SNAPSHOT_FILLING_FACTOR: u64 = 32;
 pub const SNAPSHOT_JOURNAL_SHARE: u64 = 8;
 
 /// After each [block](BLOCK_BYTES), a writer in the background rests twice as long as it has worked. After a snapshot, the next
-/// one waits as long as this one took. So snapshots take a sixth of one core and of the disk's time at most, and the journal
+/// one waits as long as this one took. So snapshots take about a sixth of one core and of the disk's time, and the journal
 /// grows further while more likes come in than that allows.
 pub const REST_FACTOR: u32 = 2;
 

@@ -88,7 +88,7 @@ pub(crate) struct Moving {
     starting: Option<Starting>,
     /// When to look for something to do.
     next_look: Duration,
-    /// Whether the map or the slots of a node have changed since requests last followed them.
+    /// Set when the map or a node's slots change, until the routes are updated.
     has_changed: bool,
 }
 

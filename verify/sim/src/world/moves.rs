@@ -192,7 +192,7 @@ impl World {
         }
     }
 
-    /// A machine has acknowledged a change. After an outbox has overflowed, only repair brings it to a peer, at any time.
+    /// Records an acknowledged change. Runs with small outboxes are skipped: after an overflow, repair has no deadline.
     pub(super) fn note_written(&mut self, machine: usize, key: Key, length: u64) {
         let may_overflow = self.options.bounds.outbox_entries < Bounds::default().outbox_entries;
         let Some(moves) = self.moves.as_mut().filter(|_| !may_overflow) else { return };
