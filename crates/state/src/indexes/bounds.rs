@@ -57,7 +57,10 @@ impl Bound {
     /// Whether a post within this bound can reach all of `least`.
     #[inline]
     pub(crate) fn reaches(self, least: Self) -> bool {
-        self.join(least) == self
+        self.likes >= least.likes
+            && self.changed >= least.changed
+            && self.newest >= least.newest
+            && self.kinds & least.kinds == least.kinds
     }
 }
 
@@ -87,9 +90,13 @@ impl Bounds {
     }
 
     /// Calls `visit` with the ranges of posts whose bound reaches `least`, which it can raise.
+    #[inline]
     pub(crate) fn search(&self, least: &mut Bound, visit: &mut impl FnMut(Range<u32>, &mut Bound)) {
-        if !self.0.is_empty() {
-            search(&self.0, 0..1, least, visit);
+        // Most slots are skipped by the bound of all their posts.
+        if let Some((all, below)) = self.0.split_last()
+            && all[0].reaches(*least)
+        {
+            search(below, 0..FAN_OUT, least, visit);
         }
     }
 
