@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::thread::sleep;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
 use likewise_server::http::handlers::shards::{MoveAnswer, ShardNode, ShardState, ShardsAnswer};
@@ -16,11 +16,12 @@ use crate::top::wording::{count, sanitized};
 
 const PATH: &str = "/v1/cluster/shards";
 
-/// The time between two looks at a move.
-const LOOK_INTERVAL: Duration = Duration::from_millis(500);
+/// The time between two looks at a move: a tenth of its age, within these bounds. Each look asks all nodes.
+const LOOK_INTERVAL_MIN: Duration = Duration::from_millis(250);
+const LOOK_INTERVAL_MAX: Duration = Duration::from_secs(3);
 
-/// Looks in a row that may find the node unreachable, for a minute. It may be restarting.
-const MISSES_MAX: u32 = 120;
+/// How long the node may be unreachable. It may be restarting.
+const PATIENCE: Duration = Duration::from_secs(60);
 
 pub(super) fn run(command: &ShardCommand) -> Result<(), ClientError> {
     match command {
@@ -81,7 +82,8 @@ fn change(
 fn wait(client: &Client, mut shards: ShardsAnswer) -> Result<ShardsAnswer, ClientError> {
     let style = ProgressStyle::with_template("{msg} {wide_bar} {percent}%");
     let bar = ProgressBar::new(1).with_style(style.expect("the template is valid"));
-    let (mut told, mut misses) = (BTreeSet::new(), 0);
+    let start = Instant::now();
+    let (mut told, mut answered) = (BTreeSet::new(), start);
     while !shards.settled {
         let left = shards.to_copy + shards.to_drop;
         bar.set_length(left.max(bar.length().unwrap_or(1)));
@@ -90,10 +92,10 @@ fn wait(client: &Client, mut shards: ShardsAnswer) -> Result<ShardsAnswer, Clien
         for warning in warnings(&shards).into_iter().filter(|it| told.insert(it.clone())) {
             bar.suspend(|| note(&warning));
         }
-        sleep(LOOK_INTERVAL);
+        sleep((start.elapsed() / 10).clamp(LOOK_INTERVAL_MIN, LOOK_INTERVAL_MAX));
         match client.get(PATH) {
-            Err(ClientError::Unreachable { .. }) if misses < MISSES_MAX => misses += 1,
-            answer => (shards, misses) = (answer?.read()?, 0),
+            Err(ClientError::Unreachable { .. }) if answered.elapsed() < PATIENCE => {}
+            answer => (shards, answered) = (answer?.read()?, Instant::now()),
         }
     }
     bar.finish_and_clear();
