@@ -5,13 +5,14 @@
 //! batch 8:            takes entries and waiters ── handed out ─────────── persisted
 //! ```
 //!
-//! One batch at a time is on its way to the disk. There is no timer: the next one leaves as soon as the disk is
-//! free, so each sync serves as many requests as it can.
+//! One batch at a time is on its way to the disk. The next one leaves as soon as the disk is free, so each sync serves as many
+//! requests as it can. Only slots that move [wait for company](GroupCommit::wait_patiently).
 //!
 //! Clients can also merge writes on their own threads. Their changes are taken over before a batch is closed: see
 //! [`crate::shared_batch`].
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
@@ -41,6 +42,8 @@ pub(crate) struct GroupCommit {
     /// What clients were last told.
     published: Pending,
     waiters: Vec<Waiter>,
+    /// When the next batch leaves at the latest, while all its waiters are patient.
+    patient_until: Option<Duration>,
     last: BatchId,
     /// The batch that the journal has not confirmed yet.
     in_flight: Option<(BatchId, Vec<Waiter>)>,
@@ -152,7 +155,20 @@ impl GroupCommit {
 
     /// Adds a waiter to the next batch.
     pub(crate) fn wait(&mut self, waiter: Waiter) {
+        self.waiters_for(self.next()).push(waiter);
+    }
+
+    /// Adds a waiter that needs no sync of its own before this time.
+    pub(crate) fn wait_patiently(&mut self, waiter: Waiter, until: Duration) {
+        if self.waiters.is_empty() {
+            self.patient_until = Some(until);
+        }
         self.waiters.push(waiter);
+    }
+
+    /// When the next batch leaves, if it could now and only patient waiters need it.
+    pub(crate) fn next_deadline(&self) -> Option<Duration> {
+        self.patient_until.filter(|_| self.in_flight.is_none() && self.is_writable())
     }
 
     /// Whether a batch is on the disk.
@@ -184,22 +200,26 @@ impl GroupCommit {
     fn waiters_for(&mut self, batch: BatchId) -> &mut Vec<Waiter> {
         match &mut self.in_flight {
             Some((id, waiters)) if *id == batch => waiters,
-            _ => &mut self.waiters,
+            _ => {
+                self.patient_until = None;
+                &mut self.waiters
+            }
         }
     }
 
     /// Closes the next batch, if the disk is free and anything is to be written: entries, waiters who need to know
     /// that earlier batches are durable, or what the caller has to add.
     #[inline]
-    pub(crate) fn begin(&mut self, has_more: bool) -> Option<(BatchId, Delta)> {
+    pub(crate) fn begin(&mut self, has_more: bool, now: Duration) -> Option<(BatchId, Delta)> {
         if self.in_flight.is_some() || self.journal != Journal::Writable {
             return None;
         }
-        let is_idle = self.delta.is_empty() && self.waiters.is_empty() && !has_more;
-        if is_idle && !self.has_shared_changes() {
+        let is_idle = self.delta.is_empty() && self.waiters.is_empty();
+        let may_wait = is_idle || self.patient_until.is_some_and(|until| now < until);
+        if may_wait && !has_more && !self.has_shared_changes() {
             return None;
         }
-        self.last = self.next();
+        (self.last, self.patient_until) = (self.next(), None);
         mistake!("changes of clients are taken after the batch was closed" => {
             let delta = std::mem::take(&mut self.delta);
             self.take_shared(self.next());

@@ -312,24 +312,30 @@ pub const FORWARDED_ANSWER_BYTES_MAX: usize = 7 << 19;
 
 /// Bytes of a chunk for a node of another shard, which merges it in a third of a millisecond.
 pub const MOVED_CHUNK_BYTES: usize = 2 << 10;
-/// The time between two such chunks of one node. So it sends about 0.7 MB a second, and clients get most of the time.
-pub const MOVED_CHUNK_INTERVAL: Duration = Duration::from_millis(3);
+/// The time between two such chunks of one node. So it sends about 0.4 MB a second, and clients get most of the time.
+pub const MOVED_CHUNK_INTERVAL: Duration = Duration::from_millis(5);
+/// How long such a chunk waits to be synced together with others, or with a like. A sync for each would delay likes.
+pub const MOVED_CHUNK_PATIENCE: Duration = Duration::from_millis(50);
 /// Entries that one step of a sketch reads of slots that move. It takes a fifth of a millisecond.
 pub const MOVED_SKETCH_STEP: usize = 256;
-/// A node with a full memory refuses likes until it has dropped slots. So it sends and drops so many times as fast.
-pub const HURRY_FACTOR: u32 = 4;
+/// A node sends and drops so many times as fast if that delays no like: its memory is full, or nothing changes.
+pub const HURRY_FACTOR: u32 = 8;
+/// For how long nothing must have changed.
+pub const HURRY_AFTER: Duration = Duration::from_secs(1);
 /// Offers before the slots that still differ are sketched. Most differ only by changes on their way.
 pub const OFFERS_MAX: u32 = 3;
 /// The time between two steps of a move that wait for nothing else.
 pub const MOVE_STEP_INTERVAL: Duration = Duration::from_millis(50);
 /// The time until a step is tried again, and between two looks for orphans.
 pub const MOVE_RETRY_INTERVAL: Duration = Duration::from_secs(1);
+/// That time doubles after each refusal, up to this. A peer refuses offers for as long as another node sends it slots.
+pub const REFUSED_INTERVAL_MAX: Duration = Duration::from_secs(4);
 /// How long requests wait while their slots are handed over. Then the old node answers them, and tries again later.
 pub const HANDOVER_TIME_MAX: Duration = Duration::from_secs(2);
 /// Entries that one step drops of a slot. It takes a fifth of a millisecond.
 pub const DROP_STEP: usize = 128;
 /// The time between two such steps.
-pub const DROP_INTERVAL: Duration = Duration::from_millis(1);
+pub const DROP_INTERVAL: Duration = Duration::from_millis(2);
 /// How long a node waits to hear who serves the slots: after it has caught up, and before it serves those that nobody does.
 pub const HEARING_TIME: Duration = Duration::from_secs(3);
 

@@ -413,7 +413,7 @@ impl Peers {
     }
 
     /// Whether the peer on a link is of the shard of this node.
-    fn is_same_shard(&self, link: LinkId) -> bool {
+    pub(crate) fn is_same_shard(&self, link: LinkId) -> bool {
         self.links.get(&link).is_none_or(|link| link.is_same_shard)
     }
 
@@ -453,6 +453,11 @@ impl Peers {
         let (mut frames, pause) = (Vec::new(), self.paced(MOVED_CHUNK_INTERVAL) * pacing as u32);
         self.frames_due = Duration::MAX;
         for receiver in self.receivers.values_mut() {
+            // No client waits for changes of slots that only one side serves, and each frame costs the peer a sync.
+            let is_apart = |link: &Link| link.view.slots.is_empty();
+            let is_apart =
+                !receiver.is_same_shard && self.links.get(&receiver.link).is_some_and(is_apart);
+            let tick = if is_apart { TICK_MAX } else { tick };
             while let Some(frame) = receiver.outbox.poll(&self.state, self.now, [tick, pause]) {
                 frames.push((receiver.link, frame));
             }

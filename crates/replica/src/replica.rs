@@ -273,9 +273,9 @@ impl Replica {
     fn next_batch(&mut self) -> Option<Output> {
         let has_identities = self.quorum.as_ref().is_some_and(|quorum| quorum.has_unsaved());
         let has_placement = self.moving.as_ref().is_some_and(|moving| moving.has_unsaved());
-        let Replication { commit, state, .. } = &mut self.replication;
-        let (batch, delta) =
-            commit.begin(has_identities || has_placement || state.has_removals())?;
+        let Replication { commit, state, peers, .. } = &mut self.replication;
+        let has_more = has_identities || has_placement || state.has_removals();
+        let (batch, delta) = commit.begin(has_more, peers.now)?;
         let moving = self.moving.as_mut().filter(|_| has_placement && cfg!(feature = "shards"));
         let placement = moving.map(|moving| Box::new(moving.save(batch, state)));
         let removals = state.take_removals();

@@ -29,7 +29,8 @@ use crate::directory::Directory;
 use crate::error::RequestError;
 use crate::group_commit::{GroupCommit, Journal, Waiter};
 use crate::limits::{
-    BATCH_BYTES_WHEN_FULL, Bounds, ERASED_ID_TIME, SWEEP_STEP, WRITE_PAUSE, WRITES_MAX,
+    BATCH_BYTES_WHEN_FULL, Bounds, ERASED_ID_TIME, MOVED_CHUNK_PATIENCE, SWEEP_STEP, WRITE_PAUSE,
+    WRITES_MAX,
 };
 use crate::member::{LinkId, NodeId};
 use crate::memory::Memory;
@@ -347,8 +348,14 @@ impl Replication {
         let missing = merged.as_ref().map_or(0, |entries| entries.unwrap_or(new));
         self.peers.merged(link, missing as u64, new as u64);
         mistake!("frames are acknowledged before the sync" => return self.peers.acknowledge(link, frame.number));
+        let waiter = Waiter::Peer(link, frame.number);
+        // The peer must not run out of frames that it may send.
+        let has_time = self.commit.waiting() < self.bounds().frames_in_flight / 2;
         match merged {
-            Ok(_) => self.commit.wait(Waiter::Peer(link, frame.number)),
+            Ok(None) if has_time && !self.peers.is_same_shard(link) => {
+                self.commit.wait_patiently(waiter, self.now() + MOVED_CHUNK_PATIENCE);
+            }
+            Ok(_) => self.commit.wait(waiter),
             Err(error) => self.peers.close(link, format!("invalid entries: {error}")),
         }
     }
@@ -433,7 +440,12 @@ impl Replication {
         let timers = [repair, pause, frame, sweep, self.forget_ids_at, self.update.next_deadline()]
             .into_iter()
             .flatten();
-        self.peers.next_deadline().into_iter().chain(timers).min()
+        self.peers
+            .next_deadline()
+            .into_iter()
+            .chain(self.commit.next_deadline())
+            .chain(timers)
+            .min()
     }
 
     /// Frames that have not been merged yet.

@@ -14,7 +14,7 @@ use likewise_state::state::entry_ref::EntryRef;
 
 use super::message::MoveMessage;
 use super::{Heard, Moving, send};
-use crate::limits::{MOVE_RETRY_INTERVAL, OFFERS_MAX};
+use crate::limits::{MOVE_RETRY_INTERVAL, OFFERS_MAX, REFUSED_INTERVAL_MAX};
 use crate::member::{LinkId, NodeId};
 use crate::outbox::Mark;
 use crate::peers::Peers;
@@ -36,6 +36,8 @@ pub(super) struct Gift {
     has_floors: bool,
     /// Offers since the last sketches.
     offers: u32,
+    /// How long it rests after the next refusal.
+    rest: Duration,
     /// The orphans that the peer has confirmed, each with the digest that it had here.
     pub(super) confirmed: BTreeMap<usize, Digest>,
     stage: Stage,
@@ -123,6 +125,7 @@ impl Moving {
                     unsent: Vec::new(),
                     has_floors: false,
                     offers: 0,
+                    rest: MOVE_RETRY_INTERVAL,
                     confirmed: BTreeMap::new(),
                     stage: Stage::Resting(Duration::ZERO),
                     request: 0,
@@ -237,7 +240,10 @@ impl Moving {
                 gift.confirmed.extend(digests);
                 self.next_look = Duration::ZERO;
             }
-            _ => gift.stage = Stage::Resting(peers.now + MOVE_RETRY_INTERVAL),
+            _ => {
+                gift.stage = Stage::Resting(peers.now + gift.rest);
+                gift.rest = (2 * gift.rest).min(REFUSED_INTERVAL_MAX);
+            }
         }
     }
 }

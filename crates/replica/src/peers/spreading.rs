@@ -9,7 +9,7 @@ use likewise_state::slot::Slots;
 use likewise_state::state::entry_ref::EntryRef;
 
 use super::{Peers, Receiver};
-use crate::limits::HURRY_FACTOR;
+use crate::limits::{HURRY_AFTER, HURRY_FACTOR};
 use crate::member::{LinkId, NodeId};
 use crate::memory::Memory;
 use crate::outbox::Mark;
@@ -42,9 +42,10 @@ impl Peers {
         }
     }
 
-    /// The time between two steps of a move, of which this is the usual one.
+    /// The time between two steps of a move. It is this interval while the node takes likes, and shorter if it can't or none come.
     pub(crate) fn paced(&self, interval: Duration) -> Duration {
-        if self.memory == Memory::Available { interval } else { interval / HURRY_FACTOR }
+        let takes_likes = self.memory == Memory::Available && self.quiet_time() < HURRY_AFTER;
+        if takes_likes { interval } else { interval / HURRY_FACTOR }
     }
 
     /// Sets which changes go to a peer.

@@ -2,6 +2,7 @@
 
 use likewise_replica::forwarding::Question;
 use likewise_replica::limits::Bounds;
+use likewise_replica::memory::Memory;
 use likewise_replica::moving::placement::Saved;
 use likewise_replica::moving::status::{MoveStatus, Obstacle};
 use likewise_replica::query::entries::CountAll;
@@ -236,4 +237,54 @@ fn more_missing_entries_than_an_outbox_holds_are_handed_over() {
     settle(&mut cluster, &grown());
     assert_eq!(likes(&cluster)[2..], [posts.len() as u64 + 9; 2]);
     assert!(cluster.nodes[2].state.is_erased(UserId::new("erased-9").unwrap()));
+}
+
+fn with_many_likes() -> Cluster {
+    let mut cluster = cluster(Bounds::default());
+    for node in 0..2 {
+        (0..POSTS * 300).for_each(|user| cluster.recover(node, user % POSTS, user));
+    }
+    cluster.run_for(Duration::from_secs(5));
+    cluster
+}
+
+/// How long shard b takes to get a copy of its slots, while the old nodes have this memory and get a like in each `interval`.
+fn time_to_copy(memory: Memory, interval: Duration) -> Duration {
+    let mut cluster = with_many_likes();
+    (0..2).for_each(|node| cluster.handle(node, Input::Memory(memory)));
+    cluster.handle(0, Input::Map(grown()));
+    let (start, mut likes) = (cluster.now, 0);
+    while !status(&cluster, 2).incoming.is_empty() || status(&cluster, 2).held.is_empty() {
+        if cluster.now >= start + interval * (likes + 1) {
+            likes += 1;
+            // A full node takes unlikes too.
+            let post = format!("post-{}", likes as usize % POSTS);
+            let user = format!("user-{}", likes as usize % POSTS);
+            cluster.write(0, Like::new(&post, "like", &user).unwrap(), Action::Unlike);
+        }
+        cluster.run_for(Duration::from_millis(5));
+    }
+    cluster.now - start
+}
+
+#[test]
+fn slots_move_slowly_only_while_that_spares_likes() {
+    let (often, never) = (Duration::from_millis(20), Duration::from_secs(3_600));
+    let busy = time_to_copy(Memory::Available, often);
+    for (memory, interval) in [(Memory::Available, never), (Memory::Full, often)] {
+        let time = time_to_copy(memory, interval);
+        assert!(time < busy / 2, "{time:?} with {memory:?} and {interval:?}, else {busy:?}");
+    }
+}
+
+#[test]
+fn chunks_share_their_syncs() {
+    let mut cluster = with_many_likes();
+    cluster.handle(0, Input::Map(grown()));
+    settle(&mut cluster, &grown());
+    cluster.nodes[2].disk_is_paused = true;
+    cluster.like(2, posts_of_b(&cluster)[0], POSTS * 300);
+    // The node has got more than a hundred chunks.
+    let next = cluster.nodes[2].unpersisted[0];
+    assert!(next < BatchId(50), "{next:?}");
 }

@@ -84,7 +84,7 @@ impl Drill {
         let likes = std::env::var("LIKEWISE_DRILL_LIKES").map_or(100_000, |it| it.parse().unwrap());
         let (folder, stock, start) = (open_folder(), Stock { likes }, Instant::now());
         let mut cluster = Growing::new(folder.path());
-        cluster.timeout = TIMEOUT + Duration::from_micros(60 * likes);
+        cluster.timeout = TIMEOUT + Duration::from_micros(120 * likes);
         cluster.add("0", 2, &[]);
         stock.write(&cluster.nodes[0].url);
         assert_eq!(cluster.entries(), likes);

@@ -18,6 +18,8 @@ fn used(node: &Node) -> f64 {
 fn full_nodes_get_their_memory_back_and_take_likes_again() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Growing::new(folder.path());
+    // It moves 60 MB.
+    cluster.timeout *= 3;
     cluster.add("0", 2, &LIMITED);
     let acknowledged = fill(&cluster.nodes[0], None);
     let entries = cluster.entries();
