@@ -36,6 +36,9 @@ const RUNS_BEFORE: u32 = 30;
 const MOVES: [(&str, [&str; 2], u32); 3] =
     [("1 to 2", ["open", "b"], 2), ("2 to 3", ["open", "c"], 3), ("3 to 2", ["close", "b"], 3)];
 
+/// The copies of which the least is taken. Some send slots twice.
+const FILLS: u32 = 3;
+
 const QUIET: [&str; 2] = ["--log", "warn"];
 
 pub(crate) fn run(folder: &Path, scale: Scale) {
@@ -67,8 +70,11 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         steady::wait_until_idle(&cluster);
         let (before, usual, usual_seconds) =
             measure(0, &|| std::thread::sleep(RUNS_BEFORE * scale.time));
+        // The likes of the measurements move too.
+        let growth = cluster.entries() as f64 / f64::from(data.likes);
         let (during, all, seconds) = measure(1, &|| _ = cluster.shard(&[change, shard, "--wait"]));
-        let (moved, least) = (all - usual / usual_seconds * seconds, least[share as usize - 2]);
+        let moved = all - usual / usual_seconds * seconds;
+        let least = growth * least[share as usize - 2];
         let [before, p99] = [&before, &during].map(|it| it[it.len() * 99 / 100]);
         let cells = [
             format!("{seconds:.1} s"),
@@ -86,18 +92,22 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     unsharded::run(scale);
 }
 
-/// The bytes on the link when an empty node copies from a node that has exactly one of `share` posts, without any load.
+/// The fewest bytes on the link with which an empty node copies a node that has exactly one of `share` posts, without any load.
 fn bytes_to_fill(folder: &Path, data: Data, share: u32) -> f64 {
     // In memory, because nothing here is timed.
     let setup = |name: &str| Setup::new(name, folder).with(&QUIET).with(&["--in-memory"]);
     let full = setup("full").start();
     full.wait_until_ready();
     data.write(&full, share);
-    let empty = setup("empty").join(&full.address).start();
-    wait_until("the empty node has all likes", START_TIMEOUT, || {
-        check(empty.view()?.digest == full.view()?.digest, String::new)
-    });
-    sent_bytes(&full) + sent_bytes(&empty)
+    let fill = |number| {
+        let before = sent_bytes(&full);
+        let empty = setup(&format!("empty-{number}")).join(&full.address).start();
+        wait_until("the empty node has all likes", START_TIMEOUT, || {
+            check(empty.view()?.digest == full.view()?.digest, String::new)
+        });
+        sent_bytes(&full) - before + sent_bytes(&empty)
+    };
+    (0..FILLS).map(fill).fold(f64::INFINITY, f64::min)
 }
 
 /// The bytes that a node has sent on all its links.
