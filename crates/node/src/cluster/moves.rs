@@ -194,21 +194,23 @@ impl Survey {
             Change::Close(shard) => map.closed(shard),
         };
         let after = Self { owners: map.owners(), map, nodes: self.nodes.clone() };
-        after.check().map(|()| after)
+        after.check(&self.owners).map(|()| after)
     }
 
-    /// Checks that each slot that moves has a node to give it, and enough nodes with room to take it.
-    fn check(&self) -> Result<(), ChangeError> {
-        let served: Slots = self.reports().map(|(_, report)| served(report)).collect();
+    /// Checks that each slot with a new owner has a node to give it, and enough nodes with room to take it.
+    fn check(&self, before: &Shards) -> Result<(), ChangeError> {
+        let mut moved = Slots::NONE;
         for (shard, slots) in self.owners.iter() {
             let (linked, copies) = (self.reports_of(shard).count(), self.map.copies(shard));
-            let is_complete = self.reports_of(shard).any(|it| it.status.held.includes(&slots));
-            if linked < copies && !is_complete {
+            let gained = slots - before.slots(shard);
+            let has_them = self.reports_of(shard).any(|it| served(it).includes(&gained));
+            if linked < copies && !gained.is_empty() && !has_them {
                 return Err(ChangeError::TooFewNodes { shard: shard.clone(), linked, copies });
             }
+            moved |= gained;
         }
-        if let Some(slot) = (Slots::ALL - served).iter().next() {
-            let before = self.nodes[0].report.as_ref().map_or(&self.owners, |it| &it.status.owners);
+        let served: Slots = self.reports().map(|(_, report)| served(report)).collect();
+        if let Some(slot) = (moved - served).iter().next() {
             return Err(ChangeError::NoSource(before.holder(slot).clone()));
         }
         for node in &self.nodes {
@@ -333,4 +335,31 @@ fn entries(report: &Report, slot: usize) -> u64 {
 fn bytes_per_entry(report: &Report) -> f64 {
     let bytes = report.memory.map_or(0, |(used, _)| used.saturating_sub(EMPTY_NODE_BYTES));
     bytes as f64 / report.entries.iter().sum::<u64>().max(1) as f64
+}
+
+#[cfg(test)]
+mod tests {
+    use likewise_replica::moving::status::MoveStatus;
+
+    use super::*;
+
+    /// Shard b still serves its first slots, and no node of shard 0 answers.
+    fn without_shard_0(is_b_open: bool) -> Survey {
+        let b = Shard::from("b");
+        let both = ShardMap::default().completed(|_| 2).opened(&b, 2);
+        let outgoing = both.owners().slots(&b);
+        let map = if is_b_open { both } else { both.closed(&b) };
+        let status = MoveStatus { outgoing, ..MoveStatus::default() };
+        let report = Some(Report { status, entries: Vec::new(), memory: None });
+        let node = Surveyed { name: "b-1".to_owned(), shard: Some(b), report };
+        Survey { owners: map.owners(), map, nodes: vec![node; 2] }
+    }
+
+    #[test]
+    fn a_close_whose_takers_are_down_is_refused_and_can_be_undone() {
+        let refused = without_shard_0(true).after(&Change::Close("b".into()));
+        assert!(matches!(refused, Err(ChangeError::TooFewNodes { linked: 0, .. })), "{refused:?}");
+        let undone = without_shard_0(false).after(&Change::Open("b".into(), None));
+        assert_eq!(undone.unwrap().owners.names(), ["0", "b"]);
+    }
 }
