@@ -29,7 +29,7 @@ pub(crate) struct Routes {
     paused: Slots,
     /// The links that this node has opened.
     pub(super) links: BTreeMap<LinkId, Route>,
-    /// Slots that a node of each shard has handed over. Until then they avoid its other nodes, which may lack its last likes.
+    /// Slots that were just handed over, by the shards whose nodes may lack their last likes. Until then they avoid these nodes.
     released: BTreeMap<Shard, (Slots, Duration)>,
     pub(super) directory: Arc<Directory>,
 }
@@ -101,7 +101,10 @@ impl Routes {
         release(&self.own, self.paused - placement.serving);
         for (&link, route) in &mut self.links {
             let before = std::mem::replace(&mut route.held, moving.held_on(link));
-            release(&route.peer.shard, (route.chosen & before.paused) - route.held.serving);
+            let handed_over = (route.chosen & before.paused) - route.held.serving;
+            release(&route.peer.shard, handed_over);
+            // It has waited only for the nodes of their owner.
+            release(&self.own, handed_over - placement.owned());
             // Nodes of one shard hand nothing over to each other.
             if route.peer.shard == self.own {
                 route.chosen -= placement.serving;
@@ -171,6 +174,7 @@ impl Routes {
     /// Where the questions for some slots would go now. O(links).
     pub(super) fn plan(&self, mut left: Slots, now: Duration) -> Vec<(Way, Slots)> {
         let mut plan: Vec<(Way, Slots)> = Vec::new();
+        let here = self.here - self.avoided_at(&self.own);
         // Returns whether any slots are left.
         let mut give = |way, offered: Slots| {
             let slots = left & offered;
@@ -182,10 +186,14 @@ impl Routes {
             !left.is_empty()
         };
         let _ = self.links.iter().all(|(&link, route)| give(Way::Link(link), route.chosen))
-            && give(Way::Here, self.here)
+            && give(Way::Here, here)
             && self.candidates(now).into_iter().all(|(link, slots)| give(Way::Link(link), slots))
             && give(Way::Nowhere, Slots::ALL);
         plan
+    }
+
+    fn avoided_at(&self, shard: &Shard) -> Slots {
+        self.released.get(shard).map_or(Slots::NONE, |&(slots, _)| slots)
     }
 
     /// What each node could answer for, those first that are most likely to: without a refusal, or else with the oldest.
@@ -194,8 +202,7 @@ impl Routes {
         mistake!("a node asks another one each time" => let salt = salt ^ now.as_nanos() as u64);
         let mut ranked = Vec::new();
         for (&link, route @ Route { peer, held, .. }) in &self.links {
-            let slots =
-                held.serving - self.released.get(&peer.shard).map_or(Slots::NONE, |it| it.0);
+            let slots = held.serving - self.avoided_at(&peer.shard);
             let owned = slots & self.owners.slots(&peer.shard);
             let doubts = (route.recent_refusal(now), !held.is_ready, !route.can_write(now));
             // A node of this shard would hand nothing over when this one begins to serve, so a count could go back.

@@ -146,7 +146,7 @@ impl Placement {
     }
 
     /// The slots that the shard of this node owns.
-    pub(super) fn owned(&self) -> Slots {
+    pub(crate) fn owned(&self) -> Slots {
         self.owners.slots(&self.shard)
     }
 

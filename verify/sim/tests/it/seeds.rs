@@ -35,6 +35,9 @@ const FOUND: &[(u64, &str)] = &[
         1_000_009_040,
         "a node asked another one while the first could still do a write, having got the slot back",
     ),
+    (1_000_002_314, "the simulator expected an answer while the link to the new owner was silent"),
+    (1_000_010_033, "the simulator expected likes at a node that had been covered before them"),
+    (1_000_027_676, "a node read its own copy of a slot that was handed over to a third shard"),
     (1_000_016_208, "the simulator expected a like at a lagging peer after its slot was dropped"),
 ];
 
