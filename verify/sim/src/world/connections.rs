@@ -101,6 +101,7 @@ impl World {
         let arrives = (self.now + self.network.stream(sender, end.machine)).max(end.last_arrival);
         end.last_arrival = arrives;
         end.frames.push_back(frame);
+        self.note_arrival(arrives);
         self.at(arrives, Event::Frame { connection: from.connection, side: 1 - from.side });
     }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use likewise_journal::journal::Durability;
 use likewise_replica::input::Input;
-use likewise_replica::limits::{Bounds, JOIN_TIMEOUT};
+use likewise_replica::limits::{Bounds, HANDOVER_TIME_MAX, JOIN_TIMEOUT};
 use likewise_replica::message::Message;
 use likewise_replica::moving::message::MoveMessage;
 use likewise_replica::moving::placement::Saved;
@@ -21,6 +21,9 @@ use crate::rng::Rng;
 /// How long after the start of the last node requests may still fail.
 const STARTING_TIME: Duration = Duration::from_secs(2);
 
+/// How long a node may take to save that it serves a slot.
+const SAVING_TIME: Duration = Duration::from_secs(1);
+
 /// The operator, and what the checks remember.
 pub(super) struct Moves {
     rng: Rng,
@@ -30,6 +33,10 @@ pub(super) struct Moves {
     is_disturbed: bool,
     /// What all nodes that served a slot had of it when a shard was opened or closed.
     settled: Lengths,
+    /// The slots that were on their way at the latest changes, and when the last one was.
+    incoming: (Slots, Duration),
+    /// When the last message arrives that takes longer than requests wait for a handover.
+    late_arrival: Duration,
     /// Whether a node may serve less than that: a machine was added, or an operator has forgotten members.
     may_serve_less: bool,
     /// The slots that each machine has served from its start until now.
@@ -45,6 +52,8 @@ impl Moves {
             ready_at: None,
             is_disturbed: false,
             settled: Lengths::new(),
+            incoming: (Slots::NONE, Duration::ZERO),
+            late_arrival: Duration::ZERO,
             kept: BTreeMap::new(),
             written: BTreeMap::new(),
             may_serve_less: options.durability.iter().any(|it| *it != Some(Durability::Always)),
@@ -99,9 +108,11 @@ impl World {
             true => map.closed(&shard),
             false => map.opened(&shard, copies_of_new),
         };
-        // A node may have all of a slot already, and begin to serve it when its disk has caught up.
+        // A node may have all of a slot already, and begin to serve it when its disk has caught up, even under a later map.
         let nodes = self.machines.iter().flat_map(|it| it.node.as_ref()?.replica.move_status());
-        let incoming: Slots = nodes.map(|it| it.incoming).collect();
+        let earlier = Some(moves.incoming).filter(|&(_, at)| self.now < at + SAVING_TIME);
+        let incoming: Slots = nodes.map(|it| it.incoming).chain(earlier.map(|it| it.0)).collect();
+        moves.incoming = (incoming, self.now);
         let holds =
             |machine: usize, slot| (self.machines[machine].serving - incoming).contains(slot);
         for (key, length) in self.model.common(holds) {
@@ -140,10 +151,18 @@ impl World {
         self.moves.as_ref().is_some_and(|it| !it.is_disturbed && it.ready_at.is_some())
     }
 
+    /// A message that is sent now arrives at this time.
+    pub(super) fn note_arrival(&mut self, at: Duration) {
+        if let Some(moves) = self.moves.as_mut().filter(|_| at > self.now + HANDOVER_TIME_MAX) {
+            moves.late_arrival = moves.late_arrival.max(at);
+        }
+    }
+
     /// A request has failed, perhaps because no node answered for its post.
     pub(super) fn check_failure(&mut self, machine: usize, is_unreachable: bool) {
-        let ready_at = self.moves.as_ref().and_then(|it| it.ready_at).unwrap_or_default();
-        if is_unreachable && self.is_undisturbed() && self.now > ready_at + STARTING_TIME {
+        let Some(Moves { ready_at: Some(ready_at), late_arrival, .. }) = self.moves else { return };
+        let is_excused = self.now <= late_arrival.max(ready_at + STARTING_TIME);
+        if is_unreachable && self.is_undisturbed() && !is_excused {
             self.fail("no request fails while slots move", format!("n{machine}"));
         }
     }
