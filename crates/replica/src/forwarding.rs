@@ -127,7 +127,10 @@ impl Question {
         writes.put(&mut bytes);
         let is_repeatable =
             writes.are_repeatable() || mistake!("a write without a version is sent again");
-        let (slots, names_slots) = (Box::new(slots), writes.counted_in.is_some());
+        // Posts imply their slots, and the floor of a user does not.
+        let names_slots =
+            writes.concerns_floors() && writes.iter().any(|it| it.entry().post().is_none());
+        let slots = Box::new(slots);
         Self { bytes: bytes.into(), is_repeatable, node: None, slots, names_slots, is_whole: false }
     }
 }

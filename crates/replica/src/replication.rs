@@ -172,15 +172,10 @@ impl Replication {
             Understood::default()
         };
         let (memory, mut last) = (self.peers.memory, None);
-        let counted = writes.count_ahead(&state);
-        let (mut outcomes, trace) = writes.merge(&state, understood, memory, |entry, value, at| {
+        let (outcomes, trace) = writes.merge(&state, understood, memory, |entry, value, at| {
             last = Some(at);
             self.changed(entry, value, at);
         });
-        for (number, likes) in counted {
-            outcomes[number].iter_mut().filter(|it| it.changed).for_each(|it| it.likes = likes);
-            last = None;
-        }
         state.begin_search(SWEEP_STEP);
         let merged = Merged { outcomes, trace, batch: self.commit.next(), division: None };
         let is_erasing = |write| matches!(write, Write::Floor(Floor::User(user), ..) if state.is_erasing_user(user));

@@ -7,7 +7,6 @@ use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::mistake;
 use likewise_state::packed::Packed;
-use likewise_state::slot::Slots;
 use likewise_state::state::{OnChange, Raised, State};
 use likewise_state::value::{Time, Value};
 use serde::{Deserialize, Serialize};
@@ -150,8 +149,6 @@ pub struct Writes {
     concerns_floors: bool,
     /// Whether any of them has a kind that releases before 0.3.0 can't read.
     pub(crate) has_new_kinds: bool,
-    /// The slots in which the likes of a cleared user are counted, if other nodes count the rest.
-    pub(crate) counted_in: Option<Box<Slots>>,
 }
 
 impl Writes {

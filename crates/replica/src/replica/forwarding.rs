@@ -147,8 +147,7 @@ impl Replica {
                 let (request, slots) = (serving.begin(asker, departures), Box::new(slots));
                 serving.reads.push_back(Output::Read { request, query: query.to_vec(), slots });
             }
-            Received::Write(mut writes) => {
-                writes.counted_in = named.map(Box::new);
+            Received::Write(writes) => {
                 self.replication.write_or_wait(serving.begin(asker, departures), writes);
             }
         }

@@ -4,10 +4,7 @@
 //! and repair later copies that floor to the others. It would then remove likes that the user has given since. So all
 //! raise their floors to the highest one before the client gets its response, in a second round.
 
-use likewise_state::floor::{Floor, FloorChange};
-use likewise_state::id::Kinds;
 use likewise_state::mistake;
-use likewise_state::scope::Scope;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
@@ -58,22 +55,6 @@ impl Writes {
         }
         slots
     }
-
-    /// The likes that each clear of a user will remove, if the state also has likes that another node counts.
-    pub(crate) fn count_ahead(&self, state: &State) -> Vec<(usize, u64)> {
-        let counted_in = self.counted_in.as_deref().filter(|_| cfg!(feature = "shards"));
-        let Some(slots) = counted_in.filter(|it| !it.includes(&state.occupied())) else {
-            return Vec::new();
-        };
-        let count = |(number, write)| match write {
-            Write::Floor(Floor::User(user), FloorChange::Clear | FloorChange::Close, _) => Some((
-                number,
-                state.count_of_user(user, Scope::everywhere(Kinds::ALL).within(slots)),
-            )),
-            _ => None,
-        };
-        self.iter().enumerate().filter_map(count).collect()
-    }
 }
 
 impl Part {
@@ -99,9 +80,6 @@ impl Part {
                 part.writes.add(write);
                 part.numbers.push(number);
                 part.slots |= slots & *all;
-                if post.is_none() {
-                    part.writes.counted_in = Some(Box::new(part.slots));
-                }
                 filling[group].take_if(|_| part.writes.bytes() >= bytes_max);
             }
         }

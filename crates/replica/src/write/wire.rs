@@ -65,15 +65,7 @@ impl Writes {
         let concerns_floors = packed.iter().filter_map(Write::decode).any(Write::concerns_floor);
         let has_new_kinds = packed.iter().any(|(entry, ..)| entry.has_new_kind());
         let consistency = Consistency::Local;
-        Ok(Self {
-            packed,
-            now,
-            trace,
-            concerns_floors,
-            has_new_kinds,
-            consistency,
-            counted_in: None,
-        })
+        Ok(Self { packed, now, trace, concerns_floors, has_new_kinds, consistency })
     }
 }
 
