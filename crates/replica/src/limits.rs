@@ -312,8 +312,9 @@ pub const FORWARDED_ANSWER_BYTES_MAX: usize = 7 << 19;
 
 /// Bytes of a chunk for a node of another shard, which merges it in a third of a millisecond.
 pub const MOVED_CHUNK_BYTES: usize = 2 << 10;
-/// The time between two such chunks of one node. So it sends about 0.4 MB a second, and clients get most of the time.
-pub const MOVED_CHUNK_INTERVAL: Duration = Duration::from_millis(5);
+/// The time between two such chunks of one shard, in which its takers have turns. So it sends about 0.5 MB a second. More
+/// would delay likes, and less would add relayed likes to the bytes of a move.
+pub const MOVED_CHUNK_INTERVAL: Duration = Duration::from_micros(3_500);
 /// How long such a chunk waits to be synced together with others, or with a like. A sync for each would delay likes.
 pub const MOVED_CHUNK_PATIENCE: Duration = Duration::from_millis(50);
 /// Entries that one step of a sketch reads of slots that move. It takes a fifth of a millisecond.

@@ -325,12 +325,9 @@ impl Moving {
             if is_saved { self.placement.owners.slots(&heard.shard) | theirs } else { theirs };
         mistake!("replication follows the map only" => let own = self.placement.owners.slots(&heard.shard));
         let relayed = self.gifts.get(&heard.node).map_or(Slots::NONE, |gift| gift.slots);
-        let is_near =
-            heard.shard == self.placement.shard || ours.intersects(&theirs) || theirs.is_empty();
-        peers.set_wanted(
-            heard.node,
-            Wanted { own, relayed, user_floors: is_near || !relayed.is_empty() },
-        );
+        let is_apart = heard.shard != self.placement.shard && !ours.intersects(&theirs);
+        let user_floors = !is_apart || theirs.is_empty() || !relayed.is_empty();
+        peers.set_wanted(heard.node, Wanted { own, relayed, user_floors, is_apart });
     }
 
     /// When [`Self::advance`] has something to do, if nothing else happens before.

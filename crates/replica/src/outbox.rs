@@ -174,11 +174,6 @@ impl Outbox {
             && self.in_flight_bytes < IN_FLIGHT_BYTES_MAX
     }
 
-    /// Whether it is sending whole slots slowly.
-    pub(crate) fn is_pacing(&self) -> bool {
-        self.chunk_due.is_some() && self.is_transferring()
-    }
-
     /// The next frame, if one is due, or the trace contexts that precede it. Frames of changes are a `tick` apart, and paced
     /// chunks a `pause`.
     pub(crate) fn poll(

@@ -61,6 +61,8 @@ pub(crate) struct Peers {
     pub(crate) receivers: BTreeMap<NodeId, Receiver>,
     /// The slots that are relayed to any of them.
     relayed: Slots,
+    /// How many of them have slots to get from this node. They share the pace of a move.
+    takers: u32,
     backlogs: Backlogs,
     /// The other members, in all states.
     pub(crate) members: BTreeSet<NodeId>,
@@ -177,6 +179,7 @@ impl Peers {
             receivers: BTreeMap::new(),
             backlogs: Backlogs::new(bounds.outbox_entries, came_with_data),
             relayed: Slots::NONE,
+            takers: 0,
             members: BTreeSet::new(),
             first_link: None,
             frames_due: Duration::MAX,
@@ -449,15 +452,12 @@ impl Peers {
     fn send_frames(&mut self) {
         let peers = self.of_this_shard().count() as u32;
         let tick = (TICK_PER_PEER * peers).clamp(TICK_MIN, TICK_MAX);
-        let pacing = self.receivers.values().filter(|it| it.outbox.is_pacing()).count();
-        let (mut frames, pause) = (Vec::new(), self.paced(MOVED_CHUNK_INTERVAL) * pacing as u32);
+        let pause = self.paced(MOVED_CHUNK_INTERVAL) * self.takers.max(1);
+        let mut frames = Vec::new();
         self.frames_due = Duration::MAX;
         for receiver in self.receivers.values_mut() {
             // No client waits for changes of slots that only one side serves, and each frame costs the peer a sync.
-            let is_apart = |link: &Link| link.view.slots.is_empty();
-            let is_apart =
-                !receiver.is_same_shard && self.links.get(&receiver.link).is_some_and(is_apart);
-            let tick = if is_apart { TICK_MAX } else { tick };
+            let tick = if receiver.wanted.is_apart { TICK_MAX } else { tick };
             while let Some(frame) = receiver.outbox.poll(&self.state, self.now, [tick, pause]) {
                 frames.push((receiver.link, frame));
             }

@@ -74,6 +74,18 @@ impl Gift {
         }
     }
 
+    /// Whether it rests after a refusal, and has achieved nothing that relays would have to keep true.
+    fn is_put_off(&self, now: Duration) -> bool {
+        matches!(self.stage, Stage::Resting(until) if now < until)
+            && (self.sent | self.sketched).is_empty()
+    }
+
+    /// Sets the slots. What is no longer relayed does not stay sent.
+    fn relay(&mut self, slots: Slots) {
+        (self.slots, self.sent, self.sketched) = (slots, self.sent & slots, self.sketched & slots);
+        self.has_floors &= !slots.is_empty();
+    }
+
     fn covered(&mut self, cover: Cover, now: Duration) {
         let (whole, sketched) = (cover.whole & self.slots, cover.sketched & self.slots);
         self.sent |= whole | (sketched & self.sketched);
@@ -130,12 +142,11 @@ impl Moving {
                     stage: Stage::Resting(Duration::ZERO),
                     request: 0,
                 });
-                // What is no longer relayed does not stay sent.
-                (gift.slots, gift.sent, gift.sketched) =
-                    (slots, gift.sent & slots, gift.sketched & slots);
+                gift.relay(if gift.is_put_off(peers.now) { Slots::NONE } else { slots });
             }
             self.adapt_outbox(&self.heard[&link], peers);
         }
+        peers.set_takers(self.gifts.len());
     }
 
     /// Takes the next step of each gift. One that rests goes on only if the node `is_looking` for work.

@@ -23,13 +23,15 @@ pub(crate) struct Wanted {
     pub(crate) relayed: Slots,
     /// Whether floors of users go there. Otherwise the node that a client asks sends them, or repair does.
     pub(crate) user_floors: bool,
+    /// Whether the peer is of another shard, and serves no slot that this node does.
+    pub(crate) is_apart: bool,
 }
 
 impl Wanted {
     /// For a peer that holds the same as this node, or nothing of it.
     pub(super) fn all_if(is_same_shard: bool) -> Self {
         let own = if is_same_shard { Slots::ALL } else { Slots::NONE };
-        Self { own, relayed: Slots::NONE, user_floors: is_same_shard }
+        Self { own, relayed: Slots::NONE, user_floors: is_same_shard, is_apart: !is_same_shard }
     }
 }
 
@@ -46,6 +48,12 @@ impl Peers {
     pub(crate) fn paced(&self, interval: Duration) -> Duration {
         let takes_likes = self.memory == Memory::Available && self.quiet_time() < HURRY_AFTER;
         if takes_likes { interval } else { interval / HURRY_FACTOR }
+    }
+
+    /// Sets how many peers have slots to get. Each has a fixed share of the pace, so that it does not matter how many nodes
+    /// of this shard send to them.
+    pub(crate) const fn set_takers(&mut self, takers: usize) {
+        self.takers = takers as u32;
     }
 
     /// Sets which changes go to a peer.

@@ -126,6 +126,26 @@ fn without_enough_copies_nothing_is_dropped_and_the_status_says_why() {
 }
 
 #[test]
+fn a_node_whose_offers_are_refused_relays_nothing() {
+    let mut cluster = cluster(Bounds::default());
+    (2..4).for_each(|node| cluster.handle(node, Input::Memory(Memory::Critical)));
+    cluster.handle(0, Input::Map(grown()));
+    cluster.run_for(Duration::from_secs(8));
+    let (post, before) = (posts_of_b(&cluster)[0], cluster.frame_bytes);
+    cluster.like(0, post, 1);
+    cluster.run_for(Duration::from_millis(500));
+    let bytes = cluster.frame_bytes - before;
+    (2..4).for_each(|node| cluster.handle(node, Input::Memory(Memory::Available)));
+    settle(&mut cluster, &grown());
+    let before = cluster.frame_bytes;
+    cluster.like(2, post, 2);
+    cluster.run_for(Duration::from_millis(500));
+    // The first like went to three nodes and not by five links, and the second to one.
+    let one = cluster.frame_bytes - before;
+    assert!(bytes < 4 * one, "{bytes} bytes, and {one} on one link");
+}
+
+#[test]
 fn a_confirmation_ends_with_its_link() {
     let mut cluster = cluster(Bounds::default());
     cluster.handle(0, Input::Map(grown()));
