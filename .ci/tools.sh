@@ -10,6 +10,10 @@
 tools_folder=${LIKEWISE_TOOLS:-$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)/target/tools}
 mkdir -p "$tools_folder"
 
+# npm takes only versions from before this day, so a new release of an indirect dependency cannot break a check.
+# Move the day when you raise a version.
+export npm_config_before=2026-12-25
+
 as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi; }
 
 from_debian() {
