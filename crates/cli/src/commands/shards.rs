@@ -20,7 +20,7 @@ const PATH: &str = "/v1/cluster/shards";
 const LOOK_INTERVAL_MIN: Duration = Duration::from_millis(250);
 const LOOK_INTERVAL_MAX: Duration = Duration::from_secs(3);
 
-/// How long the node may be unreachable. It may be restarting.
+/// How long a node that has answered before may be unreachable. It may be restarting, or busy.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 pub(super) fn run(command: &ShardCommand) -> Result<(), ClientError> {
@@ -83,8 +83,17 @@ fn wait(client: &Client, mut shards: ShardsAnswer) -> Result<ShardsAnswer, Clien
     let style = ProgressStyle::with_template("{msg} {wide_bar} {percent}%");
     let bar = ProgressBar::new(1).with_style(style.expect("the template is valid"));
     let start = Instant::now();
-    let (mut told, mut answered) = (BTreeSet::new(), start);
-    while !shards.settled {
+    let (mut told, mut answered, mut all_answered) = (BTreeSet::new(), start, start);
+    let absent = shards.unreachable.clone();
+    loop {
+        // `settled` says nothing of a node that has fallen silent.
+        let is_complete = shards.unreachable.iter().all(|name| absent.contains(name));
+        if is_complete {
+            all_answered = answered;
+        }
+        if shards.settled && (is_complete || all_answered.elapsed() >= PATIENCE) {
+            break;
+        }
         let left = shards.to_copy + shards.to_drop;
         bar.set_length(left.max(bar.length().unwrap_or(1)));
         bar.set_position(bar.length().unwrap_or(1) - left);

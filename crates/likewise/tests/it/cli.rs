@@ -1,6 +1,6 @@
 //! The client commands, run against a real node.
 
-use std::io::{Read, Write};
+use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::Stdio;
@@ -238,6 +238,30 @@ fn an_interrupted_export_leaves_no_file() {
     server.join().unwrap();
     assert_eq!(ended.code, Some(3), "{ended:?}");
     assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 0);
+}
+
+#[test]
+fn a_move_is_not_over_while_a_node_is_silent_that_answered_at_its_start() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    let looks = [(false, &["gone"][..]), (true, &["gone", "busy"]), (true, &["gone"])];
+    std::thread::spawn(move || {
+        for (settled, unreachable) in looks {
+            let (mut stream, _) = listener.accept().unwrap();
+            let mut request = BufReader::new(&stream).lines();
+            request.find(|line| line.as_ref().unwrap().is_empty());
+            let body = json!({
+                "shards": [], "moves": [], "to_copy": 0, "to_drop": 0,
+                "settled": settled, "unreachable": unreachable,
+            })
+            .to_string();
+            let head = format!("connection: close\r\ncontent-length: {}", body.len());
+            write!(stream, "HTTP/1.1 200 OK\r\n{head}\r\n\r\n{body}").unwrap();
+        }
+    });
+    let ended = run(&format!("http://{address}"), &["shard", "close", "b", "--wait"]);
+    assert_eq!(ended.code, Some(0), "{ended:?}");
+    assert!(ended.stdout.contains("gone does not") && !ended.stdout.contains("busy"), "{ended:?}");
 }
 
 #[test]
