@@ -116,10 +116,12 @@ impl Peers {
         let node = self.links[&link].peer.node;
         let receiver = self.receivers.get(&node);
         let is_transferring = receiver.is_some_and(|receiver| receiver.outbox.is_transferring());
-        is_transferring
-            || self.is_stalled()
-            || self.has_other_transfer(node)
-            || self.awaits_backlogs()
+        is_transferring || !self.can_take_from(node)
+    }
+
+    /// Whether this node has room for the entries of a peer, and is not getting them in another way.
+    pub(crate) fn can_take_from(&self, node: NodeId) -> bool {
+        !(self.is_stalled() || self.has_other_transfer(node) || self.awaits_backlogs())
     }
 
     /// A round is over, and everything that it found missing at a peer is in the outbox.

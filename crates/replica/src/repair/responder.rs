@@ -93,9 +93,14 @@ impl Repair {
         let is_taken = self.response.as_ref().is_some_and(|response| {
             response.link != link && peers.now < response.last_heard + REPAIR_TIMEOUT
         });
-        // A backlog refuses only sketches. By comparing, the peer learns soonest that nothing else is missing.
-        let has_backlog = peers.has_backlog_for(peers.links[&link].peer.node);
-        if is_taken || has_backlog || peers.is_busy_for(link) {
+        let node = peers.links[&link].peer.node;
+        let is_busy = match is_cover {
+            // What this node still sends must not matter: the peer may have no room for it until it has dropped the slots.
+            true => !peers.can_take_from(node),
+            // A backlog refuses only sketches. By comparing, the peer learns soonest that nothing else is missing.
+            false => peers.has_backlog_for(node) || peers.is_busy_for(link),
+        };
+        if is_taken || is_busy {
             return peers.send(link, &Message::Busy);
         }
         self.response = None;
@@ -104,7 +109,7 @@ impl Repair {
         let ours = entries.sum();
         if is_transfer_cheaper(ours, theirs, 0) {
             if theirs > 0 {
-                peers.transfer_from(peers.links[&link].peer.node);
+                peers.transfer_from(node);
             }
             return exchange_slots(link, &slots, if is_cover { 0 } else { ours }, peers);
         }

@@ -268,6 +268,24 @@ fn with_many_likes() -> Cluster {
     cluster
 }
 
+#[test]
+fn nodes_that_ran_out_of_memory_during_a_transfer_drop_it_when_the_move_is_undone() {
+    let mut cluster = with_many_likes();
+    cluster.handle(0, Input::Map(grown()));
+    cluster.run_until("begun", |cluster| likes(cluster)[2..].iter().all(|&likes| likes > 1_000));
+    (2..4).for_each(|node| cluster.handle(node, Input::Memory(Memory::Critical)));
+    // So the slots that have arrived differ, and take sketches.
+    (0..POSTS).for_each(|post| cluster.like(0, post, POSTS * 300));
+    cluster.run_for(Duration::from_secs(5));
+    let (all, undone) = (likes(&cluster)[0], grown().closed(&b()));
+    cluster.handle(0, Input::Map(undone.clone()));
+    cluster.run_until("dropped", |cluster| likes(cluster) == [all, all, 0, 0]);
+    (2..4).for_each(|node| cluster.handle(node, Input::Memory(Memory::Available)));
+    cluster.run_for(Duration::from_secs(5));
+    settle(&mut cluster, &undone);
+    assert_eq!(likes(&cluster), [all, all, 0, 0]);
+}
+
 /// How long shard b takes to get a copy of its slots, while the old nodes have this memory and get a like in each `interval`.
 fn time_to_copy(memory: Memory, interval: Duration) -> Duration {
     let mut cluster = with_many_likes();
