@@ -24,10 +24,10 @@ pub enum RequestError {
          send it as `seen`"
     )]
     OutcomeUnknown(String),
-    /// No node of this shard can write to its disk.
+    /// Each node of this shard has failed to write to its disk, or has left a write unanswered.
     #[error(
-        "shard {0:?} can't write to its disks, and reads go on; the outcome of this write is unknown, retrying is \
-         safe"
+        "shard {0:?} can't write to its disks, or its links have fallen silent; the outcome of this write is unknown, \
+         retrying is safe"
     )]
     ShardReadOnly(String),
     /// Too much is waiting for this shard. Nothing was done.
