@@ -47,13 +47,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
+use likewise_replica::cluster::member::{NodeId, Peer};
+use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::PEERS_MAX;
-use likewise_replica::member::{NodeId, Peer};
 use likewise_replica::membership::{
     EventKind, ForgetError, Identity, Member, MemberState, Membership, Targets,
 };
-use likewise_replica::peers::PeerStatus;
-use likewise_replica::quorum::voters::Voters;
+use likewise_replica::replication::peers::PeerStatus;
 use parking_lot::Mutex;
 use tokio::net::{TcpListener, UdpSocket};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
 
-use likewise_replica::member::Peer;
+use likewise_replica::cluster::member::Peer;
 use likewise_state::digest::DigestKey;
 use snow::{Builder, StatelessTransportState};
 use tokio::io::{AsyncRead, AsyncWrite};

@@ -12,7 +12,7 @@ use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytesize::ByteSize;
-use likewise_replica::memory::Memory;
+use likewise_replica::request::memory::Memory;
 use likewise_state::id::ID_BYTES_MAX;
 use likewise_state::state::State;
 

@@ -32,23 +32,24 @@ use likewise_journal::error::JournalError;
 use likewise_journal::journal::{Durability, Journal};
 use likewise_journal::stats::{SharedStats, Stats};
 use likewise_journal::writer::{self, Writer};
-use likewise_replica::directory::Directory;
-use likewise_replica::forwarding::{Question, ShardStatus};
+use likewise_replica::cluster::directory::Directory;
+use likewise_replica::cluster::member::{Direction, LinkId, NodeId, Peer};
+use likewise_replica::cluster::shard::{OwnShard, Shard};
 use likewise_replica::input::Input;
-use likewise_replica::member::{Direction, LinkId, NodeId, Peer};
-use likewise_replica::memory::Memory;
-use likewise_replica::moving::placement::Saved;
-use likewise_replica::moving::status::MoveStatus;
-use likewise_replica::output::Durable;
-use likewise_replica::output::Read;
-use likewise_replica::peers::{PeerStatus, RepairMetrics};
 use likewise_replica::quorum::QuorumConfig;
-use likewise_replica::quorum::request::{Agreed, Operation};
 use likewise_replica::quorum::status::QuorumStatus;
 use likewise_replica::replica::Replica;
-use likewise_replica::shards::{OwnShard, Shard};
-use likewise_replica::shared_batch::SharedBatch;
-use likewise_replica::write::{Merged, Writes};
+use likewise_replica::replication::peers::{PeerStatus, RepairMetrics};
+use likewise_replica::replication::shared_batch::Merged;
+use likewise_replica::replication::shared_batch::SharedBatch;
+use likewise_replica::request::answer::Durable;
+use likewise_replica::request::answer::Lookup;
+use likewise_replica::request::majority::{Agreed, Operation};
+use likewise_replica::request::memory::Memory;
+use likewise_replica::request::write::Writes;
+use likewise_replica::shards::forwarding::{Question, ShardStatus};
+use likewise_replica::shards::moving::placement::Saved;
+use likewise_replica::shards::moving::status::MoveStatus;
 use likewise_state::codec::Format;
 use likewise_state::id::UserId;
 use likewise_state::state::State;
@@ -78,7 +79,7 @@ use clock::Clock;
 pub use entries::EntryPages;
 use event_loop::EventLoop;
 pub use following::PAGE_WORK;
-pub use likewise_replica::error::RequestError;
+pub use likewise_replica::request::error::RequestError;
 use persisting::Persisting;
 use readiness::Readiness;
 pub use readiness::Status;
@@ -187,7 +188,7 @@ enum Event {
     Write { writes: Writes, reply: Reply<Durable> },
     Merged { merged: Merged, reply: Reply<Durable> },
     Coordinate { operation: Operation, timeout: Duration, reply: Reply<Agreed> },
-    Ask { question: Question, reply: Reply<Option<Box<Read>>> },
+    Ask { question: Question, reply: Reply<Lookup> },
     Input(Input),
     Journal(writer::Event),
     LinkOpened(OpenedLink),

@@ -12,7 +12,7 @@
 //!
 //! [`parent`] reads the trace context from the headers of a request, [`spans`] creates the spans, and [`export`]
 //! sends them to the collector. The span of a request is kept in the OpenTelemetry context of its task, so handlers
-//! need not pass it on. The trace context of a write is replicated along with it: see `likewise_replica::trace`.
+//! need not pass it on. The trace context of a write is replicated along with it: see `likewise_replica::request::trace`.
 //!
 //! Spans never contain a post or a user.
 

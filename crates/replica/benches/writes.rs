@@ -11,11 +11,12 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use likewise_replica::cluster::member::NodeId;
 use likewise_replica::input::Input;
-use likewise_replica::member::NodeId;
 use likewise_replica::output::Output;
 use likewise_replica::replica::Replica;
-use likewise_replica::write::{RequestId, Writes};
+use likewise_replica::request::id::RequestId;
+use likewise_replica::request::write::Writes;
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::state::{Keys, State};

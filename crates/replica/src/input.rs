@@ -5,13 +5,15 @@ use std::time::Duration;
 
 use likewise_state::codec::Format;
 
-use crate::forwarding::Question;
-use crate::member::{Direction, LinkId, NodeId, Peer};
-use crate::memory::Memory;
+use crate::cluster::member::{Direction, LinkId, NodeId, Peer};
+use crate::cluster::shard::map::ShardMap;
 use crate::output::BatchId;
-use crate::quorum::request::Operation;
-use crate::shards::map::ShardMap;
-use crate::write::{Merged, RequestId, Writes};
+use crate::replication::shared_batch::Merged;
+use crate::request::id::RequestId;
+use crate::request::majority::Operation;
+use crate::request::memory::Memory;
+use crate::request::write::Writes;
+use crate::shards::forwarding::Question;
 
 /// Something that has happened.
 #[derive(Debug)]
@@ -23,7 +25,7 @@ pub enum Input {
         /// What to write.
         writes: Writes,
     },
-    /// A client has written on its own thread, with [`SharedBatch::merge`](crate::shared_batch::SharedBatch::merge).
+    /// A client has written on its own thread, with [`SharedBatch::merge`](crate::replication::shared_batch::SharedBatch::merge).
     Merged {
         /// Comes back in the answer. Each request needs its own.
         request: RequestId,

@@ -28,53 +28,39 @@
 //! A client is answered when its write is durable. While the disk is busy with one batch, the next one fills.
 //!
 //! Merging takes most of the time. Where there are no voters, a client can do it on its own thread, with the
-//! [`SharedBatch`](shared_batch::SharedBatch) of the replica. The node then passes in `Merged` instead of `Write`.
+//! [`SharedBatch`](replication::shared_batch::SharedBatch) of the replica. The node then passes in `Merged` instead of `Write`.
 //!
 //! Meanwhile the change goes into the outbox of each peer, and travels to it within milliseconds. That is one hop: the
 //! node that took the write sends it to all others. If a peer misses changes, because it was down, slow or new,
 //! anti-entropy repair finds them by comparing digests.
 //!
-//! # Reading order
+//! # The parts
 //!
-//! 1. [`input`], [`output`], [`error`], [`write`], [`condition`], [`memory`], [`query`] and [`member`]: the vocabulary.
-//! 2. [`replica`]: hands each input to a state machine. `replica/writes.rs` is the way of every write.
-//! 3. `replication` merges writes and frames; `group_commit` makes batches of them, [`shared_batch`] also of those that
-//!    clients merge on their own threads; [`peers`] and `outbox` send them.
-//! 4. [`message`]: everything that replicas say to each other.
-//! 5. `repair`: anti-entropy.
-//! 6. [`shards`], [`forwarding`] and [`directory`]: groups of nodes that hold different posts, and what they ask each other;
-//!    [`moving`]: how posts change their group.
-//! 7. [`quorum`]: linearizable requests without consensus; `write_pause` and `recent` help it.
-//! 8. [`membership`]: SWIM; [`backoff`] for links; `update` for members of older releases.
-//! 9. [`limits`]: every bound, and what happens at it.
+//! Each part imports only from the parts above it in this table, which a test checks. To follow a request, start at the
+//! bottom: `replica/writes.rs` leads every write through its steps.
+//!
+//! | part | subject |
+//! |---|---|
+//! | [`limits`] | every bound, and what happens at the bound |
+//! | [`cluster`] | the names of nodes, links, shards and voters |
+//! | [`request`] | what clients ask, and what they are told |
+//! | [`message`] | what replicas say to each other |
+//! | [`output`] | what the replica asks its node to do |
+//! | [`membership`] | which nodes are alive (SWIM); the node runs it beside the replica |
+//! | [`replication`] | merges writes, makes them durable in batches, sends them to peers, and repairs what peers have missed |
+//! | [`quorum`] | linearizable requests without consensus, in a cluster with voters |
+//! | [`shards`] | forwards requests to other shards, and moves slots between shards |
+//! | [`input`] | what the node tells the replica |
+//! | [`replica`] | hands each input to the part that it is for |
 
-pub mod input;
-pub mod output;
-pub mod error;
-pub mod write;
-pub mod condition;
-pub mod memory;
-pub mod query;
-pub mod member;
-pub mod shards;
-pub mod replica;
-mod replication;
-mod group_commit;
-pub mod shared_batch;
-pub mod peers;
-mod outbox;
-mod backlogs;
-pub mod trace;
-pub mod message;
-mod repair;
-pub mod quorum;
-pub mod forwarding;
-pub mod directory;
-pub mod moving;
-mod write_pause;
-mod recent;
-mod sweeping;
-pub mod membership;
-mod update;
-pub mod backoff;
 pub mod limits;
+pub mod cluster;
+pub mod request;
+pub mod message;
+pub mod output;
+pub mod membership;
+pub mod replication;
+pub mod quorum;
+pub mod shards;
+pub mod input;
+pub mod replica;

@@ -52,18 +52,18 @@ pub const SEEN_AHEAD_MAX: u64 = 1_000;
 pub const WRITES_MAX: usize = 4_096;
 
 /// Bytes of entries that wait for the disk. At this bound requests are answered
-/// [`Overloaded`](crate::error::RequestError::Overloaded) and change nothing.
+/// [`Overloaded`](crate::request::error::RequestError::Overloaded) and change nothing.
 pub const BATCH_BYTES_MAX: usize = 16 << 20;
 
 /// Bytes of entries that wait for the disk, at which frames of peers wait unacknowledged. Less than the bound for
 /// clients, so that no client is turned away because a node catches up.
 pub const BATCH_BYTES_FROM_PEERS: usize = 4 << 20;
 
-/// The same while the [memory](crate::memory) is full. Merged, they take up to 1 MB of it.
+/// The same while the [memory](crate::request::memory) is full. Merged, they take up to 1 MB of it.
 pub const BATCH_BYTES_WHEN_FULL: usize = 256 << 10;
 
-/// Requests that wait for one batch. One more is answered [`Overloaded`](crate::error::RequestError::Overloaded). Those that
-/// [clients have merged](crate::shared_batch) and that the replica has not heard of yet come on top: at most as many as
+/// Requests that wait for one batch. One more is answered [`Overloaded`](crate::request::error::RequestError::Overloaded). Those that
+/// [clients have merged](crate::replication::shared_batch) and that the replica has not heard of yet come on top: at most as many as
 /// fit into the queue of its thread.
 pub const BATCH_REQUESTS_MAX: usize = 65_536;
 
@@ -194,7 +194,7 @@ pub const CATCH_UP_INTERVAL: Duration = Duration::from_millis(50);
 /// Voters. More would make every request slower and nothing safer. Other nodes still take every request.
 pub const VOTERS_MAX: usize = 15;
 
-/// Requests that a node coordinates at once. One more is answered [`Overloaded`](crate::error::RequestError::Overloaded).
+/// Requests that a node coordinates at once. One more is answered [`Overloaded`](crate::request::error::RequestError::Overloaded).
 pub const OPERATIONS_MAX: usize = 16_384;
 
 /// Time between two checks of all open requests. With thousands of them a check takes part of a millisecond.
@@ -285,7 +285,7 @@ pub const MAP_SHARDS_MAX: usize = 1_024;
 /// Bytes of a name in a map. A message with a longer one closes its link.
 pub const MAP_NAME_BYTES_MAX: usize = 255;
 /// Questions that wait for the replies of one shard. One more is answered
-/// [`Overloaded`](crate::error::RequestError::Overloaded).
+/// [`Overloaded`](crate::request::error::RequestError::Overloaded).
 pub const FORWARDED_MAX: usize = 16_384;
 
 /// Bytes of the writes that are forwarded as one question. More are divided. The last write may exceed it.

@@ -35,13 +35,14 @@ use likewise_state::mistake;
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 
+use crate::cluster::member::{NodeId, Peer};
+use crate::cluster::voters::Voters;
 use crate::limits::{
     DUPLICATE_NAME_TIMEOUT, LOST_ANNOUNCED_MAX, LOST_MAX, NOTICE_INTERVAL, RENEWAL_REST,
     RENEWAL_STEP_MAX, RENEWAL_WINDOW, RENEWALS_MAX, SEEDS_INTERVAL, SEEK_ALONE, SEEK_INTERVAL,
 };
-use crate::member::{NodeId, Peer};
-use crate::quorum::voters::Voters;
 
+pub mod backoff;
 mod output;
 mod identity;
 mod roster;

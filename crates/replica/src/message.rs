@@ -39,7 +39,7 @@
 //! A <── Forwarded {replies} ── B
 //! ```
 //!
-//! **Moving**, once a shard was opened or closed; [`crate::moving`] explains it. Every node tells its `Holding` on every link.
+//! **Moving**, once a shard was opened or closed; [`crate::shards::moving`] explains it. Every node tells its `Holding` on every link.
 //!
 //! Most repairs end after the comparison, so it is short. Besides the digest of the whole state it has one byte for
 //! each group of slots, a *mark* that is computed from the digest of the group and a salt. Two different digests have
@@ -50,12 +50,14 @@ use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::slot::SLOTS;
 
-use crate::member::Direction;
-use crate::moving::message::MoveMessage;
-use crate::quorum::identities::VoterIdentities;
-use crate::quorum::message::{VoterReply, VoterRequest};
-use crate::trace::{TraceContext, put_contexts, read_contexts};
+use crate::cluster::identities::VoterIdentities;
+use crate::cluster::member::Direction;
+use crate::message::moving::MoveMessage;
+use crate::message::voter::{VoterReply, VoterRequest};
+use crate::request::trace::{TraceContext, put_contexts, read_contexts};
 
+pub mod voter;
+pub mod moving;
 mod repair;
 mod quorum;
 mod forwarded;
@@ -210,7 +212,7 @@ pub enum Message {
     },
     /// Questions of the sender's clients about posts that the receiver's shard holds.
     Forward {
-        /// Encoded [`Question`](crate::forwarding::Question)s.
+        /// Encoded [`Question`](crate::shards::forwarding::Question)s.
         questions: Numbered,
     },
     /// The replies to some of these questions, in any order.
@@ -227,7 +229,7 @@ pub enum Message {
         /// How many entries the sender has in them.
         entries: u64,
     },
-    /// About slots that move. Only for peers that [can move](crate::member::Peer::can_move).
+    /// About slots that move. Only for peers that [can move](crate::cluster::member::Peer::can_move).
     Moving(Box<MoveMessage>),
 }
 

@@ -6,12 +6,10 @@ use likewise_state::delta::Delta;
 use likewise_state::removals::Removals;
 use likewise_state::slot::Slots;
 
-use crate::error::RequestError;
-use crate::member::LinkId;
-use crate::moving::placement::Save;
-use crate::quorum::request::Agreed;
-use crate::trace::TraceContext;
-use crate::write::{Outcome, RequestId};
+use crate::cluster::member::LinkId;
+use crate::request::answer::Answer;
+use crate::request::id::RequestId;
+use crate::request::trace::TraceContext;
 
 /// The number of a batch: 1, 2, 3 and so on.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -59,7 +57,7 @@ pub enum Output {
         /// The trace context of each write.
         contexts: Vec<TraceContext>,
     },
-    /// Answer this query of another shard with [`query::answer`](crate::query::answer), on another thread because it
+    /// Answer this query of another shard with [`query::answer`](crate::shards::query::answer), on another thread because it
     /// takes long. Then pass in [`Input::Read`](crate::input::Input::Read).
     Read {
         /// Identifies it.
@@ -78,38 +76,13 @@ pub enum Output {
     },
 }
 
-/// The answer to a request. Each kind of request has its own.
+/// What to write to the file `placement`.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Answer {
-    /// To `Input::Write` and `Input::Merged`.
-    Write(Result<Durable, RequestError>),
-    /// To `Input::Coordinate`.
-    Quorum(Result<Agreed, RequestError>),
-    /// To `Input::Ask`. `None` if this node answers for the first slot by now.
-    Query(Result<Option<Box<Read>>, RequestError>),
-}
-
-/// What another node has read.
-#[derive(Debug, PartialEq, Eq)]
-pub struct Read {
-    /// Those slots of the question that the node answers for, which include the first. Ask again for the others.
-    pub slots: Slots,
-    /// The encoded answer.
-    pub answer: Vec<u8>,
-}
-
-/// Writes that are as durable as their consistency promises.
-#[derive(Debug, PartialEq, Eq)]
-pub struct Durable {
-    /// The outcome of each write, in order.
-    pub outcomes: Vec<Outcome>,
-    /// How often the voters were asked.
-    pub rounds: u32,
-}
-
-impl Answer {
-    /// The answer to writes that no voter was asked for.
-    pub(crate) const fn written(outcomes: Vec<Outcome>) -> Self {
-        Self::Write(Ok(Durable { outcomes, rounds: 0 }))
-    }
+pub struct Save {
+    /// The bytes, for [`Saved::decode`](crate::shards::moving::placement::Saved::decode).
+    pub bytes: Vec<u8>,
+    /// Whether much of the state was dropped, so that a snapshot is due.
+    pub has_shrunk: bool,
+    /// Whether slots are still to come, so that a snapshot would soon be outdated.
+    pub is_filling: bool,
 }

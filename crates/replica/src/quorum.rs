@@ -31,7 +31,7 @@
 //! A write without a target reads first, because its target depends on the present length. From then on it is bound
 //! to that target.
 //!
-//! A read at [`Level::Quorum`](request::Level::Quorum) is about one like. It takes the largest length that a majority
+//! A read at [`Level::Quorum`](crate::request::majority::Level::Quorum) is about one like. It takes the largest length that a majority
 //! reports, and writes it to a majority before it answers, unless all of them had it: a later reader must not find
 //! less.
 //!
@@ -42,28 +42,29 @@
 //! CRDTs without Logs", PODC 2019; H. Attiya, A. Bar-Noy and D. Dolev, "Sharing memory robustly in
 //! message-passing systems", JACM 1995. `docs/consistency.md` has the whole argument, and counter-examples.
 //!
-//! Reading order: [`voters`] (the list), [`request`] (what clients ask), [`message`] (what nodes say), `write` and
-//! `read` (the coordinator), `voter` (the other side); then how a voter comes to its vote: [`identities`],
-//! `local_voter`, `exchange` and `copy`; [`status`].
+//! Reading order: `write` and `read` are the coordinator, and `voter` is the other side. `local_voter`, `exchange` and
+//! `copy` show how a voter gets its vote. Other folders have the [list of voters](crate::cluster::voters), their
+//! [identities](crate::cluster::identities), the [requests](crate::request::majority) of clients, and the
+//! [messages](crate::message::voter).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use likewise_state::delta::Delta;
 
-use crate::member::{LinkId, NodeId};
+use crate::cluster::identities::{PersistedIdentities, VoterIdentities, VoterIdentity};
+use crate::cluster::member::{LinkId, NodeId};
+use crate::cluster::voters::Voters;
 use crate::message::Message;
+use crate::message::voter::{RoundId, VoterReply};
 use crate::output::BatchId;
 use crate::replication::Replication;
-use crate::write::RequestId;
+use crate::request::id::RequestId;
+use crate::request::majority::{Operation, PostKey, ReplyStatus, Target};
 
-pub mod voters;
-pub mod request;
-pub mod message;
 mod write;
 mod read;
 mod voter;
-pub mod identities;
 mod local_voter;
 mod exchange;
 mod copy;
@@ -71,14 +72,10 @@ pub mod status;
 
 use copy::StateCopy;
 use exchange::{Outgoing, RemoteVoter};
-use identities::{PersistedIdentities, VoterIdentities, VoterIdentity};
 use local_voter::LocalVoter;
-use message::{RoundId, VoterReply};
 use read::{QuorumRead, ReadId};
-use request::{Operation, PostKey, ReplyStatus};
 use status::{QuorumMetrics, VoterStatus};
-use voters::Voters;
-use write::{PendingOperation, QuorumWrite, Target};
+use write::{PendingOperation, QuorumWrite};
 
 /// Everything that a node knows as a voter, as a coordinator, or as both.
 pub(crate) struct Quorum {
@@ -123,28 +120,12 @@ pub(crate) enum Input {
     Persisted(BatchId),
     /// What this reply promises is durable. It goes over the link, or to this node itself.
     Durable(Option<LinkId>, VoterReply),
-    /// A write goes on after a write pause.
-    Resumed(Paused),
+    /// A write of this node as coordinator goes on after a write pause.
+    TargetResumed(Target),
+    /// The request of a coordinator to merge entries goes on after a write pause.
+    MergeResumed { from: Option<LinkId>, round: RoundId, entries: Delta },
     /// Time has passed.
     Tick,
-}
-
-/// A write that waits for a write pause to end.
-pub(crate) enum Paused {
-    /// A write of this node as coordinator.
-    Target(Target),
-    /// A coordinator wants entries merged; without a link it is this node.
-    Merge { from: Option<LinkId>, round: RoundId, entries: Delta },
-}
-
-impl Paused {
-    /// The bytes that it takes, about.
-    pub(crate) fn bytes(&self) -> usize {
-        match self {
-            Self::Target(target) => target.user.len(),
-            Self::Merge { entries, .. } => entries.as_bytes().len(),
-        }
-    }
 }
 
 /// How a node takes part in quorums, from its start on.
@@ -217,8 +198,8 @@ impl Quorum {
             }
             Input::Persisted(batch) => self.persisted(batch, replication),
             Input::Durable(link, reply) => self.reply(link, reply, replication),
-            Input::Resumed(Paused::Target(target)) => self.write(target, replication),
-            Input::Resumed(Paused::Merge { from, round, entries }) => {
+            Input::TargetResumed(target) => self.write(target, replication),
+            Input::MergeResumed { from, round, entries } => {
                 if self.is_active() {
                     self.merge(from, round, &entries, replication);
                 }

@@ -20,28 +20,29 @@ use likewise_state::mistake;
 use likewise_state::removals::Removals;
 use likewise_state::state::State;
 
-use crate::directory::Directory;
-use crate::error::RequestError;
-use crate::forwarding::Reply;
-use crate::group_commit::{Journal, Waiter};
+use crate::cluster::directory::Directory;
+use crate::cluster::member::{LinkId, NodeId};
 use crate::input::Input;
 use crate::limits::Bounds;
-use crate::member::{LinkId, NodeId};
 use crate::message::Message;
-use crate::moving::Moving;
-use crate::outbox::Outbox;
-use crate::output::{Answer, BatchId, Output};
-use crate::peers::{PeerStatus, RepairMetrics};
-use crate::quorum::request::Operation;
+use crate::output::{BatchId, Output};
 use crate::quorum::status::{QuorumStatus, VoterStatus};
 use crate::quorum::{self, Quorum, QuorumConfig};
-use crate::recent::RecentChanges;
+use crate::replication::group_commit::{Journal, Waiter};
+use crate::replication::outbox::Outbox;
+use crate::replication::peers::{PeerStatus, RepairMetrics};
+use crate::replication::recent::RecentChanges;
+use crate::replication::shared_batch::SharedBatch;
+use crate::replication::update::Update;
+use crate::replication::write_pause::Paused;
 use crate::replication::{Entries, Frame, Replication};
-use crate::shared_batch::SharedBatch;
-use crate::update::Update;
-use crate::write::RequestId;
-use crate::write::division::{Division, Part};
-use crate::write_pause::Paused;
+use crate::request::answer::Answer;
+use crate::request::division::{Division, Part};
+use crate::request::error::RequestError;
+use crate::request::id::RequestId;
+use crate::request::majority::Operation;
+use crate::shards::forwarding::Reply;
+use crate::shards::moving::Moving;
 
 mod writes;
 mod forwarding;
@@ -225,7 +226,12 @@ impl Replica {
         for paused in self.replication.pauses.take_resumed(self.replication.now()) {
             match paused {
                 Paused::Client(request, writes) => self.replication.write(request, &writes),
-                Paused::Quorum(paused) => self.route_to_quorum(quorum::Input::Resumed(paused)),
+                Paused::Target(target) => {
+                    self.route_to_quorum(quorum::Input::TargetResumed(target))
+                }
+                Paused::Merge { from, round, entries } => {
+                    self.route_to_quorum(quorum::Input::MergeResumed { from, round, entries });
+                }
             }
         }
     }

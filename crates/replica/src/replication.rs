@@ -25,26 +25,39 @@ use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::value::Value;
 
-use crate::directory::Directory;
-use crate::error::RequestError;
-use crate::group_commit::{GroupCommit, Journal, Waiter};
+use crate::cluster::directory::Directory;
+use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{
     BATCH_BYTES_WHEN_FULL, Bounds, ERASED_ID_TIME, MOVED_CHUNK_PATIENCE, SWEEP_STEP, WRITE_PAUSE,
     WRITES_MAX,
 };
-use crate::member::{LinkId, NodeId};
-use crate::memory::Memory;
-use crate::output::{Answer, BatchId, Output};
-use crate::peers::Peers;
-use crate::quorum::request::PostKey;
-use crate::recent::RecentChanges;
-use crate::repair::Repair;
-use crate::shared_batch::SharedBatch;
-use crate::sweeping::Sweeping;
-use crate::trace::TraceContext;
-use crate::update::{Understood, Update};
-use crate::write::{Merged, Refusal, RequestId, Write, Writes};
-use crate::write_pause::{Paused, WritePauses};
+use crate::output::{BatchId, Output};
+use crate::replication::group_commit::{GroupCommit, Journal, Waiter};
+use crate::replication::peers::Peers;
+use crate::replication::recent::RecentChanges;
+use crate::replication::repair::Repair;
+use crate::replication::shared_batch::{Merged, SharedBatch};
+use crate::replication::sweeping::Sweeping;
+use crate::replication::update::{Understood, Update};
+use crate::replication::write_pause::{Paused, WritePauses};
+use crate::request::answer::Answer;
+use crate::request::error::RequestError;
+use crate::request::id::RequestId;
+use crate::request::majority::PostKey;
+use crate::request::memory::Memory;
+use crate::request::trace::TraceContext;
+use crate::request::write::{Refusal, Write, Writes};
+
+pub(crate) mod group_commit;
+pub mod shared_batch;
+pub mod peers;
+pub(crate) mod outbox;
+mod backlogs;
+pub(crate) mod repair;
+mod sweeping;
+pub(crate) mod update;
+pub(crate) mod write_pause;
+pub(crate) mod recent;
 
 /// The state of a node, and how it spreads. Others write to the state only through [`SharedBatch`].
 pub(crate) struct Replication {

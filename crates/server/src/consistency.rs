@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use likewise_replica::quorum::request::Level;
+use likewise_replica::request::majority::Level;
 
 /// The consistency of a request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

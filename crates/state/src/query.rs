@@ -1,5 +1,5 @@
 //! Questions of clients about likes. A query is a small struct, and knows how to read its answer from a [`State`]. A node
-//! answers only the queries that `likewise_replica::query` has in its table.
+//! answers only the queries that `likewise_replica::shards::query` has in its table.
 //!
 //! | module | queries |
 //! |---|---|

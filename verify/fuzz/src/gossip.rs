@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use likewise_node::cluster::packet::{self, BODY_BYTES_MAX, ENVELOPE_BYTES, WINDOW};
 use likewise_node::cluster::secret::Secret;
+use likewise_replica::cluster::member::NodeId;
 use likewise_replica::limits::GOSSIP_BYTES_MAX;
-use likewise_replica::member::NodeId;
 use likewise_replica::membership::{GossipError, Identity, Member, Membership, Output};
 
 use crate::script::{Script, pieces};

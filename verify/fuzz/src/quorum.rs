@@ -1,10 +1,10 @@
 //! The file with the voter state, and quorum messages as seeds for other targets.
 
-use likewise_replica::member::NodeId;
+use likewise_replica::cluster::identities::{PersistedIdentities, VoterIdentities, VoterIdentity};
+use likewise_replica::cluster::member::NodeId;
 use likewise_replica::message::Message;
-use likewise_replica::quorum::identities::{PersistedIdentities, VoterIdentities, VoterIdentity};
-use likewise_replica::quorum::message::{RoundId, VoterReply, VoterRequest};
-use likewise_replica::quorum::request::PostKey;
+use likewise_replica::message::voter::{RoundId, VoterReply, VoterRequest};
+use likewise_replica::request::majority::PostKey;
 use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::id::{Kind, PostId};

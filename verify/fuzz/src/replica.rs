@@ -3,15 +3,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use likewise_replica::cluster::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::input::Input;
 use likewise_replica::limits::CONTEXTS_MAX;
-use likewise_replica::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::message::Message;
 use likewise_replica::output::{BatchId, Output};
-use likewise_replica::query;
 use likewise_replica::replica::Replica;
-use likewise_replica::trace::TraceContext;
-use likewise_replica::write::{RequestId, Writes};
+use likewise_replica::request::id::RequestId;
+use likewise_replica::request::trace::TraceContext;
+use likewise_replica::request::write::Writes;
+use likewise_replica::shards::query;
 use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;

@@ -3,15 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_replica::forwarding::Question;
+use likewise_replica::cluster::member::{Direction, LinkId, NodeId, Peer};
+use likewise_replica::cluster::shard::{OwnShard, Shards};
 use likewise_replica::input::Input;
-use likewise_replica::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::message::Message;
-use likewise_replica::output::{Answer, Output};
-use likewise_replica::query::{self, TABLE, entries};
+use likewise_replica::output::Output;
 use likewise_replica::replica::Replica;
-use likewise_replica::shards::{OwnShard, Shards};
-use likewise_replica::write::{RequestId, Writes};
+use likewise_replica::request::answer::{Answer, Lookup};
+use likewise_replica::request::id::RequestId;
+use likewise_replica::request::write::Writes;
+use likewise_replica::shards::forwarding::Question;
+use likewise_replica::shards::query::{self, TABLE, entries};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
@@ -98,7 +100,7 @@ impl Node {
                 Output::Close { .. } => self.closed += 1,
                 Output::Answer { answer, .. } => {
                     self.answers += 1;
-                    if let Answer::Query(Ok(Some(read))) = answer {
+                    if let Answer::Query(Ok(Lookup::Answered(read))) = answer {
                         for (_, _, is_answer) in TABLE {
                             is_answer(&read.answer);
                         }

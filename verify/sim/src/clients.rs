@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use likewise_replica::write::Writes;
+use likewise_replica::request::write::Writes;
 use likewise_state::length::{Action, CausalLength};
 
 use crate::model::{Key, Model};

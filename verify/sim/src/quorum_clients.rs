@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use likewise_history::{Call, History, Reply, Verdict};
-use likewise_replica::quorum::request::{Level, Operation};
+use likewise_replica::request::majority::{Level, Operation};
 use likewise_state::id::{Kind, Like, PostId};
 use likewise_state::length::{Action, CausalLength};
 

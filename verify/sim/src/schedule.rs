@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use likewise_replica::memory::Memory;
+use likewise_replica::request::memory::Memory;
 
 use crate::options::Options;
 use crate::rng::Rng;

@@ -3,10 +3,10 @@
 //! The guarantees hold as long as fewer than a majority of the voters have lost their data at the same time. The
 //! simulator injects no fault that would exceed this.
 
-use likewise_replica::member::NodeId;
-use likewise_replica::quorum::identities::{PersistedIdentities, VoterIdentity};
+use likewise_replica::cluster::identities::{PersistedIdentities, VoterIdentity};
+use likewise_replica::cluster::member::NodeId;
+use likewise_replica::cluster::voters::Voters;
 use likewise_replica::quorum::status::VoterStatus;
-use likewise_replica::quorum::voters::Voters;
 
 /// The voters of a run. Their index on the list is the number of their machine.
 pub(crate) struct VoterTracker {

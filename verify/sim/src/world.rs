@@ -6,9 +6,10 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use likewise_replica::member::NodeId;
-use likewise_replica::shards::Shards;
-use likewise_replica::write::{Merged, RequestId};
+use likewise_replica::cluster::member::NodeId;
+use likewise_replica::cluster::shard::Shards;
+use likewise_replica::replication::shared_batch::Merged;
+use likewise_replica::request::id::RequestId;
 
 use crate::clients::Client;
 use crate::machine::{ConnectionEnd, GossipInput, Machine};

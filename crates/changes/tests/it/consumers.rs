@@ -6,7 +6,7 @@ use likewise_changes::cursor::Cursor;
 use likewise_changes::page::{Item, Page};
 use likewise_changes::question::{Source, Wanted};
 use likewise_journal::disk::memory::MemoryDisk;
-use likewise_replica::write::Writes;
+use likewise_replica::request::write::Writes;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId};
 use likewise_state::length::Action;

@@ -11,11 +11,12 @@ use likewise_changes::request::Request;
 use likewise_journal::disk::memory::MemoryDisk;
 use likewise_journal::journal::{Journal, Options};
 use likewise_journal::store::StoreId;
+use likewise_replica::cluster::member::NodeId;
 use likewise_replica::input::Input;
-use likewise_replica::member::NodeId;
 use likewise_replica::output::Output;
 use likewise_replica::replica::Replica;
-use likewise_replica::write::{RequestId, Writes};
+use likewise_replica::request::id::RequestId;
+use likewise_replica::request::write::Writes;
 use likewise_state::slot::Slots;
 use likewise_state::state::{Keys, State};
 

@@ -1,7 +1,7 @@
 //! Validates the settings for shards.
 
-use likewise_replica::quorum::voters::Voters;
-use likewise_replica::shards::{ONLY_SHARD, OwnShard, Shards};
+use likewise_replica::cluster::shard::{ONLY_SHARD, OwnShard, Shards};
+use likewise_replica::cluster::voters::Voters;
 
 use crate::config::error::{ConfigError, invalid};
 use crate::config::name;

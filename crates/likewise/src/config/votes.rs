@@ -2,7 +2,7 @@
 
 use likewise_journal::journal::Durability;
 use likewise_journal::store::STORE_NAME;
-use likewise_replica::quorum::voters::Voters;
+use likewise_replica::cluster::voters::Voters;
 use likewise_server::consistency::Consistency;
 
 use crate::config::error::{ConfigError, invalid};

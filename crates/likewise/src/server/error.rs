@@ -7,7 +7,7 @@ use likewise_access::file_error::AccessFileError;
 use likewise_journal::error::JournalError;
 use likewise_node::cluster::key_file::KeyFileError;
 use likewise_node::traces::ExportError;
-use likewise_replica::moving::placement::SavedError;
+use likewise_replica::shards::moving::placement::SavedError;
 use likewise_server::tls::TlsError;
 use likewise_state::codec::DecodeError;
 

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 use likewise_journal::disk::read_only::ReadOnlyDisk;
 use likewise_journal::snapshot;
-use likewise_replica::shards::{OwnShard, Shards};
+use likewise_replica::cluster::shard::{OwnShard, Shards};
 use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
 use likewise_state::slot::Slots;
@@ -209,7 +209,7 @@ mod tests {
     use likewise_journal::disk::file::FileDisk;
     use likewise_journal::journal::{Journal, Options};
     use likewise_journal::store::StoreId;
-    use likewise_replica::shards::Shards;
+    use likewise_replica::cluster::shard::Shards;
     use likewise_state::digest::DigestKey;
     use likewise_state::id::Like;
     use likewise_state::length::CausalLength;

@@ -2,11 +2,11 @@
 //! changes. That is why it does not use the `Debug` format of the product's types.
 
 use likewise_node::fuzz;
-use likewise_replica::member::Peer;
+use likewise_replica::cluster::identities::VoterIdentities;
+use likewise_replica::cluster::member::Peer;
 use likewise_replica::message::Message;
-use likewise_replica::quorum::identities::VoterIdentities;
-use likewise_replica::quorum::message::{VoterReply, VoterRequest};
-use likewise_replica::quorum::request::PostKey;
+use likewise_replica::message::voter::{VoterReply, VoterRequest};
+use likewise_replica::request::majority::PostKey;
 use likewise_state::chunk::ChunkLoader;
 use likewise_state::codec::Format;
 use likewise_state::delta::Delta;

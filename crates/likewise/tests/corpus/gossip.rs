@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use likewise_node::cluster::packet::{self, NONCE_BYTES};
 use likewise_node::cluster::secret::Secret;
-use likewise_replica::member::NodeId;
+use likewise_replica::cluster::member::NodeId;
 use likewise_replica::membership::{Identity, Membership};
 
 use super::version::{Version, compare, lines};

@@ -4,8 +4,8 @@ use likewise_harness::node::Setup;
 use likewise_node::cluster::handshake::{self, Versions};
 use likewise_node::cluster::secret::Secret;
 use likewise_node::fuzz::hello_of;
-use likewise_replica::member::{NodeId, Peer};
-use likewise_replica::shards::Shard;
+use likewise_replica::cluster::member::{NodeId, Peer};
+use likewise_replica::cluster::shard::Shard;
 use tokio::net::TcpStream;
 
 #[test]

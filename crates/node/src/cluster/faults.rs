@@ -17,7 +17,7 @@ use std::io::{self, BufRead, Read};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use likewise_replica::member::NodeId;
+use likewise_replica::cluster::member::NodeId;
 use serde::Deserialize;
 use tokio::sync::watch;
 

@@ -16,8 +16,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
+use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::limits::VIEW_LINKS;
-use likewise_replica::member::{NodeId, Peer};
 use likewise_replica::membership::{
     Event, EventKind, ForgetError, Identity, JoinTimeout, Member, Membership, Output,
 };

@@ -4,8 +4,8 @@
 
 use std::time::Duration;
 
-use likewise_replica::member::{NodeId, Peer};
-use likewise_replica::shards::{OwnShard, Shard, Shards};
+use likewise_replica::cluster::member::{NodeId, Peer};
+use likewise_replica::cluster::shard::{OwnShard, Shard, Shards};
 use likewise_state::digest::{Digest, DigestKey};
 use serde::{Deserialize, Serialize};
 

@@ -14,7 +14,7 @@
 
 use std::time::Duration;
 
-use likewise_replica::member::{Direction, Peer};
+use likewise_replica::cluster::member::{Direction, Peer};
 use tokio::io::{ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
@@ -70,7 +70,7 @@ impl LinkStream {
 /// Tells the node that the link is closed when it is dropped, also if the task is aborted.
 struct LinkGuard<'a> {
     node: &'a Node,
-    link: likewise_replica::member::LinkId,
+    link: likewise_replica::cluster::member::LinkId,
 }
 
 impl Drop for LinkGuard<'_> {

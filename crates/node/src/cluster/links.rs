@@ -15,9 +15,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use likewise_replica::backoff::Backoff;
+use likewise_replica::cluster::member::{Direction, NodeId, Peer};
 use likewise_replica::limits::PEERS_MAX;
-use likewise_replica::member::{Direction, NodeId, Peer};
+use likewise_replica::membership::backoff::Backoff;
 use likewise_replica::membership::{Target, Targets};
 use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpStream};

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use likewise_replica::member::NodeId;
-use likewise_replica::shards::Shard;
+use likewise_replica::cluster::member::NodeId;
+use likewise_replica::cluster::shard::Shard;
 use parking_lot::Mutex;
 
 /// What a node reports about itself.

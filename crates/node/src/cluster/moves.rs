@@ -4,12 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytesize::ByteSize;
-use likewise_replica::error::RequestError;
+use likewise_replica::cluster::shard::map::ShardMap;
+use likewise_replica::cluster::shard::{Shard, Shards};
 use likewise_replica::limits::{MAP_SHARDS_MAX, SHARDS_MAX};
 use likewise_replica::membership::MemberState;
-use likewise_replica::query::census::Report;
-use likewise_replica::shards::map::ShardMap;
-use likewise_replica::shards::{Shard, Shards};
+use likewise_replica::request::error::RequestError;
+use likewise_replica::shards::query::census::Report;
 use likewise_state::lattice::Lattice;
 use likewise_state::slot::{SLOTS, Slots};
 use tokio::task::JoinSet;
@@ -339,7 +339,7 @@ fn bytes_per_entry(report: &Report) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use likewise_replica::moving::status::MoveStatus;
+    use likewise_replica::shards::moving::status::MoveStatus;
 
     use super::*;
 

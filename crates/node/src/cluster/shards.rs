@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use likewise_replica::forwarding::ShardStatus;
-use likewise_replica::shards::Shard;
+use likewise_replica::cluster::shard::Shard;
+use likewise_replica::shards::forwarding::ShardStatus;
 
 use super::Cluster;
 

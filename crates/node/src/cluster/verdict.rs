@@ -2,9 +2,9 @@
 
 use std::time::{Duration, SystemTime};
 
+use likewise_replica::cluster::shard::Shard;
 use likewise_replica::membership::MemberState;
-use likewise_replica::peers::PeerStatus;
-use likewise_replica::shards::Shard;
+use likewise_replica::replication::peers::PeerStatus;
 
 use super::MemberView;
 use super::shards::ShardView;
@@ -211,7 +211,7 @@ pub(super) fn age(since: SystemTime) -> Duration {
 
 #[cfg(test)]
 mod tests {
-    use likewise_replica::member::{NodeId, Peer};
+    use likewise_replica::cluster::member::{NodeId, Peer};
 
     use super::*;
 

@@ -1,7 +1,7 @@
 //! Reads the entries of posts page by page, from whichever nodes answer for them: for a backup or an export.
 
-use likewise_replica::error::RequestError;
-use likewise_replica::query::entries::{Entries, Wanted};
+use likewise_replica::request::error::RequestError;
+use likewise_replica::shards::query::entries::{Entries, Wanted};
 use likewise_state::delta::Delta;
 use likewise_state::slot::Slots;
 use likewise_state::state::entries::Position;

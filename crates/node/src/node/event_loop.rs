@@ -25,15 +25,17 @@ use std::time::{Duration, Instant};
 use likewise_journal::error::JournalError;
 use likewise_journal::placement::Placement;
 use likewise_journal::writer::{self, Writer};
+use likewise_replica::cluster::member::LinkId;
 use likewise_replica::input::Input;
-use likewise_replica::member::LinkId;
-use likewise_replica::memory::Memory;
-use likewise_replica::output::{Answer, BatchId, Durable, Output, Read};
-use likewise_replica::peers::RepairMetrics;
-use likewise_replica::quorum::request::Agreed;
+use likewise_replica::output::{BatchId, Output};
 use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::replica::Replica;
-use likewise_replica::write::{RequestId, Writes};
+use likewise_replica::replication::peers::RepairMetrics;
+use likewise_replica::request::answer::{Answer, Durable, Lookup};
+use likewise_replica::request::id::RequestId;
+use likewise_replica::request::majority::Agreed;
+use likewise_replica::request::memory::Memory;
+use likewise_replica::request::write::Writes;
 use likewise_state::delta::Delta;
 use likewise_state::removals::Removals;
 use likewise_state::state::Totals;
@@ -72,7 +74,7 @@ pub(super) struct EventLoop {
     /// Where the answer to each open request goes, by the kind of the request.
     writes: Replies<Durable>,
     quorum_reads: Replies<Agreed>,
-    queries: Replies<Option<Box<Read>>>,
+    queries: Replies<Lookup>,
     links: HashMap<LinkId, mpsc::Sender<Vec<u8>>>,
     links_overflowed: u64,
     /// Callers of [`Node::flushed`].

@@ -8,11 +8,12 @@ use likewise_changes::answer::{Answer, Draft};
 use likewise_changes::page::Page;
 use likewise_changes::question::{Followed, Progress, Question, Read};
 use likewise_changes::request::Request;
-use likewise_replica::directory::Layout;
-use likewise_replica::forwarding;
-use likewise_replica::member::NodeId;
-use likewise_replica::query::changes::Changes;
-use likewise_replica::query::decode_answer;
+use likewise_replica::cluster::directory::Layout;
+use likewise_replica::cluster::member::NodeId;
+use likewise_replica::request::answer::Lookup;
+use likewise_replica::shards::forwarding;
+use likewise_replica::shards::query::changes::Changes;
+use likewise_replica::shards::query::decode_answer;
 use likewise_state::slot::Slots;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -26,7 +27,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 /// is tried again after this time.
 const WAIT_STEP: Duration = Duration::from_millis(250);
 
-/// The [work](likewise_replica::query::Query::work) of reading or writing a page: it goes to a blocking thread, in the first lane.
+/// The [work](likewise_replica::shards::query::Query::work) of reading or writing a page: it goes to a blocking thread, in the first lane.
 pub const PAGE_WORK: u64 = 30_000;
 
 impl Node {
@@ -109,7 +110,8 @@ impl Node {
     async fn ask(&self, node: Followed, question: Question, slots: Slots) -> Option<Vec<u8>> {
         let question = forwarding::Question::read(&Changes(&question.encode()), slots);
         let read = timeout(ANSWER_TIMEOUT, self.ask_with_permit(question.to(NodeId(node.id))));
-        decode_answer::<Changes<'_>>(&read.await.ok()?.ok()??.answer).ok()?
+        let Lookup::Answered(read) = read.await.ok()?.ok()? else { return None };
+        decode_answer::<Changes<'_>>(&read.answer).ok()?
     }
 
     fn is_replaced(&self, followed: Followed) -> bool {

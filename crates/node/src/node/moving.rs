@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use likewise_replica::error::RequestError;
-use likewise_replica::forwarding::{Question, ShardStatus};
+use likewise_replica::cluster::member::NodeId;
+use likewise_replica::cluster::shard::map::ShardMap;
+use likewise_replica::cluster::shard::{Shard, Shards};
 use likewise_replica::input::Input;
-use likewise_replica::member::NodeId;
-use likewise_replica::memory::Memory;
-use likewise_replica::moving::status::MoveStatus;
-use likewise_replica::query::census::{Census, Report};
-use likewise_replica::query::decode_answer;
-use likewise_replica::shards::map::ShardMap;
-use likewise_replica::shards::{Shard, Shards};
+use likewise_replica::request::error::RequestError;
+use likewise_replica::request::memory::Memory;
+use likewise_replica::shards::forwarding::{Question, ShardStatus};
+use likewise_replica::shards::moving::status::MoveStatus;
+use likewise_replica::shards::query::census::{Census, Report};
+use likewise_replica::shards::query::decode_answer;
 use likewise_state::slot::{SLOTS, Slots};
 use tokio::time::timeout;
 

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use likewise_replica::input::Input;
-use likewise_replica::memory::Memory;
+use likewise_replica::request::memory::Memory;
 
 use super::{Event, Node};
 use crate::memory::{self, MemoryLimit, MemoryUsage};

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use likewise_replica::forwarding::Question;
-use likewise_replica::query::feed::{AMONG_POSTS_MAX, Feed};
-use likewise_replica::query::{self, GlobalQuery, PostQuery, SHORT_WORK_MAX, Tagged};
-use likewise_replica::shards::Shard;
+use likewise_replica::cluster::shard::Shard;
+use likewise_replica::shards::forwarding::Question;
+use likewise_replica::shards::query::feed::{AMONG_POSTS_MAX, Feed};
+use likewise_replica::shards::query::{self, GlobalQuery, PostQuery, SHORT_WORK_MAX, Tagged};
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 use tokio::sync::Semaphore;

@@ -3,8 +3,8 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use likewise_replica::quorum::request::{Agreed, Consistency, Operation};
-use likewise_replica::write::{Outcome, Writes};
+use likewise_replica::request::majority::{Agreed, Consistency, Operation};
+use likewise_replica::request::write::{Outcome, Writes};
 use tokio::sync::oneshot;
 
 use super::turns::{EventSender, Queued};

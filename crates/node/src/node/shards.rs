@@ -1,19 +1,19 @@
-//! Reads where there are shards: the node answers for its own slots, and the replica [forwards](likewise_replica::forwarding)
+//! Reads where there are shards: the node answers for its own slots, and the replica [forwards](likewise_replica::shards::forwarding)
 //! the others. Slots can move at any moment, so each answer says which slots it is about.
 
 use std::sync::Arc;
 
-use likewise_replica::directory::{Layout, Ticket};
-use likewise_replica::error::RequestError;
-use likewise_replica::forwarding::Question;
+use likewise_replica::cluster::directory::{Layout, Ticket};
+use likewise_replica::cluster::shard::OwnShard;
 use likewise_replica::input::Input;
-use likewise_replica::output::Read;
-use likewise_replica::query::census::Census;
-use likewise_replica::query::changes::Changes;
-use likewise_replica::query::streams::NextRound;
-use likewise_replica::query::{self, QueryError, Tagged};
-use likewise_replica::shards::OwnShard;
-use likewise_replica::write::RequestId;
+use likewise_replica::request::answer::Lookup;
+use likewise_replica::request::error::RequestError;
+use likewise_replica::request::id::RequestId;
+use likewise_replica::shards::forwarding::Question;
+use likewise_replica::shards::query::census::Census;
+use likewise_replica::shards::query::changes::Changes;
+use likewise_replica::shards::query::streams::NextRound;
+use likewise_replica::shards::query::{self, QueryError, Tagged};
 use likewise_state::id::PostId;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
@@ -27,7 +27,7 @@ pub struct Asked<A> {
     node: Node,
     question: Question,
     /// `None` if this node answers, as far as is known.
-    pending: Option<Result<Pending<Option<Box<Read>>>, RequestError>>,
+    pending: Option<Result<Pending<Lookup>, RequestError>>,
     answer: fn(&[u8], &State, &Slots) -> A,
     decode: fn(&[u8]) -> Result<A, QueryError>,
 }
@@ -60,7 +60,8 @@ impl<A: Send + 'static> Asked<A> {
         let (node, answer) = (&self.node, self.answer);
         loop {
             if let Some(pending) = self.pending.take()
-                && let Some(read) = pending?.await.map_err(|_| RequestError::ShuttingDown)??
+                && let Lookup::Answered(read) =
+                    pending?.await.map_err(|_| RequestError::ShuttingDown)??
             {
                 let invalid = |_| RequestError::Unanswerable(node.shard_name(read.slots));
                 return Ok((read.slots, (self.decode)(&read.answer).map_err(invalid)?));
@@ -155,7 +156,7 @@ impl Node {
     fn send_if_elsewhere(
         &self,
         question: &Question,
-    ) -> Option<Result<Pending<Option<Box<Read>>>, RequestError>> {
+    ) -> Option<Result<Pending<Lookup>, RequestError>> {
         self.part_here(question.slots()).is_none().then(|| self.send_question(question.clone()))
     }
 
@@ -163,7 +164,7 @@ impl Node {
     pub(super) fn send_question(
         &self,
         question: Question,
-    ) -> Result<Pending<Option<Box<Read>>>, RequestError> {
+    ) -> Result<Pending<Lookup>, RequestError> {
         let (queued, pending) = self.enqueue(|reply| Event::Ask { question, reply })?;
         queued.run_turns();
         Ok(pending)

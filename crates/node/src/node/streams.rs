@@ -9,11 +9,11 @@ use std::pin::Pin;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use likewise_replica::forwarding::Question;
 use likewise_replica::limits::FORWARDED_MAX;
-use likewise_replica::output::Read;
-use likewise_replica::query;
-use likewise_replica::query::streams::{NextRound, Round};
+use likewise_replica::request::answer::Lookup;
+use likewise_replica::shards::forwarding::Question;
+use likewise_replica::shards::query;
+use likewise_replica::shards::query::streams::{NextRound, Round};
 use likewise_state::slot::Slots;
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
@@ -87,7 +87,7 @@ impl Node {
                 if self.is_valid(ticket) {
                     return Ok(answer);
                 }
-            } else if let Some(read) = self.ask_with_permit(question.clone()).await? {
+            } else if let Lookup::Answered(read) = self.ask_with_permit(question.clone()).await? {
                 return Ok(decode(&read.answer).filter(|_| read.slots == slots));
             } else if self.is_valid(ticket) {
                 return Ok(None);
@@ -96,10 +96,7 @@ impl Node {
     }
 
     /// Asks another node a question whose answer may wait for changes.
-    pub(super) async fn ask_with_permit(
-        &self,
-        question: Question,
-    ) -> Result<Option<Box<Read>>, RequestError> {
+    pub(super) async fn ask_with_permit(&self, question: Question) -> Result<Lookup, RequestError> {
         let shard = self.shard_name(question.slots());
         let new = || Arc::new(Semaphore::new(ROUNDS_MAX));
         let permits = self.0.streams.permits.lock().entry(shard).or_insert_with(new).clone();

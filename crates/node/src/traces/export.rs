@@ -274,7 +274,7 @@ impl HttpClient for CollectorClient {
 mod tests {
     use std::net::TcpListener;
 
-    use likewise_replica::trace::TraceContext;
+    use likewise_replica::request::trace::TraceContext;
 
     use super::*;
     use crate::traces::config::{Ratio, TraceConfig};

@@ -4,8 +4,8 @@ use std::time::{Duration, SystemTime};
 
 use axum::extract::Request;
 use axum::http::{Method, StatusCode};
-use likewise_replica::quorum::request::Level;
-use likewise_replica::trace::TraceContext;
+use likewise_replica::request::majority::Level;
+use likewise_replica::request::trace::TraceContext;
 use opentelemetry::context::Context;
 use opentelemetry::trace::{
     Span as _, SpanBuilder, SpanContext, SpanId, SpanKind, Status, TraceContextExt, TraceFlags,

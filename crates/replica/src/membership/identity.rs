@@ -9,8 +9,8 @@ use bytes::{Buf, BufMut};
 use foca::{Codec, Header, Member, Message, State};
 use likewise_state::mistake;
 
+use crate::cluster::member::NodeId;
 use crate::limits::GOSSIP_BYTES_MAX;
-use crate::member::NodeId;
 
 /// Stands for the unknown node at an address. No node has this id.
 const ANYONE: NodeId = NodeId(0);

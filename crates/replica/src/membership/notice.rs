@@ -12,8 +12,8 @@ use bytes::{Buf, BufMut};
 use foca::Member;
 
 use super::identity::{GossipError, Identity, put_member, read_member};
+use crate::cluster::member::NodeId;
 use crate::limits::MEMBERS_MAX;
-use crate::member::NodeId;
 
 const VERSION: u8 = 1;
 

@@ -4,7 +4,7 @@ use std::fmt;
 use std::net::SocketAddr;
 
 use super::roster::Member;
-use crate::member::NodeId;
+use crate::cluster::member::NodeId;
 
 /// Something to do, or to tell the operator.
 #[derive(Clone, Debug, PartialEq, Eq)]

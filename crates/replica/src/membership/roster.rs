@@ -7,8 +7,8 @@ use foca::State;
 
 use super::identity::Identity;
 use super::output::EventKind;
+use crate::cluster::member::{NodeId, Peer};
 use crate::limits::{LOST_AFTER, LOST_MAX};
-use crate::member::{NodeId, Peer};
 
 /// The state of a member, as this node sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -6,9 +6,9 @@ use std::time::Duration;
 use likewise_state::sketch::salted;
 
 use super::{Identity, MemberState, Membership};
+use crate::cluster::member::NodeId;
+use crate::cluster::voters::Voters;
 use crate::limits::{JOIN_TIMEOUT, PEERS_MAX};
-use crate::member::NodeId;
-use crate::quorum::voters::Voters;
 
 /// The members to have a link to.
 pub type Targets = BTreeMap<NodeId, Target>;
@@ -86,7 +86,7 @@ impl JoinTimeout {
     }
 
     /// Whether it has expired. `is_bootstrapped` tells what peers have said of themselves: see
-    /// [`PeerStatus::bootstrapped`](crate::peers::PeerStatus::bootstrapped).
+    /// [`PeerStatus::bootstrapped`](crate::replication::peers::PeerStatus::bootstrapped).
     pub fn has_expired(
         &mut self,
         membership: &Membership,

@@ -5,8 +5,8 @@ use likewise_state::digest::Digest;
 use likewise_state::slot::SLOTS;
 
 use super::Message;
+use crate::cluster::identities::VoterIdentities;
 use crate::limits::QUORUM_MESSAGE_ITEMS_MAX;
-use crate::quorum::identities::VoterIdentities;
 
 pub(super) fn voters_hash(reader: &mut Reader<'_>) -> Result<u64, DecodeError> {
     Ok(u64::from_le_bytes(reader.array()?))

@@ -12,11 +12,11 @@ use likewise_state::digest::Digest;
 use likewise_state::slot::SLOTS;
 use likewise_state::state::State;
 
-use crate::member::{LinkId, NodeId};
+use crate::cluster::member::{LinkId, NodeId};
 use crate::message::Message;
-use crate::peers::view::View;
 use crate::quorum::Quorum;
 use crate::replication::Replication;
+use crate::replication::peers::view::View;
 
 /// A voter that copies the state of this node.
 pub(super) struct StateCopy {

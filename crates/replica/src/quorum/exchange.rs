@@ -5,13 +5,13 @@
 
 use likewise_state::lattice::{Changed, Lattice};
 
+use crate::cluster::identities::{VoterIdentities, VoterIdentity};
+use crate::cluster::member::{Direction, LinkId};
 use crate::limits::{QUORUM_MESSAGE_BYTES, QUORUM_MESSAGE_ITEMS_MAX};
-use crate::member::{Direction, LinkId};
 use crate::message::Message;
+use crate::message::voter::{VoterReply, VoterRequest};
 use crate::output::BatchId;
 use crate::quorum::Quorum;
-use crate::quorum::identities::{VoterIdentities, VoterIdentity};
-use crate::quorum::message::{VoterReply, VoterRequest};
 use crate::replication::Replication;
 
 /// What the voter at the other end of a link has last said of itself.

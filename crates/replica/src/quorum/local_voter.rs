@@ -32,10 +32,10 @@ use std::time::Duration;
 
 use likewise_state::mistake;
 
+use crate::cluster::identities::{PersistedIdentities, VoterIdentities, VoterIdentity};
+use crate::cluster::member::NodeId;
 use crate::limits::{CLAIM_INTERVAL, COPY_RETRY_INTERVAL, RESUME_TIMEOUT};
-use crate::member::NodeId;
 use crate::output::BatchId;
-use crate::quorum::identities::{PersistedIdentities, VoterIdentities, VoterIdentity};
 use crate::quorum::status::VoterStatus;
 
 /// Claims of a new identity in a row, where other nodes take it each time. Then the node waits for [`CLAIM_INTERVAL`].

@@ -20,18 +20,18 @@ use likewise_state::digest::Digest;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::mistake;
 
+use crate::cluster::identities::VoterIdentity;
 use crate::limits::{
     ROUND_DELAY, ROUND_ENTRIES_FIRST, ROUND_ENTRIES_MAX, ROUND_GRACE, ROUND_USERS_MAX, ROUNDS_MAX,
     ROUNDS_WITHOUT_DELAY, VOTER_RETRY_INTERVAL,
 };
+use crate::message::voter::{RoundId, VoterReply, VoterRequest};
 use crate::quorum::Quorum;
 use crate::quorum::exchange::RemoteVoter;
-use crate::quorum::identities::VoterIdentity;
-use crate::quorum::message::{RoundId, VoterReply, VoterRequest};
-use crate::quorum::request::{Agreed, Level, PostKey};
-use crate::quorum::write::{Step, Target};
+use crate::quorum::write::Step;
 use crate::replication::Replication;
-use crate::write::RequestId;
+use crate::request::id::RequestId;
+use crate::request::majority::{Agreed, Level, PostKey, Target};
 
 /// The number of a read on this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

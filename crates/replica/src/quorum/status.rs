@@ -1,8 +1,8 @@
 //! What operators see of voters and quorum requests.
 
 use crate::quorum::Quorum;
-use crate::quorum::request::ReplyStatus;
 use crate::replication::Replication;
+use crate::request::majority::ReplyStatus;
 
 /// The status of a node as a voter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

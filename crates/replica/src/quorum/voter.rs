@@ -6,14 +6,14 @@ use likewise_state::delta::Delta;
 use likewise_state::mistake;
 use likewise_state::state::PostSummary;
 
-use crate::group_commit::Waiter;
+use crate::cluster::member::LinkId;
 use crate::limits::ROUND_ENTRIES_MAX;
-use crate::member::LinkId;
+use crate::message::voter::{RoundId, VoterReply, VoterRequest};
 use crate::output::BatchId;
-use crate::quorum::message::{RoundId, VoterReply, VoterRequest};
-use crate::quorum::{Paused, Quorum};
+use crate::quorum::Quorum;
 use crate::replication::Replication;
-use crate::write_pause;
+use crate::replication::group_commit::Waiter;
+use crate::replication::write_pause::Paused;
 
 impl Quorum {
     /// A coordinator has sent requests.
@@ -85,7 +85,7 @@ impl Quorum {
             self.merge(from, round, &entries, replication);
         } else if replication.may_pause() {
             let paused = Paused::Merge { from, round, entries };
-            replication.pauses.wait(write_pause::Paused::Quorum(paused));
+            replication.pauses.wait(paused);
         }
     }
 

@@ -9,20 +9,21 @@ use likewise_state::length::{Action, CausalLength};
 use likewise_state::mistake;
 use likewise_state::value::{Time, Value};
 
-use crate::error::RequestError;
+use crate::cluster::identities::VoterIdentity;
+use crate::cluster::member::LinkId;
 use crate::limits::{OPERATIONS_CHECK_INTERVAL, OPERATIONS_MAX, VOTER_RETRY_INTERVAL};
-use crate::member::LinkId;
-use crate::memory::Memory;
-use crate::output::Answer;
-use crate::quorum::identities::VoterIdentity;
-use crate::quorum::message::{RoundId, VoterReply, VoterRequest};
+use crate::message::voter::{RoundId, VoterReply, VoterRequest};
+use crate::quorum::Quorum;
 use crate::quorum::read::{ReadId, Reader};
-use crate::quorum::request::{Agreed, NoMajority, Operation, OperationKind, PostKey};
-use crate::quorum::{Paused, Quorum};
 use crate::replication::Replication;
-use crate::trace::TraceContext;
-use crate::write::{Refusal, RequestId, target};
-use crate::write_pause;
+use crate::replication::write_pause::Paused;
+use crate::request::answer::Answer;
+use crate::request::error::RequestError;
+use crate::request::id::RequestId;
+use crate::request::majority::{Agreed, NoMajority, Operation, OperationKind, PostKey, Target};
+use crate::request::memory::Memory;
+use crate::request::trace::TraceContext;
+use crate::request::write::{Refusal, target};
 
 /// A client's request that waits for voters.
 pub(super) struct PendingOperation {
@@ -45,16 +46,6 @@ pub(super) enum Step {
     Pause,
     Write(RoundId),
     Read(ReadId),
-}
-
-/// A like, and the length that the voters are to raise it to.
-pub(crate) struct Target {
-    pub(super) request: RequestId,
-    pub(super) post: PostKey,
-    pub(super) user: String,
-    pub(super) length: CausalLength,
-    /// Whether the client wants to change something. A reader writes back what is there already.
-    pub(super) is_change: bool,
 }
 
 /// A target on its way to the voters.
@@ -97,7 +88,7 @@ impl Quorum {
         let Operation { level, post, kind, now, trace } = operation;
         mistake!("requests about one user read only one like" => let level = match kind {
             OperationKind::Read { user: None, .. } => level,
-            _ => super::request::Level::Quorum,
+            _ => crate::request::majority::Level::Quorum,
         });
         let seen = if let OperationKind::Write { seen, .. } = kind { seen } else { None };
         let pending = PendingOperation { deadline, step: Step::Pause, rounds: 0, seen, now, trace };
@@ -154,7 +145,7 @@ impl Quorum {
     fn write_or_wait(&mut self, target: Target, replication: &mut Replication) {
         let slot = replication.state.slot(target.post.id());
         if replication.pauses.covers(slot, replication.now()) {
-            replication.pauses.wait(write_pause::Paused::Quorum(Paused::Target(target)));
+            replication.pauses.wait(Paused::Target(target));
         } else {
             self.write(target, replication);
         }

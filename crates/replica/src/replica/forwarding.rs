@@ -1,4 +1,4 @@
-//! How the replica takes part in [forwarding](crate::forwarding): it asks other shards for its clients, and answers what
+//! How the replica takes part in [forwarding](crate::shards::forwarding): it asks other shards for its clients, and answers what
 //! theirs ask.
 
 use std::collections::BTreeMap;
@@ -8,17 +8,17 @@ use likewise_state::codec::{DecodeCause, DecodeError};
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
-use crate::directory::Directory;
-use crate::forwarding::asking::Asking;
-use crate::forwarding::serving::Serving;
-use crate::forwarding::{Question, Received, Reply, ShardStatus};
-use crate::member::{Direction, LinkId, NodeId, Peer};
+use crate::cluster::directory::Directory;
+use crate::cluster::member::{Direction, LinkId, NodeId, Peer};
+use crate::cluster::shard::Shard;
 use crate::message::{Message, Numbered};
 use crate::output::Output;
-use crate::query::{self, QueryError};
 use crate::replica::Replica;
-use crate::shards::Shard;
-use crate::write::RequestId;
+use crate::request::id::RequestId;
+use crate::shards::forwarding::asking::Asking;
+use crate::shards::forwarding::serving::Serving;
+use crate::shards::forwarding::{Question, Received, Reply, ShardStatus};
+use crate::shards::query::{self, QueryError};
 
 /// Both sides of forwarding.
 pub(super) struct Forwarding {

@@ -1,15 +1,15 @@
-//! How the replica takes part in [moving](crate::moving): requests follow the slots.
+//! How the replica takes part in [moving](crate::shards::moving): requests follow the slots.
 
 use std::sync::Arc;
 
-use crate::directory::Directory;
-use crate::member::NodeId;
-use crate::moving::Moving;
-use crate::moving::placement::Saved;
-use crate::moving::status::MoveStatus;
+use crate::cluster::directory::Directory;
+use crate::cluster::member::NodeId;
+use crate::cluster::shard::OwnShard;
 use crate::replica::Replica;
 use crate::replication::Replication;
-use crate::shards::OwnShard;
+use crate::shards::moving::Moving;
+use crate::shards::moving::placement::Saved;
+use crate::shards::moving::status::MoveStatus;
 
 impl Replica {
     /// The same for a node of a shard, with the placement that it has saved last. Such a cluster has no voters.

@@ -3,7 +3,7 @@
 //! | request | steps |
 //! |---|---|
 //! | posts of this node | merge, and wait for the disk |
-//! | posts of several shards | the same in each shard at once; then [raise users' floors](crate::write::division) that differ |
+//! | posts of several shards | the same in each shard at once; then [raise users' floors](crate::request::division) that differ |
 //! | a like by majority | ask the voters |
 //! | a floor by majority | read the post from the voters; merge, and wait for the disk; have the voters confirm |
 
@@ -14,16 +14,19 @@ use likewise_state::entry::Entry;
 use likewise_state::id::{Kind, PostId};
 use likewise_state::slot::Slots;
 
-use crate::error::RequestError;
-use crate::forwarding::Question;
-use crate::forwarding::serving::Serving;
 use crate::limits::FORWARDED_WRITES_BYTES;
-use crate::output::{Answer, Durable, Output};
-use crate::quorum::request::{Agreed, Consistency, Level, Operation};
+use crate::output::Output;
 use crate::replica::Replica;
 use crate::replication::Replication;
-use crate::write::division::{Division, Joined, Part};
-use crate::write::{Change, Merged, Refusal, RequestId, Write, Writes, Written};
+use crate::replication::shared_batch::Merged;
+use crate::request::answer::{Answer, Durable};
+use crate::request::division::{Division, Joined, Part};
+use crate::request::error::RequestError;
+use crate::request::id::RequestId;
+use crate::request::majority::{Agreed, Consistency, Level, Operation};
+use crate::request::write::{Change, Refusal, Write, Writes, Written};
+use crate::shards::forwarding::Question;
+use crate::shards::forwarding::serving::Serving;
 
 /// This bit marks the numbers of parts of requests. Those of clients never set it.
 const PART: u64 = 1 << 62;

@@ -1,8 +1,8 @@
 //! Deleted posts refuse likes at every level, and deletions wait until all members know them.
 
 use likewise_replica::limits::ERASED_ID_TIME;
-use likewise_replica::quorum::request::{Level, Operation};
-use likewise_replica::write::Refusal;
+use likewise_replica::request::majority::{Level, Operation};
+use likewise_replica::request::write::Refusal;
 use likewise_state::codec::Format;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::length::Action::{self, Like, Unlike};

@@ -1,7 +1,7 @@
 //! Writes are acknowledged only after the journal has persisted them.
 
 use likewise_replica::limits::{BATCH_BYTES_MAX, WRITES_MAX};
-use likewise_replica::write::Written;
+use likewise_replica::request::write::Written;
 use likewise_state::length::Action::{Like, Unlike};
 
 use super::*;

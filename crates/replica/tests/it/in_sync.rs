@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use likewise_replica::member::NodeId;
+use likewise_replica::cluster::member::NodeId;
 
 use crate::cluster::Cluster;
 

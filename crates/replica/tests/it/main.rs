@@ -29,12 +29,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_replica::error::RequestError;
+use likewise_replica::cluster::member::NodeId;
 use likewise_replica::input::Input;
-use likewise_replica::member::NodeId;
-use likewise_replica::output::{Answer, BatchId, Output};
+use likewise_replica::output::{BatchId, Output};
 use likewise_replica::replica::Replica;
-use likewise_replica::write::{RequestId, Writes};
+use likewise_replica::request::answer::Answer;
+use likewise_replica::request::error::RequestError;
+use likewise_replica::request::id::RequestId;
+use likewise_replica::request::write::Writes;
 use likewise_state::delta::Delta;
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};

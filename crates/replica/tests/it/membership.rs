@@ -7,7 +7,7 @@ use likewise_replica::membership::{
     Event, EventKind, ForgetError, Identity, Member, MemberState, Membership, Output,
 };
 
-use likewise_replica::member::Peer;
+use likewise_replica::cluster::member::Peer;
 use proptest::prelude::*;
 
 use super::*;

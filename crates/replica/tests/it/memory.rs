@@ -1,9 +1,9 @@
 //! What replicas take and refuse as their memory fills, and which of them serve reads.
 
 use likewise_replica::limits::{FRAME_ENTRIES_MAX, WRITES_MAX};
-use likewise_replica::memory::Memory;
-use likewise_replica::quorum::request::Level;
-use likewise_replica::write::Refusal;
+use likewise_replica::request::majority::Level;
+use likewise_replica::request::memory::Memory;
+use likewise_replica::request::write::Refusal;
 
 use super::cluster::Cluster;
 use super::deletions::{delete, outcome};

@@ -2,17 +2,17 @@
 
 use std::path::Path;
 
+use likewise_replica::cluster::identities::{VoterIdentities, VoterIdentity};
+use likewise_replica::cluster::member::{Direction, LinkId, Peer};
+use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::{CONTEXTS_MAX, QUORUM_MESSAGE_ITEMS_MAX};
-use likewise_replica::member::{Direction, LinkId, Peer};
+use likewise_replica::message::moving::MoveMessage;
+use likewise_replica::message::voter::{RoundId, VoterReply, VoterRequest};
 use likewise_replica::message::{GROUP_SLOTS, GROUPS, Message};
-use likewise_replica::moving::message::MoveMessage;
-use likewise_replica::query::TABLE;
 use likewise_replica::quorum::QuorumConfig;
-use likewise_replica::quorum::identities::{VoterIdentities, VoterIdentity};
-use likewise_replica::quorum::message::{RoundId, VoterReply, VoterRequest};
-use likewise_replica::quorum::request::PostKey;
-use likewise_replica::quorum::voters::Voters;
-use likewise_replica::trace::TraceContext;
+use likewise_replica::request::majority::PostKey;
+use likewise_replica::request::trace::TraceContext;
+use likewise_replica::shards::query::TABLE;
 use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
 use likewise_state::id::Kind;

@@ -1,13 +1,14 @@
 //! Slots move between shards. The simulator does that under faults; these tests show single rules.
 
-use likewise_replica::forwarding::Question;
+use likewise_replica::cluster::shard::map::ShardMap;
+use likewise_replica::cluster::shard::{OwnShard, Shard};
 use likewise_replica::limits::Bounds;
-use likewise_replica::memory::Memory;
-use likewise_replica::moving::placement::Saved;
-use likewise_replica::moving::status::{MoveStatus, Obstacle};
-use likewise_replica::query::entries::CountAll;
-use likewise_replica::shards::map::ShardMap;
-use likewise_replica::shards::{OwnShard, Shard};
+use likewise_replica::request::answer::Lookup;
+use likewise_replica::request::memory::Memory;
+use likewise_replica::shards::forwarding::Question;
+use likewise_replica::shards::moving::placement::Saved;
+use likewise_replica::shards::moving::status::{MoveStatus, Obstacle};
+use likewise_replica::shards::query::entries::CountAll;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{PostId, UserId};
 use likewise_state::lattice::Lattice;
@@ -194,7 +195,9 @@ fn a_node_that_was_away_hands_over_what_only_it_has_and_serves_no_old_counts() {
 /// The slots that node 0 gets an answer about.
 fn answered(cluster: &mut Cluster, question: Question) -> Slots {
     let request = cluster.request(0, |request| Input::Ask { request, question });
-    let Answer::Query(Ok(Some(read))) = cluster.answer(0, request) else { panic!("no answer") };
+    let Answer::Query(Ok(Lookup::Answered(read))) = cluster.answer(0, request) else {
+        panic!("no answer")
+    };
     read.slots
 }
 

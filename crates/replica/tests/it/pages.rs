@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use likewise_replica::query::by_time::{CountBetween, LikersByTime, Page, RankOf, Ranks};
-use likewise_replica::query::scans::{LikedPostsTotal, ScanLikers, ScanPosts};
-use likewise_replica::query::users::{AreLiked, RandomLikers, ValuesOfUsers};
-use likewise_replica::query::{GlobalQuery, Query};
+use likewise_replica::shards::query::by_time::{CountBetween, LikersByTime, Page, RankOf, Ranks};
+use likewise_replica::shards::query::scans::{LikedPostsTotal, ScanLikers, ScanPosts};
+use likewise_replica::shards::query::users::{AreLiked, RandomLikers, ValuesOfUsers};
+use likewise_replica::shards::query::{GlobalQuery, Query};
 use likewise_state::by_time::TimedUser;
 use likewise_state::by_time::Times;
 use likewise_state::id::{Kind, Like, PostId, UserId};

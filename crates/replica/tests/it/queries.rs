@@ -1,14 +1,14 @@
 //! Queries between nodes: encoded ones have the same answers, and those of several shards make one.
 
-use likewise_replica::query::all::{LikedPosts, LikesOfUser, Top};
-use likewise_replica::query::entries::{Entries, Wanted};
-use likewise_replica::query::feed::Feed;
-use likewise_replica::query::posts::{
+use likewise_replica::shards::query::all::{LikedPosts, LikesOfUser, Top};
+use likewise_replica::shards::query::entries::{Entries, Wanted};
+use likewise_replica::shards::query::feed::Feed;
+use likewise_replica::shards::query::posts::{
     Count, History, IsLiked, KindsBefore, Likers, NewestLikers, Reactions, Summary, ValueOf,
 };
-use likewise_replica::query::streams::{self, NextRound};
-use likewise_replica::query::until::Until;
-use likewise_replica::query::{
+use likewise_replica::shards::query::streams::{self, NextRound};
+use likewise_replica::shards::query::until::Until;
+use likewise_replica::shards::query::{
     GlobalQuery, Query, QueryError, Tagged, answer, decode_answer, encode,
 };
 use likewise_state::delta::Delta;
@@ -43,7 +43,7 @@ pub(crate) fn check<Q: Tagged<Answer: PartialEq + std::fmt::Debug>>(state: &Stat
     assert_eq!(decode_answer::<Q>(&answered).unwrap(), here);
     assert_eq!(
         answer(&bytes, state, &Slots::ALL, false).unwrap().is_none(),
-        query.work(state) > likewise_replica::query::SHORT_WORK_MAX
+        query.work(state) > likewise_replica::shards::query::SHORT_WORK_MAX
     );
     // No prefix of a query is another valid one, and a node survives any of them.
     for end in 1..bytes.len() {

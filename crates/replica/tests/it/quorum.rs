@@ -3,11 +3,11 @@
 mod identities;
 mod choices;
 
+use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::Bounds;
 use likewise_replica::message::Message;
-use likewise_replica::quorum::message::{RoundId, VoterRequest};
-use likewise_replica::quorum::request::{Consistency, Level, Operation, PostKey, ReplyStatus};
-use likewise_replica::quorum::voters::Voters;
+use likewise_replica::message::voter::{RoundId, VoterRequest};
+use likewise_replica::request::majority::{Consistency, Level, Operation, PostKey, ReplyStatus};
 use likewise_state::codec::Format;
 use likewise_state::id::{Kind, PostId};
 

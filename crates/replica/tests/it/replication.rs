@@ -1,11 +1,11 @@
 //! Replication sends each change to each peer once, and the peer acknowledges it when it is durable.
 
+use likewise_replica::cluster::member::LinkId;
 use likewise_replica::limits::{
     BATCH_BYTES_FROM_PEERS, FRAMES_IN_FLIGHT_MAX, OUTBOX_ENTRIES_MAX, REPAIR_INTERVAL, TICK_MIN,
 };
-use likewise_replica::member::LinkId;
 use likewise_replica::message::Message;
-use likewise_replica::write::Refusal;
+use likewise_replica::request::write::Refusal;
 use likewise_state::codec::Format;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::PostId;

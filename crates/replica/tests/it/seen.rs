@@ -1,7 +1,7 @@
 //! With `seen`, each like and unlike takes effect exactly once.
 
 use likewise_replica::limits::SEEN_AHEAD_MAX;
-use likewise_replica::write::Refusal;
+use likewise_replica::request::write::Refusal;
 use likewise_state::length::Action;
 use likewise_state::length::Action::{Like, Unlike};
 use proptest::prelude::*;

@@ -3,18 +3,18 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_replica::error::RequestError::{self, *};
-use likewise_replica::forwarding::Question;
+use likewise_replica::cluster::member::NodeId;
+use likewise_replica::cluster::shard::{OwnShard, Shard, Shards};
 use likewise_replica::input::Input;
 use likewise_replica::limits::{Bounds, FORWARDED_WRITE_TIMEOUT, NOT_READY_TIME};
-use likewise_replica::member::NodeId;
-use likewise_replica::output::Answer;
-use likewise_replica::query::feed::{AMONG_POSTS_MAX, Feed};
-use likewise_replica::query::posts::{Count, Likers};
-use likewise_replica::query::{PostQuery, Query, Tagged, decode_answer};
 use likewise_replica::replica::Replica;
-use likewise_replica::shards::{OwnShard, Shard, Shards};
-use likewise_replica::write::{Anew, Refusal, Writes, Written};
+use likewise_replica::request::answer::{Answer, Lookup};
+use likewise_replica::request::error::RequestError::{self, *};
+use likewise_replica::request::write::{Anew, Refusal, Writes, Written};
+use likewise_replica::shards::forwarding::Question;
+use likewise_replica::shards::query::feed::{AMONG_POSTS_MAX, Feed};
+use likewise_replica::shards::query::posts::{Count, Likers};
+use likewise_replica::shards::query::{PostQuery, Query, Tagged, decode_answer};
 use likewise_state::codec::Format;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
@@ -119,7 +119,8 @@ impl Sharded {
         }
         let request = self.ask(node, &shard, query);
         let Answer::Query(answer) = self.cluster.answer(node, request) else { panic!("no query") };
-        Ok(decode_answer::<Q>(&answer?.unwrap().answer).unwrap())
+        let Lookup::Answered(read) = answer? else { panic!("the slot has moved here") };
+        Ok(decode_answer::<Q>(&read.answer).unwrap())
     }
 
     /// Stops the disk of a node that node 0 asks, and sends it a like with `seen`, which may be done twice, and one

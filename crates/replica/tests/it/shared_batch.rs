@@ -1,10 +1,10 @@
 //! Writes that clients merge on their own threads: their outcomes, and which batch they wait for.
 
-use likewise_replica::condition::{Condition, Replaces};
+use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::Bounds;
 use likewise_replica::quorum::QuorumConfig;
-use likewise_replica::quorum::voters::Voters;
-use likewise_replica::write::Merged;
+use likewise_replica::replication::shared_batch::Merged;
+use likewise_replica::request::condition::{Condition, Replaces};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{PostId, UserId};
 use likewise_state::value::{Time, Value};

@@ -1,6 +1,6 @@
 //! A like keeps the time at which the user gave it, on every node and through retries and imports.
 
-use likewise_replica::quorum::request::Level;
+use likewise_replica::request::majority::Level;
 use likewise_state::codec::Format;
 use likewise_state::length::Action::{self, Like, Unlike};
 use likewise_state::value::{Time, Value};

@@ -1,10 +1,10 @@
 //! Trace contexts are replicated to each peer that accepts them. The peer reports when the write is durable.
 
+use likewise_replica::cluster::member::{Direction, LinkId, Peer};
 use likewise_replica::limits::{Bounds, CONTEXTS_MAX, TICK_MIN};
-use likewise_replica::member::{Direction, LinkId, Peer};
 use likewise_replica::message::Message;
-use likewise_replica::quorum::request::{Level, Operation};
-use likewise_replica::trace::TraceContext;
+use likewise_replica::request::majority::{Level, Operation};
+use likewise_replica::request::trace::TraceContext;
 use likewise_state::codec::Format;
 
 use super::cluster::Cluster;

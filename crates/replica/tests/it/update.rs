@@ -1,8 +1,8 @@
 //! An update from release 0.2.0: the old rule while a member may be older, and the new one afterwards.
 
-use likewise_replica::member::NodeId;
-use likewise_replica::peers::OUTDATED;
-use likewise_replica::write::Refusal;
+use likewise_replica::cluster::member::NodeId;
+use likewise_replica::replication::peers::OUTDATED;
+use likewise_replica::request::write::Refusal;
 use likewise_state::codec::Format;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::length::Action::Like;

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use likewise_node::node::{Node, RequestError};
-use likewise_replica::query::posts::KindsBefore;
+use likewise_replica::shards::query::posts::KindsBefore;
 use likewise_state::id::{Kind, Like, PostId};
 use tokio::sync::MutexGuard;
 

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use likewise_journal::disk::memory::MemoryDisk;
 use likewise_node::cluster::Cluster;
 use likewise_node::node::{Node, NodeThread};
-use likewise_replica::member::{NodeId, Peer};
+use likewise_replica::cluster::member::{NodeId, Peer};
+use likewise_replica::cluster::voters::Voters;
 use likewise_replica::quorum::QuorumConfig;
-use likewise_replica::quorum::voters::Voters;
 use likewise_state::state::{Keys, State};
 use tokio::sync::watch;
 

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use likewise_node::node::RequestError;
-use likewise_replica::quorum::request::{Agreed, Level, NoMajority, Operation, ReplyStatus};
+use likewise_replica::request::majority::{Agreed, Level, NoMajority, Operation, ReplyStatus};
 use likewise_state::digest::Digest;
 use likewise_state::id::{Kinds, PostId, UserId};
 use likewise_state::kinds::PostKinds;

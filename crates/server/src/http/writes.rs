@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use axum::body::Body;
 use hyper::body::Body as _;
-use likewise_replica::quorum::request::Consistency;
-use likewise_replica::write::{Outcome, Writes};
+use likewise_replica::request::majority::Consistency;
+use likewise_replica::request::write::{Outcome, Writes};
 use tokio::sync::SemaphorePermit;
 use tokio::time::timeout;
 

@@ -177,8 +177,8 @@ fn read(counter: &AtomicU64) -> u64 {
 mod tests {
     use std::time::SystemTime;
 
-    use likewise_replica::member::{NodeId, Peer};
-    use likewise_replica::peers::PeerStatus;
+    use likewise_replica::cluster::member::{NodeId, Peer};
+    use likewise_replica::replication::peers::PeerStatus;
 
     use super::*;
 

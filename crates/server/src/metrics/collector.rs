@@ -5,7 +5,7 @@ use std::fmt;
 use likewise_node::cluster::Cluster;
 use likewise_node::node::Node;
 use likewise_node::traces::Traces;
-use likewise_replica::memory::Memory;
+use likewise_replica::request::memory::Memory;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::DescriptorEncoder;
 

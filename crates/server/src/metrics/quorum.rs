@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use likewise_replica::quorum::request::ReplyStatus;
 use likewise_replica::quorum::status::{QuorumStatus, VoterStatus};
+use likewise_replica::request::majority::ReplyStatus;
 
 use crate::metrics::lines::Lines;
 

@@ -4,7 +4,7 @@
 use std::fmt;
 
 use likewise_node::cluster::shards::ShardView;
-use likewise_replica::moving::status::{MoveStatus, Obstacle};
+use likewise_replica::shards::moving::status::{MoveStatus, Obstacle};
 use prometheus_client::registry::Unit;
 
 use crate::metrics::lines::Lines;

@@ -4,11 +4,13 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+use likewise_replica::cluster::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::input::Input;
-use likewise_replica::member::{Direction, LinkId, NodeId, Peer};
-use likewise_replica::output::{Answer, Output};
+use likewise_replica::output::Output;
 use likewise_replica::replica::Replica;
-use likewise_replica::write::{RequestId, Writes};
+use likewise_replica::request::answer::Answer;
+use likewise_replica::request::id::RequestId;
+use likewise_replica::request::write::Writes;
 use likewise_state::codec::Format;
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};

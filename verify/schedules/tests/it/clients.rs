@@ -4,12 +4,14 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use likewise_replica::cluster::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::input::Input;
-use likewise_replica::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::message::Message;
-use likewise_replica::output::{Answer, BatchId, Durable, Output};
+use likewise_replica::output::{BatchId, Output};
 use likewise_replica::replica::Replica;
-use likewise_replica::write::{RequestId, Writes};
+use likewise_replica::request::answer::{Answer, Durable};
+use likewise_replica::request::id::RequestId;
+use likewise_replica::request::write::Writes;
 use likewise_schedules::sync::mpsc::{Receiver, Sender, channel};
 use likewise_schedules::thread;
 use likewise_state::codec::Format;

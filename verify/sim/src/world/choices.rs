@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use likewise_journal::journal::Durability;
 use likewise_replica::input::Input;
-use likewise_replica::output::Answer;
-use likewise_replica::quorum::request::{Consistency, Level, Operation};
-use likewise_replica::write::{RequestId, Writes};
+use likewise_replica::request::answer::Answer;
+use likewise_replica::request::id::RequestId;
+use likewise_replica::request::majority::{Consistency, Level, Operation};
+use likewise_replica::request::write::Writes;
 use likewise_state::exclusive;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like};

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use likewise_replica::cluster::member::{Direction, LinkId, NodeId};
 use likewise_replica::input::Input;
-use likewise_replica::member::{Direction, LinkId, NodeId};
 
 use super::{Event, World};
 use crate::machine::{ConnectionEnd, GossipInput};

@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use likewise_journal::journal::Durability;
-use likewise_replica::quorum::request::{Consistency, Level};
-use likewise_replica::write::{Writes, Written};
+use likewise_replica::request::majority::{Consistency, Level};
+use likewise_replica::request::write::{Writes, Written};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};

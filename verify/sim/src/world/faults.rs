@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use likewise_replica::input::Input;
-use likewise_replica::memory::Memory;
+use likewise_replica::request::memory::Memory;
 
 use super::nodes::address;
 use super::{Event, World};

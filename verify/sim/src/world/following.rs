@@ -4,11 +4,12 @@ use likewise_changes::answer::{Answer as Changes, Draft};
 use likewise_changes::log::TailError;
 use likewise_changes::page::Item;
 use likewise_changes::question::{Followed, Question, Read};
-use likewise_replica::error::RequestError;
 use likewise_replica::input::Input;
-use likewise_replica::output::Answer;
-use likewise_replica::query::{self, changes};
-use likewise_replica::write::{RequestId, Writes};
+use likewise_replica::request::answer::{Answer, Lookup};
+use likewise_replica::request::error::RequestError;
+use likewise_replica::request::id::RequestId;
+use likewise_replica::request::write::Writes;
+use likewise_replica::shards::query::{self, changes};
 use likewise_state::codec::Format;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
@@ -98,7 +99,7 @@ impl World {
         let Some(waiting) = node.waiting.remove(&request.0) else { return false };
         let has_passed = matches!(answer, Answer::Write(Ok(_)));
         match (waiting, answer) {
-            (Waiting::Answer(asked), Answer::Query(Ok(Some(read))))
+            (Waiting::Answer(asked), Answer::Query(Ok(Lookup::Answered(read))))
                 if read.slots == asked.slots =>
             {
                 let answer = query::decode_answer::<changes::Changes<'_>>(&read.answer);

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use likewise_replica::message::Message;
-use likewise_replica::moving::message::MoveMessage;
+use likewise_replica::message::moving::MoveMessage;
 
 use super::{Event, World};
 use crate::machine::ConnectionEnd;

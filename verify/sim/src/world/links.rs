@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use likewise_replica::backoff::Backoff;
+use likewise_replica::cluster::member::{LinkId, NodeId, Peer};
 use likewise_replica::input::Input;
-use likewise_replica::member::{LinkId, NodeId, Peer};
+use likewise_replica::membership::backoff::Backoff;
 
 use super::connections::{Connection, End, Frame, RETRY_INTERVAL};
 use super::{Event, World};

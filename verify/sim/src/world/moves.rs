@@ -7,8 +7,8 @@ use likewise_journal::journal::Durability;
 use likewise_replica::input::Input;
 use likewise_replica::limits::{Bounds, HANDOVER_TIME_MAX, JOIN_TIMEOUT};
 use likewise_replica::message::Message;
-use likewise_replica::moving::message::MoveMessage;
-use likewise_replica::moving::placement::Saved;
+use likewise_replica::message::moving::MoveMessage;
+use likewise_replica::shards::moving::placement::Saved;
 use likewise_state::lattice::Lattice;
 use likewise_state::slot::Slots;
 

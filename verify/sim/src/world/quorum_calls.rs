@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use likewise_history::{Call, Reply};
-use likewise_replica::error::RequestError;
 use likewise_replica::input::Input;
-use likewise_replica::quorum::request::{Agreed, Consistency, Level};
-use likewise_replica::write::{Refusal, RequestId, Writes, Written};
+use likewise_replica::request::error::RequestError;
+use likewise_replica::request::id::RequestId;
+use likewise_replica::request::majority::{Agreed, Consistency, Level};
+use likewise_replica::request::write::{Refusal, Writes, Written};
 use likewise_state::floor::FloorChange;
 use likewise_state::length::CausalLength;
 

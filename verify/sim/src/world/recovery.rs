@@ -4,11 +4,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use likewise_replica::cluster::member::NodeId;
+use likewise_replica::cluster::shard::Shard;
 use likewise_replica::limits::RECENT_CHANGES_MAX;
-use likewise_replica::member::NodeId;
 use likewise_replica::membership::{Event as MemberEvent, EventKind, MemberState};
-use likewise_replica::memory::Memory;
-use likewise_replica::shards::Shard;
+use likewise_replica::request::memory::Memory;
 use likewise_state::codec::Format;
 
 use super::{Event, World, returning};

@@ -2,11 +2,13 @@
 
 use std::time::Duration;
 
-use likewise_replica::error::RequestError;
 use likewise_replica::input::Input;
-use likewise_replica::output::Answer;
-use likewise_replica::trace::TraceContext;
-use likewise_replica::write::{Merged, Refusal, RequestId, Writes};
+use likewise_replica::replication::shared_batch::Merged;
+use likewise_replica::request::answer::Answer;
+use likewise_replica::request::error::RequestError;
+use likewise_replica::request::id::RequestId;
+use likewise_replica::request::trace::TraceContext;
+use likewise_replica::request::write::{Refusal, Writes};
 use likewise_state::length::CausalLength;
 
 use super::{Event, World};

@@ -9,7 +9,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use likewise_journal::journal::Durability;
-use likewise_replica::write::{Outcome, RequestId, Writes};
+use likewise_replica::request::id::RequestId;
+use likewise_replica::request::write::{Outcome, Writes};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::Like;
 use likewise_state::length::Action;

@@ -3,16 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use likewise_replica::error::RequestError;
-use likewise_replica::forwarding::{Question, Received};
+use likewise_replica::cluster::member::NodeId;
+use likewise_replica::cluster::shard::{OwnShard, Shard, Shards};
 use likewise_replica::input::Input;
-use likewise_replica::member::NodeId;
 use likewise_replica::message::Message;
-use likewise_replica::output::Read;
-use likewise_replica::query::posts::ValueOf;
-use likewise_replica::query::{self, all};
-use likewise_replica::shards::{OwnShard, Shard, Shards};
-use likewise_replica::write::RequestId;
+use likewise_replica::request::answer::Lookup;
+use likewise_replica::request::error::RequestError;
+use likewise_replica::request::id::RequestId;
+use likewise_replica::shards::forwarding::{Question, Received};
+use likewise_replica::shards::query::posts::ValueOf;
+use likewise_replica::shards::query::{self, all};
 use likewise_state::id::Kind;
 use likewise_state::length::CausalLength;
 use likewise_state::slot::Slots;
@@ -143,13 +143,13 @@ impl World {
         &mut self,
         machine: usize,
         id: RequestId,
-        result: Result<Option<Box<Read>>, RequestError>,
+        result: Result<Lookup, RequestError>,
     ) {
         let node = self.machines[machine].node.as_mut().expect("the node has just answered");
         let (about, choices) = node.shards.reads.remove(&id.0).expect("a read is answered once");
         let is_same = node.shards.choices == choices;
         match (result, about.filter(|_| is_same)) {
-            (Ok(Some(read)), Some(about)) => {
+            (Ok(Lookup::Answered(read)), Some(about)) => {
                 let value = query::decode_answer::<ValueOf<'_>>(&read.answer);
                 self.has_read(
                     machine,

@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use likewise_journal::placement::Placement;
+use likewise_replica::cluster::member::LinkId;
 use likewise_replica::input::Input;
-use likewise_replica::member::LinkId;
 use likewise_replica::message::Message;
 use likewise_replica::output::Output;
-use likewise_replica::peers::OUTDATED;
-use likewise_replica::peers::PeerStatus;
-use likewise_replica::query;
-use likewise_replica::query::changes::Changes;
+use likewise_replica::replication::peers::OUTDATED;
+use likewise_replica::replication::peers::PeerStatus;
+use likewise_replica::shards::query;
+use likewise_replica::shards::query::changes::Changes;
 use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 

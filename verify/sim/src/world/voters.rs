@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use likewise_journal::journal::{Journal, Options};
 use likewise_journal::store::StoreId;
-use likewise_replica::member::NodeId;
+use likewise_replica::cluster::identities::PersistedIdentities;
+use likewise_replica::cluster::member::NodeId;
 use likewise_replica::quorum::QuorumConfig;
-use likewise_replica::quorum::identities::PersistedIdentities;
-use likewise_replica::quorum::request::ReplyStatus;
 use likewise_replica::quorum::status::VoterStatus;
+use likewise_replica::request::majority::ReplyStatus;
 
 use super::faults::FaultEnd;
 use super::quorum_calls::Step;

@@ -2,8 +2,8 @@
 
 use std::ops::RangeInclusive;
 
+use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::PEERS_MAX;
-use likewise_replica::quorum::voters::Voters;
 
 use super::*;
 

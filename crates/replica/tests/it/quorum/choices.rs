@@ -1,7 +1,7 @@
 //! Exclusive kinds at the voters.
 
-use likewise_replica::output::Answer;
-use likewise_replica::quorum::request::{Level, Operation};
+use likewise_replica::request::answer::Answer;
+use likewise_replica::request::majority::{Level, Operation};
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
 

@@ -96,7 +96,7 @@ fn a_voter_restored_from_an_older_copy_is_detected() {
     cluster.disconnect(0, 1);
     cluster.nodes[1].state = Arc::new(State::new(Keys::for_tests()));
     let persisted = persisted.map(|persisted| {
-        likewise_replica::quorum::identities::PersistedIdentities::decode(&persisted).unwrap()
+        likewise_replica::cluster::identities::PersistedIdentities::decode(&persisted).unwrap()
     });
     cluster.start_voting(1, 1, 1, persisted);
     cluster.connect(1, 2);
@@ -151,7 +151,7 @@ fn an_identity_that_only_one_node_knows_does_not_block_a_voter_forever() {
     let mut cluster = Cluster::voting(6, 5);
     let persisted = cluster.nodes[1].identities.clone().unwrap();
     let persisted =
-        likewise_replica::quorum::identities::PersistedIdentities::decode(&persisted).unwrap();
+        likewise_replica::cluster::identities::PersistedIdentities::decode(&persisted).unwrap();
     (0..6).for_each(|other| cluster.disconnect(1, other));
     for other in [0, 3, 4] {
         cluster.disconnect(2, other);

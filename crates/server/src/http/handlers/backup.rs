@@ -10,7 +10,7 @@ use likewise_backup::format::{Header, MEDIA_TYPE};
 use likewise_backup::writer::Writer;
 use likewise_changes::question;
 use likewise_node::node::{PAGE_WORK, RequestError};
-use likewise_replica::query::entries::{CountAll, Wanted};
+use likewise_replica::shards::query::entries::{CountAll, Wanted};
 use likewise_state::entry::Entry;
 use likewise_state::state::Totals;
 use tokio::runtime::Handle;

@@ -13,7 +13,7 @@ use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use likewise_replica::limits::WRITES_MAX;
-use likewise_replica::write::{Anew, Writes};
+use likewise_replica::request::write::{Anew, Writes};
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::value::Time;

@@ -3,8 +3,8 @@
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
-use likewise_replica::query::kinds::CountOfUser;
-use likewise_replica::write::Written;
+use likewise_replica::request::write::Written;
+use likewise_replica::shards::query::kinds::CountOfUser;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kinds, UserId};
 use likewise_state::scope::Scope;

@@ -16,7 +16,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use likewise_node::changes::{Cursor, PURGE_INTERVAL, Subscription, Watcher};
-use likewise_replica::directory::Ticket;
+use likewise_replica::cluster::directory::Ticket;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, sleep_until};
 use utoipa::ToSchema;

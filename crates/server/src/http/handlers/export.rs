@@ -7,7 +7,7 @@ use axum::http::Uri;
 use axum::response::Response;
 use bytes::Bytes;
 use likewise_replica::limits::SEEN_AHEAD_MAX;
-use likewise_replica::query::entries::{CountAll, Wanted};
+use likewise_replica::shards::query::entries::{CountAll, Wanted};
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
 use likewise_state::value::Value;

@@ -10,7 +10,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri};
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
-use likewise_replica::query::posts::{Count, Likers};
+use likewise_replica::shards::query::posts::{Count, Likers};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::Action;
 use serde::{Deserialize, Serialize};

@@ -9,7 +9,7 @@ use axum::response::Response;
 use likewise_backup::format::BLOCK_ENTRIES_MAX;
 use likewise_backup::reader::{Content, Reader};
 use likewise_replica::limits::WRITES_MAX;
-use likewise_replica::write::Writes;
+use likewise_replica::request::write::Writes;
 use likewise_state::delta::Delta;
 use likewise_state::length::CausalLength;
 use serde::{Deserialize, Serialize};

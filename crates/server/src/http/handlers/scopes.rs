@@ -7,7 +7,7 @@ use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
-use likewise_replica::query::kinds::PageOfScope;
+use likewise_replica::shards::query::kinds::PageOfScope;
 use likewise_state::kinds::SHOWN_KINDS_MAX;
 use likewise_state::page::Listed;
 use likewise_state::scope::{Scope, Total};

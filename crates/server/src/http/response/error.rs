@@ -12,7 +12,7 @@ use likewise_backup::error::BackupError;
 use likewise_node::cluster::moves::ChangeError;
 use likewise_node::node::RequestError;
 use likewise_replica::membership::ForgetError;
-use likewise_replica::write::Refusal;
+use likewise_replica::request::write::Refusal;
 use likewise_state::id::IdError;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

@@ -1,6 +1,6 @@
 //! The arguments of `ZRANGE` and its older forms.
 
-use likewise_replica::query::by_time::Ranks;
+use likewise_replica::shards::query::by_time::Ranks;
 use likewise_state::by_time::Times;
 use likewise_state::value::Time;
 

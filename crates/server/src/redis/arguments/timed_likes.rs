@@ -1,6 +1,6 @@
 //! The arguments of `ZADD`: options, then pairs of a score and a member.
 
-use likewise_replica::condition::{Condition, Replaces};
+use likewise_replica::request::condition::{Condition, Replaces};
 use likewise_state::id::UserId;
 use likewise_state::value::Time;
 

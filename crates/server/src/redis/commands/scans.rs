@@ -6,8 +6,8 @@
 
 use std::collections::BTreeSet;
 
-use likewise_replica::query::scans::{LikedPostsTotal, ScanLikers, ScanPosts, ScannedPage};
-use likewise_replica::shards::{Shard, Shards};
+use likewise_replica::cluster::shard::{Shard, Shards};
+use likewise_replica::shards::query::scans::{LikedPostsTotal, ScanLikers, ScanPosts, ScannedPage};
 use likewise_state::id::{Kind, UserId};
 use likewise_state::listing::Combination;
 use likewise_state::posts::{CURSOR_BITS, SLOT_POSTS_MAX};

@@ -1,10 +1,10 @@
 //! Commands that read the users who like a post, as members of a set.
 
 use likewise_node::node::RequestError;
-use likewise_replica::query::feed::Feed;
-use likewise_replica::query::posts::Count;
-use likewise_replica::query::users::AreLiked;
-use likewise_replica::query::{PostQuery, Tagged};
+use likewise_replica::shards::query::feed::Feed;
+use likewise_replica::shards::query::posts::Count;
+use likewise_replica::shards::query::users::AreLiked;
+use likewise_replica::shards::query::{PostQuery, Tagged};
 use likewise_state::id::{Kind, PostId, UserId};
 
 use crate::redis::arguments::{NOT_AN_INTEGER, SYNTAX_ERROR, post, user};

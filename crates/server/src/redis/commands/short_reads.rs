@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use std::ops::Range;
 
 use likewise_node::node::{Node, RequestError, ShortAnswer};
-use likewise_replica::query::posts::{Count, IsLiked, ValueOf};
+use likewise_replica::shards::query::posts::{Count, IsLiked, ValueOf};
 use likewise_state::id::{Kind, Like};
 use likewise_state::value::Value;
 

@@ -6,10 +6,10 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use likewise_node::node::RequestError;
-use likewise_replica::condition::Condition;
 use likewise_replica::limits::WRITES_MAX;
-use likewise_replica::quorum::request::Consistency;
-use likewise_replica::write::{Outcome, Refusal, Writes};
+use likewise_replica::request::condition::Condition;
+use likewise_replica::request::majority::Consistency;
+use likewise_replica::request::write::{Outcome, Refusal, Writes};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId};
 use likewise_state::length::Action;

@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use likewise_replica::query::scans::ScanLikers;
+use likewise_replica::shards::query::scans::ScanLikers;
 use likewise_state::id::{Kind, PostId};
 use likewise_state::listing::Combination;
 

@@ -4,9 +4,9 @@
 
 use std::collections::HashSet;
 
-use likewise_replica::query::by_time::{LikersByTime, Page};
-use likewise_replica::query::users::{RandomLikers, pick};
-use likewise_replica::query::{SHORT_WORK_MAX, work_of_sets};
+use likewise_replica::shards::query::by_time::{LikersByTime, Page};
+use likewise_replica::shards::query::users::{RandomLikers, pick};
+use likewise_replica::shards::query::{SHORT_WORK_MAX, work_of_sets};
 use likewise_state::by_time::TimedUser;
 use likewise_state::id::{Kind, PostId, UserId};
 use likewise_state::listing::Combination;

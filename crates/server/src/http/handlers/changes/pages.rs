@@ -10,7 +10,7 @@ use likewise_changes::page::Page;
 use likewise_changes::question::Wanted;
 use likewise_changes::request::Request;
 use likewise_node::node::RequestError;
-use likewise_replica::directory::Layout;
+use likewise_replica::cluster::directory::Layout;
 use tokio::sync::SemaphorePermit;
 use tokio::time::Instant;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use likewise_access::visitors::Disclosure;
-use likewise_replica::query::streams::{NextRound, Position};
+use likewise_replica::shards::query::streams::{NextRound, Position};
 use likewise_state::id::{Kind, Kinds, PostId, UserId};
 use likewise_state::slot::Slots;
 use likewise_state::state::State;

@@ -14,8 +14,8 @@ use std::time::Duration;
 
 use likewise_node::changes::Cursor;
 use likewise_node::node::RequestError;
-use likewise_replica::directory::Layout;
-use likewise_replica::query::streams::{self, NextRound, Position};
+use likewise_replica::cluster::directory::Layout;
+use likewise_replica::shards::query::streams::{self, NextRound, Position};
 use likewise_state::id::{PostId, UserId};
 use likewise_state::slot::Slots;
 use tokio::task::JoinSet;

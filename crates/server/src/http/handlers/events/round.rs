@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use likewise_node::changes::{Cursor, Gap, Unread, redact};
-use likewise_replica::query::streams;
+use likewise_replica::shards::query::streams;
 use likewise_state::digest::Digest;
 use likewise_state::entry::Entry;
 use likewise_state::floor::Floor;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use likewise_node::changes::Cursor;
 use likewise_node::node::ROUND_WAIT;
-use likewise_replica::query::streams::{self, Position};
+use likewise_replica::shards::query::streams::{self, Position};
 use tokio::time::{Instant, sleep_until};
 
 use super::filter::Filter;

@@ -1,8 +1,8 @@
 //! Leaves the users of private kinds out of a feed of all kinds.
 
 use likewise_access::visitors::Disclosure;
-use likewise_replica::query::feed::Feed;
-use likewise_replica::query::kinds::{FEED_BYTES_MAX, FeedKinds, ITEM_BYTES};
+use likewise_replica::shards::query::feed::Feed;
+use likewise_replica::shards::query::kinds::{FEED_BYTES_MAX, FeedKinds, ITEM_BYTES};
 use likewise_state::id::{ID_BYTES_MAX, Kinds};
 
 use super::{FeedKind, FeedPost, too_large};

@@ -1,0 +1,14 @@
+//! Who is in a cluster: the names that all other parts of the protocol use. No state machine lives here.
+//!
+//! | module | subject |
+//! |---|---|
+//! | [`member`] | nodes, and the links between them |
+//! | [`shard`] | shards, and the map that divides the slots between them |
+//! | [`directory`] | which slots this node answers for, as the threads of clients see it |
+//! | [`voters`], [`identities`] | the nodes that answer quorum requests, and which node is which voter |
+
+pub mod member;
+pub mod shard;
+pub mod directory;
+pub mod voters;
+pub mod identities;

@@ -1,0 +1,64 @@
+//! Nodes, and the links between them.
+
+use std::fmt;
+
+use crate::cluster::shard::Shard;
+
+/// The id of a node's data. It stays the same when the node is restarted or moves to another address.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct NodeId(pub u64);
+
+impl fmt::Display for NodeId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:016x}", self.0)
+    }
+}
+
+/// The number that this node has given to an open link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct LinkId(pub u64);
+
+/// Which side has opened a link. That side sends changes and requests, the other one replies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Direction {
+    /// This node.
+    Outgoing,
+    /// The peer.
+    Incoming,
+}
+
+/// The node at the other end of a link, as it has introduced itself.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Peer {
+    /// Its id.
+    pub node: NodeId,
+    /// Its name.
+    pub name: String,
+    /// The address of its HTTP server.
+    pub http: String,
+    /// Its incarnation: grows with each start.
+    pub incarnation: u64,
+    /// Whether it takes the [trace contexts](crate::request::trace) of writes.
+    pub takes_contexts: bool,
+    /// Its shard.
+    pub shard: Shard,
+    /// Whether it takes part when slots move. Nodes of older releases don't, nor those with voters.
+    pub can_move: bool,
+}
+
+impl Peer {
+    /// A node in its first incarnation, without an HTTP address, trace contexts or shards: for simulations and tests.
+    #[must_use]
+    pub fn named(node: NodeId, name: impl Into<String>) -> Self {
+        let http = String::new();
+        Self {
+            node,
+            name: name.into(),
+            http,
+            incarnation: 1,
+            takes_contexts: false,
+            shard: Shard::default(),
+            can_move: true,
+        }
+    }
+}

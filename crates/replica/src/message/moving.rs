@@ -1,0 +1,83 @@
+//! What nodes say to each other about slots that move. It is encoded with `postcard`: never change a field, and add variants
+//! only at the end.
+
+use likewise_state::codec::{DecodeCause, DecodeError, Reader};
+use likewise_state::digest::Digest;
+use likewise_state::slot::Slots;
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::shard::map::ShardMap;
+
+/// A message about moving. `map` is the hash of the sender's map, and `number` pairs a reply with its request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::large_enum_variant, reason = "messages hold it in a box")]
+#[expect(missing_docs, reason = "the variants explain their fields")]
+pub enum MoveMessage {
+    /// The saved map of the sender, and what it holds. It is sent on every link, first and after each change.
+    Holding { map: ShardMap, held: Held },
+    /// The receiver's shard owns these slots. Each has a digest here, and so have the floors of users.
+    Offer { number: u64, map: u64, slots: Slots, digests: Vec<Digest>, floors: Digest },
+    /// These slots are equal here, and perhaps the floors of users.
+    Equal { number: u64, slots: Slots, floors: bool },
+    /// The receiver has acknowledged all that the sender has of the offered slots. It can serve those that the sender does.
+    Covered { number: u64, map: u64, served: Slots },
+    /// All of that is on the sender's disk, and so is the map.
+    Confirm { number: u64 },
+    /// The sender has another map, or no room, or gets slots from another node.
+    Refusal { number: u64 },
+}
+
+/// What a node holds.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Held {
+    /// The slots that it serves.
+    pub serving: Slots,
+    /// Those of them whose requests must wait, because it is handing them over.
+    pub paused: Slots,
+    /// Those that it has entries of and does not serve, unless it owns them and another node serves them.
+    pub orphans: Slots,
+    /// Whether it has caught up.
+    pub is_ready: bool,
+    /// Whether its memory or its disk is too full for the changes of peers.
+    pub is_stalled: bool,
+}
+
+impl Held {
+    /// What a node holds that serves these slots, and has nothing else to tell.
+    pub(crate) fn of_ready(serving: Slots) -> Self {
+        Self { serving, is_ready: true, ..Self::default() }
+    }
+}
+
+impl MoveMessage {
+    pub(crate) const fn name(&self) -> &'static str {
+        match self {
+            Self::Holding { .. } => "Holding",
+            Self::Offer { .. } => "Offer",
+            Self::Equal { .. } => "EqualSlots",
+            Self::Covered { .. } => "Covered",
+            Self::Confirm { .. } => "Confirm",
+            Self::Refusal { .. } => "Refusal",
+        }
+    }
+
+    pub(crate) fn put(&self, bytes: &mut Vec<u8>) {
+        bytes.extend(postcard::to_allocvec(self).expect("a message fits the memory"));
+    }
+
+    pub(crate) fn read(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        let invalid = reader.error(DecodeCause::NumberTooLarge);
+        match postcard::take_from_bytes::<Self>(reader.rest()) {
+            Ok((message, [])) if message.is_valid() => Ok(message),
+            _ => Err(invalid),
+        }
+    }
+
+    fn is_valid(&self) -> bool {
+        match self {
+            Self::Holding { map, .. } => map.is_valid(),
+            Self::Offer { slots, digests, .. } => slots.len() == digests.len(),
+            _ => true,
+        }
+    }
+}

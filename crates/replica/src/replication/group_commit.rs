@@ -1,0 +1,285 @@
+//! Group commit: everything that is merged while the disk is busy becomes one journal record with one sync.
+//!
+//! ```text
+//! batch 7:  handed out ──────────────── persisted: its waiters are answered
+//! batch 8:            takes entries and waiters ── handed out ─────────── persisted
+//! ```
+//!
+//! One batch at a time is on its way to the disk. The next one leaves as soon as the disk is free, so each sync serves as many
+//! requests as it can. Only slots that move [wait for company](GroupCommit::wait_patiently).
+//!
+//! Clients can also merge writes on their own threads. Their changes are taken over before a batch is closed: see
+//! [`crate::replication::shared_batch`].
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use likewise_state::delta::Delta;
+use likewise_state::entry::Entry;
+use likewise_state::mistake;
+use likewise_state::state::entry_ref::EntryRef;
+use likewise_state::value::Value;
+
+use crate::cluster::member::LinkId;
+use crate::message::voter::VoterReply;
+use crate::output::BatchId;
+use crate::replication::shared_batch::{Pending, SharedBatch};
+use crate::request::id::RequestId;
+use crate::request::memory::Memory;
+use crate::request::write::Outcome;
+
+/// The entries that wait for the disk, and who waits with them.
+#[derive(Default)]
+pub(crate) struct GroupCommit {
+    journal: Journal,
+    /// What has been merged since the last batch was handed out.
+    delta: Delta,
+    /// How many entries were ever added with [`Self::push`].
+    pushed: usize,
+    /// What clients merge on their own threads. `None` where there are voters.
+    pub(crate) shared: Option<Arc<SharedBatch>>,
+    /// The entries of it that no outbox has yet.
+    unsent: Vec<EntryRef>,
+    /// What clients were last told.
+    published: Pending,
+    waiters: Vec<Waiter>,
+    /// When the next batch leaves at the latest, while all its waiters are patient.
+    patient_until: Option<Duration>,
+    last: BatchId,
+    /// The batch that the journal has not confirmed yet.
+    in_flight: Option<(BatchId, Vec<Waiter>)>,
+}
+
+/// Who is told that a batch is durable, and what it is told.
+pub(crate) enum Waiter {
+    /// A client, with the outcomes of its writes.
+    Client(RequestId, Vec<Outcome>),
+    /// The peer on this link, with the number of its frame.
+    Peer(LinkId, u64),
+    /// The coordinator on this link, or this node as coordinator.
+    Coordinator(Option<LinkId>, VoterReply),
+}
+
+/// What the journal can do at present.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Journal {
+    /// It takes writes.
+    #[default]
+    Writable,
+    /// It keeps what it was given until it can write again. Until then the node refuses writes.
+    Stalled,
+    /// It has failed. The node refuses writes until it is restarted.
+    Failed,
+}
+
+impl GroupCommit {
+    pub(crate) fn new(shared: SharedBatch) -> Self {
+        Self { shared: Some(Arc::new(shared)), ..Self::default() }
+    }
+
+    pub(crate) fn is_writable(&self) -> bool {
+        self.journal == Journal::Writable
+    }
+
+    /// Bytes of entries in the next batch.
+    pub(crate) fn bytes(&self) -> usize {
+        self.delta.as_bytes().len()
+    }
+
+    /// How many entries were ever added with [`Self::push`].
+    pub(crate) const fn pushed(&self) -> usize {
+        self.pushed
+    }
+
+    /// How many wait for the next batch.
+    pub(crate) fn waiting(&self) -> usize {
+        self.waiters.len()
+    }
+
+    /// How many voter replies wait for the disk. O(waiters).
+    pub(crate) fn voter_replies(&self) -> usize {
+        let waiters = self.in_flight.iter().flat_map(|(_, waiters)| waiters).chain(&self.waiters);
+        waiters.filter(|waiter| matches!(waiter, Waiter::Coordinator(..))).count()
+    }
+
+    /// The batch that new entries go into.
+    pub(crate) const fn next(&self) -> BatchId {
+        BatchId(self.last.0 + 1)
+    }
+
+    /// Adds an entry to the next batch. The slot of a like must still be locked, so that its changes stay in order.
+    pub(crate) fn push(&mut self, entry: Entry<'_>, value: Value) {
+        if self.has_shared_changes() {
+            self.take_shared(self.next());
+        }
+        self.delta.push(entry, value);
+        self.pushed += 1;
+    }
+
+    /// Whether clients have merged changes on their own threads that are not in a batch yet.
+    #[inline]
+    fn has_shared_changes(&self) -> bool {
+        self.shared.as_ref().is_some_and(|shared| shared.has_changes())
+    }
+
+    /// Takes over these changes. Later ones are for the batch `next`.
+    fn take_shared(&mut self, next: BatchId) {
+        let taken = self.shared.as_ref().and_then(|shared| shared.take(next));
+        if let Some((mut delta, mut entries)) = taken {
+            self.delta.append(&mut delta);
+            self.unsent.append(&mut entries);
+        }
+    }
+
+    /// Takes over these changes, and returns the entries that no outbox has yet.
+    pub(crate) fn take_unsent(&mut self) -> Vec<EntryRef> {
+        self.take_shared(self.next());
+        std::mem::take(&mut self.unsent)
+    }
+
+    /// Whether the outboxes have all entries.
+    #[inline]
+    pub(crate) fn is_sent(&self) -> bool {
+        self.unsent.is_empty() && !self.has_shared_changes()
+    }
+
+    /// Tells clients that merge on their own threads how much waits.
+    #[inline]
+    pub(crate) fn publish_pending(&mut self, memory: Memory) {
+        let is_blocked = !self.is_writable() || memory != Memory::Available;
+        let pending = Pending { is_blocked, bytes: self.bytes(), requests: self.waiting() };
+        if let Some(shared) = self.shared.as_ref().filter(|_| pending != self.published) {
+            shared.set_pending(pending);
+            self.published = pending;
+        }
+    }
+
+    /// Adds a waiter to the next batch.
+    pub(crate) fn wait(&mut self, waiter: Waiter) {
+        self.waiters_for(self.next()).push(waiter);
+    }
+
+    /// Adds a waiter that needs no sync of its own before this time.
+    pub(crate) fn wait_patiently(&mut self, waiter: Waiter, until: Duration) {
+        if self.waiters.is_empty() {
+            self.patient_until = Some(until);
+        }
+        self.waiters.push(waiter);
+    }
+
+    /// When the next batch leaves, if it could now and only patient waiters need it.
+    pub(crate) fn next_deadline(&self) -> Option<Duration> {
+        self.patient_until.filter(|_| self.in_flight.is_none() && self.is_writable())
+    }
+
+    /// Whether a batch is on the disk.
+    pub(crate) fn is_durable(&self, batch: BatchId) -> bool {
+        let is_in_flight = self.in_flight.as_ref().is_some_and(|(id, _)| *id == batch);
+        batch <= self.last && !is_in_flight
+    }
+
+    /// Adds a waiter to a batch that is not durable yet. Drops it where the journal takes nothing, or `waiters_max`
+    /// wait already.
+    pub(crate) fn wait_for(&mut self, batch: BatchId, waiter: Waiter, waiters_max: usize) {
+        let is_writable = self.is_writable();
+        let waiters = self.waiters_for(batch);
+        if is_writable && waiters.len() < waiters_max {
+            waiters.push(waiter);
+        }
+    }
+
+    /// Adds a client to a batch that is not durable yet.
+    pub(crate) fn add_client(
+        &mut self,
+        batch: BatchId,
+        request: RequestId,
+        outcomes: Vec<Outcome>,
+    ) {
+        self.waiters_for(batch).push(Waiter::Client(request, outcomes));
+    }
+
+    fn waiters_for(&mut self, batch: BatchId) -> &mut Vec<Waiter> {
+        match &mut self.in_flight {
+            Some((id, waiters)) if *id == batch => waiters,
+            _ => {
+                self.patient_until = None;
+                &mut self.waiters
+            }
+        }
+    }
+
+    /// Closes the next batch, if the disk is free and anything is to be written: entries, waiters who need to know
+    /// that earlier batches are durable, or what the caller has to add.
+    #[inline]
+    pub(crate) fn begin(&mut self, has_more: bool, now: Duration) -> Option<(BatchId, Delta)> {
+        if self.in_flight.is_some() || self.journal != Journal::Writable {
+            return None;
+        }
+        let is_idle = self.delta.is_empty() && self.waiters.is_empty();
+        let may_wait = is_idle || self.patient_until.is_some_and(|until| now < until);
+        if may_wait && !has_more && !self.has_shared_changes() {
+            return None;
+        }
+        (self.last, self.patient_until) = (self.next(), None);
+        mistake!("changes of clients are taken after the batch was closed" => {
+            let delta = std::mem::take(&mut self.delta);
+            self.take_shared(self.next());
+            self.in_flight = Some((self.last, std::mem::take(&mut self.waiters)));
+            return Some((self.last, delta));
+        });
+        // Some of the waiters have found these changes in the state.
+        self.take_shared(self.next());
+        self.in_flight = Some((self.last, std::mem::take(&mut self.waiters)));
+        Some((self.last, std::mem::take(&mut self.delta)))
+    }
+
+    /// Closes the next batch although the disk may be busy, because it is the last one.
+    pub(crate) fn end(&mut self) -> (BatchId, Delta) {
+        self.take_shared(self.next());
+        (self.next(), std::mem::take(&mut self.delta))
+    }
+
+    /// The journal has confirmed all batches up to this one. Returns the waiters of the batch.
+    #[inline]
+    pub(crate) fn persisted(&mut self, batch: BatchId) -> Vec<Waiter> {
+        let persisted = self.in_flight.take_if(|(id, _)| *id <= batch);
+        persisted.map(|(_, waiters)| waiters).unwrap_or_default()
+    }
+
+    /// Accepts writes again once a stalled journal has persisted its last batch. Until then it gets no new batch, so
+    /// its backlog is bounded.
+    pub(crate) fn resume(&mut self) -> bool {
+        let resumes = self.journal == Journal::Stalled && self.in_flight.is_none();
+        if resumes {
+            self.journal = Journal::Writable;
+        }
+        resumes
+    }
+
+    /// The journal has stalled or failed. These clients must not wait for it.
+    pub(crate) fn stop(&mut self, journal: Journal) -> Vec<RequestId> {
+        if self.journal != Journal::Failed {
+            self.journal = journal;
+        }
+        let mut clients = Vec::new();
+        self.retain_waiters(|waiter| {
+            let Waiter::Client(request, _) = waiter else { return true };
+            clients.push(*request);
+            false
+        });
+        clients
+    }
+
+    /// Drops those who waited on a link that is closed.
+    pub(crate) fn link_closed(&mut self, closed: LinkId) {
+        self.retain_waiters(|waiter| match waiter {
+            Waiter::Peer(link, _) | Waiter::Coordinator(Some(link), _) => *link != closed,
+            Waiter::Client(..) | Waiter::Coordinator(None, _) => true,
+        });
+    }
+
+    fn retain_waiters(&mut self, mut keeps: impl FnMut(&Waiter) -> bool) {
+        let in_flight = self.in_flight.iter_mut().map(|(_, waiters)| waiters);
+        in_flight.chain([&mut self.waiters]).for_each(|waiters| waiters.retain(&mut keeps));
+    }
+}

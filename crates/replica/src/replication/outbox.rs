@@ -1,0 +1,305 @@
+//! The outbox of one peer: the changes that wait to be sent, and the numbers of the frames that the peer has not
+//! acknowledged.
+//!
+//! Changes are stored as references to entries. Each entry is read when a frame is made, so a like that changes while
+//! it waits is sent with its latest causal length.
+//!
+//! An outbox is bounded: when it is full it is emptied, and repair finds what was in it.
+//! When its link closes, the entries that were not acknowledged become a [backlog](crate::replication::backlogs).
+
+use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
+
+use likewise_state::chunk::ChunkWriter;
+use likewise_state::codec::Format;
+use likewise_state::mistake;
+use likewise_state::state::State;
+use likewise_state::state::entry_ref::EntryRef;
+
+use crate::limits::{Bounds, IN_FLIGHT_BYTES_MAX, MOVED_CHUNK_BYTES};
+use crate::message::Message;
+use crate::request::trace::{TraceContext, WaitingContexts};
+
+/// The outbox of one open link.
+pub(crate) struct Outbox {
+    bounds: Bounds,
+    format: Format,
+    entries: VecDeque<EntryRef>,
+    /// How many of the first entries are of the backlog, and the last frame that had any.
+    backlog: usize,
+    backlog_frame: u64,
+    /// Since when the oldest of the entries waits.
+    waiting_since: Option<Duration>,
+    /// The trace contexts of the entries, for a peer that takes them.
+    contexts: WaitingContexts,
+    /// A frame whose contexts have just been sent.
+    after_contexts: Option<Message>,
+    /// Slots that are to be sent as a whole.
+    slots: VecDeque<u16>,
+    /// The stream of a bulk transfer.
+    stream: Option<ChunkWriter>,
+    chunks_sent: u64,
+    in_flight: VecDeque<Frame>,
+    in_flight_bytes: usize,
+    last_frame: u64,
+    /// When the next frame that is not full may be sent.
+    due: Duration,
+    /// How many entries have left `entries`.
+    taken: u64,
+    /// When the next chunk may be sent, if they are paced.
+    chunk_due: Option<Duration>,
+}
+
+/// Stands for all that was in an outbox at one moment.
+#[derive(Clone, Copy)]
+pub(crate) struct Mark(u64);
+
+/// A frame that the peer has not acknowledged.
+struct Frame {
+    number: u64,
+    /// How many entries had been taken before its first. `None` for a chunk.
+    after: Option<u64>,
+    entries: Vec<EntryRef>,
+    bytes: usize,
+    since: Duration,
+}
+
+impl Outbox {
+    /// The outbox of a link that has this format, and begins with a backlog.
+    pub(crate) fn new(
+        bounds: Bounds,
+        format: Format,
+        backlog: Vec<EntryRef>,
+        now: Duration,
+    ) -> Self {
+        Self {
+            bounds,
+            format,
+            backlog: backlog.len(),
+            backlog_frame: 0,
+            waiting_since: (!backlog.is_empty()).then_some(now),
+            entries: backlog.into(),
+            contexts: WaitingContexts::default(),
+            after_contexts: None,
+            slots: VecDeque::new(),
+            stream: None,
+            chunks_sent: 0,
+            in_flight: VecDeque::new(),
+            in_flight_bytes: 0,
+            last_frame: 0,
+            due: Duration::ZERO,
+            taken: 0,
+            chunk_due: None,
+        }
+    }
+
+    /// Sends whole slots slowly, because the peer has clients too.
+    pub(crate) const fn pace(&mut self) {
+        self.chunk_due = Some(Duration::ZERO);
+    }
+
+    /// Marks all that is in it now, and sends that without waiting for the tick.
+    pub(crate) fn mark(&mut self) -> Mark {
+        self.due = Duration::ZERO;
+        Mark(self.taken + self.entries.len() as u64)
+    }
+
+    /// Whether the peer has acknowledged all up to a mark, and all whole slots. That means nothing after an overflow.
+    pub(crate) fn has_delivered(&self, Mark(mark): Mark) -> bool {
+        let are_later = self.in_flight.iter().all(|frame| frame.after >= Some(mark));
+        self.taken >= mark && are_later && !self.is_transferring()
+    }
+
+    /// The entries that the peer has not acknowledged, the oldest first. Whole slots are left to repair.
+    pub(crate) fn into_unacknowledged(self) -> Vec<EntryRef> {
+        let sent = self.in_flight.into_iter().flat_map(|frame| frame.entries);
+        sent.chain(self.entries).collect()
+    }
+
+    /// Adds an entry. False if the outbox was full, and has been emptied.
+    pub(crate) fn push(&mut self, entry: EntryRef, now: Duration) -> bool {
+        self.waiting_since.get_or_insert(now);
+        self.entries.push_back(entry);
+        if self.entries.len() <= self.bounds.outbox_entries {
+            return true;
+        }
+        self.entries = VecDeque::new();
+        self.backlog = 0;
+        self.contexts.clear();
+        self.waiting_since = None;
+        false
+    }
+
+    /// The entry that was added last belongs to a trace.
+    pub(crate) fn trace(&mut self, context: TraceContext) {
+        // If the outbox has just been emptied, repair sends the entry, without a context.
+        if !self.entries.is_empty() {
+            self.contexts.push(self.entries.len(), context);
+        }
+    }
+
+    /// Those of these entries that don't wait here already. O(waiting entries).
+    pub(crate) fn not_waiting(&self, entries: Vec<EntryRef>) -> Vec<EntryRef> {
+        let mut entries = BTreeSet::from_iter(entries);
+        for waiting in &self.entries {
+            entries.remove(waiting);
+        }
+        entries.into_iter().collect()
+    }
+
+    /// How many more entries it can hold.
+    pub(crate) fn room(&self) -> usize {
+        self.bounds.outbox_entries.saturating_sub(self.entries.len())
+    }
+
+    /// Adds slots that are to be sent as a whole.
+    pub(crate) fn push_slots(&mut self, slots: impl Iterator<Item = u16>) {
+        for slot in slots {
+            if !self.slots.contains(&slot) {
+                self.slots.push_back(slot);
+            }
+        }
+    }
+
+    /// The peer has made all frames up to this one durable.
+    pub(crate) fn acknowledged(&mut self, frame: u64) {
+        while let Some(first) = self.in_flight.pop_front_if(|first| first.number <= frame) {
+            self.in_flight_bytes -= first.bytes;
+        }
+    }
+
+    /// Whether another frame may be sent before the peer acknowledges one.
+    fn may_send(&self) -> bool {
+        self.in_flight.len() < self.bounds.frames_in_flight
+            && self.in_flight_bytes < IN_FLIGHT_BYTES_MAX
+    }
+
+    /// The next frame, if one is due, or the trace contexts that precede it. Frames of changes are a `tick` apart, and paced
+    /// chunks a `pause`.
+    pub(crate) fn poll(
+        &mut self,
+        state: &State,
+        now: Duration,
+        [tick, pause]: [Duration; 2],
+    ) -> Option<Message> {
+        if let Some(frame) = self.after_contexts.take() {
+            return Some(frame);
+        }
+        if !self.may_send() {
+            return None;
+        }
+        let is_due = self.entries.len() >= self.bounds.frame_entries || now >= self.due;
+        if !self.entries.is_empty() && is_due {
+            self.due = now + tick;
+            let since = self.waiting_since.take().unwrap_or(now);
+            let taken = self.entries.len().min(self.bounds.frame_entries);
+            let mut entries: Vec<EntryRef> = self.entries.drain(..taken).collect();
+            entries.sort_unstable();
+            entries.dedup();
+            self.waiting_since = (!self.entries.is_empty()).then_some(since);
+            let delta = state.delta_of(&entries);
+            let frame = self.next_frame(entries, delta.as_bytes().len(), since);
+            self.taken += taken as u64;
+            if self.backlog > 0 {
+                self.backlog = self.backlog.saturating_sub(taken);
+                self.backlog_frame = frame;
+            }
+            let (contexts, delta) = (self.contexts.take(taken), Message::Delta { frame, delta });
+            if contexts.is_empty() {
+                return Some(delta);
+            }
+            self.after_contexts = Some(delta);
+            return Some(Message::Contexts { frame, contexts });
+        }
+        if self.chunk_due.is_some_and(|due| now < due) {
+            return None;
+        }
+        let chunk = self.next_chunk(state)?;
+        self.chunk_due = self.chunk_due.map(|_| now + pause);
+        self.chunks_sent += 1;
+        let frame = self.next_frame(Vec::new(), chunk.len(), now);
+        Some(Message::Chunk { frame, first: self.chunks_sent == 1, chunk })
+    }
+
+    fn next_frame(&mut self, entries: Vec<EntryRef>, bytes: usize, since: Duration) -> u64 {
+        self.in_flight_bytes += bytes;
+        self.last_frame += 1;
+        let after = (!entries.is_empty()).then_some(self.taken);
+        self.in_flight.push_back(Frame { number: self.last_frame, after, entries, bytes, since });
+        self.last_frame
+    }
+
+    fn next_chunk(&mut self, state: &State) -> Option<Vec<u8>> {
+        loop {
+            if let Some(chunk) = self.stream.as_mut().and_then(|it| it.next_of_slot(state)) {
+                return Some(chunk);
+            }
+            match self.slots.pop_front() {
+                Some(slot) => {
+                    if self.stream.is_none() && !mistake!("a second transfer has no start flag") {
+                        self.chunks_sent = 0;
+                    }
+                    let bytes = self.chunk_due.map_or(usize::MAX, |_| MOVED_CHUNK_BYTES);
+                    let new = || ChunkWriter::new(self.format).with_chunks_of(bytes);
+                    self.stream.get_or_insert_with(new).begin(state, usize::from(slot));
+                }
+                None => return self.stream.take()?.finish(),
+            }
+        }
+    }
+
+    /// When [`Self::poll`] has something to give, if nothing else happens before.
+    pub(crate) fn next_deadline(&self) -> Duration {
+        let is_full = self.entries.len() >= self.bounds.frame_entries;
+        let entries = if is_full { Duration::ZERO } else { self.due };
+        let entries = (!self.entries.is_empty()).then_some(entries);
+        let chunk = self.is_transferring().then(|| self.chunk_due.unwrap_or_default());
+        entries.into_iter().chain(chunk).min().filter(|_| self.may_send()).unwrap_or(Duration::MAX)
+    }
+
+    /// Whether whole slots are still to be sent.
+    pub(crate) fn is_transferring(&self) -> bool {
+        !self.slots.is_empty() || self.stream.is_some()
+    }
+
+    /// Whether a part of the backlog has not been acknowledged.
+    pub(crate) fn has_backlog(&self) -> bool {
+        self.backlog > 0 || !self.has_acknowledged(self.backlog_frame)
+    }
+
+    /// The number of the last frame that was sent.
+    pub(crate) const fn last_frame(&self) -> u64 {
+        self.last_frame
+    }
+
+    /// Whether the peer has acknowledged all frames up to this one.
+    pub(crate) fn has_acknowledged(&self, frame: u64) -> bool {
+        self.in_flight.front().is_none_or(|first| first.number > frame)
+    }
+
+    /// Whether the peer has acknowledged everything.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.entries.is_empty() && self.in_flight.is_empty() && !self.is_transferring()
+    }
+
+    /// Entries that wait to be sent.
+    pub(crate) fn waiting(&self) -> usize {
+        self.entries.len()
+    }
+
+    /// Frames that the peer has not acknowledged.
+    pub(crate) fn in_flight(&self) -> usize {
+        self.in_flight.len()
+    }
+
+    /// Entries that the peer has not acknowledged, including those that wait to be sent.
+    pub(crate) fn entries(&self) -> usize {
+        self.entries.len() + self.in_flight.iter().map(|frame| frame.entries.len()).sum::<usize>()
+    }
+
+    /// How long the oldest of them has been waiting.
+    pub(crate) fn lag(&self, now: Duration) -> Duration {
+        let oldest = self.in_flight.front().map(|frame| frame.since).or(self.waiting_since);
+        oldest.map_or(Duration::ZERO, |since| now.saturating_sub(since))
+    }
+}

@@ -1,0 +1,488 @@
+//! The peers: the links to them, the changes that wait for each, and whose turn it is to be repaired.
+//!
+//! Each node opens a link to every other one, and sends its changes over the links that it has opened. So a pair of
+//! nodes has two links, one for the changes of each. About every 5 seconds, a node compares its state with one
+//! peer's, and repairs what differs.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+use likewise_state::codec::Format;
+use likewise_state::digest::Digest;
+use likewise_state::mistake;
+use likewise_state::slot::Slots;
+use likewise_state::state::State;
+
+use crate::cluster::member::{Direction, LinkId, NodeId, Peer};
+use crate::cluster::shard::Shard;
+use crate::limits::{
+    BACKLOG_TIMEOUT, Bounds, MOVED_CHUNK_INTERVAL, PEERS_MAX, PENDING_REPAIR_ROUNDS,
+    REPAIR_INTERVAL, REPAIR_START_DELAY, TICK_MAX, TICK_MIN, TICK_PER_PEER,
+};
+use crate::message::Message;
+use crate::output::Output;
+use crate::replication::backlogs::Backlogs;
+use crate::replication::outbox::Outbox;
+use crate::request::memory::Memory;
+use crate::request::trace::TraceContext;
+
+pub(crate) mod view;
+pub(crate) mod spreading;
+mod schedule;
+mod missing;
+mod progress;
+mod readiness;
+mod resuming;
+mod status;
+mod transfer;
+
+use progress::Progress;
+use spreading::Wanted;
+pub use status::{PeerStatus, RepairMetrics};
+use transfer::Transfer;
+use view::View;
+
+/// Why a link is closed if the peer would misread the floors or kinds of this node.
+pub const OUTDATED: &str = "the peer runs an older release, which doesn't understand the deletions or kinds here; update it";
+
+/// Everything that a replica knows of its peers. Other modules read some of the fields, and only methods change them.
+pub(crate) struct Peers {
+    pub(crate) state: Arc<State>,
+    me: NodeId,
+    /// The shard of this node.
+    shard: Shard,
+    pub(crate) bounds: Bounds,
+    pub(crate) now: Duration,
+    /// Whether a piece of long work may be done before the next input.
+    may_work: bool,
+    pub(crate) links: BTreeMap<LinkId, Link>,
+    /// The peers that this node sends its changes to, because it has opened a link to them.
+    pub(crate) receivers: BTreeMap<NodeId, Receiver>,
+    /// The slots that are relayed to any of them.
+    relayed: Slots,
+    /// How many of them have slots to get from this node. They share the pace of a move.
+    takers: u32,
+    backlogs: Backlogs,
+    /// The other members, in all states.
+    pub(crate) members: BTreeSet<NodeId>,
+    /// When the first link of this node opened.
+    first_link: Option<Duration>,
+    /// The earliest time at which an outbox has a frame to send. Checking hundreds of outboxes after each input would
+    /// take most of a node's time.
+    frames_due: Duration,
+    next_status: Duration,
+    /// What the last status had in place of the digest: see [`readiness`].
+    last_unfit: Option<Digest>,
+    /// The peers that were fit and had other likes at their last status, since this node has stalled.
+    ahead: BTreeSet<NodeId>,
+    repairs: u64,
+    next_repair: Duration,
+    /// Peers to compare states with ahead of their turn, and when.
+    repairs_due: BTreeMap<NodeId, Duration>,
+    last_repaired: Option<NodeId>,
+    /// When an entry has last changed here.
+    last_change: Duration,
+    progress: Progress,
+    /// Whether this node had any entries when it started.
+    came_with_data: bool,
+    /// Whether this node holds what a peer held when this node started.
+    caught_up: bool,
+    /// The peers of its shard that a new node must have links to. Zero once it had them.
+    expected_peers: usize,
+    /// What was missing here at the last comparison.
+    awaited: Option<Awaited>,
+    /// Comparisons after which everything has arrived that was missing.
+    completed_rounds: u32,
+    /// Whether the journal takes writes.
+    writable: bool,
+    pub(crate) memory: Memory,
+    /// The peer that sends whole slots, and when it last did. One at a time, or every peer would send the same to an
+    /// empty node.
+    transfer: Option<(NodeId, Duration)>,
+    outputs: VecDeque<Output>,
+    metrics: RepairMetrics,
+}
+
+/// Entries that a peer holds and that were missing here. Entries from other peers don't count, because they may be
+/// different ones.
+#[derive(Clone, Copy)]
+struct Awaited {
+    from: NodeId,
+    /// How many are still to come.
+    entries: u64,
+}
+
+/// A peer that this node sends its changes to.
+pub(crate) struct Receiver {
+    pub(crate) link: LinkId,
+    is_same_shard: bool,
+    wanted: Wanted,
+    pub(crate) outbox: Outbox,
+    /// How often the peer has turned out to lack changes that are not in its outbox.
+    pub(crate) lapses: u64,
+    /// Until when the status waits for the backlog. `None` once the backlog has arrived.
+    first_status_due: Option<Duration>,
+    pub(crate) overflows: u64,
+    /// Rounds of repair until this node is sure that the peer lacks nothing but what is in its outbox.
+    pending_rounds: u32,
+    /// What it said when states were last compared: see [`PeerStatus::bootstrapped`].
+    bootstrapped: Option<bool>,
+    takes_contexts: bool,
+    /// How long to wait before the next repair, because it said that it is busy.
+    busy_delay: Duration,
+}
+
+/// An open link.
+pub(crate) struct Link {
+    pub(crate) peer: Peer,
+    pub(crate) direction: Direction,
+    /// What is sent and compared on it.
+    pub(crate) view: View,
+    is_same_shard: bool,
+    /// Whether this node serves all that the peer needs to catch up.
+    has_all_of_theirs: bool,
+    chunks: Option<Transfer>,
+    /// Trace contexts of frames that have not been acknowledged.
+    traced: VecDeque<TracedFrame>,
+    /// Frames that have come in and have not been acknowledged.
+    frames: usize,
+    /// The digest of the peer's state, when it last told it.
+    root: Option<Digest>,
+}
+
+/// The trace contexts of a frame, and when they came in.
+struct TracedFrame {
+    frame: u64,
+    contexts: Vec<TraceContext>,
+    since: Duration,
+}
+
+/// Returns the digest of all entries in each view, and computes each only once.
+fn root_digests(state: &State) -> impl FnMut(View) -> Digest {
+    let mut known = BTreeMap::new();
+    move |view: View| *known.entry(view).or_insert_with(|| view.root_digest(state))
+}
+
+impl Peers {
+    pub(crate) fn new(me: NodeId, state: Arc<State>, bounds: Bounds) -> Self {
+        let came_with_data = state.root_digest() != Digest::default();
+        Self {
+            came_with_data,
+            state,
+            me,
+            shard: Shard::default(),
+            bounds,
+            now: Duration::ZERO,
+            may_work: false,
+            links: BTreeMap::new(),
+            receivers: BTreeMap::new(),
+            backlogs: Backlogs::new(bounds.outbox_entries, came_with_data),
+            relayed: Slots::NONE,
+            takers: 0,
+            members: BTreeSet::new(),
+            first_link: None,
+            frames_due: Duration::MAX,
+            next_status: Duration::ZERO,
+            last_unfit: None,
+            ahead: BTreeSet::new(),
+            repairs: 0,
+            next_repair: REPAIR_INTERVAL,
+            repairs_due: BTreeMap::new(),
+            // Each node begins with the one after it, so that not all choose the same one.
+            last_repaired: Some(me),
+            last_change: Duration::ZERO,
+            progress: Progress::default(),
+            caught_up: false,
+            expected_peers: 0,
+            awaited: None,
+            completed_rounds: 0,
+            writable: true,
+            memory: Memory::Available,
+            transfer: None,
+            outputs: VecDeque::new(),
+            metrics: RepairMetrics::default(),
+        }
+    }
+
+    /// An input comes in at `now`.
+    pub(crate) fn begin_turn(&mut self, now: Duration) {
+        self.now = now;
+        self.may_work = true;
+        self.backlogs.expire(now);
+    }
+
+    /// Whether a piece of long work may be done: true once for each input.
+    pub(crate) fn take_time_for_work(&mut self) -> bool {
+        std::mem::take(&mut self.may_work)
+    }
+
+    pub(crate) fn set_shard(&mut self, shard: Shard) {
+        self.shard = shard;
+    }
+
+    /// Closes a link, because of what came in on it.
+    pub(crate) fn close(&mut self, link: LinkId, reason: String) {
+        self.outputs.push_back(Output::Close { link, reason });
+    }
+
+    #[inline]
+    pub(crate) fn poll(&mut self) -> Option<Output> {
+        self.outputs.pop_front()
+    }
+
+    /// The time since an entry has last changed here.
+    pub(crate) const fn quiet_time(&self) -> Duration {
+        self.now.saturating_sub(self.last_change)
+    }
+
+    pub(crate) fn opened(
+        &mut self,
+        link: LinkId,
+        peer: Peer,
+        direction: Direction,
+        format: Format,
+    ) {
+        if self.is_outdated(format) {
+            return self.close(link, OUTDATED.to_owned());
+        }
+        let is_same_shard = peer.shard == self.shard;
+        let view = View { slots: Wanted::all_if(is_same_shard).own, format };
+        if direction == Direction::Outgoing {
+            let is_known = self.receivers.contains_key(&peer.node);
+            if !is_known && self.receivers.len() >= PEERS_MAX {
+                let reason = format!("this node replicates to {PEERS_MAX} peers already");
+                return self.close(link, reason);
+            }
+            self.add_receiver(link, &peer, format);
+        } else {
+            // The awaited entries were lost with an earlier link, and a backlog must not count in their place.
+            self.awaited.take_if(|awaited| awaited.from == peer.node);
+        }
+        self.first_link.get_or_insert(self.now);
+        let (node, chunks, traced) = (peer.node, None, VecDeque::new());
+        let opened = Link {
+            peer,
+            direction,
+            view,
+            is_same_shard,
+            has_all_of_theirs: true,
+            chunks,
+            traced,
+            frames: 0,
+            root: None,
+        };
+        self.links.insert(link, opened);
+        self.end_backlog(node);
+    }
+
+    /// Sends the changes for a peer on this link from now on, beginning with the peer's backlog.
+    fn add_receiver(&mut self, link: LinkId, peer: &Peer, format: Format) {
+        self.suspend(peer.node);
+        let is_same_shard = peer.shard == self.shard;
+        let backlog = if is_same_shard { self.backlogs.take(peer.node) } else { Vec::new() };
+        let mut outbox = Outbox::new(self.bounds, format, backlog, self.now);
+        if !is_same_shard {
+            outbox.pace();
+        }
+        self.frames_due = self.frames_due.min(outbox.next_deadline());
+        let receiver = Receiver {
+            link,
+            is_same_shard,
+            wanted: Wanted::all_if(is_same_shard),
+            outbox,
+            lapses: 0,
+            first_status_due: is_same_shard.then_some(self.now + BACKLOG_TIMEOUT),
+            overflows: 0,
+            // Also with a backlog: the peer may have lost entries that it had acknowledged.
+            pending_rounds: PENDING_REPAIR_ROUNDS,
+            // There is nothing to catch up with in another shard.
+            bootstrapped: if is_same_shard { None } else { Some(false) },
+            takes_contexts: peer.takes_contexts,
+            busy_delay: Duration::ZERO,
+        };
+        self.receivers.insert(peer.node, receiver);
+        let delay = if self.me < peer.node { Duration::ZERO } else { REPAIR_START_DELAY };
+        self.repairs_due.insert(peer.node, self.now + delay);
+        if self.of_this_shard().count() >= self.expected_peers {
+            self.expected_peers = 0;
+        }
+    }
+
+    pub(crate) fn closed(&mut self, link: LinkId) {
+        let Some(closed) = self.links.remove(&link) else { return };
+        if self.receivers.get(&closed.peer.node).is_some_and(|receiver| receiver.link == link) {
+            self.suspend(closed.peer.node);
+        }
+        if closed.direction == Direction::Incoming {
+            self.transfer.take_if(|(node, _)| *node == closed.peer.node);
+        }
+    }
+
+    /// Changes the outbox of a peer, if this node sends to it.
+    fn with_outbox(&mut self, node: NodeId, change: impl FnOnce(&mut Outbox)) {
+        if let Some(receiver) = self.receivers.get_mut(&node) {
+            change(&mut receiver.outbox);
+            mistake!("no deadline for a changed outbox" => return);
+            self.frames_due = self.frames_due.min(receiver.outbox.next_deadline());
+        }
+    }
+
+    /// The last changes belong to a trace.
+    pub(crate) fn trace(&mut self, context: TraceContext) {
+        mistake!("contexts are sent to peers that don't accept them" =>
+            return self.receivers.values_mut().for_each(|receiver| receiver.outbox.trace(context)));
+        for receiver in self.receivers.values_mut().filter(|receiver| receiver.takes_contexts) {
+            receiver.outbox.trace(context);
+        }
+    }
+
+    /// A frame has come in. `Err` says why its link has to be closed.
+    pub(crate) fn frame_received(&mut self, link: LinkId) -> Result<(), String> {
+        let Some(known) = self.links.get_mut(&link) else { return Ok(()) };
+        if known.direction == Direction::Outgoing {
+            return Err("entries on a link that the peer did not open".to_owned());
+        }
+        known.frames += 1;
+        let frames_max = self.bounds.frames_in_flight;
+        if known.frames > frames_max {
+            return Err(format!("more than {frames_max} frames at once"));
+        }
+        Ok(())
+    }
+
+    /// A frame has been merged: `missing` of its entries may have been missing here, `new` really were.
+    pub(crate) fn merged(&mut self, link: LinkId, missing: u64, new: u64) {
+        self.metrics.merged += new;
+        if new > 0 {
+            self.last_change = self.now;
+            self.progress.changed(new);
+        }
+        let from = self.links.get(&link).map(|known| known.peer.node);
+        if let Some(awaited) = self.awaited.as_mut().filter(|awaited| Some(awaited.from) == from) {
+            awaited.entries = awaited.entries.saturating_sub(missing);
+            self.check_caught_up();
+        }
+    }
+
+    /// A message has come in that is about frames, or the status of a peer.
+    pub(crate) fn received(&mut self, link: LinkId, message: Message) {
+        let Some(known) = self.links.get_mut(&link) else { return };
+        match (known.direction, message) {
+            (Direction::Outgoing, Message::Ack { frame }) => {
+                let node = known.peer.node;
+                if self.receivers.get(&node).is_some_and(|receiver| receiver.link == link) {
+                    self.with_outbox(node, |outbox| outbox.acknowledged(frame));
+                    self.end_backlog(node);
+                }
+            }
+            (Direction::Incoming, Message::Status { root }) => self.status_received(link, root),
+            (Direction::Incoming, Message::Contexts { frame, contexts }) => {
+                // A peer that sends contexts without their frames loses them, and nothing else.
+                if known.traced.len() < self.bounds.frames_in_flight {
+                    known.traced.push_back(TracedFrame { frame, contexts, since: self.now });
+                }
+            }
+            (_, message) => self.close(link, format!("{} in the wrong direction", message.name())),
+        }
+    }
+
+    /// Tells the sender of a frame that it is durable.
+    pub(crate) fn acknowledge(&mut self, link: LinkId, frame: u64) {
+        let Some(known) = self.links.get_mut(&link) else { return };
+        known.frames -= 1;
+        while let Some(traced) = known.traced.pop_front_if(|traced| traced.frame <= frame) {
+            let (peer, TracedFrame { contexts, since, .. }) = (known.peer.name.clone(), traced);
+            self.outputs.push_back(Output::Applied { peer, since, contexts });
+        }
+        self.send(link, &Message::Ack { frame });
+    }
+
+    pub(crate) fn send(&mut self, link: LinkId, message: &Message) {
+        let bytes = message.encode(self.format(link));
+        if message.is_repair() {
+            self.metrics.bytes_sent += bytes.len() as u64;
+        }
+        self.send_bytes(link, bytes);
+    }
+
+    /// What is sent and compared on a link.
+    pub(crate) fn view(&self, link: LinkId) -> View {
+        self.links.get(&link).map_or_else(View::default, |link| link.view)
+    }
+
+    fn format(&self, link: LinkId) -> Format {
+        self.links.get(&link).map_or_else(Format::default, |link| link.view.format)
+    }
+
+    /// Whether the peer on a link is of the shard of this node.
+    pub(crate) fn is_same_shard(&self, link: LinkId) -> bool {
+        self.links.get(&link).is_none_or(|link| link.is_same_shard)
+    }
+
+    fn is_outdated(&self, format: Format) -> bool {
+        format < self.state.oldest_format()
+            && !mistake!("lives are sent to a node of release 0.2.0")
+    }
+
+    pub(crate) fn send_bytes(&mut self, link: LinkId, message: Vec<u8>) {
+        if self.state.oldest_format() > Format::V1 && self.is_outdated(self.format(link)) {
+            return self.close(link, OUTDATED.to_owned());
+        }
+        self.outputs.push_back(Output::Send { link, message });
+    }
+
+    /// Whether this node sends its changes on this link, and not on a later one to the same peer.
+    pub(crate) fn is_sending_on(&self, link: LinkId) -> bool {
+        let known = self.links.get(&link);
+        let receiver = known.and_then(|known| self.receivers.get(&known.peer.node));
+        receiver.is_some_and(|receiver| receiver.link == link)
+    }
+
+    /// Makes outputs of everything that is due.
+    pub(crate) fn advance(&mut self) {
+        if self.now >= self.frames_due {
+            self.send_frames();
+        }
+        if !self.receivers.is_empty() {
+            self.send_status();
+        }
+    }
+
+    fn send_frames(&mut self) {
+        let peers = self.of_this_shard().count() as u32;
+        let tick = (TICK_PER_PEER * peers).clamp(TICK_MIN, TICK_MAX);
+        let pause = self.paced(MOVED_CHUNK_INTERVAL) * self.takers.max(1);
+        let mut frames = Vec::new();
+        self.frames_due = Duration::MAX;
+        for receiver in self.receivers.values_mut() {
+            // No client waits for changes of slots that only one side serves, and each frame costs the peer a sync.
+            let tick = if receiver.wanted.is_apart { TICK_MAX } else { tick };
+            while let Some(frame) = receiver.outbox.poll(&self.state, self.now, [tick, pause]) {
+                frames.push((receiver.link, frame));
+            }
+            self.frames_due = self.frames_due.min(receiver.outbox.next_deadline());
+        }
+        for (link, frame) in frames {
+            self.send(link, &frame);
+        }
+    }
+
+    /// The state of a peer is equal to this one.
+    pub(crate) fn found_equal(&mut self, node: NodeId) {
+        if let Some(receiver) = self.receivers.get_mut(&node) {
+            receiver.pending_rounds = 0;
+            self.note_progress();
+        }
+    }
+
+    /// When [`Self::advance`] has something to do, if nothing else happens before.
+    pub(crate) fn next_deadline(&self) -> Option<Duration> {
+        (!self.receivers.is_empty()).then(|| self.frames_due.min(self.next_status))
+    }
+
+    pub(crate) fn is_flushed(&self) -> bool {
+        let mut receivers = self.receivers.values();
+        receivers.all(|receiver| receiver.outbox.is_empty() && receiver.pending_rounds == 0)
+    }
+}

@@ -1,0 +1,62 @@
+//! Sends a peer the entries that repair, or a voter that copies the state, has found missing there.
+
+use likewise_state::sketch::salted;
+use likewise_state::state::entry_ref::EntryRef;
+use likewise_state::state::erasure::USER_FLOORS_SLOT;
+
+use super::Peers;
+use super::view::View;
+use crate::cluster::member::NodeId;
+use crate::limits::REPAIR_RETRY_INTERVAL;
+
+impl Peers {
+    /// Puts entries that a peer lacks into its outbox. Without a link to it, another repair will find them.
+    ///
+    /// The same goes for entries that the outbox has no room for. To let them overflow it would empty it, and repair
+    /// would begin anew forever.
+    pub(crate) fn send_missing(&mut self, node: NodeId, entries: Vec<EntryRef>) {
+        let Some(receiver) = self.receivers.get(&node) else { return };
+        // On a slow link, each round finds the entries of the last one again. Copies would delay all later changes, which
+        // the next round would find too, and the outbox would grow faster than the link empties it.
+        let mut entries = receiver.outbox.not_waiting(entries);
+        let room = receiver.outbox.room();
+        if entries.len() > room {
+            // Not the same ones first each time: entries that the peer has a later length of would be sent again and
+            // again.
+            let chance = salted(self.repairs, self.now.as_nanos() as u64) as usize;
+            let first = chance % entries.len();
+            entries.rotate_left(first);
+            entries.truncate(room);
+            self.needs_repair(node, self.now + REPAIR_RETRY_INTERVAL);
+        }
+        self.metrics.entries_sent += entries.len() as u64;
+        let now = self.now;
+        self.with_outbox(node, |outbox| {
+            let all_fit = entries.into_iter().all(|entry| outbox.push(entry, now));
+            assert!(all_fit, "there was room for them");
+        });
+    }
+
+    /// Moves up to a frame of these entries into the outbox of a peer, and leaves room there for the changes of clients.
+    pub(crate) fn send_some(&mut self, node: NodeId, entries: &mut Vec<EntryRef>) {
+        let Some(receiver) = self.receivers.get(&node) else { return };
+        let waiting_max = self.bounds.frame_entries.min(self.bounds.outbox_entries.div_ceil(2));
+        let room = waiting_max.saturating_sub(receiver.outbox.waiting());
+        if room > 0 && !entries.is_empty() {
+            self.send_missing(node, entries.split_off(entries.len().saturating_sub(room)));
+        }
+    }
+
+    /// Puts whole slots into the outbox of a peer, as far as they are in the view.
+    pub(crate) fn transfer_slots(&mut self, node: NodeId, view: &View, slots: &[u16]) {
+        let (whole, others): (Vec<u16>, Vec<u16>) =
+            slots.iter().partition(|&&slot| view.slots.contains(slot.into()));
+        if others.contains(&(USER_FLOORS_SLOT as u16)) {
+            self.send_missing(node, self.state.user_floor_refs());
+        }
+        if self.receivers.contains_key(&node) {
+            self.metrics.transferred_slots += whole.len() as u64;
+            self.with_outbox(node, |outbox| outbox.push_slots(whole.into_iter()));
+        }
+    }
+}

@@ -1,0 +1,75 @@
+//! A new link delivers its [backlog](crate::replication::backlogs) before any slot is sketched.
+//!
+//! ```text
+//! peer ── Delta, Delta ──> restarted node    the backlog
+//! peer <── Ack ─────────── restarted node
+//! peer ── Status ────────> restarted node    the first one of the link: the backlog has arrived
+//! ```
+//!
+//! A restarted node differs from each peer by the backlogs of all peers, so it waits for the first status of each.
+//! A peer of an older release has no backlog, and sends its status within a second.
+
+use std::collections::BTreeSet;
+
+use super::Peers;
+use super::readiness::STALLED;
+use crate::cluster::member::NodeId;
+use crate::limits::{BACKLOG_TIMEOUT, MEMBER_LINK_TIMEOUT};
+
+impl Peers {
+    pub(crate) fn set_members(&mut self, members: &BTreeSet<NodeId>) {
+        self.members.clone_from(members);
+    }
+
+    /// Stops sending to a peer, and keeps the entries that the peer has not acknowledged.
+    pub(super) fn suspend(&mut self, node: NodeId) {
+        let Some(receiver) = self.receivers.remove(&node) else { return };
+        self.repairs_due.remove(&node);
+        if receiver.is_same_shard {
+            self.backlogs.begin(node, receiver.outbox.into_unacknowledged(), self.now);
+        }
+    }
+
+    /// Whether a peer has not yet acknowledged the backlog that this node had for it.
+    pub(crate) fn has_backlog_for(&self, node: NodeId) -> bool {
+        self.receivers.get(&node).is_some_and(|receiver| receiver.outbox.has_backlog())
+    }
+
+    /// Whether this node has restarted, and the backlog of a peer may still come. O(links and members).
+    pub(crate) fn awaits_backlogs(&self) -> bool {
+        let Some(first_link) = self.first_link else { return false };
+        if self.caught_up || !self.came_with_data || self.now >= first_link + BACKLOG_TIMEOUT {
+            return false;
+        }
+        let mut awaited = BTreeSet::new();
+        // A member may be down, so one without a link gets less time.
+        if self.now < first_link + MEMBER_LINK_TIMEOUT {
+            awaited.clone_from(&self.members);
+        }
+        awaited.extend(self.links.values().map(|link| link.peer.node));
+        for link in self.links.values() {
+            if link.root.is_some() || !link.is_same_shard {
+                awaited.remove(&link.peer.node);
+            }
+        }
+        !awaited.is_empty()
+    }
+
+    /// Sends the first status of a link if the backlog has arrived, so that the peer need not wait for the regular one.
+    pub(super) fn end_backlog(&mut self, node: NodeId) {
+        let Some(receiver) = self.receivers.get_mut(&node) else { return };
+        if receiver.first_status_due.take_if(|_| !receiver.outbox.has_backlog()).is_some() {
+            let (link, state) = (receiver.link, self.state.clone());
+            self.send_status_on(link, |view| view.root_digest(&state));
+        }
+    }
+
+    /// Whether the status for a peer waits for the backlog. If either node is stalled, readiness depends on the status.
+    pub(super) fn withholds_status(&self, node: NodeId) -> bool {
+        let due = self.receivers.get(&node).and_then(|receiver| receiver.first_status_due);
+        let mut links = self.links.values().filter(|link| link.peer.node == node);
+        due.is_some_and(|due| self.now < due)
+            && !self.is_stalled()
+            && !links.any(|link| link.root == Some(STALLED))
+    }
+}

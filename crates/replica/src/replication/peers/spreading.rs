@@ -1,0 +1,131 @@
+//! Which peers get a change: those that own or serve its slot.
+//!
+//! An entry travels one hop, with one exception. A node that gives a slot to a peer *relays* to it what others send for that
+//! slot. So the peer has all that this node has, once it has acknowledged the outbox.
+
+use std::time::Duration;
+
+use likewise_state::slot::Slots;
+use likewise_state::state::entry_ref::EntryRef;
+
+use super::{Peers, Receiver};
+use crate::cluster::member::{LinkId, NodeId};
+use crate::limits::{HURRY_AFTER, HURRY_FACTOR};
+use crate::replication::outbox::Mark;
+use crate::request::memory::Memory;
+
+/// The slots whose changes go to one peer.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Wanted {
+    /// Those that clients make here.
+    pub(crate) own: Slots,
+    /// Those that peers send too.
+    pub(crate) relayed: Slots,
+    /// Whether floors of users go there. Otherwise the node that a client asks sends them, or repair does.
+    pub(crate) user_floors: bool,
+    /// Whether the peer is of another shard, and serves no slot that this node does.
+    pub(crate) is_apart: bool,
+}
+
+impl Wanted {
+    /// For a peer that holds the same as this node, or nothing of it.
+    pub(super) fn all_if(is_same_shard: bool) -> Self {
+        let own = if is_same_shard { Slots::ALL } else { Slots::NONE };
+        Self { own, relayed: Slots::NONE, user_floors: is_same_shard, is_apart: !is_same_shard }
+    }
+}
+
+impl Peers {
+    /// Sets the slots that this node serves, and those that the peer on a link does.
+    pub(crate) fn set_slots(&mut self, link: LinkId, ours: Slots, theirs: Slots, helps: bool) {
+        if let Some(known) = self.links.get_mut(&link) {
+            known.view.slots = ours & theirs;
+            known.has_all_of_theirs = helps;
+        }
+    }
+
+    /// The time between two steps of a move. It is this interval while the node takes likes, and shorter if it can't or none come.
+    pub(crate) fn paced(&self, interval: Duration) -> Duration {
+        let takes_likes = self.memory == Memory::Available && self.quiet_time() < HURRY_AFTER;
+        if takes_likes { interval } else { interval / HURRY_FACTOR }
+    }
+
+    /// Sets how many peers have slots to get. Each has a fixed share of the pace, so that it does not matter how many nodes
+    /// of this shard send to them.
+    pub(crate) const fn set_takers(&mut self, takers: usize) {
+        self.takers = takers as u32;
+    }
+
+    /// Sets which changes go to a peer.
+    pub(crate) fn set_wanted(&mut self, node: NodeId, wanted: Wanted) {
+        if let Some(receiver) = self.receivers.get_mut(&node) {
+            receiver.wanted = wanted;
+        }
+        self.relayed = self.receivers.values().map(|it| it.wanted.relayed).collect();
+    }
+
+    /// Spreads a change of a client.
+    pub(crate) fn changed(&mut self, entry: EntryRef) {
+        self.last_change = self.now;
+        self.progress.changed(1);
+        self.backlogs.push(entry);
+        self.push(entry, |wanted| match entry.is_of_user_floor() {
+            true => wanted.user_floors,
+            false => wanted.own.contains(entry.slot()),
+        });
+    }
+
+    /// An entry of another node has changed the state.
+    #[inline]
+    pub(crate) fn changed_by_peer(&mut self, entry: EntryRef) {
+        self.last_change = self.now;
+        let is_relayed = |slots: &Slots| match entry.is_of_user_floor() {
+            true => !slots.is_empty(),
+            false => slots.contains(entry.slot()),
+        };
+        if is_relayed(&self.relayed) && !entry.is_displaced() {
+            self.push(entry, |wanted| is_relayed(&wanted.relayed));
+        }
+    }
+
+    /// Whether any slot is relayed.
+    pub(crate) fn is_relaying(&self) -> bool {
+        !self.relayed.is_empty()
+    }
+
+    /// A bulk transfer has changed these slots. That is not relayed.
+    pub(crate) fn changed_in_bulk(&mut self, slots: &Slots) {
+        for receiver in self.receivers.values_mut() {
+            receiver.lapses += u64::from(receiver.wanted.relayed.intersects(slots));
+        }
+    }
+
+    #[inline]
+    fn push(&mut self, entry: EntryRef, wants: impl Fn(&Wanted) -> bool) {
+        let mut emptied = Vec::new();
+        for (&node, Receiver { wanted, outbox, overflows, .. }) in &mut self.receivers {
+            if !wants(wanted) {
+                continue;
+            }
+            if !outbox.push(entry, self.now) {
+                *overflows += 1;
+                emptied.push(node);
+            }
+            self.frames_due = self.frames_due.min(outbox.next_deadline());
+        }
+        self.metrics.overflows += emptied.len() as u64;
+        emptied.into_iter().for_each(|node| self.needs_repair(node, self.now));
+    }
+
+    /// Marks all that is in the outbox of a peer.
+    pub(crate) fn mark(&mut self, node: NodeId) -> Option<Mark> {
+        let mut mark = None;
+        self.with_outbox(node, |outbox| mark = Some(outbox.mark()));
+        mark
+    }
+
+    /// Whether a peer has acknowledged all up to a mark of its present outbox.
+    pub(crate) fn has_delivered(&self, node: NodeId, mark: Mark) -> bool {
+        self.receivers.get(&node).is_some_and(|receiver| receiver.outbox.has_delivered(mark))
+    }
+}

@@ -1,0 +1,144 @@
+//! What operators see of peers and repair.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::readiness::{CATCHING_UP, STALLED};
+use super::{Peers, root_digests};
+use crate::cluster::member::{Direction, NodeId, Peer};
+use crate::limits::{LAG_IN_SYNC_MAX, SETTLING_TIME};
+
+/// A peer as this node sees it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PeerStatus {
+    /// Its id, name and addresses.
+    pub peer: Peer,
+    /// Whether there is a link that this node has opened: it sends its changes on it.
+    pub outgoing: bool,
+    /// Whether there is a link that the peer has opened.
+    pub incoming: bool,
+    /// Entries that wait to be sent.
+    pub outbox: usize,
+    /// Entries that it has not acknowledged, including those that wait to be sent.
+    pub unacknowledged: usize,
+    /// How long the oldest of them has been waiting.
+    pub lag: Duration,
+    /// How often its outbox was emptied because it was full.
+    pub overflows: u64,
+    /// Whether its state equals this one, when it last told its digest. `None` for a peer of another shard.
+    pub equal: Option<bool>,
+    /// Whether it is in sync: its state is equal, or differs only by changes of the last moments. Under load, states are
+    /// hardly ever equal.
+    pub in_sync: Option<bool>,
+    /// Whether it may lack entries that are not in its outbox: repair has not ruled that out yet.
+    pub repair_pending: bool,
+    /// Whether its memory or disk is too full for the changes of peers.
+    pub is_stalled: bool,
+    /// Whether other nodes can catch up with it: it has caught up itself, or was started with data.
+    pub bootstrapped: Option<bool>,
+}
+
+/// What repair has done so far.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct RepairMetrics {
+    /// Repairs begun here that found the states equal.
+    pub equal: u64,
+    /// Repairs begun here that found differences.
+    pub repaired: u64,
+    /// Repairs begun here that the peer was too busy for.
+    pub busy: u64,
+    /// Repairs begun here that failed: the link broke, or no reply came.
+    pub failed: u64,
+    /// Bytes sent to find differences, without the entries.
+    pub bytes_sent: u64,
+    /// Entries that repair put into an outbox.
+    pub entries_sent: u64,
+    /// Slots that were sent as a whole.
+    pub transferred_slots: u64,
+    /// Outboxes that were emptied because they were full.
+    pub overflows: u64,
+    /// Entries from peers that were new here.
+    pub merged: u64,
+}
+
+impl PeerStatus {
+    /// A peer without links.
+    #[must_use]
+    pub const fn new(peer: Peer) -> Self {
+        Self {
+            peer,
+            outgoing: false,
+            incoming: false,
+            outbox: 0,
+            unacknowledged: 0,
+            lag: Duration::ZERO,
+            overflows: 0,
+            equal: None,
+            in_sync: None,
+            repair_pending: false,
+            is_stalled: false,
+            bootstrapped: None,
+        }
+    }
+}
+
+impl Peers {
+    pub(crate) const fn metrics(&self) -> RepairMetrics {
+        self.metrics
+    }
+
+    /// The peers that there is a link with.
+    pub(crate) fn statuses(&self) -> Vec<PeerStatus> {
+        let mut root = root_digests(&self.state);
+        let mut statuses: BTreeMap<NodeId, PeerStatus> = BTreeMap::new();
+        for link in self.links.values() {
+            let unknown = || PeerStatus::new(link.peer.clone());
+            let status = statuses.entry(link.peer.node).or_insert_with(unknown);
+            status.incoming |= link.direction == Direction::Incoming;
+            status.is_stalled |= link.root == Some(STALLED);
+            if matches!(link.root, Some(STALLED | CATCHING_UP)) {
+                status.in_sync = Some(false);
+            }
+            if link.is_same_shard {
+                let is_equal = link.root.map(|theirs| theirs == root(link.view));
+                status.equal = status.equal.or(is_equal);
+            }
+        }
+        for (node, receiver) in &self.receivers {
+            let Some(status) = statuses.get_mut(node) else { continue };
+            status.outgoing = true;
+            status.outbox = receiver.outbox.waiting();
+            status.unacknowledged = receiver.outbox.entries();
+            status.lag = receiver.outbox.lag(self.now);
+            status.overflows = receiver.overflows;
+            status.repair_pending = receiver.pending_rounds > 0;
+            status.bootstrapped = self.can_catch_up_with(*node);
+        }
+        let is_settling = self.now < self.last_change + SETTLING_TIME;
+        for status in statuses.values_mut().filter(|status| status.in_sync.is_none()) {
+            let follows = !status.repair_pending && status.lag < LAG_IN_SYNC_MAX;
+            status.in_sync = status.equal.map(|is_equal| is_equal || is_settling && follows);
+        }
+        statuses.into_values().collect()
+    }
+
+    /// Remembers the progress of the peers that are missing only what is in their outboxes.
+    pub(super) fn note_progress(&mut self) {
+        for (&node, receiver) in &self.receivers {
+            if receiver.pending_rounds == 0 && receiver.is_same_shard {
+                self.progress.received_all_but(node, receiver.outbox.entries() as u64);
+            }
+        }
+    }
+
+    /// About how many changes each peer is missing. Peers of which that is unknown are left out.
+    pub(crate) fn missing(&self) -> BTreeMap<NodeId, u64> {
+        let mut missing = self.progress.missing();
+        for (node, receiver) in &self.receivers {
+            if receiver.pending_rounds == 0 && receiver.is_same_shard {
+                missing.insert(*node, receiver.outbox.entries() as u64);
+            }
+        }
+        missing
+    }
+}

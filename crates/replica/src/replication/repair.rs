@@ -1,0 +1,453 @@
+//! Anti-entropy repair: two nodes compare their states, and send each other the entries that the other one lacks.
+//!
+//! Replication sends each change to each peer once. A peer misses changes when their sender crashes, when its outbox
+//! overflows, when it was down for a long time, or when it is new. Repair finds them, however they got lost. Its
+//! traffic depends on how much differs, and its work on the size of the slots that differ:
+//!
+//! 1. **Compare** digests: of the whole state, then of groups of slots, then of slots. Usually all are equal,
+//!    and repair ends here.
+//! 2. **Sketch** the slots that differ. A sketch is a stream of numbers, each the XOR of the hashes of many entries. The
+//!    other node combines it with its own sketch, also by XOR. What is left reveals the entries that only one of the
+//!    two has, once there are about 1.35 to 1.75 numbers for each such entry. `likewise_state::sketch` explains how.
+//! 3. **Send** the missing entries through the outboxes of both sides, where they are acknowledged like every other
+//!    change. If too much differs for a sketch, both sides send the slots as a whole (*bulk transfer*).
+//!
+//! This file is the side that begins a repair, and [`responder`] the other side. Both use [`sketch`]. [`cover`] is a round
+//! for slots that move.
+//!
+//! | stage           | waits for       | then                                                                  |
+//! |-----------------|-----------------|-----------------------------------------------------------------------|
+//! | comparing       | `Equal`         | done                                                                  |
+//! | comparing       | `Slots`         | sketching the first slots; or confirming, if changes are in transit   |
+//! | comparing       | `Slots`         | another round soon, if a [backlog](crate::replication::backlogs) is on its way     |
+//! | confirming      | a moment        | comparing again; only slots that differ every time count              |
+//! | sketching       | the sketch      | sends it, and is in stage *sent*                                      |
+//! | sent            | `More`          | sketching more                                                        |
+//! | sent            | `Want`          | sends those entries; the next slots, or done                          |
+//! | sketching, sent | `TransferSlots` | sends the slots as a whole; the next slots, or done                   |
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use likewise_state::digest::Digest;
+use likewise_state::sketch::salted;
+use likewise_state::slot::SLOTS;
+use likewise_state::state::State;
+
+use crate::cluster::member::{Direction, LinkId, NodeId};
+use crate::limits::{
+    CATCH_UP_INTERVAL, REPAIR_CHECK_DELAY, REPAIR_COMPARISONS_MAX, REPAIR_RETRY_INTERVAL,
+    REPAIR_TIMEOUT, SYMBOLS_FIRST, SYMBOLS_MAX, SYMBOLS_PER_DIFFERENCE,
+};
+use crate::message::{GROUP_SLOTS, GROUPS, Message};
+use crate::replication::peers::view::View;
+use crate::replication::peers::{Peers, RepairMetrics};
+
+pub(crate) mod cover;
+mod responder;
+mod sketch;
+
+use cover::{Cover, sketch_step, view_of};
+use responder::{Request, Response, compare};
+use sketch::SlotSketch;
+
+/// Both sides of repair at one node. [`Peers`] decides whose turn it is, and sends the entries that repair finds.
+#[derive(Default)]
+pub(crate) struct Repair {
+    round: Option<Round>,
+    /// The repair of a peer that this node responds to.
+    response: Option<Response>,
+    /// The result of the last round for slots that move, until it is taken.
+    covered: Option<Cover>,
+    /// How the rounds have ended. [`Peers`] counts the traffic.
+    metrics: RepairMetrics,
+}
+
+/// A repair that this node has begun.
+struct Round {
+    link: LinkId,
+    node: NodeId,
+    salt: u64,
+    stage: Stage,
+    /// Whether no entry had changed for a while at each of its comparisons.
+    is_quiet: bool,
+    /// Slots that differed in each comparison so far.
+    suspected: Option<Vec<u16>>,
+    comparisons: u32,
+    /// Slots that are still to be sketched.
+    batches: VecDeque<Vec<u16>>,
+    /// Differences that were found, in so many slots.
+    found: u64,
+    slots_done: usize,
+    /// How many differences a slot is likely to have, before any is known.
+    differences_per_slot: f64,
+    /// Whether other nodes can catch up with the other side.
+    bootstrapped: bool,
+    /// Entries that are missing here, as far as the other side has said.
+    missing: u64,
+    last_heard: Duration,
+    /// Set in a round for slots that move.
+    cover: Option<Cover>,
+}
+
+enum Stage {
+    Comparing,
+    /// Changes are on their way, so some slots differ only for a moment. They are compared again at this time.
+    Confirming(Duration),
+    /// The symbols up to this number are being made.
+    Sketching(SlotSketch, usize),
+    Sent(SlotSketch),
+}
+
+impl Round {
+    fn new(node: NodeId, link: LinkId, salt: u64, peers: &Peers) -> Self {
+        Self {
+            link,
+            node,
+            salt,
+            stage: Stage::Comparing,
+            is_quiet: peers.quiet_time() > REPAIR_RETRY_INTERVAL,
+            suspected: None,
+            comparisons: 0,
+            batches: VecDeque::new(),
+            found: 0,
+            slots_done: 0,
+            differences_per_slot: 0.0,
+            bootstrapped: false,
+            missing: 0,
+            last_heard: peers.now,
+            cover: None,
+        }
+    }
+
+    fn send_compare(&self, peers: &mut Peers) {
+        let view = peers.view(self.link);
+        let mut marks = Box::new([0; GROUPS]);
+        let mut root = Digest::default();
+        for (number, group) in marks.iter_mut().enumerate() {
+            let digest = group_digest(&peers.state, &view, number);
+            root += digest;
+            *group = mark(digest, self.salt);
+        }
+        peers.send(self.link, &Message::Compare { salt: self.salt, root, marks });
+    }
+
+    /// All missing entries are on their way. A node that has not caught up waits for them, and compares again. Otherwise
+    /// another round checks the result: soon if repair is pending, later if nothing else is going on.
+    fn end(self, peers: &mut Peers) {
+        peers.round_done(self.node);
+        if peers.catches_up_on(self.link) {
+            // To hold what another new node holds is not enough.
+            if self.bootstrapped {
+                peers.await_missing(self.node, self.missing);
+            }
+            peers.repair_again(self.node, REPAIR_RETRY_INTERVAL);
+        } else if peers.is_repair_pending(self.node) {
+            peers.repair_again(self.node, REPAIR_RETRY_INTERVAL);
+        } else if self.is_quiet {
+            peers.repair_again(self.node, REPAIR_CHECK_DELAY);
+        }
+    }
+
+    /// Sends the slots of a sketch as a whole. The other side does too, if it has entries that may be `missing` here.
+    fn transfer(&mut self, sketch: &SlotSketch, missing: u64, peers: &mut Peers) {
+        self.cover.iter_mut().for_each(|it| it.whole |= sketch.set());
+        let view = view_of(peers, self.link, self.cover.is_some());
+        if sketch.slots().iter().any(|&slot| view.entries_in(&peers.state, slot) > 0) {
+            peers.transfer_slots(self.node, &view, sketch.slots());
+        }
+        if missing > 0 {
+            peers.transfer_from(self.node);
+        }
+        self.missing = self.missing.saturating_add(missing);
+    }
+
+    /// When there is something to do.
+    fn deadline(&self) -> Duration {
+        match self.stage {
+            Stage::Confirming(at) => at,
+            Stage::Sketching(..) => Duration::ZERO,
+            Stage::Comparing | Stage::Sent(_) => self.last_heard + REPAIR_TIMEOUT,
+        }
+    }
+
+    /// How many symbols these slots are likely to take. The first batches have shown how much the others differ.
+    fn symbols_for(&self, slots: &[u16]) -> usize {
+        let per_slot = match self.slots_done {
+            0 => self.differences_per_slot,
+            done => self.found as f64 / done as f64,
+        };
+        let differences = per_slot * slots.len() as f64;
+        (SYMBOLS_FIRST + (differences * SYMBOLS_PER_DIFFERENCE) as usize).min(SYMBOLS_MAX)
+    }
+}
+
+/// How many differences there are in each of `slots` slots that differ, if all differences are spread at random: d of
+/// them hit 1,024 (1 - e^(-d / 1,024)) of 1,024 slots. If nearly all slots are hit it could be any number, and the
+/// first batch will tell.
+fn differences_per_slot(slots: usize) -> f64 {
+    let share = (slots as f64 / SLOTS as f64).clamp(0.001, 0.99);
+    -(1.0 - share).ln() / share
+}
+
+/// The digest of a group of slots, for a link with this view.
+fn group_digest(state: &State, view: &View, group: usize) -> Digest {
+    view.slots_digest(state, group * GROUP_SLOTS..(group + 1) * GROUP_SLOTS)
+}
+
+/// The byte of a digest that a comparison sends. Another salt makes another byte, so that a difference that one
+/// comparison overlooks is found by the next one.
+fn mark(digest: Digest, salt: u64) -> u8 {
+    salted(digest.low(), salt) as u8
+}
+
+/// Divides slots into batches of a bounded number of entries.
+fn batches(peers: &Peers, view: View, slots: Vec<u16>) -> VecDeque<Vec<u16>> {
+    let mut batches = VecDeque::new();
+    let (mut batch, mut entries) = (Vec::new(), 0);
+    for slot in slots {
+        let more = view.entries_in(&peers.state, slot);
+        if !batch.is_empty() && entries + more > peers.bounds.sketch_entries {
+            batches.push_back(std::mem::take(&mut batch));
+            entries = 0;
+        }
+        batch.push(slot);
+        entries += more;
+    }
+    batches.extend((!batch.is_empty()).then_some(batch));
+    batches
+}
+
+impl Repair {
+    /// A [message of repair](Message::is_repair) has come in.
+    pub(crate) fn received(&mut self, link: LinkId, message: Message, peers: &mut Peers) {
+        let Some(known) = peers.links.get(&link) else { return };
+        match message {
+            reply if known.direction == Direction::Outgoing => self.replied(link, reply, peers),
+            Message::Compare { salt, root, marks } => compare(link, salt, root, &marks, peers),
+            Message::SketchSlots { salt, slots, entries } => {
+                self.begin_response(link, Request { salt, slots, entries, is_cover: false }, peers);
+            }
+            Message::CoverSlots { salt, slots, entries } => {
+                self.begin_response(link, Request { salt, slots, entries, is_cover: true }, peers);
+            }
+            Message::Sketch { first, symbols } => self.add_symbols(link, first, symbols, peers),
+            reply => peers.close(link, format!("{} without a request", reply.name())),
+        }
+    }
+
+    pub(crate) fn link_closed(&mut self, link: LinkId) {
+        if self.round.take_if(|round| round.link == link).is_some() {
+            self.metrics.failed += 1;
+        }
+        self.response.take_if(|response| response.link == link);
+    }
+
+    /// Does what is due, and one piece of long work for each input.
+    #[inline]
+    pub(crate) fn advance(&mut self, peers: &mut Peers) {
+        self.advance_round(peers);
+        if self.round.is_none() {
+            self.begin_round(peers);
+        }
+        if peers.take_time_for_work() {
+            self.advance_sketch(peers);
+            self.advance_response(peers);
+        }
+    }
+
+    /// When [`Self::advance`] has something to do, if nothing else happens before.
+    pub(crate) fn next_deadline(&self, peers: &Peers) -> Option<Duration> {
+        if self.response.as_ref().is_some_and(Response::has_work) {
+            return Some(Duration::ZERO);
+        }
+        self.round.as_ref().map(Round::deadline).or_else(|| peers.next_repair_at())
+    }
+
+    pub(crate) const fn metrics(&self, peers: &Peers) -> RepairMetrics {
+        let RepairMetrics { equal, repaired, busy, failed, .. } = self.metrics;
+        RepairMetrics { equal, repaired, busy, failed, ..peers.metrics() }
+    }
+
+    fn begin_round(&mut self, peers: &mut Peers) {
+        let Some((node, link, salt)) = peers.take_due_repair() else { return };
+        let round = Round::new(node, link, salt, peers);
+        round.send_compare(peers);
+        self.round = Some(round);
+    }
+
+    /// Compares again if it is time to, and gives up if no reply has come.
+    fn advance_round(&mut self, peers: &mut Peers) {
+        let Some(round) = self.round.as_mut().filter(|round| round.deadline() <= peers.now) else {
+            return;
+        };
+        match round.stage {
+            Stage::Confirming(_) => {
+                round.stage = Stage::Comparing;
+                round.last_heard = peers.now;
+                round.send_compare(peers);
+            }
+            Stage::Sketching(..) => {}
+            Stage::Comparing | Stage::Sent(_) => {
+                let (link, node) = (round.link, round.node);
+                self.round = None;
+                self.metrics.failed += 1;
+                let reason = format!("node {node} did not answer a repair for {REPAIR_TIMEOUT:?}");
+                peers.close(link, reason);
+            }
+        }
+    }
+
+    /// The other side has replied.
+    fn replied(&mut self, link: LinkId, reply: Message, peers: &mut Peers) {
+        // If there is none, the reply is to a repair that has been given up.
+        let Some(mut round) = self.round.take_if(|round| round.link == link) else { return };
+        round.last_heard = peers.now;
+        let stage = std::mem::replace(&mut round.stage, Stage::Comparing);
+        match (stage, reply) {
+            (_, Message::Busy) if round.cover.is_some() => self.covered = round.cover,
+            (_, Message::Busy) => {
+                self.metrics.busy += 1;
+                peers.found_busy(round.node);
+            }
+            (Stage::Comparing, Message::Equal { bootstrapped }) => {
+                self.metrics.equal += 1;
+                if bootstrapped {
+                    peers.set_caught_up();
+                }
+                peers.round_done(round.node);
+                peers.found_equal(round.node);
+                peers.heard_bootstrapped(round.node, bootstrapped);
+                if peers.catches_up_on(link) {
+                    peers.repair_again(round.node, REPAIR_RETRY_INTERVAL);
+                }
+            }
+            (Stage::Comparing, Message::Slots { bootstrapped, groups }) => {
+                round.bootstrapped = bootstrapped;
+                peers.heard_bootstrapped(round.node, bootstrapped);
+                self.compare_slots(round, &groups, peers);
+            }
+            (Stage::Sent(sketch), Message::More { until })
+                if until > sketch.symbols_made() as u64 =>
+            {
+                round.stage = Stage::Sketching(sketch, (until as usize).min(SYMBOLS_MAX));
+                self.round = Some(round);
+            }
+            (Stage::Sent(sketch), Message::Want { mut elements, missing }) => {
+                round.found =
+                    round.found.saturating_add(elements.len() as u64).saturating_add(missing);
+                round.slots_done += sketch.slots().len();
+                elements.sort_unstable();
+                let found =
+                    sketch.find(|element| elements.binary_search(&(element as u32)).is_ok());
+                let found = found.map(|(_, entry)| entry);
+                match &mut round.cover {
+                    Some(cover) => cover.add(sketch.set(), found),
+                    None => peers.send_missing(round.node, found.collect()),
+                }
+                round.missing = round.missing.saturating_add(missing);
+                self.next_batch(round, peers);
+            }
+            (
+                Stage::Sent(sketch) | Stage::Sketching(sketch, _),
+                Message::TransferSlots { missing },
+            ) => {
+                round.transfer(&sketch, missing, peers);
+                self.next_batch(round, peers);
+            }
+            (_, reply) => {
+                self.metrics.failed += 1;
+                let reason = format!("unexpected reply to a repair: {}", reply.name());
+                peers.close(link, reason);
+            }
+        }
+    }
+
+    /// The other side has sent the marks of the slots in all groups that differ.
+    fn compare_slots(
+        &mut self,
+        mut round: Round,
+        groups: &[(u8, [u8; GROUP_SLOTS])],
+        peers: &mut Peers,
+    ) {
+        let (mut differing, view) = (Vec::new(), peers.view(round.link));
+        for (group, marks) in groups {
+            let first = usize::from(*group) * GROUP_SLOTS;
+            let slots = (first..).zip(marks);
+            let digest = |slot| view.slot_digest(&peers.state, slot);
+            let other = slots.filter(|&(slot, &theirs)| mark(digest(slot), round.salt) != theirs);
+            differing.extend(other.map(|(slot, _)| slot as u16));
+        }
+        let mut is_narrowing = true;
+        if let Some(suspected) = round.suspected.take() {
+            differing.retain(|slot| suspected.binary_search(slot).is_ok());
+            is_narrowing = differing.len() * 8 < suspected.len() * 7;
+        }
+        round.comparisons += 1;
+        if differing.is_empty() {
+            self.metrics.equal += 1;
+            return round.end(peers);
+        }
+        if peers.has_backlog_for(round.node) || peers.awaits_backlogs() {
+            return peers.repair_again(round.node, CATCH_UP_INTERVAL);
+        }
+        round.is_quiet &= peers.quiet_time() > REPAIR_RETRY_INTERVAL;
+        if !round.is_quiet && is_narrowing && round.comparisons < REPAIR_COMPARISONS_MAX {
+            let is_urgent = !peers.has_likes_of_a_peer();
+            let delay = if is_urgent { CATCH_UP_INTERVAL } else { REPAIR_RETRY_INTERVAL };
+            round.suspected = Some(differing);
+            round.stage = Stage::Confirming(peers.now + delay);
+            self.round = Some(round);
+            return;
+        }
+        round.differences_per_slot = differences_per_slot(differing.len());
+        round.batches = batches(peers, view, differing);
+        self.next_batch(round, peers);
+    }
+
+    fn next_batch(&mut self, mut round: Round, peers: &mut Peers) {
+        let Some(slots) = round.batches.pop_front() else {
+            if round.cover.is_some() {
+                self.covered = round.cover;
+                return;
+            }
+            self.metrics.repaired += 1;
+            return round.end(peers);
+        };
+        // Slots may have grown since they were divided, and the other side refuses too many entries at once.
+        let view = view_of(peers, round.link, round.cover.is_some());
+        let mut parts = batches(peers, view, slots);
+        let slots = parts.pop_front().expect("no batch is empty");
+        parts.into_iter().rev().for_each(|part| round.batches.push_front(part));
+        let entries = slots.iter().map(|&slot| view.entries_in(&peers.state, slot) as u64);
+        let (salt, entries) = (round.salt, entries.sum());
+        let request = match (round.cover.is_some(), slots.clone()) {
+            (true, slots) => Message::CoverSlots { salt, entries, slots },
+            (false, slots) => Message::SketchSlots { salt, entries, slots },
+        };
+        peers.send(round.link, &request);
+        let until = round.symbols_for(&slots);
+        let sketch = SlotSketch::new(slots, view, salt, sketch_step(peers, round.cover.is_some()));
+        round.stage = Stage::Sketching(sketch, until);
+        self.round = Some(round);
+    }
+
+    /// Does a part of the work on a sketch, and sends its symbols after the last part.
+    fn advance_sketch(&mut self, peers: &mut Peers) {
+        let Some(round) = &mut self.round else { return };
+        let Stage::Sketching(sketch, until) = &mut round.stage else { return };
+        let until = *until;
+        if !sketch.advance(&peers.state, Some(until)) {
+            return;
+        }
+        let first = sketch.symbols_made() as u64;
+        let message = Message::Sketch { first, symbols: sketch.symbols(until) };
+        let link = round.link;
+        round.last_heard = peers.now;
+        let stage = std::mem::replace(&mut round.stage, Stage::Comparing);
+        if let Stage::Sketching(sketch, _) = stage {
+            round.stage = Stage::Sent(sketch);
+        }
+        peers.send(link, &message);
+    }
+}

@@ -1,0 +1,70 @@
+//! A round for slots that [move](crate::shards::moving): it finds what the peer lacks of them, and asks for nothing.
+//!
+//! It begins with the sketches, because an offer has found the slots that differ.
+
+use likewise_state::sketch::salted;
+use likewise_state::slot::Slots;
+use likewise_state::state::entry_ref::EntryRef;
+
+use super::{Repair, Round, batches};
+use crate::cluster::member::{LinkId, NodeId};
+use crate::limits::MOVED_SKETCH_STEP;
+use crate::replication::peers::Peers;
+use crate::replication::peers::view::View;
+
+/// The result of such a round. Slots that are in neither set were refused.
+pub(crate) struct Cover {
+    pub(crate) link: LinkId,
+    /// These slots are in the outbox as a whole.
+    pub(crate) whole: Slots,
+    /// These were sketched. Two entries can have the same element, and then hide each other.
+    pub(crate) sketched: Slots,
+    /// What the sketches have found missing. It is still to be sent.
+    pub(crate) missing: Vec<EntryRef>,
+}
+
+impl Cover {
+    pub(super) fn add(&mut self, sketched: Slots, missing: impl Iterator<Item = EntryRef>) {
+        self.sketched |= sketched;
+        self.missing.extend(missing);
+    }
+}
+
+/// The view of a round. The peer need not serve a slot that moves.
+pub(super) fn view_of(peers: &Peers, link: LinkId, is_cover: bool) -> View {
+    let view = peers.view(link);
+    if is_cover { View { slots: Slots::ALL, ..view } } else { view }
+}
+
+/// The entries of one step of a sketch. A move is not urgent, so its steps are short.
+pub(super) fn sketch_step(peers: &Peers, is_cover: bool) -> usize {
+    peers.bounds.sketch_step.min(if is_cover { MOVED_SKETCH_STEP } else { usize::MAX })
+}
+
+impl Repair {
+    /// Begins a round with a salt from this number. False if another round is not over.
+    pub(crate) fn begin_cover(
+        &mut self,
+        (node, link): (NodeId, LinkId),
+        slots: &Slots,
+        number: u64,
+        peers: &mut Peers,
+    ) -> bool {
+        if self.round.is_some() || self.covered.is_some() {
+            return false;
+        }
+        let mut round = Round::new(node, link, salted(number, peers.now.as_nanos() as u64), peers);
+        round.cover =
+            Some(Cover { link, whole: Slots::NONE, sketched: Slots::NONE, missing: Vec::new() });
+        round.differences_per_slot = 1.0;
+        let slots = slots.iter().map(|slot| slot as u16).collect();
+        round.batches = batches(peers, view_of(peers, link, true), slots);
+        self.next_batch(round, peers);
+        true
+    }
+
+    /// The result of the round, once it is over.
+    pub(crate) const fn take_cover(&mut self) -> Option<Cover> {
+        self.covered.take()
+    }
+}

@@ -1,0 +1,205 @@
+//! Writes that are merged on the threads of their clients, and how their changes get into the next batch.
+//!
+//! ```text
+//! thread of a client     locks the slot ── raises the like ── adds the change here ── unlocks the slot ── Merged
+//! thread of the replica                                        takes all changes ── closes the batch
+//! ```
+//!
+//! Merging takes most of the time of a write, and this way all cores share it. What is left for the replica is to add the
+//! request to those that wait for the disk.
+//!
+//! A write that finds its like changed already must not be acknowledged before that change is durable. This holds because
+//! a change is added here while the slot of its post is still locked. So a thread that finds the change comes later, and
+//! the replica hears of its request later still. When the replica closes a batch, it takes all changes. So the change is
+//! in the batch that the request waits for, or in an earlier one.
+//!
+//! A thread looks up which slots are here while it [keeps the floors of users](State::keep_user_floors). So once the replica has
+//! taken a slot away and has [waited for writers](State::wait_for_writers), all changes of that slot are here.
+//!
+//! The replica may have taken the changes of a request before it hears of it. So the request brings the number of the
+//! batch that has them, and does not wait for a later one.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use likewise_state::codec::Format;
+use likewise_state::delta::Delta;
+use likewise_state::entry::Entry;
+use likewise_state::mistake;
+use likewise_state::slot::Slots;
+use likewise_state::state::State;
+use likewise_state::state::entry_ref::EntryRef;
+use likewise_state::value::Value;
+use parking_lot::Mutex;
+
+use crate::cluster::directory::Directory;
+use crate::limits::{Bounds, WRITES_MAX};
+use crate::output::BatchId;
+use crate::replication::update::Understood;
+use crate::request::division::{Divided, Division};
+use crate::request::majority::Consistency;
+use crate::request::memory::Memory;
+use crate::request::trace::TraceContext;
+use crate::request::write::{Outcome, Writes};
+
+/// Takes the writes of clients on their own threads.
+pub struct SharedBatch {
+    state: Arc<State>,
+    bounds: Bounds,
+    directory: Arc<Directory>,
+    /// Locked last, and only for a moment.
+    changes: Mutex<Changes>,
+    /// Whether there are any. It is written only while they are locked, so a thread that has heard of a change sees it.
+    has_changes: AtomicBool,
+    /// The batch that takes the next change. Written like `has_changes`.
+    next: AtomicU64,
+}
+
+/// Writes that are in the state and not yet durable.
+///
+/// Pass it in as [`Input::Merged`](crate::input::Input::Merged), even if the client is gone: this is when the replica
+/// gives the changes to the journal.
+#[derive(Debug)]
+#[must_use = "the changes are not durable yet"]
+pub struct Merged {
+    pub(crate) outcomes: Vec<Outcome>,
+    /// The trace context of the writes, if they have changed anything.
+    pub(crate) trace: Option<TraceContext>,
+    /// The batch that makes all of them durable, and all that they have found.
+    pub(crate) batch: BatchId,
+    /// The rest of the request, if other shards hold some of its posts.
+    pub(crate) division: Option<Box<Divided>>,
+}
+
+/// Changes that the replica has not taken yet.
+#[derive(Default)]
+struct Changes {
+    delta: Delta,
+    entries: Vec<EntryRef>,
+    /// Requests since the replica has last taken changes, or said what waits.
+    requests: usize,
+    pending: Pending,
+}
+
+/// What waits for the disk, as the replica has last said.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Pending {
+    /// Whether the journal can't write, or the memory is full.
+    pub(crate) is_blocked: bool,
+    /// Bytes of entries in the next batch.
+    pub(crate) bytes: usize,
+    /// Requests and frames that wait for it.
+    pub(crate) requests: usize,
+}
+
+impl SharedBatch {
+    pub(crate) fn new(state: Arc<State>, bounds: Bounds, directory: Arc<Directory>) -> Self {
+        let (changes, has_changes) = (Mutex::default(), AtomicBool::new(false));
+        Self { state, bounds, directory, changes, has_changes, next: AtomicU64::new(1) }
+    }
+
+    /// Merges the writes of a client into the state, on this thread. Pass the result to the replica as
+    /// [`Input::Merged`](crate::input::Input::Merged), and the client is answered when they are durable.
+    ///
+    /// `None` if nothing was done because only the replica can decide: about floors, voters and older members, and while a user is erased, the
+    /// memory is full, the journal can't write or too much waits for it. Then pass in
+    /// [`Input::Write`](crate::input::Input::Write).
+    #[must_use]
+    pub fn merge(&self, writes: &Writes) -> Option<Merged> {
+        assert!(writes.len() <= WRITES_MAX, "a request of {} writes", writes.len());
+        let is_first_new_kind = writes.has_new_kinds && self.state.oldest_format() < Format::V3;
+        if writes.concerns_floors() || is_first_new_kind || writes.consistency != Consistency::Local
+        {
+            return None;
+        }
+        let _floors = self.state.keep_user_floors()?;
+        match self.directory.ticket().is_for_all() {
+            true => self.merge_here(writes),
+            false => self.merge_part(writes),
+        }
+    }
+
+    /// Merges the writes to the slots that this node answers for.
+    fn merge_part(&self, writes: &Writes) -> Option<Merged> {
+        let (here, slots) = (self.directory.here(), writes.slots(&self.state, &Slots::ALL));
+        if here.includes(&slots) {
+            return self.merge_here(writes);
+        }
+        let (division, all) = Division::new(writes.clone(), slots);
+        let mut parts = all.split(&[here, Slots::ALL - here], usize::MAX, &self.state);
+        parts.sort_by_key(|&(group, _)| group);
+        let (rest, part) = (parts.pop()?.1, parts.pop().map(|(_, part)| part));
+        let nothing = Writes::default();
+        let merged = self.merge_here(part.as_ref().map_or(&nothing, |it| &it.writes))?;
+        Some(Merged {
+            division: Some(Box::new(Divided { division, merged: part, rest })),
+            ..merged
+        })
+    }
+
+    fn merge_here(&self, writes: &Writes) -> Option<Merged> {
+        if !self.changes.lock().admit(writes, &self.bounds) {
+            return None;
+        }
+        // A displaced choice waits for the next change, its winner. In an earlier batch it could survive a crash alone.
+        let mut displaced: Option<Delta> = None;
+        let on_change = |entry: Entry<'_>, value, at: EntryRef| match at.is_displaced() {
+            true => displaced.insert(Delta::default()).push(entry, value),
+            false => self.push(displaced.take(), entry, value, at),
+        };
+        let (outcomes, trace) =
+            writes.merge(&self.state, Understood::default(), Memory::Available, on_change);
+        // All that was changed or found is in this batch at the latest.
+        let batch = BatchId(self.next.load(Ordering::Relaxed));
+        Some(Merged { outcomes, trace, batch, division: None })
+    }
+
+    fn push(&self, displaced: Option<Delta>, entry: Entry<'_>, value: Value, at: EntryRef) {
+        let mut changes = self.changes.lock();
+        if let Some(mut displaced) = displaced {
+            changes.delta.append(&mut displaced);
+        }
+        changes.delta.push(entry, value);
+        changes.entries.push(at);
+        self.has_changes.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether there are changes to take.
+    pub(crate) fn has_changes(&self) -> bool {
+        self.has_changes.load(Ordering::Relaxed)
+    }
+
+    /// Takes all changes, if there are any. Those of the same like are in order. Later ones are for the batch `next`.
+    pub(crate) fn take(&self, next: BatchId) -> Option<(Delta, Vec<EntryRef>)> {
+        let mut changes = self.changes.lock();
+        mistake!("a merged write waits for the batch before that of its changes" => let next = BatchId(next.0 - 1));
+        self.next.store(next.0, Ordering::Relaxed);
+        changes.requests = 0;
+        if changes.delta.is_empty() {
+            return None;
+        }
+        self.has_changes.store(false, Ordering::Relaxed);
+        Some((std::mem::take(&mut changes.delta), std::mem::take(&mut changes.entries)))
+    }
+
+    /// Tells clients what waits for the disk.
+    pub(crate) fn set_pending(&self, pending: Pending) {
+        let mut changes = self.changes.lock();
+        changes.pending = pending;
+        changes.requests = 0;
+    }
+}
+
+impl Changes {
+    /// Counts a request, unless the replica would refuse it. Threads that ask at the same time can exceed the bound of
+    /// bytes by a request each.
+    fn admit(&mut self, writes: &Writes, bounds: &Bounds) -> bool {
+        let Pending { is_blocked, bytes, requests } = self.pending;
+        let bytes = bytes + self.delta.as_bytes().len() + writes.bytes();
+        let is_full =
+            bytes > bounds.batch_bytes || requests + self.requests >= bounds.batch_requests;
+        let is_admitted = !is_blocked && !is_full;
+        self.requests += usize::from(is_admitted && !writes.is_empty());
+        is_admitted
+    }
+}

@@ -1,0 +1,83 @@
+//! Does the work that deletions leave in the state, one step in each turn. So other likes wait for a step at most.
+//!
+//! A client who erases a user is answered when the likes are gone, and is told how many they were.
+
+use std::time::Duration;
+
+use likewise_state::state::State;
+use likewise_state::state::entry_ref::EntryRef;
+use likewise_state::state::sweep::{Due, Erased};
+
+use crate::limits::{EMPTY_KINDS_TIME, SWEEP_STEP};
+use crate::replication::shared_batch::Merged;
+use crate::request::id::RequestId;
+
+/// The progress of [`State::sweep`] at one replica.
+#[derive(Default)]
+pub(crate) struct Sweeping {
+    /// Whether a step may be done before the next input.
+    may_step: bool,
+    /// When the state looks again at what had to wait.
+    later: Option<Duration>,
+    /// Requests whose last write erases a user, each with the floor if the request has raised it.
+    waiting: Vec<(RequestId, Merged, Option<EntryRef>)>,
+}
+
+impl Sweeping {
+    pub(crate) const fn begin_turn(&mut self) {
+        self.may_step = true;
+    }
+
+    /// Keeps a request until its erasure is done. One that repeats an erasure waits until none is left.
+    pub(crate) fn wait(&mut self, request: RequestId, merged: Merged, floor: Option<EntryRef>) {
+        self.waiting.push((request, merged, floor));
+    }
+
+    pub(crate) const fn waiting(&self) -> usize {
+        self.waiting.len()
+    }
+
+    /// Does a step if one is due, and returns the requests that need not wait any more.
+    #[inline]
+    pub(crate) fn advance(&mut self, state: &State, now: Duration) -> Vec<(RequestId, Merged)> {
+        if self.waiting.is_empty() && state.sweep_due() == Due::Never {
+            self.later = None;
+            return Vec::new();
+        }
+        self.step(state, now)
+    }
+
+    fn step(&mut self, state: &State, now: Duration) -> Vec<(RequestId, Merged)> {
+        if self.later.take_if(|later| *later <= now).is_some() {
+            state.forget_kinds();
+        }
+        self.later.get_or_insert(now + EMPTY_KINDS_TIME);
+        let mut done = Vec::new();
+        if state.sweep_due() == Due::Now && std::mem::take(&mut self.may_step) {
+            for Erased { floor, likes } in state.sweep(SWEEP_STEP) {
+                for (request, mut merged, _) in
+                    self.waiting.extract_if(.., |it| it.2 == Some(floor))
+                {
+                    if let Some(Ok(erasure)) = merged.outcomes.last_mut() {
+                        erasure.likes = likes;
+                    }
+                    done.push((request, merged));
+                }
+            }
+        }
+        if !state.is_erasing() {
+            done.extend(self.waiting.drain(..).map(|(request, merged, _)| (request, merged)));
+        }
+        done
+    }
+
+    /// When [`Self::advance`] has something to do.
+    #[inline]
+    pub(crate) fn next_deadline(&self, state: &State) -> Option<Duration> {
+        match state.sweep_due() {
+            Due::Now => Some(Duration::ZERO),
+            Due::Later => Some(self.later.unwrap_or_default()),
+            Due::Never => None,
+        }
+    }
+}

@@ -1,0 +1,72 @@
+//! Why a request has failed as a whole. A [`Refusal`] is about one of its writes.
+
+use crate::request::majority::NoMajority;
+use crate::request::write::Refusal;
+
+/// Why a request has failed. The error keeps this type from the replica to the response.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum RequestError {
+    /// Too much is waiting already. Nothing was done.
+    #[error("the node is overloaded; retry in a moment")]
+    Overloaded,
+    /// The journal can't write, so the write may be lost. The node adds the error of the disk.
+    #[error(
+        "the node is read-only, and reads go on: {}; the outcome of this write is unknown, retrying is safe",
+        .0.as_deref().unwrap_or("the disk has just recovered")
+    )]
+    ReadOnly(Option<String>),
+    /// No node of this shard can be reached, or none is ready. Nothing was done.
+    #[error("no node of shard {0:?} can be reached; retry in a moment, and see /v1/cluster")]
+    ShardUnreachable(String),
+    /// The link to this shard broke after the writes were sent, or the disk there hangs.
+    #[error(
+        "shard {0:?} did not confirm this write, so its outcome is unknown; retry at once, or read the version and \
+         send it as `seen`"
+    )]
+    OutcomeUnknown(String),
+    /// Each node of this shard has failed to write to its disk, or has left a write unanswered.
+    #[error(
+        "shard {0:?} can't write to its disks, or its links have fallen silent; the outcome of this write is unknown, \
+         retrying is safe"
+    )]
+    ShardReadOnly(String),
+    /// Too much is waiting for this shard. Nothing was done.
+    #[error("shard {0:?} is overloaded; retry in a moment")]
+    ShardOverloaded(String),
+    /// The nodes of this shard are of an older release, or the answer is too long.
+    #[error(
+        "shard {0:?} can't answer this request, because its nodes run an older release or the answer is too long; \
+         update all nodes, or ask for less"
+    )]
+    Unanswerable(String),
+    /// The cluster has no voters.
+    #[error(
+        "no voters are configured; use consistency local, or, if there never were shards, start all nodes with the same --voters"
+    )]
+    NoVoters,
+    /// No majority of the voters has agreed in time.
+    #[error("no majority of the voters has agreed in time; retry")]
+    NoMajority(NoMajority),
+    /// The only write of a request to the voters was refused.
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    /// The node is shutting down. The outcome of this write is unknown; retrying is safe.
+    #[error("the node is shutting down; retry on another node, which is safe")]
+    ShuttingDown,
+}
+
+impl RequestError {
+    /// The outcome of each write for one shard, if only that part of a request has failed.
+    pub(crate) const fn of_each_write(&self) -> Refusal {
+        match self {
+            Self::Overloaded | Self::ShardOverloaded(_) => Refusal::ShardOverloaded,
+            Self::ReadOnly(_) | Self::ShardReadOnly(_) => Refusal::ShardReadOnly,
+            Self::ShardUnreachable(_) | Self::NoVoters => Refusal::ShardUnreachable,
+            Self::OutcomeUnknown(_)
+            | Self::Unanswerable(_)
+            | Self::NoMajority(_)
+            | Self::ShuttingDown => Refusal::OutcomeUnknown,
+            Self::Refused(refusal) => *refusal,
+        }
+    }
+}

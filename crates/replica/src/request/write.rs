@@ -1,0 +1,414 @@
+//! Writes of clients and their outcomes: likes and unlikes, and entries of a backup.
+
+use likewise_state::codec::Format;
+use likewise_state::entry::Entry;
+use likewise_state::floor::{Floor, FloorChange, Floors};
+use likewise_state::id::Like;
+use likewise_state::length::{Action, CausalLength};
+use likewise_state::mistake;
+use likewise_state::packed::Packed;
+use likewise_state::state::{OnChange, Raised, State};
+use likewise_state::value::{Time, Value};
+use serde::{Deserialize, Serialize};
+
+use crate::limits::SEEN_AHEAD_MAX;
+use crate::replication::update::Understood;
+use crate::request::condition::Condition;
+use crate::request::majority::Consistency;
+use crate::request::memory::Memory;
+use crate::request::trace::TraceContext;
+
+mod anew;
+mod refusal;
+mod wire;
+
+pub use anew::Anew;
+pub use refusal::Refusal;
+
+/// One write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Write<'a> {
+    /// A user likes or unlikes a post.
+    Like(Like<'a>, Change),
+    /// An entry is raised to this value, as an entry of another node would do it. [`SEEN_AHEAD_MAX`] does not apply: the
+    /// length makes no claim about what a client has seen, and a restore must not skip entries of a backup.
+    Entry(Entry<'a>, Value),
+    /// A post or a user is cleared, deleted or opened, at this time in microseconds.
+    Floor(Floor<'a>, FloorChange, u64),
+}
+
+impl<'a> Write<'a> {
+    /// What the write is about.
+    pub(crate) const fn entry(self) -> Entry<'a> {
+        match self {
+            Self::Like(like, _) => Entry::Like(like),
+            Self::Entry(entry, _) => entry,
+            Self::Floor(floor, ..) => Entry::Floor(floor),
+        }
+    }
+
+    /// The oldest format whose nodes understand the write.
+    pub(crate) const fn oldest_format(self) -> Format {
+        match self {
+            Self::Entry(_, value) if value.length().needs_lives() => Format::V3,
+            Self::Like(_, Change::Anew { .. }) => Format::V3,
+            Self::Entry(Entry::Floor(_), _) | Self::Floor(..) => Format::V2,
+            Self::Entry(Entry::Like(_), _) | Self::Like(..) => Format::V1,
+        }
+    }
+
+    /// Whether it changes, implies or overrules a floor.
+    fn concerns_floor(self) -> bool {
+        self.oldest_format() > Format::V1
+    }
+}
+
+/// How a user changes a like.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Change {
+    /// The user likes or unlikes the post.
+    Action {
+        action: Action,
+        /// The length that the client last saw.
+        seen: Option<CausalLength>,
+        /// When the user liked the post, if that is not now.
+        at: Option<Time>,
+    },
+    /// The same, although a clear or a deletion has made `seen` void.
+    Anew { anew: Anew, action: Action, seen: CausalLength, at: Option<Time> },
+    /// The user likes the post since this time, if the condition holds.
+    Conditional { condition: Condition, at: Time },
+}
+
+impl Change {
+    /// Whether it makes a user like the post.
+    const fn likes(self) -> bool {
+        match self {
+            Self::Action { action, .. } | Self::Anew { action, .. } => {
+                matches!(action, Action::Like)
+            }
+            Self::Conditional { .. } => true,
+        }
+    }
+
+    /// The target of the write at the time `now`, for a like that has the value `held`. Only [`Self::Anew`] needs its floors.
+    #[inline]
+    pub(crate) fn target(
+        self,
+        held: Value,
+        floors: Floors,
+        now: Option<Time>,
+    ) -> Result<Value, Refusal> {
+        let (action, seen, at) = match self {
+            Self::Action { action, seen, at } => (action, seen, at),
+            Self::Anew { anew, action, seen, at } => match anew.seen(seen, floors) {
+                Some(seen) => (action, Some(seen), at),
+                None => return Ok(held),
+            },
+            Self::Conditional { condition, at } if condition.allows(held, at) => {
+                (Action::Like, None, Some(at))
+            }
+            Self::Conditional { .. } => return Ok(held),
+        };
+        let length = target(held.length(), action, seen)?;
+        if length > held.length() {
+            // A client that has seen the like already, for example in an export, repeats it. It was given earlier.
+            let now = now.filter(|_| seen != Some(length));
+            return Ok(Value::new(length, at.or(now)));
+        }
+        // The like is there already. Only a given time can change it, and of equal lengths the earlier time wins. So a
+        // later time needs a greater length.
+        match (at, held.at()) {
+            (Some(at), Some(known)) if at > known && seen.is_none() => {
+                let next = CausalLength::new(length.value() + 2).filter(|&it| length.allows(it));
+                let next = next.ok_or(Refusal::Frozen)?;
+                Ok(Value::new(next, Some(at)))
+            }
+            (Some(at), _) => Ok(Value::new(length, Some(at))),
+            (None, _) => Ok(held),
+        }
+    }
+}
+
+/// A list of writes in one buffer.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Writes {
+    packed: Packed,
+    pub(crate) now: Option<Time>,
+    pub(crate) trace: Option<TraceContext>,
+    pub(crate) consistency: Consistency,
+    /// Whether any of them changes, implies or overrules a floor.
+    concerns_floors: bool,
+    /// Whether any of them has a kind that releases before 0.3.0 can't read.
+    pub(crate) has_new_kinds: bool,
+}
+
+impl Writes {
+    /// In [`Self::push_floor`], leaves the time to [`Self::made_at_micros`].
+    pub const NOW: u64 = 0;
+
+    /// A list of one write.
+    #[must_use]
+    pub fn one(like: Like<'_>, action: Action, seen: Option<CausalLength>) -> Self {
+        let mut writes = Self::default();
+        writes.push(like, action, seen, None);
+        writes
+    }
+
+    /// The same writes, made at this time: users like the posts at that moment, unless [`Self::push`] says otherwise.
+    #[must_use]
+    pub const fn made_at(mut self, now: Option<Time>) -> Self {
+        self.now = now;
+        self
+    }
+
+    /// Like [`Self::made_at`], in microseconds since 1970. Changes of floors that have no time get this one.
+    #[must_use]
+    pub fn made_at_micros(mut self, now: u64) -> Self {
+        if self.concerns_floors {
+            for write in std::mem::take(&mut self.packed).iter().filter_map(Write::decode) {
+                match write {
+                    Write::Floor(floor, change, Self::NOW) => self.push_floor(floor, change, now),
+                    write => self.add(write),
+                }
+            }
+        }
+        self.made_at(u32::try_from(now / 1_000_000).ok().and_then(Time::new))
+    }
+
+    /// The same writes, with another consistency than `local`.
+    #[must_use]
+    pub const fn with_consistency(mut self, consistency: Consistency) -> Self {
+        self.consistency = consistency;
+        self
+    }
+
+    /// The same writes, as part of a trace.
+    #[must_use]
+    pub fn traced(mut self, context: TraceContext) -> Self {
+        self.trace = Some(context);
+        self
+    }
+
+    /// Appends a like or unlike.
+    ///
+    /// `seen` is the length that the client last saw. It makes the write a target that can be repeated safely, at any
+    /// node and at any time. Without it the target depends on the length that this node holds.
+    ///
+    /// `at` is when the user liked the post, if that is not now. It also corrects the time of an existing like: an
+    /// earlier time always, a later one only without `seen`.
+    pub fn push(
+        &mut self,
+        like: Like<'_>,
+        action: Action,
+        seen: Option<CausalLength>,
+        at: Option<Time>,
+    ) {
+        self.add(Write::Like(like, Change::Action { action, seen, at }));
+    }
+
+    /// Like [`Self::push`], for a `seen` that a clear or a deletion may have made void.
+    pub fn push_anew(
+        &mut self,
+        anew: Anew,
+        like: Like<'_>,
+        action: Action,
+        seen: CausalLength,
+        at: Option<Time>,
+    ) {
+        self.add(Write::Like(like, Change::Anew { anew, action, seen, at }));
+    }
+
+    /// Appends a like that the user gave at the time `at`, or a correction of its time. It changes nothing if the
+    /// condition does not hold at this node when the write is merged.
+    pub fn push_if(&mut self, condition: Condition, like: Like<'_>, at: Time) {
+        self.add(Write::Like(like, Change::Conditional { condition, at }));
+    }
+
+    /// Appends an entry of a backup: raises a like or a floor to `value`, unless it has a greater one already.
+    ///
+    /// It can be refused with [`Refusal::MemoryFull`], and a floor with [`Refusal::OlderMembers`].
+    pub fn push_entry<'a>(&mut self, entry: impl Into<Entry<'a>>, value: Value) {
+        self.add(Write::Entry(entry.into(), value));
+    }
+
+    /// Appends a change of a [floor](likewise_state::floor): clears, deletes or opens a post or a user. `now` is in
+    /// microseconds since 1970.
+    pub fn push_floor(&mut self, floor: Floor<'_>, change: FloorChange, now: u64) {
+        self.add(Write::Floor(floor, change, now));
+    }
+
+    #[inline]
+    pub(super) fn add(&mut self, write: Write<'_>) {
+        self.concerns_floors |= write.concerns_floor();
+        self.has_new_kinds |= write.entry().has_new_kind();
+        let (entry, number, at) = write.encode();
+        self.packed.push(entry, number, at);
+    }
+
+    /// The number of writes.
+    #[must_use]
+    pub const fn len(&self) -> usize {
+        self.packed.len()
+    }
+
+    /// Whether there is none.
+    #[must_use]
+    pub const fn is_empty(&self) -> bool {
+        self.packed.is_empty()
+    }
+
+    /// The bytes that the list takes.
+    #[must_use]
+    pub fn bytes(&self) -> usize {
+        self.packed.as_bytes().len()
+    }
+
+    /// Whether it does no harm to do them twice, whatever happens in between.
+    #[must_use]
+    pub fn are_repeatable(&self) -> bool {
+        self.iter().all(|write| {
+            matches!(write, Write::Like(_, Change::Action { seen: Some(_), .. }) | Write::Entry(..))
+        })
+    }
+
+    /// Whether any of them changes, implies or overrules a floor.
+    pub(crate) const fn concerns_floors(&self) -> bool {
+        self.concerns_floors
+    }
+
+    /// Merges the writes into a state, and reports each change. Changes of
+    /// floors are refused if there are older members. Returns the outcomes, and the trace context if anything has changed.
+    ///
+    /// This is all that a write of a client does to the state, on whichever thread it is merged.
+    pub(crate) fn merge(
+        &self,
+        state: &State,
+        understood: Understood,
+        memory: Memory,
+        mut on_change: impl OnChange,
+    ) -> (Vec<Outcome>, Option<TraceContext>) {
+        let mut outcomes = Vec::with_capacity(self.len());
+        let mut has_changed = false;
+        let packed = self.packed.iter().map(|(entry, number, at)| (entry, (number, at)));
+        for (entry, (number, at)) in state.prefetch(packed) {
+            let write = Write::decode((entry, number, at)).expect("the writes were checked");
+            let raised = match write {
+                Write::Like(like, change) => {
+                    self.merge_like(state, like, change, memory, &mut on_change)
+                }
+                _ if write.oldest_format() > understood.format => Err(Refusal::OlderMembers),
+                _ if write.concerns_floor() && memory == Memory::Exhausted => {
+                    Err(Refusal::MemoryFull)
+                }
+                Write::Entry(Entry::Like(like), value)
+                    if memory != Memory::Available
+                        && memory.admit(state.value(like), value).is_err() =>
+                {
+                    Err(Refusal::MemoryFull)
+                }
+                Write::Entry(entry, value) => Ok(state.merge_entry(entry, value, &mut on_change)),
+                Write::Floor(floor, change, now) => {
+                    Ok(state.change_floor_with(floor, change, now, understood.rule, &mut on_change))
+                }
+            };
+            has_changed |= raised.is_ok_and(Raised::changed);
+            outcomes.push(raised.map(|raised| Written {
+                value: raised.after,
+                changed: raised.changed(),
+                is_new: !raised.before.liked() && raised.after.liked(),
+                likes: raised.likes,
+            }));
+        }
+        (outcomes, if has_changed { self.trace } else { None })
+    }
+
+    fn merge_like(
+        &self,
+        state: &State,
+        like: Like<'_>,
+        change: Change,
+        memory: Memory,
+        on_change: impl OnChange,
+    ) -> Result<Raised, Refusal> {
+        let is_anew = matches!(change, Change::Anew { .. });
+        let floors = if is_anew { state.floors_of(like) } else { Floors::default() };
+        // Its round would be that of a choice that the user has made since, and their names would decide.
+        let is_superseded = is_anew
+            && state.rival_entry(like).likes().any(|(_, rival)| floors.counts(rival.length()));
+        let mut refusal = None;
+        let target = |held| {
+            if is_superseded {
+                return None;
+            }
+            let target =
+                change.target(held, floors, self.now).and_then(|it| memory.admit(held, it));
+            target.map_err(|why| refusal = Some(why)).ok()
+        };
+        let raised = state.write_with(like, target, on_change);
+        match raised.deleted {
+            Some(deleted) if change.likes() => Err(deleted.into()),
+            _ => refusal.map_or(Ok(raised), Err),
+        }
+    }
+
+    /// The write of a request to the voters.
+    pub(crate) fn only(&self) -> Write<'_> {
+        assert!(self.len() == 1, "{} writes in one request to the voters", self.len());
+        self.iter().next().expect("there is one")
+    }
+
+    /// The writes, in the order in which they were pushed.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = Write<'_>> {
+        self.packed.iter().map(|item| Write::decode(item).expect("the writes were checked"))
+    }
+}
+
+/// The outcome of one write.
+pub type Outcome = Result<Written, Refusal>;
+
+/// A write that was done. Of a like or unlike by a majority of the voters, only `value` is known.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Written {
+    /// The value of the like now. If its length is beyond the target, the user has changed their mind since.
+    pub value: Value,
+    /// Whether this write changed anything.
+    pub changed: bool,
+    /// Whether the user likes the post since this write, and not only since another time.
+    pub is_new: bool,
+    /// How many users like the post now. For the floor of a user, how many likes it has removed.
+    pub likes: u64,
+}
+
+impl Written {
+    /// Whether the user does not like the post, and a clear or a deletion lies between `seen` and the present version.
+    #[must_use]
+    pub fn is_void(self, seen: CausalLength) -> bool {
+        let length = self.value.length();
+        // Only a floor leads to such a length, and a user's own changes are few.
+        !length.liked()
+            && length > CausalLength::FROZEN
+            && length.value() > seen.value() + SEEN_AHEAD_MAX
+    }
+}
+
+/// The target of a like or unlike, for a like at length `held`.
+pub(crate) fn target(
+    held: CausalLength,
+    action: Action,
+    seen: Option<CausalLength>,
+) -> Result<CausalLength, Refusal> {
+    let seen = seen.unwrap_or(held);
+    mistake!("seen is ignored" => let seen = held);
+    if seen > CausalLength::FROZEN && seen.value() > held.value() + SEEN_AHEAD_MAX {
+        return Err(Refusal::Behind);
+    }
+    if seen.value().saturating_sub(held.value()) > SEEN_AHEAD_MAX {
+        return Err(Refusal::SeenTooFar { seen, held });
+    }
+    match seen.target(action) {
+        Some(target) if held.allows(target) => Ok(target),
+        Some(_) if seen > held => Err(Refusal::Behind),
+        _ => Err(Refusal::Frozen),
+    }
+}

@@ -1,0 +1,270 @@
+//! Forwarding: a node hands what its clients want of other shards to nodes there, over the links that exist anyway.
+//!
+//! ```text
+//! client ─> a1 ── Forward {write} ──> b2     merges it and makes it durable, like a write of its own clients
+//! client <─ a1 <── Forwarded {done} ─ b2 ── replication ──> b1, b3
+//! ```
+//!
+//! A question names its slots, and goes to a node that serves them. `routes` keeps that choice while the link is open and
+//! the node is ready and serves them. So a client that stays at one node never sees a count go back. If the choice changes,
+//! open questions go to the next node, unless that could do a write twice:
+//!
+//! | what happens | a read, or a write that can be repeated | another write |
+//! |---|---|---|
+//! | the node answers that it is not ready, or that a slot has moved | the next node gets it | the next node gets it |
+//! | the link closes, or the disk of the node has failed or hangs | the next node gets it | [`RequestError::OutcomeUnknown`] |
+//! | no other node is left | [`RequestError::ShardUnreachable`], or `OutcomeUnknown` for a write that was sent before | [`RequestError::ShardUnreachable`] |
+//!
+//! A node whose disk can't write still answers reads. A question of the change feed can be [for one node](Question::to), also in
+//! a cluster without shards. No other node gets it then.
+//!
+//! `asking` is the side of the client, `serving` the other one. `write::division` divides the writes of a request between
+//! the shards, and puts their outcomes in order.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use likewise_state::codec::{DecodeCause, DecodeError, Reader};
+use likewise_state::mistake;
+use likewise_state::slot::Slots;
+
+use crate::cluster::member::NodeId;
+use crate::request::answer::Durable;
+use crate::request::error::RequestError;
+use crate::request::write::{Outcome, Writes};
+use crate::shards::query::changes::Changes;
+use crate::shards::query::streams::NextRound;
+use crate::shards::query::{self, Tagged};
+
+pub(crate) mod asking;
+pub(crate) mod routes;
+pub(crate) mod serving;
+
+/// The first byte of a question.
+const READ: u8 = 0;
+const WRITE: u8 = 1;
+/// A set of slots follows, and then the question about them. Only for peers that [can move](crate::cluster::member::Peer::can_move).
+const WITHIN: u8 = 2;
+
+/// What a client wants of another shard.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Question {
+    pub(crate) bytes: Arc<[u8]>,
+    /// Whether it does no harm to do it twice.
+    pub(crate) is_repeatable: bool,
+    /// The only node that can answer it, if not any node of the shard can.
+    pub(crate) node: Option<NodeId>,
+    /// The slots that it is about.
+    pub(crate) slots: Box<Slots>,
+    /// Whether the other node must be told them, because it can't tell them from the posts of writes.
+    names_slots: bool,
+    /// Whether answers about parts of them can't be put together.
+    pub(crate) is_whole: bool,
+}
+
+impl Question {
+    /// Whether it is a request to a shard: neither about one node, nor one whose answer waits for changes.
+    pub(crate) fn is_counted(&self) -> bool {
+        let waits = |query| NextRound::is(query) || Changes::is(query);
+        self.is_write() || !waits(self.query()) && self.node.is_none()
+    }
+
+    /// Whether it writes.
+    pub(crate) fn is_write(&self) -> bool {
+        self.bytes[0] == WRITE
+    }
+
+    /// A query about the posts in some slots.
+    #[must_use]
+    pub fn read<Q: Tagged>(query: &Q, slots: Slots) -> Self {
+        let bytes = [&[READ], &*query::encode(query)].concat().into();
+        let slots = Box::new(slots);
+        Self { bytes, is_repeatable: true, node: None, slots, names_slots: true, is_whole: false }
+    }
+
+    /// The same question for one node that serves all its slots, even if some of them were last asked of another node.
+    #[must_use]
+    pub fn whole(self) -> Self {
+        Self { is_whole: true, ..self }
+    }
+
+    /// The same question about other slots.
+    #[must_use]
+    pub fn about(self, slots: Slots) -> Self {
+        Self { slots: Box::new(slots), ..self }
+    }
+
+    /// The encoded query of a read.
+    #[must_use]
+    pub fn query(&self) -> &[u8] {
+        &self.bytes[1..]
+    }
+
+    /// The slots that it is about.
+    #[must_use]
+    pub fn slots(&self) -> Slots {
+        *self.slots
+    }
+
+    /// The question about some of its slots, for a node that can move or one that can't.
+    fn encode(&self, slots: &Slots, can_move: bool) -> Arc<[u8]> {
+        if !(self.names_slots && can_move) {
+            return self.bytes.clone();
+        }
+        let slots = postcard::to_allocvec(slots).expect("slots fit the memory");
+        [&[WITHIN], &*slots, &*self.bytes].concat().into()
+    }
+
+    /// The same question for this node alone, which may also be of the asking node's shard.
+    #[must_use]
+    pub fn to(self, node: NodeId) -> Self {
+        Self { node: Some(node), ..self }
+    }
+
+    /// Writes for a node that holds all their posts.
+    pub(crate) fn write(writes: &Writes, slots: Slots) -> Self {
+        let mut bytes = vec![WRITE];
+        writes.put(&mut bytes);
+        let is_repeatable =
+            writes.are_repeatable() || mistake!("a write without a version is sent again");
+        // Posts imply their slots, and the floor of a user does not.
+        let names_slots =
+            writes.concerns_floors() && writes.iter().any(|it| it.entry().post().is_none());
+        let slots = Box::new(slots);
+        Self { bytes: bytes.into(), is_repeatable, node: None, slots, names_slots, is_whole: false }
+    }
+}
+
+/// Another shard as this node sees it, and what became of the questions to it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ShardStatus {
+    /// Whether there is a link to a node there that has not just said that it is not ready.
+    pub is_reachable: bool,
+    /// Questions that wait for an answer.
+    pub waiting: usize,
+    /// Questions that were answered.
+    pub answered: u64,
+    /// The total time until these answers.
+    pub answer_time: Duration,
+    /// Questions that no node could take.
+    pub unreachable: u64,
+    /// Questions that were refused because too much was waiting.
+    pub overloaded: u64,
+    /// Writes that may have been done or not.
+    pub outcome_unknown: u64,
+}
+
+/// A question as the other node reads it.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Received<'a> {
+    /// An encoded query.
+    Read(&'a [u8]),
+    /// Writes whose posts the node holds.
+    Write(Writes),
+}
+
+impl<'a> Received<'a> {
+    /// Reads a question, or says why it is invalid.
+    pub fn decode(bytes: &'a [u8]) -> Result<Self, DecodeError> {
+        Self::decode_within(bytes).map(|(_, question)| question)
+    }
+
+    /// The same with the slots that it names, if any.
+    pub(crate) fn decode_within(bytes: &'a [u8]) -> Result<(Option<Slots>, Self), DecodeError> {
+        let (slots, question) = match bytes {
+            [WITHIN, rest @ ..] => postcard::take_from_bytes(rest)
+                .map(|(slots, question)| (Some(slots), question))
+                .map_err(|_| Reader::new(bytes).error(DecodeCause::NumberTooLarge))?,
+            question => (None, question),
+        };
+        let mut reader = Reader::new(question);
+        match reader.byte()? {
+            READ => Ok((slots, Self::Read(reader.rest()))),
+            WRITE => Ok((slots, Self::Write(Writes::read(&mut reader)?))),
+            found => Err(reader.error(DecodeCause::UnknownVersion { found, known: WITHIN })),
+        }
+    }
+}
+
+/// The reply to a question.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Reply {
+    /// The encoded answer to a query.
+    Read(Vec<u8>),
+    /// The outcome of each write. All of them are durable.
+    Written(Vec<Outcome>),
+    /// Nothing was done: the node has not caught up yet, is behind, or is about to leave.
+    NotReady,
+    /// Nothing was done: too much is waiting.
+    Overloaded,
+    /// The journal can't write: the writes may be done or not.
+    Unavailable,
+    /// The node is of an older release and does not know the question, or the answer is too long.
+    Unanswerable,
+    /// Nothing was done: the node does not answer for one of the slots at present, and has told so before.
+    Moved,
+}
+
+impl From<Result<Durable, RequestError>> for Reply {
+    fn from(result: Result<Durable, RequestError>) -> Self {
+        match result {
+            Ok(durable) => Self::Written(durable.outcomes),
+            Err(RequestError::Overloaded) => Self::Overloaded,
+            Err(RequestError::ReadOnly(_)) => Self::Unavailable,
+            Err(error) => unreachable!("a forwarded write takes one step, on this node: {error}"),
+        }
+    }
+}
+
+impl Reply {
+    fn encode(&self) -> Vec<u8> {
+        let (tag, rest) = match self {
+            Self::Read(answer) => (0, answer.clone()),
+            Self::Written(outcomes) => {
+                (1, postcard::to_allocvec(outcomes).expect("outcomes fit the memory"))
+            }
+            Self::NotReady => (2, Vec::new()),
+            Self::Overloaded => (3, Vec::new()),
+            Self::Unavailable => (4, Vec::new()),
+            Self::Unanswerable => (5, Vec::new()),
+            Self::Moved => (6, Vec::new()),
+        };
+        [&[tag], &*rest].concat()
+    }
+
+    fn decode(bytes: &[u8]) -> Option<Self> {
+        let (tag, rest) = bytes.split_first()?;
+        match tag {
+            0 => Some(Self::Read(rest.to_vec())),
+            1 => postcard::from_bytes(rest).ok().map(Self::Written),
+            2 => Some(Self::NotReady),
+            3 => Some(Self::Overloaded),
+            4 => Some(Self::Unavailable),
+            5 => Some(Self::Unanswerable),
+            6 => Some(Self::Moved),
+            _ => None,
+        }
+    }
+}
+
+#[cfg(test)]
+mod golden;
+
+#[cfg(test)]
+mod tests {
+    use likewise_state::id::Like;
+    use likewise_state::length::{Action, CausalLength};
+
+    use super::*;
+
+    #[test]
+    fn only_writes_that_may_be_done_twice_are_repeatable() {
+        let like = Like::new("p", "like", "u").unwrap();
+        let seen = Some(CausalLength::UNTOUCHED);
+        let mut writes = Writes::one(like, Action::Like, seen);
+        writes.push_entry(like, CausalLength::LIKED_ONCE.into());
+        assert!(Question::write(&writes, Slots::ALL).is_repeatable);
+        writes.push(like, Action::Unlike, None, None);
+        assert!(!Question::write(&writes, Slots::ALL).is_repeatable);
+    }
+}

@@ -1,0 +1,224 @@
+//! The placement of a node: its map and the slots that it serves, in memory and on disk.
+//!
+//! - A slot is in the file only after its entries are durable, and is served only once it is in the file.
+//! - It is out of the file before anything of it is dropped.
+//! - A map is in the file before it is told, and before a confirmation is given or relied on under it.
+
+use std::collections::BTreeSet;
+
+use likewise_state::digest::Digest;
+use likewise_state::lattice::Lattice;
+use likewise_state::mistake;
+use likewise_state::slot::Slots;
+use likewise_state::state::State;
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::shard::map::ShardMap;
+use crate::cluster::shard::{OwnShard, Shard, Shards};
+use crate::output::{BatchId, Save};
+
+/// The content of the file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Saved {
+    /// The shard map.
+    pub map: ShardMap,
+    /// The slots that the node serves.
+    pub serving: Slots,
+    /// The shards that may have slots which are still to come here, also if they were closed since.
+    pub(super) sources: BTreeSet<Shard>,
+}
+
+/// Why a file can't be used.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum SavedError {
+    /// No node has written it.
+    #[error("it is invalid; treat the data folder as damaged: see docs/data.md")]
+    Invalid,
+    /// The posts were put into slots with another key.
+    #[error(
+        "it was written with another digest key, so posts would be looked for in the wrong shard; start the node with the \
+         earlier --cluster-name and the earlier line `digests` in --cluster-key-file"
+    )]
+    OtherKey,
+}
+
+impl Saved {
+    /// What holds for a node without the file.
+    #[must_use]
+    pub fn first(own: &OwnShard) -> Self {
+        let serving = own.first_shards().map_or(Slots::NONE, |first| first.slots(&own.shard));
+        Self { map: ShardMap::first(own.list.as_ref()), serving, sources: BTreeSet::new() }
+    }
+
+    /// Reads the bytes of a [`Save`], for a node with this state.
+    ///
+    /// # Errors
+    /// If they are invalid, or from a state with another key.
+    pub fn decode(bytes: &[u8], state: &State) -> Result<Self, SavedError> {
+        match postcard::from_bytes::<(String, Self)>(bytes) {
+            Ok((key, _)) if key != state.tag(Digest::default()) => Err(SavedError::OtherKey),
+            Ok((_, saved)) if saved.map.is_valid() => Ok(saved),
+            _ => Err(SavedError::Invalid),
+        }
+    }
+}
+
+/// The placement of a running node.
+pub(crate) struct Placement {
+    pub(crate) shard: Shard,
+    /// The shards with which the cluster began, if the settings tell them, and their map.
+    pub(super) first: Option<Shards>,
+    first_map: ShardMap,
+    /// What the file is to have next, what is on its way there, and what it has.
+    next: Saved,
+    saving: Option<(BatchId, Saved)>,
+    saved: Saved,
+    pub(super) has_unsaved: bool,
+    pub(super) has_shrunk: bool,
+    /// The hashes of the latest map and of the saved one.
+    hash: u64,
+    hash_on_disk: u64,
+    /// The owners of the slots by the latest map.
+    pub(crate) owners: Shards,
+    /// The slots that this node serves, and those of them that it is handing over.
+    pub(crate) serving: Slots,
+    pub(crate) paused: Slots,
+    /// How often it has stopped answering for slots.
+    pub(crate) departures: u64,
+    /// How often it has changed or was saved.
+    pub(crate) changes: u64,
+}
+
+impl Placement {
+    pub(super) fn new(own: &OwnShard, saved: Option<Saved>) -> Self {
+        let (first, first_map) = (own.first_shards(), ShardMap::first(own.list.as_ref()));
+        let saved = saved.unwrap_or_else(|| Saved::first(own));
+        Self {
+            shard: own.shard.clone(),
+            first,
+            first_map,
+            next: saved.clone(),
+            saving: None,
+            has_unsaved: false,
+            has_shrunk: false,
+            hash: saved.map.hash(),
+            hash_on_disk: saved.map.hash(),
+            owners: saved.map.owners(),
+            serving: saved.serving,
+            paused: Slots::NONE,
+            departures: 0,
+            changes: 0,
+            saved,
+        }
+    }
+
+    /// The latest map.
+    pub(super) const fn map(&self) -> &ShardMap {
+        &self.next.map
+    }
+
+    /// The map that peers are told, and its hash.
+    pub(super) fn told_map(&self) -> (&ShardMap, u64) {
+        mistake!("the map is told before it is durable" => return (&self.next.map, self.hash));
+        (&self.saved.map, self.hash_on_disk)
+    }
+
+    /// The hash of the latest map, unless it is not saved yet.
+    pub(super) fn saved_hash(&self) -> Option<u64> {
+        Some(self.hash).filter(|&hash| hash == self.told_map().1)
+    }
+
+    /// Whether the settings don't tell what this node holds, so that its peers have to be told.
+    pub(super) fn needs_telling(&self) -> bool {
+        self.next.map != self.first_map
+            || self.first.as_ref().is_none_or(|first| first.slots(&self.shard).is_empty())
+    }
+
+    /// The slots that the shard of this node owns.
+    pub(crate) fn owned(&self) -> Slots {
+        self.owners.slots(&self.shard)
+    }
+
+    /// The slots for which it takes requests now.
+    pub(crate) fn answered(&self) -> Slots {
+        self.serving - self.paused
+    }
+
+    /// The slots that it owns, and neither serves nor is about to.
+    pub(super) fn awaited(&self) -> Slots {
+        self.owned() - self.next.serving
+    }
+
+    /// The slots that it has entries of, and neither owns nor serves.
+    pub(super) fn orphans(&self, state: &State) -> Slots {
+        state.occupied() - self.owned() - self.next.serving
+    }
+
+    /// The slots that a restart would find served.
+    pub(super) fn served_on_disk(&self) -> Slots {
+        self.saved.serving | self.saving.as_ref().map_or(Slots::NONE, |(_, it)| it.serving)
+    }
+
+    pub(super) const fn sources(&self) -> &BTreeSet<Shard> {
+        &self.next.sources
+    }
+
+    /// Merges a map.
+    pub(super) fn merge(&mut self, map: &ShardMap) {
+        let _ = self.next.map.merge(map);
+        let before = std::mem::replace(&mut self.owners, self.next.map.owners());
+        self.hash = self.next.map.hash();
+        // A new node begins with a map that may be very old. Its closed shards may have been emptied and removed long ago.
+        if !self.next.serving.is_empty() || !self.next.sources.is_empty() {
+            self.next.sources.extend(before.iter().map(|(shard, _)| shard.clone()));
+        }
+        self.changed();
+    }
+
+    /// Begins to serve slots once that is saved.
+    pub(super) fn begin_serving(&mut self, slots: Slots, state: &State) {
+        if !self.next.serving.includes(&slots) {
+            state.note_unknown_removals();
+        }
+        self.next.serving |= slots;
+        self.changed();
+    }
+
+    /// Stops serving slots at once.
+    pub(super) fn stop_serving(&mut self, slots: Slots) {
+        self.next.serving -= slots;
+        self.serving -= slots;
+        self.paused -= slots;
+        self.departures += 1;
+        self.changed();
+    }
+
+    fn changed(&mut self) {
+        if self.awaited().is_empty() {
+            self.next.sources.clear();
+        }
+        self.has_unsaved = true;
+        self.changes += 1;
+    }
+
+    /// What to write with this batch.
+    pub(super) fn save(&mut self, batch: BatchId, state: &State) -> Save {
+        let saved = self.next.clone();
+        mistake!("the file still names a dropped slot" => let saved = Saved { serving: saved.serving | self.saved.serving, ..saved });
+        let bytes = postcard::to_allocvec(&(state.tag(Digest::default()), &saved));
+        (self.saving, self.has_unsaved) = (Some((batch, saved)), false);
+        let has_shrunk = std::mem::take(&mut self.has_shrunk);
+        let is_filling = !self.awaited().is_empty();
+        Save { bytes: bytes.expect("a placement fits the memory"), has_shrunk, is_filling }
+    }
+
+    /// A batch is durable. Returns whether it had the file.
+    pub(super) fn persisted(&mut self, batch: BatchId) -> bool {
+        let Some((_, saved)) = self.saving.take_if(|(id, _)| *id <= batch) else { return false };
+        self.hash_on_disk = saved.map.hash();
+        self.serving = saved.serving & self.next.serving;
+        self.saved = saved;
+        self.changes += 1;
+        true
+    }
+}
