@@ -1,4 +1,4 @@
-// The static blog of docs/blog.md: public counts and anonymous visitors, without a back end.
+// The static blog of docs/building/blog.md: public counts and anonymous visitors, without a back end.
 
 import { deepEqual, equal, notEqual } from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -30,7 +30,7 @@ async function waitForLikes(url: string, likes: number) {
 }
 
 test("the command and the two tags of the recipe are enough", async (t) => {
-  const recipe = readFileSync(`${process.env.DOCS}/blog.md`, "utf8");
+  const recipe = readFileSync(`${process.env.DOCS}/building/blog.md`, "utf8");
   const block = (language: string) => recipe.split(`\`\`\`${language}\n`)[1].split("```")[0];
   let tags = "";
   const site = await serve(t, (_, response) => response.end(documentOf(`<h1>Hello, world</h1>${tags}`)));

@@ -31,7 +31,7 @@ export async function open(t: TestContext, url: string): Promise<Page> {
   return page;
 }
 
-/** Serves a page of another origin that loads the node's script, under the policy of docs/button.md. */
+/** Serves a page of another origin that loads the node's script, under the policy of docs/building/button.md. */
 export function serveSite(t: TestContext, node: string, body: string): Promise<string> {
   const { origin } = new URL(node);
   const policy = `default-src 'none'; script-src ${origin}; connect-src ${origin}; require-trusted-types-for 'script'`;

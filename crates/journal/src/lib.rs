@@ -16,7 +16,7 @@
 //! | `seats` | the voter state: the identities of all voters |
 //! | `placement` | the shard map, and the slots that the node serves |
 //! | `erasing` | empty; ids that were erased before this start are still in some files |
-//! | `peers`, `shards`, `joining` | written by the node, not by this crate: see docs/data.md |
+//! | `peers`, `shards`, `joining` | written by the node, not by this crate: see docs/operating/data.md |
 //! | `journal-0000000007.log` | segments: records of deltas, in files of fixed size |
 //! | `snapshot-0000000002.snap` | the whole state. The newest two are kept, with all segments since the older one, and more for the change feed |
 //!

@@ -14,7 +14,7 @@ pub(crate) const FILE: SmallFile = SmallFile {
     format: 1,
     // The largest map takes half of it.
     bytes_max: 2 << 20,
-    remedy: "treat the data folder as damaged: see docs/data.md",
+    remedy: "treat the data folder as damaged: see docs/operating/data.md",
 };
 
 /// A new content of the file.

@@ -23,7 +23,7 @@ configMapGenerator:
         app.kubernetes.io/name: likewise
 
 # Without a hash, because a key rotation needs three deliberate rounds of restarts, and a new Secret for each would
-# leave old keys behind. See docs/kubernetes.md.
+# leave old keys behind. See docs/operating/kubernetes.md.
 secretGenerator:
   - name: likewise-cluster
     files: [cluster.key]

@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
-DOCUMENTS = ["docs/kubernetes.md", "deploy/helm/likewise/README.md"]
+DOCUMENTS = ["docs/operating/kubernetes.md", "deploy/helm/likewise/README.md"]
 BLOCKS: set[str] = {
     commands
     for document in DOCUMENTS

@@ -1,4 +1,4 @@
-//! A consumer of the change feed, as docs/changes.md describes one, and what it should hold.
+//! A consumer of the change feed, as docs/building/changes.md describes one, and what it should hold.
 
 use std::collections::BTreeMap;
 

@@ -80,7 +80,7 @@ fn foreign_text(text: &[u8]) -> Option<&'static str> {
 
 const UTF_32: &str = "it is in UTF-32; convert it with iconv -f utf-32 -t utf-8";
 
-const REDIS: &str = "it is a Redis dump; start redis-server with it, and export the likes with redis-cli as docs/migration.md shows";
+const REDIS: &str = "it is a Redis dump; start redis-server with it, and export the likes with redis-cli as docs/building/migration.md shows";
 
 /// What to do with a binary file of another program.
 pub(super) fn foreign_file(head: &[u8]) -> Option<&'static str> {

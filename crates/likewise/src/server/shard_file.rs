@@ -61,7 +61,7 @@ pub enum ShardFileError {
     /// The settings name another list, another shard or none.
     #[error(
         "the data folder {folder} belongs to shard {shard}; start the node with {flags}, or with an empty folder. To add or \
-         remove a shard, use `likewise shard`: see docs/scaling.md"
+         remove a shard, use `likewise shard`: see docs/operating/scaling.md"
     )]
     Other {
         /// The data folder.
@@ -87,7 +87,7 @@ pub enum ShardFileError {
         "the data folder {folder} was written with another digest key than this node has (fingerprint {fingerprint}), \
          so posts would be looked for in the wrong shard; start the node with the earlier --cluster-name and the \
          earlier line `digests` in --cluster-key-file, or without a key file if it had none. If that key is lost, see \
-         docs/data.md"
+         docs/operating/data.md"
     )]
     OtherKey {
         /// The data folder.
@@ -98,7 +98,7 @@ pub enum ShardFileError {
     /// The settings name shards, and the folder has the posts of all.
     #[error(
         "the data folder {folder} is from a node without shards, which is of shard 0; start it without --shards and --shard, \
-         and new nodes with empty folders: see docs/scaling.md"
+         and new nodes with empty folders: see docs/operating/scaling.md"
     )]
     Whole {
         /// The data folder.

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::api::client::{Answer, Client};
 use crate::sharded::{self, address};
 
-/// A consumer as docs/changes.md describes it.
+/// A consumer as docs/building/changes.md describes it.
 #[derive(Default)]
 struct Consumer {
     after: Option<String>,

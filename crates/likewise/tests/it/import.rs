@@ -141,7 +141,7 @@ fn a_file_of_only_rejected_likes_names_each_of_them() {
 
 #[test]
 fn a_dry_run_prints_the_plan_of_the_manual_and_needs_no_node() {
-    let manual = include_str!("../../../../docs/import.md");
+    let manual = include_str!("../../../../docs/building/import.md");
     let (plan, _) = manual.split_once("```text\n").unwrap().1.split_once("```").unwrap();
     let table = include_str!("../../../cli/tests/imports/harder/votes-score.csv");
     let flags = ["import", "-", "--dry-run", "--user", "person_id", "--kind", "score", "--map"];

@@ -54,7 +54,7 @@ fn the_openapi_description_is_up_to_date() {
 const ERRORS: &str = "\
 # Errors
 
-An error of the [HTTP API](../api.md) is a problem document (RFC 9457).
+An error of the [HTTP API](../building/api.md) is a problem document (RFC 9457).
 Its `type` is `/problems/` and a name from this table, and never changes. Its `detail` is for people.
 *Retry* is the least value of the header `Retry-After`, if the response has one.
 

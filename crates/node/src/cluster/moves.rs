@@ -40,7 +40,7 @@ pub enum Change {
 pub enum ChangeError {
     #[error(
         "the cluster has voters, which rule out shards; change clients to consistency local, restart the nodes one by one \
-         without --voters and --consistency, and repeat this: see docs/scaling.md"
+         without --voters and --consistency, and repeat this: see docs/operating/scaling.md"
     )]
     Voters,
     #[error(

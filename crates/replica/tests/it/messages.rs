@@ -129,7 +129,7 @@ fn the_manual_lists_every_kind_of_message_and_every_query() {
     kinds.sort();
     let queries =
         TABLE.iter().map(|(tag, name, _)| (*tag, name.replace("<'_>", "").replace("'_, ", "")));
-    let rows = include_str!("../../../../docs/protocol.md").lines().filter_map(|line| {
+    let rows = include_str!("../../../../docs/internals/protocol.md").lines().filter_map(|line| {
         let (number, rest) = line.strip_prefix("| ")?.split_once(" | `")?;
         Some((number.parse::<u8>().ok()?, rest.split_once('`')?.0.to_owned()))
     });

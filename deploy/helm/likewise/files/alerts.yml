@@ -1,5 +1,5 @@
 # Alerts for Prometheus. `critical` needs action now, `warning` today.
-# docs/monitoring.md explains the metrics, and deploy/compose/alerts.test.yml tests some of the rules.
+# docs/operating/monitoring.md explains the metrics, and deploy/compose/alerts.test.yml tests some of the rules.
 
 groups:
   - name: likewise-nodes
@@ -218,7 +218,7 @@ groups:
           summary: "a move between shards is stuck: {{ $labels.reason }}; nodes that report it: {{ $value }}"
           description: >-
             The move goes on when the cause is gone. `likewise shard list` names the nodes in the way and says what to
-            do, and docs/monitoring.md explains each reason.
+            do, and docs/operating/monitoring.md explains each reason.
 
   - name: likewise-votes
     rules:

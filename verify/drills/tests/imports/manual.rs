@@ -1,10 +1,10 @@
-//! Runs the commands of docs/migration.md that read PostgreSQL or SQLite.
+//! Runs the commands of docs/building/migration.md that read PostgreSQL or SQLite.
 
 use likewise_harness::node::Node;
 
 use crate::site::{Site, likes};
 
-const MANUAL: &str = include_str!("../../../../docs/migration.md");
+const MANUAL: &str = include_str!("../../../../docs/building/migration.md");
 
 /// The first block of commands that has this text.
 fn commands(with: &str) -> &'static str {

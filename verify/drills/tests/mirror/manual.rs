@@ -1,10 +1,10 @@
-//! Runs all SQL of docs/mirror.md.
+//! Runs all SQL of docs/building/mirror.md.
 
 use serde_json::json;
 
 use crate::site::Site;
 
-const MANUAL: &str = include_str!("../../../../docs/mirror.md");
+const MANUAL: &str = include_str!("../../../../docs/building/mirror.md");
 
 #[test]
 fn the_statements_of_the_manual_do_what_it_says() {

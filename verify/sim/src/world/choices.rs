@@ -1,4 +1,4 @@
-//! Users who switch between exclusive kinds at any node, and what docs/kinds.md promises them.
+//! Users who switch between exclusive kinds at any node, and what docs/building/kinds.md promises them.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Clients that clear, delete and reopen posts and users while likes go on, and what docs/deletion.md promises them.
+//! Clients that clear, delete and reopen posts and users while likes go on, and what docs/building/deletion.md promises them.
 //!
 //! These posts and users have names of their own, because the model expects that no other like is lost. The checks use
 //! what a client can see: counts, lists, refusals, and the order of versions. They never decode a version.

@@ -1,4 +1,4 @@
-//! A consumer that reads the change feed at any node, and what docs/changes.md promises it.
+//! A consumer that reads the change feed at any node, and what docs/building/changes.md promises it.
 //!
 //! [`following`](super::following) is the side of the followed nodes.
 

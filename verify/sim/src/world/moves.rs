@@ -1,4 +1,4 @@
-//! An operator who opens and closes shards at any node and any moment, and what docs/scaling.md promises meanwhile.
+//! An operator who opens and closes shards at any node and any moment, and what docs/operating/scaling.md promises meanwhile.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -24,7 +24,7 @@ use crate::options::Options;
 /// The usual time between two reads.
 const READ_INTERVAL: Duration = Duration::from_millis(40);
 
-/// The reply of a node that is not ready: see docs/protocol.md.
+/// The reply of a node that is not ready: see docs/internals/protocol.md.
 const NOT_READY: [u8; 1] = [2];
 
 /// What a node knows of its clients' requests to other shards.

@@ -14,7 +14,7 @@ const OWN_LIKE: &str = "GET /v1/posts/p/likes/ME";
 #[test]
 fn the_command_of_the_blog_recipe_works_and_tokens_outlive_a_crash() {
     let (_, recipe) =
-        include_str!("../../../../../docs/blog.md").split_once("likewise serve").unwrap();
+        include_str!("../../../../../docs/building/blog.md").split_once("likewise serve").unwrap();
     let (flags, _) = recipe.split_once("```").unwrap();
     let flags: Vec<&str> = flags.split_whitespace().filter(|word| *word != "\\").collect();
     let folder = tempfile::tempdir().unwrap();

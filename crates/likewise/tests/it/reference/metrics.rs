@@ -13,7 +13,7 @@ use crate::sharded;
 const INTRODUCTION: &str = "\
 # Metrics
 
-These are all metrics of `GET /metrics`. [monitoring.md](../monitoring.md#metrics) says which values need attention.
+These are all metrics of `GET /metrics`. [monitoring.md](../operating/monitoring.md#metrics) says which values need attention.
 
 Some exist only with a feature: `likewise_votes_*`, which describe quorum requests, with `--voters`; `likewise_shard_*` with `--shards`; `likewise_trace_*` with `--trace-endpoint`; those of journal and snapshots with a data folder; `likewise_memory_*` with a memory limit; `process_*` on Linux.
 

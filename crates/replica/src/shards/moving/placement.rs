@@ -32,7 +32,7 @@ pub struct Saved {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SavedError {
     /// No node has written it.
-    #[error("it is invalid; treat the data folder as damaged: see docs/data.md")]
+    #[error("it is invalid; treat the data folder as damaged: see docs/operating/data.md")]
     Invalid,
     /// The posts were put into slots with another key.
     #[error(
