@@ -20,7 +20,7 @@ use crate::replication::write_pause::Paused;
 use crate::request::answer::Answer;
 use crate::request::error::RequestError;
 use crate::request::id::RequestId;
-use crate::request::majority::{Agreed, NoMajority, Operation, OperationKind, PostKey, Target};
+use crate::request::majority::{Agreed, NoMajority, Operation, OperationKind, Target};
 use crate::request::memory::Memory;
 use crate::request::trace::TraceContext;
 use crate::request::write::{Refusal, target};
