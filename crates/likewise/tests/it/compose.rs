@@ -128,7 +128,7 @@ fn each_node_of_compose_has_valid_settings() {
         let published = cluster.advertise_http.unwrap();
         assert_eq!(words(&service["ports"]), [format!("{published}:{HTTP_PORT}")]);
         assert_eq!(words(&service["healthcheck"]["test"]), ["CMD", "/likewise", "health"]);
-        assert_eq!(service["stop_grace_period"], "30s", "docs/operating/cluster.md documents 30s");
+        assert_eq!(service["stop_grace_period"], "30s", "the manual documents 30s");
     }
 }
 
