@@ -255,5 +255,5 @@ tests:
               summary: "a move between shards is stuck: no-room; nodes that report it: 2"
               description: >-
                 The move goes on when the cause is gone. `likewise shard list` names the nodes in the way and says what
-                to do, and docs/operating/monitoring.md explains each reason.
+                to do, and docs/operating/scaling.md explains each reason.
       - {eval_time: 16m, alertname: LikewiseMoveStuck, exp_alerts: []}

@@ -218,7 +218,7 @@ groups:
           summary: "a move between shards is stuck: {{ $labels.reason }}; nodes that report it: {{ $value }}"
           description: >-
             The move goes on when the cause is gone. `likewise shard list` names the nodes in the way and says what to
-            do, and docs/operating/monitoring.md explains each reason.
+            do, and docs/operating/scaling.md explains each reason.
 
   - name: likewise-votes
     rules:
