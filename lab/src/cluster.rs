@@ -11,7 +11,6 @@ use likewise_replica::output::{BatchId, Output};
 use likewise_replica::replica::Replica;
 use likewise_replica::request::id::RequestId;
 use likewise_replica::request::write::Writes;
-use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 use likewise_state::id::{Like, PostId};
 use likewise_state::length::Action;
@@ -263,8 +262,8 @@ impl Cluster {
             for (node, other, link, direction) in
                 [(from, to, here, Direction::Outgoing), (to, from, there, Direction::Incoming)]
             {
-                let (peer, format) = (peer(other, self.nodes[other].starts), Format::default());
-                self.handle(node, Input::LinkOpened { link, peer, direction, format });
+                let peer = peer(other, self.nodes[other].starts);
+                self.handle(node, Input::LinkOpened { link, peer, direction });
             }
         }
     }

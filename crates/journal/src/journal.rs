@@ -106,7 +106,6 @@ pub struct Journal<D: Disk> {
     pub(crate) disk: D,
     pub(crate) options: Options,
     pub(crate) store: StoreId,
-    pub(crate) is_of_older_release: bool,
     pub(crate) active: Active<D::File>,
     /// The number of the next record.
     pub(crate) sequence: u64,
@@ -281,12 +280,6 @@ impl<D: Disk> Journal<D> {
     #[must_use]
     pub const fn is_unsynced(&self) -> bool {
         self.unsynced > 0
-    }
-
-    /// Whether a release before 0.3.0 has created the data folder.
-    #[must_use]
-    pub const fn is_of_older_release(&self) -> bool {
-        self.is_of_older_release
     }
 
     /// When a commit is acknowledged.

@@ -88,7 +88,7 @@ impl<D: Disk> Journal<D> {
             create(&disk, &names, &options)?;
             names = list(&disk)?;
         }
-        let Store { id: store, node, is_of_older_release } = store::read(&disk)?;
+        let Store { id: store, node } = store::read(&disk)?;
         if node != options.node && !options.keeps_node {
             return Err(JournalError::NodeMismatch { found: node, expected: options.node });
         }
@@ -127,7 +127,6 @@ impl<D: Disk> Journal<D> {
             disk,
             options,
             store,
-            is_of_older_release,
             active,
             sequence,
             unsynced: 0,

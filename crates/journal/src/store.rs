@@ -40,17 +40,12 @@ pub(crate) fn create<D: Disk>(disk: &D, id: StoreId, node: &str) -> Result<(), J
 pub(crate) struct Store {
     pub(crate) id: StoreId,
     pub(crate) node: String,
-    pub(crate) is_of_older_release: bool,
 }
 
 pub(crate) fn read<D: Disk>(disk: &D) -> Result<Store, JournalError> {
     let missing = || JournalError::failed("read", STORE_NAME, io::ErrorKind::NotFound.into());
     let bytes = FILE.read(disk)?.ok_or_else(missing)?;
-    let (format, [id, node]) = FILE.decode(&bytes, ["id", "node"])?;
+    let (_, [id, node]) = FILE.decode(&bytes, ["id", "node"])?;
     let id = u128::from_str_radix(id, 16).map_err(|_| FILE.corrupt(Corruption::Field("id")))?;
-    Ok(Store {
-        id: StoreId(id.to_be_bytes()),
-        node: node.to_owned(),
-        is_of_older_release: format < 2,
-    })
+    Ok(Store { id: StoreId(id.to_be_bytes()), node: node.to_owned() })
 }

@@ -50,7 +50,6 @@ use likewise_replica::request::write::Writes;
 use likewise_replica::shards::forwarding::{Question, ShardStatus};
 use likewise_replica::shards::moving::placement::Saved;
 use likewise_replica::shards::moving::status::MoveStatus;
-use likewise_state::codec::Format;
 use likewise_state::id::UserId;
 use likewise_state::state::State;
 use parking_lot::Mutex;
@@ -204,7 +203,6 @@ struct OpenedLink {
     link: LinkId,
     peer: Peer,
     direction: Direction,
-    format: Format,
     outgoing: mpsc::Sender<Vec<u8>>,
 }
 
@@ -253,7 +251,6 @@ impl Node {
         // Clients that wait for a sync get more likes into each one if the node thread collects them.
         let waits_for_syncs =
             journal.as_ref().is_some_and(|journal| journal.durability() == Durability::Always);
-        let was_older = journal.as_ref().is_some_and(Journal::is_of_older_release);
         // Random in each process, so that a cursor from another node or an earlier start is recognised.
         let changes = Changes::new(state.instance_id() as u32);
         let log: Arc<dyn Log> = match &journal {
@@ -262,7 +259,6 @@ impl Node {
         };
         let writer = journal.map(|journal| start_writer(journal, state.clone(), &events));
         let replica = Replica::new(me, state.clone());
-        let replica = if was_older { replica.after_older_release() } else { replica };
         let (replica, own_shard) = role.assign(replica, me);
         let node = Self(Arc::new(Shared {
             me: Followed::new(me.0, &name),
@@ -365,11 +361,10 @@ impl Node {
         &self,
         peer: Peer,
         direction: Direction,
-        format: Format,
         outgoing: mpsc::Sender<Vec<u8>>,
     ) -> LinkId {
         let link = LinkId(self.0.next_link.fetch_add(1, Ordering::Relaxed));
-        let opened = OpenedLink { link, peer, direction, format, outgoing };
+        let opened = OpenedLink { link, peer, direction, outgoing };
         self.0.turns.events.send(Event::LinkOpened(opened));
         link
     }

@@ -3,8 +3,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use likewise_state::codec::Format;
-
 use crate::cluster::member::{Direction, LinkId, NodeId, Peer};
 use crate::cluster::shard::map::ShardMap;
 use crate::output::BatchId;
@@ -72,8 +70,6 @@ pub enum Input {
         peer: Peer,
         /// Which side has opened it.
         direction: Direction,
-        /// The latest format that both nodes know.
-        format: Format,
     },
     /// A peer has sent a message.
     Received {

@@ -241,7 +241,7 @@ pub const SWEEP_STEP: usize = 1_024;
 /// A deleted post keeps the names of its kinds for one to two times this long, so that event streams can report their counts.
 pub const EMPTY_KINDS_TIME: Duration = Duration::from_secs(5);
 
-/// How long all members must be in sync before a node repeats the deletions of an older release, and how long it waits
+/// How long all members must be in sync before a node repeats the deletions of release 0.2.0, and how long it waits
 /// after the last such deletion before it starts to count.
 pub const REPEAT_DELETIONS_AFTER: Duration = Duration::from_secs(2);
 

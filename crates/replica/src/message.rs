@@ -45,7 +45,7 @@
 //! each group of slots, a *mark* that is computed from the digest of the group and a salt. Two different digests have
 //! the same mark once in 256 times. The next comparison has another salt, and finds them.
 
-use likewise_state::codec::{DecodeCause, DecodeError, Format, Reader, put_varint};
+use likewise_state::codec::{DecodeCause, DecodeError, Reader, put_varint};
 use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::slot::SLOTS;
@@ -202,8 +202,7 @@ pub enum Message {
         /// Whether the sender was an active voter when it was asked.
         is_active: bool,
     },
-    /// The trace contexts of writes in the next frame. Only for peers that take them: older releases don't know this
-    /// message.
+    /// The trace contexts of writes in the next frame. Only for peers that have asked for them.
     Contexts {
         /// The number of the frame on this link.
         frame: u64,
@@ -234,14 +233,14 @@ pub enum Message {
 }
 
 impl Message {
-    /// The message as bytes, for a link that has this format.
+    /// The message as bytes.
     #[must_use]
-    pub fn encode(&self, format: Format) -> Vec<u8> {
+    pub fn encode(&self) -> Vec<u8> {
         let mut bytes = vec![self.tag()];
         match self {
             Self::Delta { frame, delta } => {
                 put_varint(&mut bytes, *frame);
-                bytes.extend_from_slice(delta.in_format(format).as_bytes());
+                bytes.extend_from_slice(delta.as_bytes());
             }
             Self::Chunk { frame, first, chunk } => {
                 put_varint(&mut bytes, *frame);
@@ -278,11 +277,11 @@ impl Message {
             Self::TransferSlots { missing } => put_varint(&mut bytes, *missing),
             Self::VoterRequests { voters_hash, requests } => {
                 bytes.extend_from_slice(&voters_hash.to_le_bytes());
-                requests.iter().for_each(|request| request.put(format, &mut bytes));
+                requests.iter().for_each(|request| request.put(&mut bytes));
             }
             Self::VoterReplies { voters_hash, replies } => {
                 bytes.extend_from_slice(&voters_hash.to_le_bytes());
-                replies.iter().for_each(|reply| reply.put(format, &mut bytes));
+                replies.iter().for_each(|reply| reply.put(&mut bytes));
             }
             Self::Identities { voters_hash, is_active, identities } => {
                 bytes.extend_from_slice(&voters_hash.to_le_bytes());

@@ -33,7 +33,6 @@ use crate::replication::outbox::Outbox;
 use crate::replication::peers::{PeerStatus, RepairMetrics};
 use crate::replication::recent::RecentChanges;
 use crate::replication::shared_batch::SharedBatch;
-use crate::replication::update::Update;
 use crate::replication::write_pause::Paused;
 use crate::replication::{Entries, Frame, Replication};
 use crate::request::answer::Answer;
@@ -108,13 +107,6 @@ impl Replica {
         self
     }
 
-    /// The same for a node whose data folder is from a release before 0.3.0.
-    #[must_use]
-    pub fn after_older_release(mut self) -> Self {
-        self.replication.update = Update::after_older_release();
-        self
-    }
-
     /// Merges writes on the threads of their clients, for this replica. `None` where there are voters.
     #[must_use]
     pub fn shared_batch(&self) -> Option<Arc<SharedBatch>> {
@@ -142,10 +134,9 @@ impl Replica {
             Input::Read { request, answer } => self.forwarded(request, Reply::Read(answer)),
             Input::Leaving => self.leave(),
             Input::Persisted { batch } => self.persisted(batch),
-            Input::LinkOpened { link, peer, direction, format } => {
+            Input::LinkOpened { link, peer, direction } => {
                 self.route_opened(link, &peer, direction);
-                self.replication.update.link_opened(peer.node, format);
-                self.replication.peers.opened(link, peer, direction, format);
+                self.replication.peers.opened(link, peer, direction);
                 self.route_to_quorum(quorum::Input::LinkOpened(link));
                 self.with_moving(|moving, it| moving.link_opened(link, it));
             }
@@ -159,10 +150,7 @@ impl Replica {
             Input::Tick => {}
             Input::Alone => self.replication.peers.set_caught_up(),
             Input::Joining { peers } => self.replication.peers.expect(peers),
-            Input::Members(members) => {
-                self.replication.peers.set_members(&members);
-                self.replication.update.set_members(members, &self.replication.peers)
-            }
+            Input::Members(members) => self.replication.set_members(members),
             Input::Memory(memory) => self.replication.peers.set_memory(memory),
             Input::JournalStalled => self.replication.journal_stopped(Journal::Stalled),
             Input::JournalFailed => self.replication.journal_stopped(Journal::Failed),

@@ -11,7 +11,7 @@
 //! When the disk is behind, this node first slows its peers down: it acknowledges frames late, and a peer sends only a
 //! few before it waits for acknowledgements. Clients are turned away only when that is not enough.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -33,12 +33,12 @@ use crate::limits::{
 };
 use crate::output::{BatchId, Output};
 use crate::replication::group_commit::{GroupCommit, Journal, Waiter};
+use crate::replication::old_deletions::OldDeletions;
 use crate::replication::peers::Peers;
 use crate::replication::recent::RecentChanges;
 use crate::replication::repair::Repair;
 use crate::replication::shared_batch::{Merged, SharedBatch};
 use crate::replication::sweeping::Sweeping;
-use crate::replication::update::{Understood, Update};
 use crate::replication::write_pause::{Paused, WritePauses};
 use crate::request::answer::Answer;
 use crate::request::error::RequestError;
@@ -55,7 +55,7 @@ pub(crate) mod outbox;
 mod backlogs;
 pub(crate) mod repair;
 mod sweeping;
-pub(crate) mod update;
+mod old_deletions;
 pub(crate) mod write_pause;
 pub(crate) mod recent;
 
@@ -71,7 +71,7 @@ pub(crate) struct Replication {
     /// Kept where there are voters.
     pub(crate) recent: Option<RecentChanges>,
     pub(crate) answers: VecDeque<(RequestId, Answer)>,
-    pub(crate) update: Update,
+    old_deletions: OldDeletions,
     pub(crate) sweeping: Sweeping,
     /// When the ids of users who were erased here are forgotten.
     forget_ids_at: Option<Duration>,
@@ -107,7 +107,7 @@ impl Replication {
             pauses: WritePauses::default(),
             recent: None,
             answers: VecDeque::new(),
-            update: Update::default(),
+            old_deletions: OldDeletions::default(),
             sweeping: Sweeping::default(),
             forget_ids_at: None,
         }
@@ -133,11 +133,17 @@ impl Replication {
         }
     }
 
-    /// Repeats deletions of an older release if it is time to, and the next batch has room.
+    /// The membership has reported the other members.
+    pub(crate) fn set_members(&mut self, members: BTreeSet<NodeId>) {
+        self.peers.members = members;
+        self.old_deletions.members_changed(&self.peers);
+    }
+
+    /// Repeats deletions of release 0.2.0 if it is time to, and the next batch has room.
     #[inline]
     pub(crate) fn repeat_old_deletions(&mut self) {
         let has_room = || self.commit.bytes() < self.peers.bounds.batch_bytes_from_peers;
-        let Some(entries) = self.update.poll(&self.peers, has_room) else { return };
+        let Some(entries) = self.old_deletions.poll(&self.peers, has_room) else { return };
         let state = self.state.clone();
         for (entry, value) in entries.entries() {
             state.merge_entry(entry, value, |entry, value, at| self.changed(entry, value, at));
@@ -179,13 +185,8 @@ impl Replication {
             return self.answer(request, Answer::Write(Err(RequestError::Overloaded)));
         }
         let state = self.state.clone();
-        let understood = if writes.concerns_floors() {
-            self.update.understood(&self.peers)
-        } else {
-            Understood::default()
-        };
         let (memory, mut last) = (self.peers.memory, None);
-        let (outcomes, trace) = writes.merge(&state, understood, memory, |entry, value, at| {
+        let (outcomes, trace) = writes.merge(&state, memory, |entry, value, at| {
             last = Some(at);
             self.changed(entry, value, at);
         });
@@ -445,9 +446,10 @@ impl Replication {
         let pause = self.pauses.next_deadline();
         let repair = self.repair.next_deadline(&self.peers);
         let sweep = self.sweeping.next_deadline(&self.state);
-        let timers = [repair, pause, frame, sweep, self.forget_ids_at, self.update.next_deadline()]
-            .into_iter()
-            .flatten();
+        let timers =
+            [repair, pause, frame, sweep, self.forget_ids_at, self.old_deletions.next_deadline()]
+                .into_iter()
+                .flatten();
         self.peers
             .next_deadline()
             .into_iter()

@@ -26,7 +26,6 @@ use crate::algebra::id::{Kind, Kinds, Like, PostId};
 use crate::algebra::lattice::{Changed, Lattice};
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
-use crate::encoding::codec::Format;
 use crate::encoding::digest::{Digest, DigestKey, Digests};
 use crate::mistake;
 use crate::state::entry_ref::EntryRef;
@@ -343,30 +342,38 @@ impl State {
         self.store.slot_of(post)
     }
 
-    /// The digest of a slot. O(1).
+    /// The digest of a slot, which repair compares. O(1).
     #[must_use]
+    #[inline]
     pub fn slot_digest(&self, slot: usize) -> Digest {
-        self.slot_digest_in(Format::V2, slot)
+        self.slot_digests(slot).values
     }
 
     /// The digest of the whole state. O(slots).
     #[must_use]
     pub fn root_digest(&self) -> Digest {
-        self.root_digest_in(Format::V2)
+        (0..SLOTS).map(|slot| self.slot_digest(slot)).sum()
     }
 
-    /// The digest of a slot, as nodes with this format compute it. O(1).
+    /// The digest of a slot without the times of its likes, which voters compare. O(1).
     #[must_use]
+    pub fn slot_digest_without_times(&self, slot: usize) -> Digest {
+        self.slot_digests(slot).lengths
+    }
+
+    /// The digest of the whole state without the times of its likes. O(slots).
+    #[must_use]
+    pub fn root_digest_without_times(&self) -> Digest {
+        (0..SLOTS).map(|slot| self.slot_digest_without_times(slot)).sum()
+    }
+
     #[inline]
-    pub fn slot_digest_in(&self, format: Format, slot: usize) -> Digest {
-        let digest = self.store.slots[slot].read().digests.of(format);
-        if slot == USER_FLOORS_SLOT { digest + self.user_floors_digest(format) } else { digest }
-    }
-
-    /// The digest of the whole state, as nodes with this format compute it. O(slots).
-    #[must_use]
-    pub fn root_digest_in(&self, format: Format) -> Digest {
-        (0..SLOTS).map(|slot| self.slot_digest_in(format, slot)).sum()
+    fn slot_digests(&self, slot: usize) -> Digests {
+        let mut digests = self.store.slots[slot].read().digests;
+        if slot == USER_FLOORS_SLOT {
+            digests += self.user_floors.read().digests;
+        }
+        digests
     }
 }
 

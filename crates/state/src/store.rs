@@ -3,8 +3,6 @@
 //! Threads can share the store. Readers take the read lock of a slot, and a [`Writer`](writer::Writer) its write lock. The locks
 //! of users, folders and logs may be taken while a slot is locked, but never the reverse.
 
-use std::sync::atomic::{AtomicBool, Ordering};
-
 use parking_lot::RwLock;
 
 use crate::algebra::entry::Entry;
@@ -47,8 +45,6 @@ pub(crate) struct Store {
     pub(crate) histories: Orders<PostRef>,
     pub(crate) leaders: Leaders,
     pub(crate) tallies: Tallies,
-    /// Whether there ever was a kind that is not plain.
-    pub(crate) has_new_kinds: AtomicBool,
 }
 
 /// The posts of one slot, and what is derived from them alone.
@@ -104,7 +100,6 @@ impl Store {
             histories: Orders::default(),
             leaders: Leaders::default(),
             tallies: Tallies::default(),
-            has_new_kinds: AtomicBool::new(false),
         }
     }
 
@@ -123,14 +118,6 @@ impl Store {
     ) -> T {
         let posts = &self.slots[self.slot_of(post)].read().posts;
         read(posts.find(&self.ids, post, kind), posts)
-    }
-
-    /// A post is about to get a record of this kind.
-    #[inline]
-    pub(crate) fn note_kind(&self, kind: Kind<'_>) {
-        if !kind.is_plain() {
-            self.has_new_kinds.store(true, Ordering::Relaxed);
-        }
     }
 
     /// A copy to read without holding the lock. It takes about 10 us for ten thousand likes.

@@ -13,7 +13,6 @@ use likewise_replica::request::id::RequestId;
 use likewise_replica::request::trace::TraceContext;
 use likewise_replica::request::write::Writes;
 use likewise_replica::shards::query;
-use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::id::Like;
@@ -63,9 +62,9 @@ const TICK: Duration = Duration::from_millis(700);
 pub fn replica_message(data: &[u8]) {
     match Message::decode(data) {
         Ok(message) => {
-            let again = message.encode(Format::V2);
+            let again = message.encode();
             let decoded = Message::decode(&again).expect("it was encoded here");
-            assert_eq!(decoded.encode(Format::V2), again);
+            assert_eq!(decoded.encode(), again);
         }
         Err(error) => {
             assert!(error.offset <= data.len(), "the offset of the error is beyond the end");
@@ -97,7 +96,7 @@ fn message_seeds() -> Vec<Vec<u8>> {
             contexts: vec![TraceContext::from_bytes([7; TraceContext::BYTES]); 3],
         },
     ];
-    messages.iter().chain(&quorum::messages()).map(|message| message.encode(Format::V2)).collect()
+    messages.iter().chain(&quorum::messages()).map(|message| message.encode()).collect()
 }
 
 /// The links of the replica: an outgoing and an incoming one with a peer, and an incoming one from another peer.
@@ -144,8 +143,7 @@ impl World {
         self.links[which] = LinkId(self.opened);
         let peer =
             Peer { takes_contexts: true, ..Peer::named(NodeId(node), format!("node-{node}")) };
-        let format = [Format::V1, Format::V3, Format::V2][self.opened as usize % 3];
-        self.handle(Input::LinkOpened { link: self.links[which], peer, direction, format });
+        self.handle(Input::LinkOpened { link: self.links[which], peer, direction });
     }
 
     fn handle(&mut self, input: Input) {
@@ -269,8 +267,7 @@ impl CorrectPeer {
         let mut replica = Replica::new(NodeId(9), Arc::new(state));
         for (link, direction) in [(0, Direction::Incoming), (1, Direction::Outgoing)] {
             let peer = Peer { takes_contexts: true, ..Peer::named(NodeId(1), "node-1") };
-            let opened =
-                Input::LinkOpened { link: LinkId(link), peer, direction, format: Format::V2 };
+            let opened = Input::LinkOpened { link: LinkId(link), peer, direction };
             replica.handle(opened, Duration::from_secs(1));
         }
         let mut world = World::new();

@@ -74,13 +74,13 @@ impl Node {
         for (link, direction) in [(OUTGOING, Direction::Outgoing), (INCOMING, Direction::Incoming)]
         {
             let peer = Peer { shard: other.into(), ..Peer::named(NodeId(1), "b-1") };
-            node.handle(Input::LinkOpened { link, peer, direction, format: Default::default() });
+            node.handle(Input::LinkOpened { link, peer, direction });
         }
         node
     }
 
     fn receive(&mut self, link: LinkId, message: &Message) {
-        self.handle(Input::Received { link, message: message.encode(Default::default()) });
+        self.handle(Input::Received { link, message: message.encode() });
     }
 
     fn handle(&mut self, input: Input) {

@@ -15,7 +15,6 @@ use likewise_replica::membership::{JoinTimeout, Membership, Target, Targets};
 use likewise_replica::replica::Replica;
 use likewise_replica::request::id::RequestId;
 use likewise_replica::request::memory::Memory;
-use likewise_state::codec::Format;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
@@ -41,8 +40,6 @@ pub(crate) struct Machine {
     /// Whether anything worse than a restart or a killed process has happened to its journal.
     pub(crate) may_have_lost_records: bool,
     pub(crate) durability: Option<Durability>,
-    /// The latest format that its release knows.
-    pub(crate) format: Format,
     /// The speed of its clock.
     pub(crate) rate: f64,
     pub(crate) clock: Clock,
@@ -175,7 +172,6 @@ impl Machine {
         own: OwnShard,
         durability: Option<Durability>,
         rate: f64,
-        format: Format,
     ) -> Self {
         Self {
             address,
@@ -187,7 +183,6 @@ impl Machine {
             image_ledger: Ledger::default(),
             may_have_lost_records: false,
             durability,
-            format,
             rate,
             clock: Clock::new(Duration::ZERO, rate),
             epoch: 0,

@@ -87,11 +87,6 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake { name: "the later of two times wins", seed: 2, found_by: &["the state of a node"] },
     Mistake {
-        name: "times are sent to nodes that don't know them",
-        seed: 3,
-        found_by: &["only nodes that know times"],
-    },
-    Mistake {
         name: "a snapshot is not synced",
         seed: 16,
         found_by: &["a journal can be recovered", "durable entries"],
@@ -139,11 +134,6 @@ pub const MISTAKES: &[Mistake] = &[
         name: "the floor of a like is the highest floor",
         seed: 29,
         found_by: &[DELETED, ERASED, REMOVED],
-    },
-    Mistake {
-        name: "lives are sent to a node of release 0.2.0",
-        seed: 1009,
-        found_by: &["an older node gets"],
     },
     Mistake {
         name: "an entry under a floor is merged",

@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hasher;
 use std::ops::ControlFlow;
 
-use likewise_state::codec::Format;
 use likewise_state::digest::{Digest, DigestKey};
 use likewise_state::floor::Floor;
 use likewise_state::id::{Kind, Like, PostId};
@@ -354,7 +353,7 @@ impl Model {
                 return Err(format!("{name}: {liked} likes, counted {count}, listed {listed}"));
             }
         }
-        self.check_digest(self.digest(Format::V1, state), &found)?;
+        self.check_digest(self.digest_without_times(state), &found)?;
         self.observed[machine] = found;
         self.observed_times[machine] = times;
         Ok(())
@@ -426,10 +425,15 @@ impl Model {
         self.entries(state).map(|(lengths, _)| lengths).unwrap_or_default()
     }
 
-    /// The digest of a state, as nodes with this format compute it. O(posts).
-    pub(crate) fn digest(&self, format: Format, state: &State) -> u128 {
-        let slots = self.slots.iter();
-        let sum: Digest = slots.map(|&slot| state.slot_digest_in(format, slot)).sum();
+    /// The digest of the slots of the run's posts. O(posts).
+    pub(crate) fn digest(&self, state: &State) -> u128 {
+        let sum: Digest = self.slots.iter().map(|&slot| state.slot_digest(slot)).sum();
+        u128::from_le_bytes(sum.to_bytes())
+    }
+
+    fn digest_without_times(&self, state: &State) -> u128 {
+        let sum: Digest =
+            self.slots.iter().map(|&slot| state.slot_digest_without_times(slot)).sum();
         u128::from_le_bytes(sum.to_bytes())
     }
 }

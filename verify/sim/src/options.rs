@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use likewise_journal::journal::Durability;
 use likewise_replica::limits::{Bounds, JOIN_TIMEOUT};
-use likewise_state::codec::Format;
 
 use crate::rng::Rng;
 use crate::schedule::Kind;
@@ -253,7 +252,7 @@ impl Options {
         Duration::from_secs(if self.has_feed() { seconds } else { 0 })
     }
 
-    /// Whether a machine accepts trace contexts. Half of them do, as in a cluster with two releases. This is not drawn
+    /// Whether a machine accepts trace contexts. Half of them do. This is not drawn
     /// from a random stream, so that all other choices stay the same.
     #[must_use]
     pub const fn takes_contexts(&self, machine: usize) -> bool {
@@ -266,36 +265,19 @@ impl Options {
         self.seed % 5 == 4 || self.has_feed()
     }
 
-    /// Whether users switch between exclusive kinds, as in one run in five. No machine of such a seed is of an older release.
+    /// Whether users switch between exclusive kinds, as in one run in five.
     #[must_use]
     pub const fn has_choices(&self) -> bool {
         matches!(self.seed % 20, 0 | 13) || self.has_feed()
     }
 
-    /// Whether the machines begin with release 0.2.0 and are updated, as in some runs with deletions.
+    /// Whether deletions of release 0.2.0 arrive, as from an old backup, in some runs with deletions.
     #[must_use]
-    pub fn has_update(&self) -> bool {
+    pub fn has_old_deletions(&self) -> bool {
         let keeps_data = self.durability.iter().all(|it| *it == Some(Durability::Always));
-        let may_update =
+        let may_have =
             self.has_deletions() && !self.has_feed() && !self.is_gentle && self.moves == 0;
-        may_update && self.seed % 3 == 1 && keeps_data
-    }
-
-    /// The latest format that a machine knows at first. In some runs every second machine, also of those that are added
-    /// later, has release 0.1.0, which knows neither shards nor deletions.
-    #[must_use]
-    pub fn format(&self, machine: usize) -> Format {
-        if self.has_update() {
-            Format::V2
-        } else if self.seed % 4 == 3
-            && machine % 2 == 1
-            && self.shards == 1
-            && !self.has_deletions()
-        {
-            Format::V1
-        } else {
-            Format::V3
-        }
+        may_have && self.seed % 3 == 1 && keeps_data
     }
 
     /// The number of posts, including those for requests to voters, which come last.

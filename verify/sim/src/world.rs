@@ -34,7 +34,7 @@ mod deletions;
 mod choices;
 mod feed;
 mod following;
-mod update;
+mod old_deletions;
 mod shards;
 mod moves;
 mod handovers;
@@ -126,7 +126,6 @@ enum Event {
     Deletion,
     Choice,
     Consume { attempts: u64 },
-    Update { machine: usize },
     Returning,
     ReadElsewhere,
     ReadBack { machine: usize, key: Key },
@@ -271,7 +270,6 @@ impl World {
         world.begin_quorum_calls();
         if world.deletions.is_some() {
             world.after(Duration::from_millis(400), Event::Deletion);
-            world.plan_updates();
         }
         if world.choices.is_some() {
             world.after(Duration::from_millis(400), Event::Choice);
@@ -367,7 +365,6 @@ impl World {
                 self.refused(client, operation, attempt);
             }
             Event::QuorumCall(step) => self.quorum_call_step(step),
-            Event::Update { machine } => self.update(machine),
             Event::Deletion => self.delete_or_like(),
             Event::Choice => self.choose(),
             Event::Consume { attempts } => self.consume(attempts),

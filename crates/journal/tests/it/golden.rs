@@ -47,7 +47,7 @@ fn segments_of_version_4_and_snapshots_of_version_5_are_written_unchanged() {
     let store = disk.bytes("store").unwrap();
     assert_eq!(segment.len(), 4096);
     let used = segment.iter().rposition(|&byte| byte != 0).unwrap() + 1;
-    assert_eq!(segment[..used], golden("segment-4.bin", &segment[..used]));
+    assert_eq!(segment[..used], golden("segment-4-deltas-3.bin", &segment[..used]));
     assert_eq!(snapshot, golden("snapshot-5.bin", &snapshot));
     assert_eq!(store, golden("store-2.txt", &store));
     let runs = disk.bytes("runs").unwrap();
@@ -66,8 +66,9 @@ fn removals_are_written_unchanged_and_a_recovery_skips_them() {
     journal.commit_with_removals([], [&state.take_removals()]).unwrap();
     let segment = disk.bytes("journal-0000000001.log").unwrap();
     let used = segment.iter().rposition(|&byte| byte != 0).unwrap() + 1;
-    assert_eq!(segment[..used], golden("segment-4-removals.bin", &segment[..used]));
+    assert_eq!(segment[..used], golden("segment-4-deltas-3-removals.bin", &segment[..used]));
     assert_holds_exactly(&open(&disk).unwrap().1, 2);
+    assert_holds_exactly(&open(&disk_with("segment-4-removals.bin")).unwrap().1, 2);
 }
 
 /// A disk with a segment from a golden file.
@@ -85,8 +86,7 @@ fn every_version_can_be_read() {
     let at = Time::new(1_772_352_900);
     for (version, at) in [(1, None), (2, at), (3, at), (4, at)] {
         let segment = &format!("segment-{version}.bin");
-        let (journal, state, recovery) = open(&disk_with(segment)).unwrap();
-        assert!(journal.is_of_older_release());
+        let (_, state, recovery) = open(&disk_with(segment)).unwrap();
         assert_eq!((recovery.records, recovery.record_entries), (2, 4), "{segment}");
         assert_holds_exactly(&state, 4);
         let value = state.value(Like::new("post-0", "like", "user-3").unwrap());

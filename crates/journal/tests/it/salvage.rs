@@ -6,7 +6,7 @@ use std::num::NonZeroUsize;
 use likewise_journal::disk::DiskFile;
 use likewise_journal::salvage::Salvage;
 use likewise_state::chunk::ChunkWriter;
-use likewise_state::codec::Format;
+use likewise_state::codec::{Reader, put_varint};
 use likewise_state::floor::{Floor, FloorChange, Rule};
 use likewise_state::lattice::Lattice;
 use likewise_state::slot::SLOTS;
@@ -93,14 +93,17 @@ fn change_floor(
 /// Takes a snapshot. Those of earlier versions get a chunk for each slot, so that few likes make many chunks.
 fn snapshot(journal: &mut Journal<MemoryDisk>, disk: &MemoryDisk, state: &State, version: u8) {
     take_snapshot(journal, state);
-    let Some(&format) = [Format::V1, Format::V2].get(usize::from(version) - 1) else { return };
+    if version > 2 {
+        return;
+    }
     let name = names(disk, ".snap").pop().unwrap();
     let mut bytes = disk.bytes(&name).unwrap()[..64].to_vec();
     set_version(&mut bytes, version);
-    let mut writer = ChunkWriter::new(format);
+    let mut writer = ChunkWriter::default();
     let mut totals = [0u64; 2];
     for slot in 0..SLOTS {
         for chunk in writer.slot(state, slot).into_iter().chain(writer.finish()) {
+            let chunk = in_older_version(&chunk, version);
             let len = chunk.len() as u64;
             let summed =
                 [&bytes[32..40], &totals[0].to_le_bytes(), &len.to_le_bytes(), &chunk].concat();
@@ -114,6 +117,40 @@ fn snapshot(journal: &mut Journal<MemoryDisk>, disk: &MemoryDisk, state: &State,
     bytes.extend([[0; 4], crc32c::crc32c(&totals).to_le_bytes()].concat());
     bytes.extend(totals);
     disk.put(&name, &bytes);
+}
+
+/// The same chunk as an earlier release wrote it. For version 1, the chunk must have no times.
+fn in_older_version(chunk: &[u8], version: u8) -> Vec<u8> {
+    if version == 2 {
+        return [&[version], &chunk[1..]].concat();
+    }
+    let (mut reader, mut older) = (Reader::new(&chunk[1..]), vec![version]);
+    let copy_number = |reader: &mut Reader<'_>, older: &mut Vec<u8>| {
+        let number = reader.varint().unwrap();
+        put_varint(older, number);
+        number
+    };
+    let copy_id = |reader: &mut Reader<'_>, older: &mut Vec<u8>| {
+        let len = copy_number(reader, older);
+        older.extend(reader.bytes(len).unwrap());
+    };
+    for _user in 0..copy_number(&mut reader, &mut older) {
+        copy_id(&mut reader, &mut older);
+    }
+    while !reader.is_at_end() {
+        // The post and the kind. Then the number of entries, which version 1 does not shift.
+        copy_id(&mut reader, &mut older);
+        copy_id(&mut reader, &mut older);
+        let entries = reader.varint().unwrap() >> 1;
+        put_varint(&mut older, entries);
+        for _entry in 0..entries {
+            let has_length = copy_number(&mut reader, &mut older) & 1 == 1;
+            if has_length {
+                copy_number(&mut reader, &mut older);
+            }
+        }
+    }
+    older
 }
 
 fn set_version(bytes: &mut [u8], version: u8) {

@@ -12,7 +12,6 @@ use std::path::{Path, PathBuf};
 use likewise_journal::disk::read_only::ReadOnlyDisk;
 use likewise_journal::snapshot;
 use likewise_replica::cluster::shard::{OwnShard, Shards};
-use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
@@ -163,7 +162,7 @@ fn fits_key(folder: &Path, own: &OwnShard, state: &State) -> bool {
     snapshot::has_digest_key_of(&ReadOnlyDisk::new(folder), state).unwrap_or_else(|| {
         let without_posts = |slot| match slot {
             // Every shard has the floors of all users.
-            USER_FLOORS_SLOT => state.user_floors_digest(Format::V2),
+            USER_FLOORS_SLOT => state.user_floors_digest(),
             _ => Digest::default(),
         };
         let own = own.first_shards().map_or(Slots::NONE, |first| first.slots(&own.shard));

@@ -8,7 +8,6 @@ use likewise_replica::message::Message;
 use likewise_replica::message::voter::{VoterReply, VoterRequest};
 use likewise_replica::request::majority::PostKey;
 use likewise_state::chunk::ChunkLoader;
-use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 use likewise_state::digest::{Digest, DigestKey};
 use likewise_state::id::Like;
@@ -175,14 +174,12 @@ fn post_key(post: &PostKey) -> String {
 }
 
 fn entry_list(delta: &Delta) -> String {
-    let (format, _) = Format::read(delta.as_bytes()).unwrap();
     let mut encoded = Delta::default();
     let mut text = Vec::new();
     for (like, value) in delta.likes() {
         encoded.push(like, value);
         text.push(entry(like, value));
     }
-    let encoded = encoded.in_format(format);
     assert_eq!(encoded.as_bytes(), delta.as_bytes(), "the entries encode to different bytes");
     list(text)
 }

@@ -1,5 +1,5 @@
-//! An independent implementation of version 1 of the handshake. During a rolling update, nodes of version 1 must be
-//! able to connect to this release, and to accept its connections.
+//! An independent implementation of the handshake. During a rolling update, nodes of the previous release must be able
+//! to connect to this release, and to accept its connections.
 
 use hkdf::Hkdf;
 use likewise_node::cluster::handshake::{Versions, accept, open};
@@ -14,6 +14,9 @@ use super::version::{CLUSTER, Version, lines};
 const EPHEMERAL: [u8; 32] = [7; 32];
 
 const NOISE: &str = "Noise_NNpsk0_25519_ChaChaPoly_SHA256";
+
+/// The oldest and the newest version of the protocol that the previous release speaks.
+const PREVIOUS: [u8; 2] = [1, 3];
 
 const PREAMBLE_BYTES: usize = 22;
 const REPLY_BYTES: usize = 8;
@@ -125,12 +128,16 @@ pub(crate) fn preamble(version: &Version, oldest: u8, newest: u8) -> Vec<u8> {
     [&b"LWl\0"[..], &[oldest, newest], &cluster[..8], &tag].concat()
 }
 
-/// Opens a link like a node of version 1, with this hello.
-pub(crate) async fn open_v1<S>(io: &mut S, version: &Version, hello: &[u8]) -> (Handshake, Vec<u8>)
+/// Opens a link like a node of the previous release, with this hello.
+pub(crate) async fn open_as_previous<S>(
+    io: &mut S,
+    version: &Version,
+    hello: &[u8],
+) -> (Handshake, Vec<u8>)
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {
-    let preamble = preamble(version, 1, 1);
+    let preamble = preamble(version, PREVIOUS[0], PREVIOUS[1]);
     io.write_all(&preamble).await.unwrap();
     let reply = exactly(io, REPLY_BYTES).await;
     let mut noise = noise(version, &preamble, &reply, true);
@@ -148,35 +155,37 @@ where
 }
 
 #[tokio::test]
-async fn the_responder_accepts_an_initiator_of_version_1() {
+async fn the_responder_accepts_an_initiator_of_the_previous_release() {
     let version = Version::named("v1");
     let (mut left, right) = duplex(1 << 12);
     let secret = version.secret();
     let ((handshake, received), accepted) = tokio::join!(
-        open_v1(&mut left, &version, b"I open"),
+        open_as_previous(&mut left, &version, b"I open"),
         accept(right, &secret, b"I accept", Versions::SPOKEN)
     );
     let accepted = accepted.unwrap();
     assert_eq!(
         (&*received, &*accepted.hello, accepted.version),
-        (&b"I accept"[..], &b"I open"[..], 1)
+        (&b"I accept"[..], &b"I open"[..], PREVIOUS[1])
     );
     let recorded = Handshake::of(&version);
-    assert_eq!(handshake.preamble, recorded.preamble);
-    assert_eq!(handshake.reply[..6], recorded.reply[..6], "the responder did not accept version 1");
+    assert_eq!(handshake.preamble[6..], recorded.preamble[6..], "the tags differ");
+    assert_eq!(handshake.reply[..5], recorded.reply[..5], "the responder did not accept");
 }
 
 #[tokio::test]
-async fn the_initiator_accepts_a_responder_of_version_1() {
+async fn the_initiator_accepts_a_responder_of_the_previous_release() {
     let version = Version::named("v1");
     let (left, mut right) = duplex(1 << 12);
     let (secret, recorded) = (version.secret(), Handshake::of(&version));
     let responder = async {
         let preamble = exactly(&mut right, PREAMBLE_BYTES).await;
-        assert_eq!(preamble[..5], recorded.preamble[..5], "the initiator does not offer version 1");
+        assert_eq!(preamble[..4], recorded.preamble[..4]);
+        assert!((preamble[4]..=preamble[5]).contains(&PREVIOUS[1]), "no common version");
         assert_eq!(preamble[6..], recorded.preamble[6..], "the tags differ");
-        right.write_all(&recorded.reply).await.unwrap();
-        let mut noise = noise(&version, &preamble, &recorded.reply, false);
+        let reply = [&recorded.reply[..5], &PREVIOUS[1..], &PREVIOUS].concat();
+        right.write_all(&reply).await.unwrap();
+        let mut noise = noise(&version, &preamble, &reply, false);
         noise.read_message(&exactly(&mut right, NOISE_BYTES).await, &mut []).unwrap();
         let mut second = vec![0; NOISE_BYTES];
         noise.write_message(&[], &mut second).unwrap();
@@ -188,7 +197,10 @@ async fn the_initiator_accepts_a_responder_of_version_1() {
     let (opened, received) =
         tokio::join!(open(left, &secret, b"I open", Versions::SPOKEN), responder);
     let opened = opened.unwrap();
-    assert_eq!((&*received, &*opened.hello, opened.version), (&b"I open"[..], &b"I accept"[..], 1));
+    assert_eq!(
+        (&*received, &*opened.hello, opened.version),
+        (&b"I open"[..], &b"I accept"[..], PREVIOUS[1])
+    );
 }
 
 #[test]

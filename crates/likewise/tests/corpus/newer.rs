@@ -75,7 +75,7 @@ fn a_newer_node_receives_the_supported_protocol_versions() {
     stream.read_to_end(&mut reply).unwrap();
     let [b'L', b'W', b'l', 0, 1, 0, oldest, newest] = reply[..] else { panic!("{reply:?}") };
     let expected = format!(
-        "the peer speaks versions 8 to 9 of the protocol, this node {oldest} to {newest}; upgrade the older one"
+        "the peer speaks versions 8 to 9 of the protocol, this node {oldest} to {newest}; the peer runs a later release"
     );
     wait_until("the log message", TIMEOUT, || {
         check(node.find_log(|line| line.contains(&expected)).is_some(), || expected.clone())

@@ -178,7 +178,7 @@ impl Recorded {
         let handshake = runtime.block_on(async {
             let address = self.nodes[1].setup.cluster.as_ref().unwrap();
             let mut stream = tokio::net::TcpStream::connect(address).await.unwrap();
-            handshake::open_v1(&mut stream, version, b"I open").await.0
+            handshake::open_as_previous(&mut stream, version, b"I open").await.0
         });
         std::fs::write(version.file("handshake.txt"), handshake.text()).unwrap();
     }

@@ -86,17 +86,19 @@ fn every_recorded_frame_decodes_to_the_same_message() {
     }
 }
 
+/// The only difference is the version of a delta: release 0.3.0 chose between 2 and 3, and reads both.
 #[test]
-fn every_recorded_message_encodes_to_the_same_bytes() {
-    for version in Version::all() {
-        for (name, Link(frames)) in links(&version) {
-            for (_, frame) in
-                frames[2..].iter().filter(|(_, frame)| !matches!(frame.first(), None | Some(0)))
-            {
-                let message = Message::decode(frame).unwrap();
-                let encoded = message.encode(version.format());
-                assert_eq!(encoded, *frame, "{name}: {}", message.name());
-            }
+fn every_message_of_the_present_protocol_encodes_to_the_same_bytes() {
+    for (name, Link(frames)) in links(&Version::written()) {
+        for (_, frame) in
+            frames[2..].iter().filter(|(_, frame)| !matches!(frame.first(), None | Some(0)))
+        {
+            let message = Message::decode(frame).unwrap();
+            let encoded = message.encode();
+            let is_same = |(old, new): (&u8, &u8)| old == new || (*old, *new) == (2, 3);
+            assert_eq!(encoded.len(), frame.len(), "{name}: {}", message.name());
+            assert!(frame.iter().zip(&encoded).all(is_same), "{name}: {}", message.name());
+            assert_eq!(Message::decode(&encoded).unwrap(), message, "{name}");
         }
     }
 }

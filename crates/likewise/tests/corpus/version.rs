@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 
 use likewise_node::cluster::secret::Secret;
-use likewise_state::codec::Format;
 use sha2::{Digest as _, Sha256};
 
 use super::description::hex;
@@ -58,15 +57,6 @@ impl Version {
                 scope.spawn(|| test(version));
             }
         });
-    }
-
-    /// The format of its links.
-    pub(crate) fn format(&self) -> Format {
-        match self.name.as_str() {
-            "v1" => Format::V1,
-            "v2" => Format::V2,
-            _ => Format::V3,
-        }
     }
 
     pub(crate) fn file(&self, name: &str) -> PathBuf {

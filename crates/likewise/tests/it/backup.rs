@@ -264,5 +264,8 @@ fn check_golden(name: &str, format: Format) {
         assert_eq!(parts[0].bytes, pieces(&state)[0]);
     }
     assert_eq!((footer.entries, footer.ended), (300, 1_790_000_000_500));
-    assert_eq!(merged(&parts).root_digest_in(format), state.root_digest_in(format));
+    // Version 1 has no times.
+    let digest =
+        if format == Format::V1 { State::root_digest_without_times } else { State::root_digest };
+    assert_eq!(digest(&merged(&parts)), digest(&state));
 }

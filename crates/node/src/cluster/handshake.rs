@@ -25,7 +25,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_state::codec::Format;
 use snow::{Builder, HandshakeState};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf, split};
 use tokio::time::timeout;
@@ -47,18 +46,9 @@ pub struct Versions {
 }
 
 impl Versions {
-    /// The versions that this release speaks.
-    pub const SPOKEN: Self = Self { oldest: 1, newest: 3 };
-
-    /// The format of entries and digests on a link that uses this version.
-    #[must_use]
-    pub const fn format(version: u8) -> Format {
-        match version {
-            1 => Format::V1,
-            2 => Format::V2,
-            _ => Format::V3,
-        }
-    }
+    /// The versions that this release speaks: its own, and that of the previous release. Releases 0.3.0 and 0.4.0 both
+    /// have version 3.
+    pub const SPOKEN: Self = Self { oldest: 3, newest: 3 };
 }
 
 /// How long the accepter waits for the preamble. A node sends it as soon as it has connected. Anything else that

@@ -28,12 +28,10 @@ pub(crate) struct Hello {
     /// A digest of the empty state. It is equal on both nodes if they have the same digest key, and reveals nothing
     /// else about the key.
     digests: String,
-    /// Whether the node traces requests, and wants the trace context of the writes that it receives. Older releases
-    /// don't know the message that carries it, and would close the link. They don't send this field either, so it is
-    /// left out if false.
+    /// Whether the node traces requests, and wants the trace context of the writes that it receives.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     takes_contexts: bool,
-    /// Its release. Older releases send neither this nor the next field.
+    /// Its release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     version: Option<String>,
     /// Its uptime in milliseconds.
@@ -45,7 +43,7 @@ pub(crate) struct Hello {
     /// The name of its shard. Left out by nodes that have neither a list nor a shard in their settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     shard: Option<String>,
-    /// Whether it takes part when slots move. Older releases don't send it.
+    /// Whether it takes part when slots move. Nodes with voters don't.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     can_move: bool,
 }

@@ -22,7 +22,7 @@ use tokio::time::{interval, timeout};
 
 use crate::cluster::faults::PeerFaults;
 use crate::cluster::gossip::Command;
-use crate::cluster::handshake::{SecureChannel, Versions};
+use crate::cluster::handshake::SecureChannel;
 use crate::cluster::link_error::LinkError;
 use crate::cluster::metered::Metered;
 use crate::cluster::stream::{FrameReader, FrameWriter};
@@ -94,7 +94,7 @@ pub(crate) async fn carry(
     let _ = commands.send(Command::LinkOpened { peer: peer.clone(), notices: notify }).await;
     let LinkStream { reader, writer, version } = stream;
     tracing::debug!(peer = peer.name, ?direction, version, "link opened");
-    let link = node.link_opened(peer, direction, Versions::format(version), outgoing);
+    let link = node.link_opened(peer, direction, outgoing);
     let guard = LinkGuard { node, link };
     tokio::select! {
         ended = receive(&guard, commands, reader, faults.clone()) => ended,

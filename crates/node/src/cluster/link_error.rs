@@ -15,8 +15,8 @@ pub enum LinkError {
     NotLikewise,
     /// The two nodes have no version of the protocol in common.
     #[error(
-        "the peer speaks versions {} to {} of the protocol, this node {} to {}; upgrade the older one",
-        theirs.oldest, theirs.newest, ours.oldest, ours.newest
+        "the peer speaks versions {} to {} of the protocol, this node {} to {}; {}",
+        theirs.oldest, theirs.newest, ours.oldest, ours.newest, version_remedy(*theirs, *ours)
     )]
     Version {
         /// The versions that the peer speaks.
@@ -80,6 +80,15 @@ impl LinkError {
             Self::ReadTimeout => "silent",
             Self::WriteTimeout => "stuck",
         }
+    }
+}
+
+/// What the operator can do about two nodes without a common version.
+const fn version_remedy(theirs: Versions, ours: Versions) -> &'static str {
+    if theirs.newest < ours.oldest {
+        "the peer runs a release before 0.3.0: update it to 0.3.0 first, or stop all nodes and start them with this release"
+    } else {
+        "the peer runs a later release: update this node one release at a time, or stop all nodes and start them with that release"
     }
 }
 

@@ -43,9 +43,7 @@ pub enum ChangeError {
          without --voters and --consistency, and repeat this: see docs/operating/scaling.md"
     )]
     Voters,
-    #[error(
-        "{0} has voters or runs an older release; restart it with this release and without --voters, and repeat this"
-    )]
+    #[error("{0} has voters; restart it without --voters, and repeat this")]
     CannotMove(String),
     #[error(
         "{0:?} can't be the name of a new shard; use 1 to {NAME_BYTES_MAX} of a-z, 0-9, _ and -"

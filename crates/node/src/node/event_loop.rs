@@ -294,9 +294,9 @@ impl EventLoop {
             }
             Event::Input(input) => self.handle(input),
             Event::Journal(event) => self.handle_journal_event(event),
-            Event::LinkOpened(OpenedLink { link, peer, direction, format, outgoing }) => {
+            Event::LinkOpened(OpenedLink { link, peer, direction, outgoing }) => {
                 self.links.insert(link, outgoing);
-                self.handle(Input::LinkOpened { link, peer, direction, format });
+                self.handle(Input::LinkOpened { link, peer, direction });
                 self.node
                     .0
                     .readiness

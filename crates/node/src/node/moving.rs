@@ -7,6 +7,7 @@ use likewise_replica::cluster::member::NodeId;
 use likewise_replica::cluster::shard::map::ShardMap;
 use likewise_replica::cluster::shard::{Shard, Shards};
 use likewise_replica::input::Input;
+use likewise_replica::request::answer::Lookup;
 use likewise_replica::request::error::RequestError;
 use likewise_replica::request::memory::Memory;
 use likewise_replica::shards::forwarding::{Question, ShardStatus};
@@ -59,7 +60,8 @@ impl Node {
     /// What another node holds, if it tells.
     pub(crate) async fn report_of(&self, node: NodeId) -> Option<Report> {
         let pending = self.send_question(Question::read(&Census, Slots::NONE).to(node)).ok()?;
-        let read = timeout(REPORT_TIMEOUT, pending).await.ok()?.ok()?.ok()??;
+        let lookup = timeout(REPORT_TIMEOUT, pending).await.ok()?.ok()?.ok()?;
+        let Lookup::Answered(read) = lookup else { return None };
         decode_answer::<Census>(&read.answer).ok()?
     }
 

@@ -32,7 +32,7 @@ fn a_node_that_catches_up_reports_what_it_waits_for() {
     for (other, linked) in [(2, "1 member linked"), (3, "2 members linked")] {
         let peer = Peer::named(NodeId(other), format!("node-{other}"));
         let (outgoing, messages) = mpsc::channel(1_024);
-        links.push((node.link_opened(peer, Direction::Outgoing, Format::V2, outgoing), messages));
+        links.push((node.link_opened(peer, Direction::Outgoing, outgoing), messages));
         until_status(&node, &format!("catching up with the cluster: {linked}"));
     }
     node.skip_catch_up();

@@ -42,7 +42,7 @@ pub struct Peer {
     pub takes_contexts: bool,
     /// Its shard.
     pub shard: Shard,
-    /// Whether it takes part when slots move. Nodes of older releases don't, nor those with voters.
+    /// Whether it takes part when slots move. Nodes with voters don't.
     pub can_move: bool,
 }
 

@@ -10,7 +10,7 @@
 //!
 //! Many of them travel in one [`Message`](crate::message::Message).
 
-use likewise_state::codec::{DecodeCause, DecodeError, Format, Reader, put_kind, put_varint};
+use likewise_state::codec::{DecodeCause, DecodeError, Reader, put_kind, put_varint};
 use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::id::{Kind, PostId, UserId};
@@ -105,12 +105,12 @@ fn delta(reader: &mut Reader<'_>) -> Result<Delta, DecodeError> {
 }
 
 impl VoterRequest {
-    pub(crate) fn put(&self, format: Format, bytes: &mut Vec<u8>) {
+    pub(crate) fn put(&self, bytes: &mut Vec<u8>) {
         match self {
             Self::Merge { id, entries } => {
                 bytes.push(1);
                 put_varint(bytes, id.0);
-                put_bytes(bytes, entries.in_format(format).as_bytes());
+                put_bytes(bytes, entries.as_bytes());
             }
             Self::Read { id, post, digest, pauses_writes, entries_max, users, entries } => {
                 bytes.push(2);
@@ -121,7 +121,7 @@ impl VoterRequest {
                 put_varint(bytes, *entries_max as u64);
                 put_varint(bytes, users.len() as u64);
                 users.iter().for_each(|user| put_bytes(bytes, user.as_bytes()));
-                put_bytes(bytes, entries.in_format(format).as_bytes());
+                put_bytes(bytes, entries.as_bytes());
             }
             Self::ResumeWrites { post } => {
                 bytes.push(3);
@@ -157,7 +157,7 @@ impl VoterRequest {
 }
 
 impl VoterReply {
-    pub(crate) fn put(&self, format: Format, bytes: &mut Vec<u8>) {
+    pub(crate) fn put(&self, bytes: &mut Vec<u8>) {
         match self {
             Self::Merged { id } => {
                 bytes.push(1);
@@ -170,7 +170,7 @@ impl VoterReply {
                 put_varint(bytes, *likes);
                 put_varint(bytes, lengths.len() as u64);
                 lengths.iter().for_each(|length| put_varint(bytes, length.value()));
-                put_bytes(bytes, entries.in_format(format).as_bytes());
+                put_bytes(bytes, entries.as_bytes());
             }
         }
     }

@@ -7,7 +7,6 @@
 
 use std::collections::BTreeMap;
 
-use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
 use likewise_state::slot::SLOTS;
 use likewise_state::state::State;
@@ -33,7 +32,7 @@ pub(super) struct StateCopy {
 
 /// The digest by which voters compare a slot: without the times, on which no reply depends.
 fn compared(state: &State, slot: usize) -> Digest {
-    state.slot_digest_in(Format::V1, slot)
+    state.slot_digest_without_times(slot)
 }
 
 impl Quorum {
@@ -96,7 +95,7 @@ impl Quorum {
         }
         let copy = StateCopy { node, sent_on, generation, is_active, last_frame: None };
         self.copies.insert(link, copy);
-        replication.peers.transfer_slots(node, &View::default(), &slots);
+        replication.peers.transfer_slots(node, &View::ALL, &slots);
     }
 
     /// Whether this node, as a voter, has told that another voter is this node in this generation.

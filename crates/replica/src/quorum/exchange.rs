@@ -176,7 +176,7 @@ impl Quorum {
     }
 
     pub(super) fn send(&mut self, link: LinkId, message: &Message, replication: &mut Replication) {
-        let bytes = message.encode(replication.peers.view(link).format);
+        let bytes = message.encode();
         self.metrics.bytes_sent += bytes.len() as u64;
         replication.peers.send_bytes(link, bytes);
     }
@@ -185,11 +185,10 @@ impl Quorum {
     pub(super) fn send_outgoing(&mut self, replication: &mut Replication) {
         let voters_hash = self.voters_hash;
         for (link, Outgoing { requests, replies }) in std::mem::take(&mut self.outgoing) {
-            let format = replication.peers.view(link).format;
-            for requests in split(requests, |request, bytes| request.put(format, bytes)) {
+            for requests in split(requests, VoterRequest::put) {
                 self.send(link, &Message::VoterRequests { voters_hash, requests }, replication);
             }
-            for replies in split(replies, |reply, bytes| reply.put(format, bytes)) {
+            for replies in split(replies, VoterReply::put) {
                 self.send(link, &Message::VoterReplies { voters_hash, replies }, replication);
             }
         }

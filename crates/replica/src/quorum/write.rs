@@ -78,11 +78,6 @@ impl Quorum {
         if self.operations.len() >= OPERATIONS_MAX {
             return replication.answer(request, Answer::Quorum(Err(RequestError::Overloaded)));
         }
-        if !operation.post.kind().is_plain()
-            && !replication.update.allows_new_kinds(&replication.peers)
-        {
-            return replication.answer(request, Answer::Quorum(Err(Refusal::OlderMembers.into())));
-        }
         let deadline = replication.now() + timeout;
         self.next_check = self.next_check.min(deadline);
         let Operation { level, post, kind, now, trace } = operation;

@@ -9,7 +9,6 @@
 
 use std::time::Duration;
 
-use likewise_state::codec::Format;
 use likewise_state::entry::Entry;
 use likewise_state::id::{Kind, PostId};
 use likewise_state::slot::Slots;
@@ -17,14 +16,13 @@ use likewise_state::slot::Slots;
 use crate::limits::FORWARDED_WRITES_BYTES;
 use crate::output::Output;
 use crate::replica::Replica;
-use crate::replication::Replication;
 use crate::replication::shared_batch::Merged;
 use crate::request::answer::{Answer, Durable};
 use crate::request::division::{Division, Joined, Part};
 use crate::request::error::RequestError;
 use crate::request::id::RequestId;
 use crate::request::majority::{Agreed, Consistency, Level, Operation};
-use crate::request::write::{Change, Refusal, Write, Writes, Written};
+use crate::request::write::{Change, Write, Writes, Written};
 use crate::shards::forwarding::Question;
 use crate::shards::forwarding::serving::Serving;
 
@@ -45,9 +43,6 @@ impl Replica {
     pub(super) fn write(&mut self, request: RequestId, writes: Writes) {
         if let Consistency::Majority(level, timeout) = writes.consistency {
             return self.write_by_majority(request, writes, level, timeout);
-        }
-        if self.is_too_new(&writes) {
-            return self.refuse_too_new(request);
         }
         if self.directory.ticket().is_for_all() {
             return self.replication.write_or_wait(request, writes);
@@ -100,20 +95,6 @@ impl Replica {
         }
     }
 
-    /// Whether a member would misread these writes, if they were forwarded to it.
-    fn is_too_new(&self, writes: &Writes) -> bool {
-        let Replication { update, peers, .. } = &self.replication;
-        writes.has_new_kinds && !update.allows_new_kinds(peers)
-            || writes.concerns_floors()
-                && update.understood(peers).format < Format::V3
-                && writes.iter().any(|write| write.oldest_format() >= Format::V3)
-    }
-
-    fn refuse_too_new(&mut self, request: RequestId) {
-        self.divided.remove(&request);
-        self.replication.answer(request, Answer::Write(Err(Refusal::OlderMembers.into())));
-    }
-
     /// Sends each write to the node that answers for its post now.
     fn divide(&mut self, request: RequestId, writes: &Part) {
         let Some(forwarding) = self.forwarding.as_ref().filter(|_| cfg!(feature = "shards")) else {
@@ -159,9 +140,6 @@ impl Replica {
                 self.divided.remove(&request);
                 self.replication.answer(request, answer);
             }
-            Some(Joined::SecondRound(floors, _)) if self.is_too_new(&floors) => {
-                self.refuse_too_new(request)
-            }
             Some(Joined::SecondRound(floors, outcomes)) => {
                 let (mut division, all) = Division::new(floors, Slots::ALL);
                 division.first_round = Some(outcomes);
@@ -178,9 +156,6 @@ impl Replica {
         level: Level,
         timeout: Duration,
     ) {
-        if writes.has_new_kinds && self.is_too_new(&writes) {
-            return self.refuse_too_new(request);
-        }
         let operation = match writes.only() {
             Write::Like(like, Change::Action { action, seen, .. }) => {
                 Operation::write(level, like, action, seen)

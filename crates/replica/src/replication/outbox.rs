@@ -11,7 +11,6 @@ use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use likewise_state::chunk::ChunkWriter;
-use likewise_state::codec::Format;
 use likewise_state::mistake;
 use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
@@ -23,7 +22,6 @@ use crate::request::trace::{TraceContext, WaitingContexts};
 /// The outbox of one open link.
 pub(crate) struct Outbox {
     bounds: Bounds,
-    format: Format,
     entries: VecDeque<EntryRef>,
     /// How many of the first entries are of the backlog, and the last frame that had any.
     backlog: usize,
@@ -65,16 +63,10 @@ struct Frame {
 }
 
 impl Outbox {
-    /// The outbox of a link that has this format, and begins with a backlog.
-    pub(crate) fn new(
-        bounds: Bounds,
-        format: Format,
-        backlog: Vec<EntryRef>,
-        now: Duration,
-    ) -> Self {
+    /// The outbox of a link that begins with a backlog.
+    pub(crate) fn new(bounds: Bounds, backlog: Vec<EntryRef>, now: Duration) -> Self {
         Self {
             bounds,
-            format,
             backlog: backlog.len(),
             backlog_frame: 0,
             waiting_since: (!backlog.is_empty()).then_some(now),
@@ -240,7 +232,7 @@ impl Outbox {
                         self.chunks_sent = 0;
                     }
                     let bytes = self.chunk_due.map_or(usize::MAX, |_| MOVED_CHUNK_BYTES);
-                    let new = || ChunkWriter::new(self.format).with_chunks_of(bytes);
+                    let new = || ChunkWriter::with_chunks_of(bytes);
                     self.stream.get_or_insert_with(new).begin(state, usize::from(slot));
                 }
                 None => return self.stream.take()?.finish(),

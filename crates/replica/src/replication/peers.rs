@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
@@ -42,9 +41,6 @@ use spreading::Wanted;
 pub use status::{PeerStatus, RepairMetrics};
 use transfer::Transfer;
 use view::View;
-
-/// Why a link is closed if the peer would misread the floors or kinds of this node.
-pub const OUTDATED: &str = "the peer runs an older release, which doesn't understand the deletions or kinds here; update it";
 
 /// Everything that a replica knows of its peers. Other modules read some of the fields, and only methods change them.
 pub(crate) struct Peers {
@@ -236,25 +232,16 @@ impl Peers {
         self.now.saturating_sub(self.last_change)
     }
 
-    pub(crate) fn opened(
-        &mut self,
-        link: LinkId,
-        peer: Peer,
-        direction: Direction,
-        format: Format,
-    ) {
-        if self.is_outdated(format) {
-            return self.close(link, OUTDATED.to_owned());
-        }
+    pub(crate) fn opened(&mut self, link: LinkId, peer: Peer, direction: Direction) {
         let is_same_shard = peer.shard == self.shard;
-        let view = View { slots: Wanted::all_if(is_same_shard).own, format };
+        let view = View { slots: Wanted::all_if(is_same_shard).own };
         if direction == Direction::Outgoing {
             let is_known = self.receivers.contains_key(&peer.node);
             if !is_known && self.receivers.len() >= PEERS_MAX {
                 let reason = format!("this node replicates to {PEERS_MAX} peers already");
                 return self.close(link, reason);
             }
-            self.add_receiver(link, &peer, format);
+            self.add_receiver(link, &peer);
         } else {
             // The awaited entries were lost with an earlier link, and a backlog must not count in their place.
             self.awaited.take_if(|awaited| awaited.from == peer.node);
@@ -277,11 +264,11 @@ impl Peers {
     }
 
     /// Sends the changes for a peer on this link from now on, beginning with the peer's backlog.
-    fn add_receiver(&mut self, link: LinkId, peer: &Peer, format: Format) {
+    fn add_receiver(&mut self, link: LinkId, peer: &Peer) {
         self.suspend(peer.node);
         let is_same_shard = peer.shard == self.shard;
         let backlog = if is_same_shard { self.backlogs.take(peer.node) } else { Vec::new() };
-        let mut outbox = Outbox::new(self.bounds, format, backlog, self.now);
+        let mut outbox = Outbox::new(self.bounds, backlog, self.now);
         if !is_same_shard {
             outbox.pace();
         }
@@ -399,7 +386,7 @@ impl Peers {
     }
 
     pub(crate) fn send(&mut self, link: LinkId, message: &Message) {
-        let bytes = message.encode(self.format(link));
+        let bytes = message.encode();
         if message.is_repair() {
             self.metrics.bytes_sent += bytes.len() as u64;
         }
@@ -408,11 +395,7 @@ impl Peers {
 
     /// What is sent and compared on a link.
     pub(crate) fn view(&self, link: LinkId) -> View {
-        self.links.get(&link).map_or_else(View::default, |link| link.view)
-    }
-
-    fn format(&self, link: LinkId) -> Format {
-        self.links.get(&link).map_or_else(Format::default, |link| link.view.format)
+        self.links.get(&link).map_or(View::ALL, |link| link.view)
     }
 
     /// Whether the peer on a link is of the shard of this node.
@@ -420,15 +403,7 @@ impl Peers {
         self.links.get(&link).is_none_or(|link| link.is_same_shard)
     }
 
-    fn is_outdated(&self, format: Format) -> bool {
-        format < self.state.oldest_format()
-            && !mistake!("lives are sent to a node of release 0.2.0")
-    }
-
     pub(crate) fn send_bytes(&mut self, link: LinkId, message: Vec<u8>) {
-        if self.state.oldest_format() > Format::V1 && self.is_outdated(self.format(link)) {
-            return self.close(link, OUTDATED.to_owned());
-        }
         self.outputs.push_back(Output::Send { link, message });
     }
 

@@ -22,7 +22,6 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use likewise_state::mistake;
@@ -35,7 +34,6 @@ use parking_lot::Mutex;
 use crate::cluster::directory::Directory;
 use crate::limits::{Bounds, WRITES_MAX};
 use crate::output::BatchId;
-use crate::replication::update::Understood;
 use crate::request::division::{Divided, Division};
 use crate::request::majority::Consistency;
 use crate::request::memory::Memory;
@@ -101,15 +99,13 @@ impl SharedBatch {
     /// Merges the writes of a client into the state, on this thread. Pass the result to the replica as
     /// [`Input::Merged`](crate::input::Input::Merged), and the client is answered when they are durable.
     ///
-    /// `None` if nothing was done because only the replica can decide: about floors, voters and older members, and while a user is erased, the
-    /// memory is full, the journal can't write or too much waits for it. Then pass in
+    /// Returns `None` and does nothing if only the replica can decide: about floors and voters, and while a user is
+    /// erased, the memory is full, the journal can't write or too much waits for the journal. Then pass in
     /// [`Input::Write`](crate::input::Input::Write).
     #[must_use]
     pub fn merge(&self, writes: &Writes) -> Option<Merged> {
         assert!(writes.len() <= WRITES_MAX, "a request of {} writes", writes.len());
-        let is_first_new_kind = writes.has_new_kinds && self.state.oldest_format() < Format::V3;
-        if writes.concerns_floors() || is_first_new_kind || writes.consistency != Consistency::Local
-        {
+        if writes.concerns_floors() || writes.consistency != Consistency::Local {
             return None;
         }
         let _floors = self.state.keep_user_floors()?;
@@ -147,8 +143,7 @@ impl SharedBatch {
             true => displaced.insert(Delta::default()).push(entry, value),
             false => self.push(displaced.take(), entry, value, at),
         };
-        let (outcomes, trace) =
-            writes.merge(&self.state, Understood::default(), Memory::Available, on_change);
+        let (outcomes, trace) = writes.merge(&self.state, Memory::Available, on_change);
         // All that was changed or found is in this batch at the latest.
         let batch = BatchId(self.next.load(Ordering::Relaxed));
         Some(Merged { outcomes, trace, batch, division: None })

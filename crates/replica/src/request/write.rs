@@ -1,8 +1,7 @@
 //! Writes of clients and their outcomes: likes and unlikes, and entries of a backup.
 
-use likewise_state::codec::Format;
 use likewise_state::entry::Entry;
-use likewise_state::floor::{Floor, FloorChange, Floors};
+use likewise_state::floor::{Floor, FloorChange, Floors, Rule};
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::mistake;
@@ -12,7 +11,6 @@ use likewise_state::value::{Time, Value};
 use serde::{Deserialize, Serialize};
 
 use crate::limits::SEEN_AHEAD_MAX;
-use crate::replication::update::Understood;
 use crate::request::condition::Condition;
 use crate::request::majority::Consistency;
 use crate::request::memory::Memory;
@@ -47,19 +45,16 @@ impl<'a> Write<'a> {
         }
     }
 
-    /// The oldest format whose nodes understand the write.
-    pub(crate) const fn oldest_format(self) -> Format {
+    /// Whether the write changes, implies or overrules a floor.
+    const fn concerns_floor(self) -> bool {
         match self {
-            Self::Entry(_, value) if value.length().needs_lives() => Format::V3,
-            Self::Like(_, Change::Anew { .. }) => Format::V3,
-            Self::Entry(Entry::Floor(_), _) | Self::Floor(..) => Format::V2,
-            Self::Entry(Entry::Like(_), _) | Self::Like(..) => Format::V1,
+            Self::Floor(..)
+            | Self::Entry(Entry::Floor(_), _)
+            | Self::Like(_, Change::Anew { .. }) => true,
+            // A like of a later life proves that its post or user was reopened.
+            Self::Entry(Entry::Like(_), value) => value.length().needs_lives(),
+            Self::Like(..) => false,
         }
-    }
-
-    /// Whether it changes, implies or overrules a floor.
-    fn concerns_floor(self) -> bool {
-        self.oldest_format() > Format::V1
     }
 }
 
@@ -139,8 +134,6 @@ pub struct Writes {
     pub(crate) consistency: Consistency,
     /// Whether any of them changes, implies or overrules a floor.
     concerns_floors: bool,
-    /// Whether any of them has a kind that releases before 0.3.0 can't read.
-    pub(crate) has_new_kinds: bool,
 }
 
 impl Writes {
@@ -227,7 +220,7 @@ impl Writes {
 
     /// Appends an entry of a backup: raises a like or a floor to `value`, unless it has a greater one already.
     ///
-    /// It can be refused with [`Refusal::MemoryFull`], and a floor with [`Refusal::OlderMembers`].
+    /// It can be refused with [`Refusal::MemoryFull`].
     pub fn push_entry<'a>(&mut self, entry: impl Into<Entry<'a>>, value: Value) {
         self.add(Write::Entry(entry.into(), value));
     }
@@ -241,7 +234,6 @@ impl Writes {
     #[inline]
     pub(super) fn add(&mut self, write: Write<'_>) {
         self.concerns_floors |= write.concerns_floor();
-        self.has_new_kinds |= write.entry().has_new_kind();
         let (entry, number, at) = write.encode();
         self.packed.push(entry, number, at);
     }
@@ -277,14 +269,13 @@ impl Writes {
         self.concerns_floors
     }
 
-    /// Merges the writes into a state, and reports each change. Changes of
-    /// floors are refused if there are older members. Returns the outcomes, and the trace context if anything has changed.
+    /// Merges the writes into a state, and reports each change. Returns the outcomes, and the trace context if
+    /// anything has changed.
     ///
     /// This is all that a write of a client does to the state, on whichever thread it is merged.
     pub(crate) fn merge(
         &self,
         state: &State,
-        understood: Understood,
         memory: Memory,
         mut on_change: impl OnChange,
     ) -> (Vec<Outcome>, Option<TraceContext>) {
@@ -297,7 +288,6 @@ impl Writes {
                 Write::Like(like, change) => {
                     self.merge_like(state, like, change, memory, &mut on_change)
                 }
-                _ if write.oldest_format() > understood.format => Err(Refusal::OlderMembers),
                 _ if write.concerns_floor() && memory == Memory::Exhausted => {
                     Err(Refusal::MemoryFull)
                 }
@@ -309,7 +299,7 @@ impl Writes {
                 }
                 Write::Entry(entry, value) => Ok(state.merge_entry(entry, value, &mut on_change)),
                 Write::Floor(floor, change, now) => {
-                    Ok(state.change_floor_with(floor, change, now, understood.rule, &mut on_change))
+                    Ok(state.change_floor_with(floor, change, now, Rule::Lives, &mut on_change))
                 }
             };
             has_changed |= raised.is_ok_and(Raised::changed);

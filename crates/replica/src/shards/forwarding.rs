@@ -43,7 +43,7 @@ pub(crate) mod serving;
 /// The first byte of a question.
 const READ: u8 = 0;
 const WRITE: u8 = 1;
-/// A set of slots follows, and then the question about them. Only for peers that [can move](crate::cluster::member::Peer::can_move).
+/// A set of slots follows, and then the question about them.
 const WITHIN: u8 = 2;
 
 /// What a client wants of another shard.
@@ -106,9 +106,9 @@ impl Question {
         *self.slots
     }
 
-    /// The question about some of its slots, for a node that can move or one that can't.
-    fn encode(&self, slots: &Slots, can_move: bool) -> Arc<[u8]> {
-        if !(self.names_slots && can_move) {
+    /// The question about some of its slots.
+    fn encode(&self, slots: &Slots) -> Arc<[u8]> {
+        if !self.names_slots {
             return self.bytes.clone();
         }
         let slots = postcard::to_allocvec(slots).expect("slots fit the memory");

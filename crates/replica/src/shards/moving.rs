@@ -64,7 +64,7 @@ use starting::Starting;
 use taking::Taking;
 
 /// Why a link is closed if the peer can't be told which slots this node serves.
-pub const CANNOT_MOVE: &str = "the peer has voters or runs an older release, so it can't be in a cluster whose shards change; update it, without --voters";
+pub const CANNOT_MOVE: &str = "the peer has voters, so it can't be in a cluster whose shards change; restart it without --voters";
 
 /// Why a link is closed if the peer is of a cluster with other first shards.
 const OTHER_CLUSTER: &str =

@@ -23,7 +23,6 @@ use likewise_replica::request::majority::{Agreed, Operation};
 use likewise_replica::request::trace::TraceContext;
 use likewise_replica::request::write::{Outcome, Writes};
 use likewise_replica::shards::query;
-use likewise_state::codec::Format;
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::slot::SLOTS;
@@ -86,8 +85,6 @@ pub(crate) struct TestNode {
     pub(crate) placement: Option<Vec<u8>>,
     /// Whether it accepts trace contexts on links that are opened to it from now on.
     pub(crate) takes_contexts: bool,
-    /// The latest format that it knows, for links that are opened from now on.
-    pub(crate) format: Format,
     /// The spans that it has reported: the sender of the writes, their duration, and their contexts.
     pub(crate) applied: Vec<(String, Duration, Vec<TraceContext>)>,
     /// Its shard, if there are several.
@@ -258,11 +255,10 @@ impl Cluster {
         self.links += 1;
         self.nodes[from].links.insert(here, (to, there));
         self.nodes[to].links.insert(there, (from, here));
-        let format = self.nodes[from].format.min(self.nodes[to].format);
         let (peer, direction) = (self.peer(to), Direction::Outgoing);
-        self.handle(from, Input::LinkOpened { link: here, peer, direction, format });
+        self.handle(from, Input::LinkOpened { link: here, peer, direction });
         let (peer, direction) = (self.peer(from), Direction::Incoming);
-        self.handle(to, Input::LinkOpened { link: there, peer, direction, format });
+        self.handle(to, Input::LinkOpened { link: there, peer, direction });
     }
 
     /// Closes all links between two nodes. Messages in transit are lost.
@@ -485,7 +481,6 @@ impl TestNode {
             identities: None,
             placement: None,
             takes_contexts: false,
-            format: Format::default(),
             applied: Vec::new(),
             shard: Shard::default(),
         }

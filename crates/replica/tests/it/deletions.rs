@@ -3,7 +3,6 @@
 use likewise_replica::limits::ERASED_ID_TIME;
 use likewise_replica::request::majority::{Level, Operation};
 use likewise_replica::request::write::Refusal;
-use likewise_state::codec::Format;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::length::Action::{self, Like, Unlike};
 use likewise_state::slot::SLOTS;
@@ -135,21 +134,6 @@ fn a_node_that_a_client_knows_to_be_behind_asks_its_peers() {
     assert_eq!(refused, Err(Refusal::Behind));
     // `outcome` has waited for a second, which is what the client is told to do.
     assert_eq!(outcome(&mut cluster, 0, Writes::one(like("ann"), Like, seen)), Ok(true));
-}
-
-#[test]
-fn deletions_wait_until_all_members_know_them() {
-    let mut cluster = Cluster::new(2);
-    cluster.nodes[1].format = Format::V1;
-    (0..2).for_each(|node| cluster.handle(node, Input::Alone));
-    cluster.connect(0, 1);
-    let mut restored = Writes::default();
-    let floor = Floor::Post(like("ann").post);
-    restored.push_entry(floor, CausalLength::new(1_000_000).unwrap().into());
-    for writes in [delete(), restored] {
-        assert_eq!(outcome(&mut cluster, 0, writes), Err(Refusal::OlderMembers));
-    }
-    assert_eq!(outcome(&mut cluster, 0, Writes::one(like("ann"), Like, None)), Ok(true));
 }
 
 /// Three voters, and node 3 without a vote. Each change is made on one node, and has reached only one more.

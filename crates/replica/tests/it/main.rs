@@ -4,7 +4,7 @@
 
 mod cluster;
 mod deletions;
-mod update;
+mod old_deletions;
 mod durability;
 mod in_sync;
 mod joining;

@@ -1,6 +1,6 @@
 //! The encoding of messages, and invalid messages from peers.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use likewise_replica::cluster::identities::{VoterIdentities, VoterIdentity};
 use likewise_replica::cluster::member::{Direction, LinkId, Peer};
@@ -13,7 +13,6 @@ use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::request::majority::PostKey;
 use likewise_replica::request::trace::TraceContext;
 use likewise_replica::shards::query::TABLE;
-use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
 use likewise_state::id::Kind;
 use likewise_state::slot::SLOTS;
@@ -125,7 +124,7 @@ fn all_messages() -> impl Iterator<Item = Message> {
 #[test]
 fn the_manual_lists_every_kind_of_message_and_every_query() {
     let mut kinds: Vec<(u8, String)> =
-        all_messages().map(|it| (it.encode(Format::V2)[0], it.name().to_owned())).collect();
+        all_messages().map(|it| (it.encode()[0], it.name().to_owned())).collect();
     kinds.sort();
     let queries =
         TABLE.iter().map(|(tag, name, _)| (*tag, name.replace("<'_>", "").replace("'_, ", "")));
@@ -138,26 +137,41 @@ fn the_manual_lists_every_kind_of_message_and_every_query() {
 
 #[test]
 fn messages_match_the_golden_files() {
-    for (version, format) in [(1, Format::V1), (2, Format::V2)] {
-        compare_with_golden(&format!("messages-{version}.bin"), format, &every_message());
-        compare_with_golden(&format!("ballots-{version}.bin"), format, &every_quorum_message());
+    compare_with_golden("messages-3.bin", &every_message());
+    compare_with_golden("ballots-3.bin", &every_quorum_message());
+    compare_with_golden("contexts-1.bin", &[contexts(2)]);
+    compare_with_golden("shards-2.bin", &every_shard_message());
+    compare_with_golden("moving-3.bin", &moving_messages());
+}
+
+/// Release 0.3.0 sends a delta as version 2, unless the delta needs version 3.
+#[test]
+fn the_messages_of_the_previous_release_are_read() {
+    let files = [("messages-2.bin", every_message()), ("ballots-2.bin", every_quorum_message())];
+    for (name, expected) in files {
+        let bytes = std::fs::read(golden_path(name)).unwrap();
+        let (mut rest, mut messages) = (&*bytes, Vec::new());
+        while let Some((len, tail)) = rest.split_first_chunk() {
+            let (message, tail) = tail.split_at(u32::from_le_bytes(*len) as usize);
+            messages.push(Message::decode(message).unwrap());
+            rest = tail;
+        }
+        assert_eq!(messages, expected, "{name}");
     }
-    compare_with_golden("contexts-1.bin", Format::V1, &[contexts(2)]);
-    compare_with_golden("shards-2.bin", Format::V2, &every_shard_message());
-    compare_with_golden("moving-3.bin", Format::V3, &moving_messages());
+}
+
+fn golden_path(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/golden").join(name)
 }
 
 /// Nodes of different releases exchange messages, so the encoding of a version never changes. `LIKEWISE_BLESS=1` writes
 /// missing files, and never changes an existing one.
-fn compare_with_golden(name: &str, format: Format, messages: &[Message]) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/golden").join(name);
+fn compare_with_golden(name: &str, messages: &[Message]) {
+    let path = golden_path(name);
     let mut bytes = Vec::new();
     for message in messages {
-        let encoded = message.encode(format);
-        let decoded = Message::decode(&encoded).unwrap();
-        assert_eq!(decoded.encode(format), encoded, "{name}");
-        // Only the latest format has everything.
-        assert!(decoded == *message || format == Format::V1, "{name}");
+        let encoded = message.encode();
+        assert_eq!(Message::decode(&encoded).as_ref(), Ok(message), "{name}");
         bytes.extend_from_slice(&(encoded.len() as u32).to_le_bytes());
         bytes.extend_from_slice(&encoded);
     }
@@ -178,7 +192,7 @@ fn replica_with_links() -> Replica {
     for (link, direction) in [(1, Direction::Outgoing), (2, Direction::Incoming)] {
         let peer = Peer { takes_contexts: true, ..Peer::named(NodeId(9), "p") };
         replica.handle(
-            Input::LinkOpened { link: LinkId(link), peer, direction, format: Format::V2 },
+            Input::LinkOpened { link: LinkId(link), peer, direction },
             Duration::from_secs(1),
         );
     }
@@ -192,10 +206,10 @@ fn a_message_with_too_many_items_or_contexts_is_refused() {
         voters_hash: 1,
         replies: vec![VoterReply::Merged { id: RoundId(1) }; count],
     };
-    assert!(Message::decode(&replies(QUORUM_MESSAGE_ITEMS_MAX).encode(Format::V2)).is_ok());
-    assert!(Message::decode(&replies(QUORUM_MESSAGE_ITEMS_MAX + 1).encode(Format::V2)).is_err());
-    assert!(Message::decode(&contexts(CONTEXTS_MAX).encode(Format::V2)).is_ok());
-    assert!(Message::decode(&contexts(CONTEXTS_MAX + 1).encode(Format::V2)).is_err());
+    assert!(Message::decode(&replies(QUORUM_MESSAGE_ITEMS_MAX).encode()).is_ok());
+    assert!(Message::decode(&replies(QUORUM_MESSAGE_ITEMS_MAX + 1).encode()).is_err());
+    assert!(Message::decode(&contexts(CONTEXTS_MAX).encode()).is_ok());
+    assert!(Message::decode(&contexts(CONTEXTS_MAX + 1).encode()).is_err());
 }
 
 #[test]
@@ -204,7 +218,7 @@ fn an_unexpected_message_closes_only_its_link() {
         for link in [1, 2] {
             let mut replica = replica_with_links();
             let link = LinkId(link);
-            let received = Input::Received { link, message: message.encode(Format::V2) };
+            let received = Input::Received { link, message: message.encode() };
             replica.handle(received, Duration::from_secs(1));
             while let Some(output) = replica.poll_output() {
                 match output {
@@ -233,7 +247,7 @@ proptest! {
     ) {
         let message = [vec![tag], bytes].concat();
         if let Ok(decoded) = Message::decode(&message) {
-            prop_assert_eq!(Message::decode(&decoded.encode(Format::V2)), Ok(decoded));
+            prop_assert_eq!(Message::decode(&decoded.encode()), Ok(decoded));
         }
         let mut replica = replica_with_links();
         replica.handle(Input::Received { link: LinkId(link), message }, Duration::from_secs(1));

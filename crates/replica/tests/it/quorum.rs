@@ -8,7 +8,6 @@ use likewise_replica::limits::Bounds;
 use likewise_replica::message::Message;
 use likewise_replica::message::voter::{RoundId, VoterRequest};
 use likewise_replica::request::majority::{Consistency, Level, Operation, PostKey, ReplyStatus};
-use likewise_state::codec::Format;
 use likewise_state::id::{Kind, PostId};
 
 use super::cluster::Cluster;
@@ -276,8 +275,7 @@ fn a_write_waits_for_at_most_one_pause() {
             users: Vec::new(),
             entries: Delta::default(),
         };
-        let message =
-            Message::VoterRequests { voters_hash, requests: vec![read] }.encode(Format::V2);
+        let message = Message::VoterRequests { voters_hash, requests: vec![read] }.encode();
         let link = cluster.incoming(0, 1);
         cluster.handle(0, Input::Received { link, message });
         if turn == 20 {

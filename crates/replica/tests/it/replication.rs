@@ -5,8 +5,6 @@ use likewise_replica::limits::{
     BATCH_BYTES_FROM_PEERS, FRAMES_IN_FLIGHT_MAX, OUTBOX_ENTRIES_MAX, REPAIR_INTERVAL, TICK_MIN,
 };
 use likewise_replica::message::Message;
-use likewise_replica::request::write::Refusal;
-use likewise_state::codec::Format;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::PostId;
 use likewise_state::length::CausalLength;
@@ -241,7 +239,7 @@ fn a_peer_that_exceeds_its_window_is_disconnected() {
         assert!(cluster.closed.is_empty(), "{:?}", cluster.closed);
         let mut delta = Delta::default();
         delta.push(like(&frame.to_string()), CausalLength::LIKED_ONCE);
-        let message = Message::Delta { frame, delta }.encode(Format::V2);
+        let message = Message::Delta { frame, delta }.encode();
         cluster.handle(1, Input::Received { link: LinkId(1), message });
     }
     assert!(cluster.closed[0].contains("frames at once"), "{:?}", cluster.closed);
@@ -294,34 +292,4 @@ fn a_deletion_reaches_every_node_and_wins_over_what_a_lagging_one_brings() {
     cluster.run_until_equal();
     cluster.assert_equal();
     assert_eq!([0, 1, 2].map(|node| cluster.nodes[node].likes()), [0, 0, 0]);
-}
-
-/// A node of release 0.1.0 would bring deleted likes back.
-#[test]
-fn nodes_that_know_no_deletion_prevent_one_and_are_refused_after_it() {
-    let mut cluster = Cluster::connected(2);
-    let floor = Floor::Post(PostId::new("post-0").unwrap());
-    let delete = |cluster: &mut Cluster| {
-        let mut writes = Writes::default();
-        writes.push_floor(floor, FloorChange::Close, 1_772_352_900_000_000);
-        let request = cluster.write_all(0, writes);
-        cluster.run_for(Duration::from_millis(10));
-        let Some(Answer::Write(Ok(done))) = cluster.nodes[0].answers.remove(&request) else {
-            panic!("no answer")
-        };
-        done.outcomes[0].map(|written| written.changed)
-    };
-    cluster.disconnect(0, 1);
-    cluster.nodes[1].format = Format::V1;
-    cluster.connect(0, 1);
-    assert_eq!(delete(&mut cluster), Err(Refusal::OlderMembers));
-    cluster.disconnect(0, 1);
-    assert_eq!(delete(&mut cluster), Ok(true));
-    cluster.connect(0, 1);
-    assert!(
-        cluster.closed.iter().all(|reason| reason.contains("update it")),
-        "{:?}",
-        cluster.closed
-    );
-    assert!(cluster.nodes[0].replica.peers().is_empty());
 }

@@ -10,12 +10,11 @@ use likewise_replica::limits::{Bounds, FORWARDED_WRITE_TIMEOUT, NOT_READY_TIME};
 use likewise_replica::replica::Replica;
 use likewise_replica::request::answer::{Answer, Lookup};
 use likewise_replica::request::error::RequestError::{self, *};
-use likewise_replica::request::write::{Anew, Refusal, Writes, Written};
+use likewise_replica::request::write::{Refusal, Writes, Written};
 use likewise_replica::shards::forwarding::Question;
 use likewise_replica::shards::query::feed::{AMONG_POSTS_MAX, Feed};
 use likewise_replica::shards::query::posts::{Count, Likers};
 use likewise_replica::shards::query::{PostQuery, Query, Tagged, decode_answer};
-use likewise_state::codec::Format;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
@@ -444,23 +443,4 @@ fn a_client_merges_its_own_part_and_a_missing_shard_fails_only_the_other() {
     let request = it.cluster.request(0, |request| Input::Merged { request, merged });
     let Answer::Write(Ok(done)) = it.cluster.answer(0, request) else { panic!("both have failed") };
     assert!(matches!(done.outcomes[..], [Err(Refusal::ShardUnreachable), Ok(_)]), "{done:?}");
-}
-
-#[test]
-fn an_older_shard_gets_no_write_that_it_would_misread() {
-    let mut it = Sharded::new(2, Bounds::default());
-    for older in [2, 3] {
-        it.cluster.disconnect(0, older);
-        it.cluster.nodes[older].format = Format::V2;
-        it.cluster.connect(0, older);
-    }
-    let post = it.post_of(1);
-    let like = Like::new(&post, "like", "ann").unwrap();
-    let [mut anew, mut reopened] = [Writes::default(), Writes::default()];
-    anew.push_anew(Anew::All, like, Action::Like, CausalLength::UNTOUCHED, None);
-    reopened.push_entry(like, CausalLength::new((1 << 52) + (1 << 46) + 1).unwrap().into());
-    for writes in [anew, reopened] {
-        assert_eq!(it.cluster.commit(0, writes), Err(Refusal::OlderMembers.into()));
-    }
-    assert!(it.like(0, &post, "ann").unwrap().changed);
 }

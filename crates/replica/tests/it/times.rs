@@ -1,7 +1,6 @@
 //! A like keeps the time at which the user gave it, on every node and through retries and imports.
 
 use likewise_replica::request::majority::Level;
-use likewise_state::codec::Format;
 use likewise_state::length::Action::{self, Like, Unlike};
 use likewise_state::value::{Time, Value};
 
@@ -67,33 +66,4 @@ fn quorum_writes_keep_the_first_time_at_every_node() {
     }
     cluster.run_until_equal();
     assert_eq!(cluster.nodes[2].state.value(like("ann")), value(1, 10));
-}
-
-/// Nodes of release 0.1.0 know no times. Their links carry and compare everything else.
-#[test]
-fn repair_comes_to_rest_between_nodes_with_and_without_times() {
-    let mut cluster = Cluster::new(3);
-    cluster.nodes[2].format = Format::V1;
-    (0..3).for_each(|node| cluster.handle(node, Input::Alone));
-    cluster.connect(0, 1);
-    for user in 0..300 {
-        let name = format!("user-{user}");
-        let writes = Writes::one(like(&name), Like, None).made_at(Time::new(7 + user));
-        cluster.write_all(user as usize % 2, writes);
-    }
-    // These two links send what is missing, and then compare.
-    cluster.connect(0, 2);
-    cluster.connect(1, 2);
-    cluster.run_for(Duration::from_secs(30));
-    let roots = |format| cluster.nodes.iter().map(move |node| node.state.root_digest_in(format));
-    assert!(roots(Format::V1).all(|root| Some(root) == roots(Format::V1).next()));
-    assert_eq!(cluster.nodes[0].state.root_digest(), cluster.nodes[1].state.root_digest());
-    assert_eq!(cluster.nodes[1].state.value(like("user-0")), value(1, 7));
-    assert_eq!(cluster.nodes[2].state.value(like("user-0")), value(1, 0));
-    let frames = cluster.frame_bytes;
-    cluster.run_for(Duration::from_secs(60));
-    assert_eq!(cluster.frame_bytes, frames, "nothing is sent again");
-    assert!(cluster.nodes.iter().all(|node| node.replica.is_flushed()));
-    let peers = cluster.nodes[0].replica.peers();
-    assert!(peers.iter().all(|peer| peer.equal == Some(true)), "{peers:?}");
 }

@@ -5,7 +5,6 @@ use likewise_replica::limits::{Bounds, CONTEXTS_MAX, TICK_MIN};
 use likewise_replica::message::Message;
 use likewise_replica::request::majority::{Level, Operation};
 use likewise_replica::request::trace::TraceContext;
-use likewise_state::codec::Format;
 
 use super::cluster::Cluster;
 use super::quorum::{by_majority, set};
@@ -142,7 +141,7 @@ fn entries_of_a_repair_have_no_context() {
 fn linked(direction: Direction, takes_contexts: bool) -> Replica {
     let mut replica = Replica::new(NodeId(0), Arc::new(State::new(Keys::for_tests())));
     let peer = Peer { takes_contexts, ..Peer::named(NodeId(9), "p") };
-    let opened = Input::LinkOpened { link: LinkId(1), peer, direction, format: Format::V2 };
+    let opened = Input::LinkOpened { link: LinkId(1), peer, direction };
     replica.handle(opened, Duration::from_secs(1));
     while replica.poll_output().is_some() {}
     replica
@@ -186,7 +185,7 @@ fn contexts_precede_their_frame_and_are_sent_only_to_peers_that_accept_them() {
 fn excess_contexts_of_a_peer_are_dropped() {
     let mut replica = linked(Direction::Incoming, false);
     let receive = |replica: &mut Replica, message: &Message| {
-        let received = Input::Received { link: LinkId(1), message: message.encode(Format::V2) };
+        let received = Input::Received { link: LinkId(1), message: message.encode() };
         replica.handle(received, Duration::from_secs(2));
     };
     for _ in 0..1_000 {

@@ -42,13 +42,6 @@ impl<'a> Entry<'a> {
         }
     }
 
-    /// Whether it has a kind that is not [plain](Kind::is_plain), which releases before 0.3.0 can't read.
-    #[must_use]
-    #[inline]
-    pub fn has_new_kind(self) -> bool {
-        matches!(self, Self::Like(Like { kind, .. }) | Self::Floor(Floor::Kind(_, kind)) if !kind.is_plain())
-    }
-
     #[inline]
     pub(crate) fn encode(self) -> (PostId<'a>, Kind<'a>, UserId<'a>) {
         match self {

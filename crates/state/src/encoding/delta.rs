@@ -3,9 +3,8 @@
 //! Each entry states that the value of a like is at least the given one. Merging a delta twice, late, or after a newer
 //! one changes nothing.
 //!
-//! A delta has version 3 only if one of its lengths or kinds needs it. So release 0.2.0 reads exactly those that it understands.
-
-use std::borrow::Cow;
+//! Every delta in memory has the latest version. [`Delta::decode`] converts the older versions, which are in old journals
+//! and backups. Peers of release 0.3.0 also send version 2.
 
 use crate::algebra::entry::Entry;
 use crate::algebra::id::Like;
@@ -14,11 +13,16 @@ use crate::algebra::life::LIMIT;
 use crate::algebra::value::Value;
 use crate::encoding::codec::{DecodeError, Format};
 use crate::encoding::packed::Packed;
-use crate::mistake;
 
 /// A list of (entry, value). An entry can occur more than once.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Delta(Packed);
+
+impl Default for Delta {
+    fn default() -> Self {
+        Self(Packed::new(Format::V3))
+    }
+}
 
 impl Delta {
     /// Appends an entry.
@@ -26,9 +30,6 @@ impl Delta {
     pub fn push<'a>(&mut self, entry: impl Into<Entry<'a>>, value: impl Into<Value>) {
         let (entry, value) = (entry.into(), value.into());
         debug_assert!(value != Value::default(), "an untouched like is not a change");
-        if (value.length().needs_lives() || entry.has_new_kind()) && self.0.format() == Format::V2 {
-            self.0.require(Format::V3);
-        }
         self.0.push(entry, value.length().value(), value.at());
     }
 
@@ -39,18 +40,6 @@ impl Delta {
         } else {
             self.0.append(&std::mem::take(other).0);
         }
-    }
-
-    /// The same entries for readers of `format`. Version 1 has no times.
-    #[must_use]
-    pub fn in_format(&self, format: Format) -> Cow<'_, Self> {
-        mistake!("times are sent to nodes that don't know them" => return Cow::Borrowed(self));
-        if self.0.format() <= format {
-            return Cow::Borrowed(self);
-        }
-        let mut delta = Self(Packed::new(format));
-        self.entries().for_each(|(entry, value)| delta.push(entry, value));
-        Cow::Owned(delta)
     }
 
     /// The number of entries.
@@ -71,24 +60,28 @@ impl Delta {
         self.0.as_bytes()
     }
 
-    /// Validates an encoded delta. O(bytes).
+    /// Validates an encoded delta of any version, and converts it to the latest one. O(bytes).
     ///
     /// # Errors
     /// The first invalid entry and its offset.
     pub fn decode(bytes: Vec<u8>) -> Result<Self, DecodeError> {
-        let mut needs_lives = false;
+        let mut has_large_lengths = false;
         let is_length = |number| {
-            needs_lives |= number > LIMIT;
+            has_large_lengths |= number > LIMIT;
             number >= 1 && number <= CausalLength::MAX.value()
         };
-        let delta = Self(Packed::decode(bytes, is_length)?);
+        let mut delta = Self(Packed::decode(bytes, is_length)?);
         let format = delta.0.format();
-        if !needs_lives || format >= Format::V3 {
+        // Versions 2 and 3 have the same layout. They differ only in the meaning of large lengths.
+        if format == Format::V3 || (format == Format::V2 && !has_large_lengths) {
+            delta.0.relabel(Format::V3);
             return Ok(delta);
         }
-        let mut renumbered = Self(Packed::new(format));
-        delta.entries().for_each(|(entry, value)| renumbered.push(entry, format.read_value(value)));
-        Ok(renumbered)
+        let mut converted = Self::default();
+        for (entry, value) in delta.entries() {
+            converted.push(entry, format.read_value(value));
+        }
+        Ok(converted)
     }
 
     /// The entries, in the order in which they were pushed.

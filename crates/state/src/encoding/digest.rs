@@ -17,7 +17,6 @@ use siphasher::sip128::{Hasher128, SipHasher24};
 use crate::algebra::id::{Kind, PostId};
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::{Time, Value};
-use crate::encoding::codec::Format;
 
 /// The digest of a set of entries. The digest of the empty set is 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -80,7 +79,7 @@ impl std::fmt::Debug for DigestKey {
 /// The digests of a set of entries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Digests {
-    /// Without the times. Nodes of release 0.1.0 know no times, and voters compare posts by their lengths.
+    /// Without the times. Voters compare posts by their lengths alone.
     pub(crate) lengths: Digest,
     /// With the times.
     pub(crate) values: Digest,
@@ -101,14 +100,6 @@ impl Digests {
     pub(crate) fn from_bytes(bytes: &[u8; Self::BYTES]) -> Self {
         let (halves, _) = bytes.as_chunks();
         Self { lengths: Digest::from_bytes(halves[0]), values: Digest::from_bytes(halves[1]) }
-    }
-
-    /// The digest that nodes with this format compare.
-    pub(crate) const fn of(self, format: Format) -> Digest {
-        match format {
-            Format::V1 => self.lengths,
-            Format::V2 | Format::V3 => self.values,
-        }
     }
 }
 

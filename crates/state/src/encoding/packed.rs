@@ -8,7 +8,7 @@
 //!          varint (number << 1 | has a time), 4 bytes of time if it has one
 //! ```
 //!
-//! Version 1 has no times, and the number is not shifted.
+//! Version 1 is only read. It has no times, and the number is not shifted.
 //!
 //! Consecutive entries of one post contain its id once. The same bytes go to disk and to peers, so a batch is encoded
 //! only once.
@@ -47,9 +47,9 @@ impl Default for Packed {
 }
 
 impl Packed {
-    /// An empty list. One of version 1 drops the times.
-    #[must_use]
-    pub fn new(format: Format) -> Self {
+    /// An empty list.
+    pub(crate) fn new(format: Format) -> Self {
+        debug_assert!(format != Format::V1, "version 1 is only read");
         Self { format, bytes: vec![format as u8], len: 0, last: None }
     }
 
@@ -82,30 +82,26 @@ impl Packed {
         let user = user.as_str();
         put_varint(&mut self.bytes, user.len() as u64);
         self.bytes.extend_from_slice(user.as_bytes());
-        match self.format {
-            Format::V1 => put_varint(&mut self.bytes, number),
-            Format::V2 | Format::V3 => {
-                put_varint(&mut self.bytes, number << 1 | u64::from(time.is_some()));
-                time.iter().for_each(|time| self.bytes.extend(time.seconds().to_le_bytes()));
-            }
+        put_varint(&mut self.bytes, number << 1 | u64::from(time.is_some()));
+        if let Some(time) = time {
+            self.bytes.extend(time.seconds().to_le_bytes());
         }
         self.len += 1;
     }
 
     /// Appends all entries of another list. O(bytes).
     pub fn append(&mut self, other: &Self) {
-        self.require(other.format);
+        assert!(self.format == other.format, "two lists of different versions");
         self.bytes.extend_from_slice(&other.bytes[1..]);
         self.len += other.len;
         // The next entry contains its post again.
         self.last = None;
     }
 
-    /// Raises the version to one with the same layout.
-    pub(crate) fn require(&mut self, format: Format) {
-        assert!((self.format == Format::V1) == (format == Format::V1), "another layout");
-        self.format = self.format.max(format);
-        self.bytes[0] = self.format as u8;
+    /// Changes the version to another one with the same layout.
+    pub(crate) fn relabel(&mut self, format: Format) {
+        self.format = format;
+        self.bytes[0] = format as u8;
     }
 
     #[inline]

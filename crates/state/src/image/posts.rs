@@ -98,7 +98,6 @@ pub(super) fn read(
         posts.push(&stored, likes);
         *used |= prefix;
         let totals = SlotTotals::new(likes, stored.entries, stored.floors, kind);
-        state.store.note_kind(kind);
         slot.count(
             (record, Name::read(name).default()),
             SlotTotals::default(),

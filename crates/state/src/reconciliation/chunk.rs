@@ -10,7 +10,8 @@
 //!                4 bytes of time, if the group has times and the user likes the post; 0 = unknown
 //! ```
 //!
-//! Version 1 has no times, and the number of entries is not shifted.
+//! Only version 3 is written. The others are in old snapshots. Version 1 has no times, and
+//! the number of entries is not shifted.
 //!
 //! The first chunk that refers to a user contains the id. Users are numbered from 0 in the order of their ids in the
 //! stream, and later chunks refer to these numbers. So chunks must be read in order. Within a group the numbers
@@ -69,7 +70,6 @@ impl State {
 /// Writes the chunks of one stream, slot by slot.
 #[derive(Default)]
 pub struct ChunkWriter {
-    format: Format,
     /// By how many bytes its chunks are shorter than usual.
     shorter_by: usize,
     /// The number in this stream of each user, by the user's number on this node, and that of the user of floors.
@@ -90,12 +90,12 @@ struct Chunk {
 }
 
 impl Chunk {
-    fn take(&mut self, format: Format) -> Option<Vec<u8>> {
+    fn take(&mut self) -> Option<Vec<u8>> {
         if self.groups.is_empty() {
             return None;
         }
         let chunk = std::mem::take(self);
-        let mut bytes = vec![format as u8];
+        let mut bytes = vec![Format::V3 as u8];
         put_varint(&mut bytes, chunk.new_users);
         bytes.extend_from_slice(&chunk.new_user_bytes);
         bytes.extend_from_slice(&chunk.groups);
@@ -105,16 +105,10 @@ impl Chunk {
 }
 
 impl ChunkWriter {
-    /// A stream for readers of `format`.
+    /// A stream whose chunks end when they have so many bytes.
     #[must_use]
-    pub fn new(format: Format) -> Self {
-        Self { format, ..Self::default() }
-    }
-
-    /// The same with chunks that end when they have so many bytes.
-    #[must_use]
-    pub fn with_chunks_of(self, bytes: usize) -> Self {
-        Self { shorter_by: CHUNK_BYTES.saturating_sub(bytes), ..self }
+    pub fn with_chunks_of(bytes: usize) -> Self {
+        Self { shorter_by: CHUNK_BYTES.saturating_sub(bytes), ..Self::default() }
     }
 
     /// The chunks that are full after a slot. Its last entries are in the first chunk of the next slot.
@@ -155,7 +149,7 @@ impl ChunkWriter {
 
     /// The last chunk, unless it is empty.
     pub fn finish(&mut self) -> Option<Vec<u8>> {
-        self.chunk.take(self.format)
+        self.chunk.take()
     }
 
     fn floor(&mut self, state: &State, floor: Floor<'_>, length: CausalLength) {
@@ -169,17 +163,13 @@ impl ChunkWriter {
             numbered.extend(self.number(state, user).map(|number| (number, value)));
         }
         numbered.sort_unstable();
-        let has_times =
-            self.format >= Format::V2 && entries.iter().any(|(_, value)| value.at().is_some());
+        let has_times = entries.iter().any(|(_, value)| value.at().is_some());
         let groups = &mut self.chunk.groups;
         put_varint(groups, post.as_str().len() as u64);
         groups.extend_from_slice(post.as_str().as_bytes());
         put_kind(groups, kind);
         let len = numbered.len() as u64;
-        put_varint(
-            groups,
-            if self.format == Format::V1 { len } else { len << 1 | u64::from(has_times) },
-        );
+        put_varint(groups, len << 1 | u64::from(has_times));
         let mut last = 0;
         for (number, value) in numbered {
             let has_length = value.length() != CausalLength::LIKED_ONCE;
@@ -193,7 +183,7 @@ impl ChunkWriter {
             last = number;
         }
         if groups.len() + self.chunk.new_user_bytes.len() + self.shorter_by >= CHUNK_BYTES {
-            self.full.extend(self.chunk.take(self.format));
+            self.full.extend(self.chunk.take());
         }
     }
 

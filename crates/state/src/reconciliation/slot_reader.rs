@@ -2,7 +2,6 @@
 
 use std::ops::Range;
 
-use crate::encoding::codec::Format;
 use crate::encoding::digest::{Digests, PostHasher};
 use crate::state::State;
 use crate::state::entry_ref::EntryRef;
@@ -15,7 +14,6 @@ use crate::store::{floor_entries, floor_of};
 /// steps.
 pub struct SlotReader {
     slot: usize,
-    format: Format,
     posts: Posts,
     /// The numbers of the posts, and of the floors of users, that have not been hashed.
     numbers: Range<u32>,
@@ -33,25 +31,24 @@ struct ReadPost {
 }
 
 impl SlotReader {
-    /// A reader of a slot for nodes with this format. It copies the slot.
+    /// A reader of a slot. It copies the slot.
     #[must_use]
-    pub fn new(state: &State, format: Format, slot: usize) -> Self {
+    pub fn new(state: &State, slot: usize) -> Self {
         let posts = state.store.copy(slot);
-        Self { numbers: 0..posts.end(), posts, ..Self::of_user_floors(state, format, slot) }
+        Self { numbers: 0..posts.end(), posts, ..Self::of_user_floors(state, slot) }
     }
 
     /// The same for the floors of users alone.
     #[must_use]
-    pub fn of_user_floors(state: &State, format: Format, slot: usize) -> Self {
+    pub fn of_user_floors(state: &State, slot: usize) -> Self {
         let (posts, user_floors) = (Posts::default(), 0..state.user_floors_in(slot) as u32);
-        Self { slot, format, posts, numbers: 0..0, user_floors, post: None, buffer: Vec::new() }
+        Self { slot, posts, numbers: 0..0, user_floors, post: None, buffer: Vec::new() }
     }
 
     /// The next entry with 64 bits of its digest, which nodes compare to find differences. It takes about 150 ns.
     /// `state` must be the one that created the reader.
     pub fn next(&mut self, state: &State) -> Option<(u64, EntryRef)> {
-        let format = self.format;
-        let hashed = |digests: Digests, entry| Some((digests.of(format).low(), entry));
+        let hashed = |digests: Digests, entry| Some((digests.values.low(), entry));
         if let Some(number) = self.user_floors.next() {
             let digests = state.user_floors.read().digests_of(number, &state.keys.digest);
             return hashed(digests, EntryRef::of_user_floor(number));

@@ -3,7 +3,6 @@
 //! Each step drops whole posts, and only while the slot has the digest that the caller knows. So an entry that arrives
 //! meanwhile stays. The floors of users belong to no slot, and stay too.
 
-use crate::encoding::codec::Format;
 use crate::encoding::digest::Digest;
 use crate::state::State;
 use crate::storage::posts::Name;
@@ -37,14 +36,14 @@ impl State {
     /// The digest of a slot without the floors of users. O(1).
     #[must_use]
     pub fn posts_digest(&self, slot: usize) -> Digest {
-        self.store.slots[slot].read().digests.of(Format::V2)
+        self.store.slots[slot].read().digests.values
     }
 
     /// Drops about so many entries, and returns what is left. `None` if nothing is, or if the slot has changed.
     pub fn drop_step(&self, remainder: Remainder, entries: usize) -> Option<Remainder> {
         let (Remainder { slot, digest, mut next }, ids) = (remainder, &self.store.ids);
         let mut writer = self.store.write(slot);
-        if writer.digests().of(Format::V2) != digest {
+        if writer.digests().values != digest {
             return None;
         }
         let (mut left, mut cuts, mut buffer) = (entries, Vec::new(), Vec::new());
@@ -69,7 +68,7 @@ impl State {
         if is_done {
             self.store.occupied.remove(slot);
         }
-        let digest = writer.digests().of(Format::V2);
+        let digest = writer.digests().values;
         drop(writer);
         self.unlink_cuts(2 * entries);
         (!is_done).then_some(Remainder { slot, digest, next })

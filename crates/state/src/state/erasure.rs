@@ -17,7 +17,6 @@ use crate::algebra::id::UserId;
 use crate::algebra::length::CausalLength;
 use crate::algebra::life::CLOCK_MAX;
 use crate::algebra::value::Value;
-use crate::encoding::codec::Format;
 use crate::encoding::digest::Digest;
 use crate::mistake;
 use crate::state::entry_ref::EntryRef;
@@ -157,8 +156,8 @@ impl State {
     /// The digest of the floors of all users, as nodes with this format compute it.
     #[cold]
     #[must_use]
-    pub fn user_floors_digest(&self, format: Format) -> Digest {
-        self.user_floors.read().digests.of(format)
+    pub fn user_floors_digest(&self) -> Digest {
+        self.user_floors.read().digests.values
     }
 
     /// How many floors of users the entries of a slot include.

@@ -1,14 +1,14 @@
-//! What releases before 0.3.0 can take of a state, and what their data needs.
+//! The deletions of release 0.2.0, which are in old data folders and backups.
 //!
-//! Their deletions follow [`Rule::Clock`](crate::algebra::floor::Rule::Clock). Merging leaves such an *old deletion* as it is,
-//! because its reopening may still be on the way. The replica repeats it when all members are updated and in sync.
+//! Such an *old deletion* follows [`Rule::Clock`](crate::algebra::floor::Rule::Clock). Merging leaves an old deletion as it
+//! is, because its reopening may still be on the way. The replica repeats the deletion by today's rule when all members
+//! are in sync.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use crate::algebra::floor::{Floor, is_closed};
 use crate::algebra::length::CausalLength;
 use crate::algebra::life::{CLOCK_MAX, END, Parts};
-use crate::encoding::codec::Format;
 use crate::encoding::delta::Delta;
 use crate::state::State;
 use crate::state::erasure::USER_FLOORS_SLOT;
@@ -17,7 +17,6 @@ use crate::state::erasure::USER_FLOORS_SLOT;
 #[derive(Default)]
 pub(crate) struct SeenFloors {
     any: AtomicBool,
-    lives: AtomicBool,
     far_future: AtomicBool,
     old_deletions: AtomicU64,
 }
@@ -25,9 +24,7 @@ pub(crate) struct SeenFloors {
 impl SeenFloors {
     pub(crate) fn add(&self, floor: CausalLength) {
         self.any.store(true, Ordering::Relaxed);
-        if floor.needs_lives() {
-            self.lives.store(true, Ordering::Relaxed);
-        } else if floor.value() > CLOCK_MAX {
+        if !floor.needs_lives() && floor.value() > CLOCK_MAX {
             self.far_future.store(true, Ordering::Relaxed);
         }
         if is_old_deletion(floor) {
@@ -52,18 +49,6 @@ impl State {
     #[must_use]
     pub fn has_floors(&self) -> bool {
         self.seen_floors.any.load(Ordering::Relaxed)
-    }
-
-    /// The oldest format whose readers understand all floors and kinds of this state.
-    #[must_use]
-    pub fn oldest_format(&self) -> Format {
-        let is_new = self.seen_floors.lives.load(Ordering::Relaxed)
-            || self.store.has_new_kinds.load(Ordering::Relaxed);
-        match (self.has_floors(), is_new) {
-            (_, true) => Format::V3,
-            (true, false) => Format::V2,
-            (false, false) => Format::V1,
-        }
     }
 
     /// Whether a floor was made by a clock that showed the year 2103 or later.

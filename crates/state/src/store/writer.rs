@@ -96,7 +96,6 @@ impl Writer<'_> {
             if kind.is_like() {
                 default
             } else {
-                self.store.note_kind(kind);
                 self.slot.posts.insert_kind(&self.store.ids, default, kind)
             }
         });

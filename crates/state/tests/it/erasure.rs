@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use likewise_state::chunk::{ChunkLoader, ChunkWriter};
-use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use likewise_state::floor::{Deleted, Floor, FloorChange};
@@ -225,7 +224,7 @@ fn send_chunks(from: &State, to: &State) {
 
 fn send_deltas(from: &State, to: &State) {
     for slot in 0..SLOTS {
-        let mut reader = SlotReader::new(from, Format::V2, slot);
+        let mut reader = SlotReader::new(from, slot);
         let entries: Vec<_> = std::iter::from_fn(|| reader.next(from)).map(|(_, it)| it).collect();
         assert_eq!(entries.len(), from.entries_in(slot));
         let delta = from.delta_of(&entries);
@@ -294,7 +293,7 @@ proptest! {
             check(state, model);
             assert_eq!(model, &nodes[0].1);
             assert_eq!(state.root_digest(), nodes[0].0.root_digest());
-            assert_eq!(state.root_digest_in(Format::V1), nodes[0].0.root_digest_in(Format::V1));
+            assert_eq!(state.root_digest_without_times(), nodes[0].0.root_digest_without_times());
         }
     }
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use likewise_state::chunk::ChunkLoader;
-use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 use likewise_state::floor::Floor;
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
@@ -167,17 +166,4 @@ fn switching_between_ever_new_choices_leaves_few_kinds() {
     (0..1_000).for_each(|number| _ = write(&state, &format!("vote:{number}"), Action::Like));
     assert_eq!(state.reactions(post()), [("vote:999".to_owned(), 1)]);
     assert!(state.kinds(post()).len() <= 10, "{:?}", state.kinds(post()));
-}
-
-#[test]
-fn kinds_that_are_not_plain_shut_older_releases_out_also_after_a_restart() {
-    for (kind, format) in [("heart", Format::V1), ("👍", Format::V3), ("vote:up", Format::V3)] {
-        let state = State::new(Keys::for_tests());
-        write(&state, kind, Action::Like);
-        let restarted = image::load(&image::write(&state), Keys::for_tests()).unwrap();
-        assert_eq!([state.oldest_format(), restarted.oldest_format()], [format; 2]);
-        let mut delta = Delta::default();
-        delta.push(Like::new("poll", kind, "ann").unwrap(), length(1));
-        assert_eq!(delta.as_bytes()[0], format.max(Format::V2) as u8);
-    }
 }

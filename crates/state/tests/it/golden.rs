@@ -6,11 +6,10 @@
 
 use std::path::{Path, PathBuf};
 
-use likewise_state::chunk::{ChunkLoader, ChunkWriter};
+use likewise_state::chunk::ChunkLoader;
 use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 use likewise_state::id::{Kind, Like, PostId};
-use likewise_state::slot::SLOTS;
 use likewise_state::state::{Keys, State};
 
 use crate::reference::value;
@@ -46,48 +45,61 @@ fn golden(name: &str, bytes: &[u8]) -> Vec<u8> {
 
 /// Version 1 has no times.
 fn without_times() -> Delta {
-    delta().in_format(Format::V1).into_owned()
+    let mut without_times = Delta::default();
+    for (entry, value) in delta().entries() {
+        without_times.push(entry, value.length());
+    }
+    without_times
 }
 
 #[test]
 fn deltas() {
-    for (name, delta) in [("delta-1.bin", without_times()), ("delta-2.bin", delta())] {
-        let expected = golden(name, delta.as_bytes());
-        assert_eq!(delta.as_bytes(), expected, "{name}");
-        assert!(Delta::decode(expected).unwrap().entries().eq(delta.entries()), "{name}");
+    assert_eq!(delta().as_bytes(), golden("delta-3.bin", delta().as_bytes()));
+    let files =
+        [("delta-1.bin", without_times()), ("delta-2.bin", delta()), ("delta-3.bin", delta())];
+    for (name, delta) in files {
+        let read = Delta::decode(std::fs::read(path(name)).unwrap()).unwrap();
+        assert!(read.entries().eq(delta.entries()), "{name}");
+        assert_eq!(read.as_bytes()[0], Format::V3 as u8, "{name}");
     }
 }
 
 #[test]
 fn chunks() {
-    let files =
-        [("chunk-1.bin", Format::V1, without_times()), ("chunk-2.bin", Format::V2, delta())];
-    for (name, format, delta) in files {
+    let state_of = |delta: &Delta| {
         let state = State::new(Keys::for_tests());
-        assert_eq!(state.merge_delta(&delta), ENTRIES.len());
-        let mut writer = ChunkWriter::new(format);
-        assert!((0..SLOTS).all(|slot| writer.slot(&state, slot).is_empty()));
-        let chunk = writer.finish().unwrap();
-        // The order of the users depends on the numbers that the node has given them, so that of 0.2.0 differs.
-        assert_eq!(chunk, golden(&format!("written-{name}"), &chunk), "{name}");
-        let expected = std::fs::read(path(name)).unwrap();
-        assert_eq!(chunk.len(), expected.len(), "{name}");
-        for chunk in [chunk, expected] {
-            let read = State::new(Keys::for_tests());
-            assert_eq!(ChunkLoader::default().load(&read, &chunk), Ok(ENTRIES.len()), "{name}");
-            assert_eq!(read.root_digest(), state.root_digest(), "{name}");
-        }
+        assert_eq!(state.merge_delta(delta), ENTRIES.len());
+        state
+    };
+    let written = Vec::from_iter(state_of(&delta()).chunks());
+    assert_eq!(written, [golden("written-chunk-3.bin", &written[0])]);
+    // The order of the users depends on the numbers that a node has given them, so there are two files of some versions.
+    let files = [
+        ("chunk-1.bin", without_times()),
+        ("written-chunk-1.bin", without_times()),
+        ("chunk-2.bin", delta()),
+        ("written-chunk-2.bin", delta()),
+        ("written-chunk-3.bin", delta()),
+    ];
+    for (name, delta) in files {
+        let (read, chunk) = (State::new(Keys::for_tests()), std::fs::read(path(name)).unwrap());
+        assert_eq!(ChunkLoader::default().load(&read, &chunk), Ok(ENTRIES.len()), "{name}");
+        assert_eq!(read.root_digest(), state_of(&delta).root_digest(), "{name}");
     }
 }
 
 /// Nodes of different releases compare digests, so the hash is part of the protocol.
 #[test]
 fn digests() {
-    for (name, format) in [("digest-1.txt", Format::V1), ("digest-2.txt", Format::V2)] {
-        let state = State::new(Keys::for_tests());
-        state.merge_delta(&delta());
-        let summary = state.post(PostId::new("post-1").unwrap(), Kind::LIKE);
-        let text = format!("{:?}\n{:?}\n", summary.digest, state.root_digest_in(format));
+    let state = State::new(Keys::for_tests());
+    state.merge_delta(&delta());
+    let summary = state.post(PostId::new("post-1").unwrap(), Kind::LIKE);
+    let roots = [
+        ("digest-1.txt", state.root_digest_without_times()),
+        ("digest-2.txt", state.root_digest()),
+    ];
+    for (name, root) in roots {
+        let text = format!("{:?}\n{root:?}\n", summary.digest);
         assert_eq!(text.as_bytes(), golden(name, text.as_bytes()), "{name}");
     }
 }

@@ -38,9 +38,8 @@ fn check_consistency(state: &State) {
     for chunk in state.chunks() {
         loader.load(&copy, &chunk).unwrap();
     }
-    for format in [Format::V1, Format::V2] {
-        assert_eq!(state.root_digest_in(format), copy.root_digest_in(format));
-    }
+    assert_eq!(state.root_digest(), copy.root_digest());
+    assert_eq!(state.root_digest_without_times(), copy.root_digest_without_times());
     assert_eq!(state.totals().likes, copy.totals().likes);
     for user in 0..USERS {
         let user = erasure::user_name(user);

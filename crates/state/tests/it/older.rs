@@ -1,6 +1,5 @@
 //! The deletions of release 0.2.0.
 
-use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 use likewise_state::floor::{Floor, FloorChange, Rule};
 use likewise_state::id::Like;
@@ -9,7 +8,7 @@ use likewise_state::slot::SLOTS;
 use likewise_state::state::{Keys, State};
 use likewise_state::table_key::TableKey;
 
-use crate::lives::{NOW, ann, click, one, state};
+use crate::lives::{NOW, ann, click, state};
 use FloorChange::{Clear, Close, Open};
 
 fn by_clock(state: &State, floor: Floor<'_>, change: FloorChange, now: u64) {
@@ -31,9 +30,11 @@ fn repeating_an_old_deletion_removes_the_likes_that_have_beaten_it() {
         by_clock(&peer, Floor::Kind(ann().post, ann().kind), Clear, 2 * NOW);
         assert!(click(&peer, ann()));
         let _ = state.merge(&peer);
-        assert_eq!((state.totals().likes, state.oldest_format()), (1, Format::V2));
+        assert_eq!(state.totals().likes, 1);
         assert!(repeat_old_deletions(&state) > 0);
-        assert_eq!((state.totals().likes, state.oldest_format()), (0, Format::V3));
+        assert_eq!(state.totals().likes, 0);
+        let floors = state.floors_of(ann());
+        assert!(floors.post.max(floors.user).needs_lives());
         assert_eq!(repeat_old_deletions(&state), 0);
     }
 }
@@ -67,16 +68,4 @@ fn an_old_erasure_is_repeated_once_no_floor_can_be_its_reopening() {
     let _ = state.merge(&peer);
     assert!(state.old_deletions_seen() > seen);
     assert_eq!(repeat_old_deletions(&state), 1);
-}
-
-#[test]
-fn a_delta_has_version_3_exactly_if_it_needs_lives() {
-    let state = state();
-    state.change_floor(Floor::User(ann().user), Clear, u64::MAX);
-    let mut delta = state.floor_entries(ann());
-    assert_eq!(delta.as_bytes()[0], 2);
-    let deleted = state.change_floor(Floor::Post(ann().post), Close, NOW).after;
-    delta.append(&mut one(Floor::Post(ann().post), deleted));
-    assert_eq!(delta.as_bytes()[0], 3);
-    assert_eq!(Delta::decode(delta.as_bytes().to_vec()), Ok(delta));
 }

@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hasher;
 
 use likewise_state::chunk::ChunkLoader;
-use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::id::{Kind, Like, PostId};
@@ -234,21 +233,17 @@ fn run(mut state: State, reference: &mut Reference, step: &Step) -> State {
 }
 
 fn entry_refs(state: &State, slot: usize) -> Vec<EntryRef> {
-    let [in_v1, in_v2] = [Format::V1, Format::V2].map(|format| {
-        let mut reader = likewise_state::slot_reader::SlotReader::new(state, format, slot);
-        let mut entries: Vec<EntryRef> = Vec::new();
-        let mut sum = 0u64;
-        while let Some((hash, entry)) = reader.next(state) {
-            sum = sum.wrapping_add(hash);
-            entries.push(entry);
-        }
-        assert_eq!(sum, state.slot_digest_in(format, slot).low());
-        assert_eq!(entries.len(), state.entries_in(slot));
-        entries.sort_unstable();
-        entries
-    });
-    assert_eq!(in_v1, in_v2);
-    in_v2
+    let mut reader = likewise_state::slot_reader::SlotReader::new(state, slot);
+    let mut entries: Vec<EntryRef> = Vec::new();
+    let mut sum = 0u64;
+    while let Some((hash, entry)) = reader.next(state) {
+        sum = sum.wrapping_add(hash);
+        entries.push(entry);
+    }
+    assert_eq!(sum, state.slot_digest(slot).low());
+    assert_eq!(entries.len(), state.entries_in(slot));
+    entries.sort_unstable();
+    entries
 }
 
 pub(crate) fn check(state: &State, reference: &Reference) {
@@ -285,7 +280,7 @@ pub(crate) fn check(state: &State, reference: &Reference) {
         assert_eq!(state.reactions(id), reactions);
     }
     for (slot, &[lengths, values]) in slots.iter().enumerate() {
-        assert_eq!(state.slot_digest_in(Format::V1, slot), lengths, "slot {slot}");
+        assert_eq!(state.slot_digest_without_times(slot), lengths, "slot {slot}");
         assert_eq!(state.slot_digest(slot), values, "slot {slot}");
     }
     assert_eq!(state.root_digest(), slots.into_iter().map(|[_, values]| values).sum());

@@ -1,7 +1,7 @@
 //! Tests of deltas and chunks, which transfer likes between states.
 
 use likewise_state::chunk::{CHUNK_BYTES_MAX, ChunkLoader};
-use likewise_state::codec::{Format, put_kind, put_varint};
+use likewise_state::codec::{put_kind, put_varint};
 use likewise_state::delta::Delta;
 use likewise_state::id::{Kind, Like};
 use likewise_state::length::CausalLength;
@@ -62,10 +62,6 @@ proptest! {
         let read = Delta::decode(delta.as_bytes().to_vec()).unwrap();
         prop_assert_eq!(read.len(), delta.len());
         prop_assert!(read.entries().eq(delta.entries()));
-
-        let first = Delta::decode(delta.in_format(Format::V1).as_bytes().to_vec()).unwrap();
-        let lengths = delta.entries().map(|(like, value)| (like, value.length().into()));
-        prop_assert!(first.entries().eq(lengths));
     }
 
     #[test]

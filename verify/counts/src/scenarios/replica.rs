@@ -11,7 +11,6 @@ use likewise_replica::replica::Replica;
 use likewise_replica::request::answer::Answer;
 use likewise_replica::request::id::RequestId;
 use likewise_replica::request::write::Writes;
-use likewise_state::codec::Format;
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::state::{Keys, State};
@@ -65,8 +64,8 @@ impl Pair {
                 [(from, to, Direction::Outgoing), (to, from, Direction::Incoming)]
             {
                 let peer = Peer::named(NodeId(other as u64), format!("node-{other}"));
-                let (link, format) = (LinkId(from as u64), Format::V2);
-                self.handle(node, Input::LinkOpened { link, peer, direction, format });
+                let link = LinkId(from as u64);
+                self.handle(node, Input::LinkOpened { link, peer, direction });
             }
         }
     }

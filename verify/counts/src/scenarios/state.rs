@@ -1,7 +1,6 @@
 //! The state: reads and writes, and the encodings for disk and peers.
 
 use likewise_state::chunk::ChunkLoader;
-use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like};
@@ -184,7 +183,7 @@ fn hash() {
     let names = Shape::LIST.more(0);
     let slot = state.slot(likes(&names)[0].post);
     let read = counted(|| {
-        let mut reader = SlotReader::new(&state, Format::V2, slot);
+        let mut reader = SlotReader::new(&state, slot);
         std::iter::from_fn(|| reader.next(&state)).count()
     });
     assert_eq!(read, 1_000);

@@ -14,7 +14,6 @@ use likewise_replica::request::id::RequestId;
 use likewise_replica::request::write::Writes;
 use likewise_schedules::sync::mpsc::{Receiver, Sender, channel};
 use likewise_schedules::thread;
-use likewise_state::codec::Format;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use likewise_state::floor::{Floor, FloorChange};
@@ -217,8 +216,8 @@ fn a_frame_is_acknowledged_after_what_clients_have_merged_of_it() {
     explore(600, || {
         let (mut node, inputs) = Node::new();
         let peer = Peer::named(NodeId(2), "likes-2");
-        let (direction, format) = (Direction::Incoming, Format::V2);
-        let opened = Input::LinkOpened { link: LINK, peer, direction, format };
+        let direction = Direction::Incoming;
+        let opened = Input::LinkOpened { link: LINK, peer, direction };
         node.replica.handle(opened, Duration::ZERO);
         let clients = [
             client(&node, &inputs, 1, &[&[(P, "ann", Add)], &[(P, "bob", Add)]]),
@@ -231,7 +230,7 @@ fn a_frame_is_acknowledged_after_what_clients_have_merged_of_it() {
                 delta.push(like, likewise_state::length::CausalLength::LIKED_ONCE);
                 delta
             };
-            let message = Message::Delta { frame, delta }.encode(format);
+            let message = Message::Delta { frame, delta }.encode();
             inputs.send((Input::Received { link: LINK, message }, &[])).unwrap();
             node.frames.push_back((P.to_owned(), user.to_owned(), 1));
         }

@@ -33,7 +33,7 @@ pub struct QuorumOptions {
     /// How often a voter is isolated with another machine, and then loses its disk.
     pub replaced_voters: usize,
     /// Whether clients also clear these posts. This is not drawn from a random stream, so that all other choices stay
-    /// the same. No machine of such a seed is of an older release, which knows no deletions.
+    /// the same.
     pub clears: bool,
 }
 

@@ -12,7 +12,6 @@ use likewise_replica::replica::Replica;
 use likewise_replica::request::answer::Answer;
 use likewise_replica::request::id::RequestId;
 use likewise_replica::request::write::Writes;
-use likewise_state::codec::Format;
 use likewise_state::id::Like;
 use likewise_state::length::Action;
 use likewise_state::state::{Keys, State};
@@ -104,13 +103,12 @@ impl Cluster {
     }
 
     fn open_links(&mut self, node: usize, others: &[usize]) {
-        let format = Format::default();
         let replica = &mut self.nodes[node].replica;
         // All start together without data.
         replica.handle(Input::Alone, self.now);
         for &other in others {
             let (link, peer) = (self.link(node, node, other), self.peer(other));
-            let opened = Input::LinkOpened { link, peer, direction: Direction::Outgoing, format };
+            let opened = Input::LinkOpened { link, peer, direction: Direction::Outgoing };
             self.nodes[node].replica.handle(opened, self.now);
         }
         self.drive(node);
@@ -121,7 +119,7 @@ impl Cluster {
             }
             self.links.push((node, other));
             let (link, peer) = (self.link(other, node, other), self.peer(node));
-            let opened = Input::LinkOpened { link, peer, direction: Direction::Incoming, format };
+            let opened = Input::LinkOpened { link, peer, direction: Direction::Incoming };
             self.nodes[other].replica.handle(opened, self.now);
         }
     }

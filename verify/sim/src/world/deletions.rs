@@ -15,6 +15,7 @@ use likewise_state::length::{Action, CausalLength};
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
+use super::old_deletions::old_change;
 use super::{Event, World};
 use crate::clock::wall_clock;
 use crate::model::DELETED_POSTS;
@@ -27,6 +28,9 @@ const KINDS: [&str; 2] = ["like", "heart"];
 
 /// The posts and users that no client reopens.
 const FOR_GOOD: [&str; 3] = [DELETED_POSTS[0], USERS[0], USERS[1]];
+
+/// The share of clears, deletions and reopenings that follow the rule of release 0.2.0, in a run that has such.
+const OLD_RULE_SHARE: f64 = 0.8;
 
 /// The versions of some likes.
 pub(crate) type Versions = BTreeMap<Like<'static>, CausalLength>;
@@ -45,6 +49,8 @@ pub(crate) enum Request {
         /// The likes that it covers, as its node showed them.
         shown: Versions,
     },
+    /// A change by the rule of release 0.2.0, which promises nothing until it is repeated.
+    OldChange,
 }
 
 /// What these clients were told.
@@ -108,7 +114,7 @@ impl Deletions {
 }
 
 impl World {
-    /// Sends a request to a node. One that is not ready may follow the old rule, so it gets requests only in an update.
+    /// Sends a request to a node. In a run with old deletions, also a node that is not ready gets requests.
     pub(super) fn delete_or_like(&mut self) {
         let (Some(deletions), false) = (&mut self.deletions, self.is_recovering) else { return };
         let rng = &mut deletions.rng;
@@ -117,10 +123,28 @@ impl World {
         let by_majority = self.options.quorum.is_some() && rng.chance(0.4);
         let level = *rng.choose(&[Level::Quorum, Level::Linearizable]);
         let it = &self.machines[machine];
-        if it.is_ready() || it.is_open() && self.options.has_update() {
+        if it.is_ready() || it.is_open() && self.options.has_old_deletions() {
             let node = self.machines[machine].node.as_mut().expect("the node is open");
             let (mut writes, asked) =
                 deletions.next_request(&node.state, node.replica.directory().here(), by_majority);
+            let time = wall_clock(self.options.seed, machine, self.now);
+            let micros = time.map_or(0, |time| u64::from(time.seconds()) * 1_000_000);
+            if self.options.has_old_deletions()
+                && let Request::Change { floor, change, .. } = asked
+                && deletions.rng.chance(OLD_RULE_SHARE)
+            {
+                let (state, request) = (node.state.clone(), node.next_request());
+                let old = old_change(&state, &self.empty_state(), floor, change, micros);
+                if !old.is_empty() {
+                    let node = self.machines[machine].node.as_mut().expect("the node is open");
+                    node.deletions.insert(request.0, Request::OldChange);
+                    self.record(machine, "request", request.0, || {
+                        format!("old {change:?} {floor:?}")
+                    });
+                    self.write(machine, request, old);
+                }
+                return self.after(wait, Event::Deletion);
+            }
             if by_majority {
                 writes =
                     writes.with_consistency(Consistency::Majority(level, Duration::from_secs(1)));
@@ -129,11 +153,10 @@ impl World {
             let text = match &asked {
                 Request::Like { like, .. } => format!("{like:?}"),
                 Request::Change { floor, change, .. } => format!("{change:?} {floor:?}"),
+                Request::OldChange => unreachable!("it was sent above"),
             };
             node.deletions.insert(request.0, asked);
             self.record(machine, "request", request.0, || text);
-            let time = wall_clock(self.options.seed, machine, self.now);
-            let micros = time.map_or(0, |time| u64::from(time.seconds()) * 1_000_000);
             self.write(machine, request, writes.made_at_micros(micros));
         }
         self.after(wait, Event::Deletion);
@@ -143,7 +166,7 @@ impl World {
     pub(super) fn deletion_answered(&mut self, machine: usize, request: Request, written: Written) {
         let is_durable = self.is_durable(machine);
         // A deletion by the rule of release 0.2.0 promises less.
-        let has_lives = !self.options.has_update();
+        let has_lives = !self.options.has_old_deletions();
         let is_intact = !self.model.has_lost_disk;
         let told = self.deletions.as_mut().expect("the run has deletions");
         let version = written.value.length();
@@ -162,7 +185,7 @@ impl World {
                     self.fail("likes after a deletion are refused", format!("{like:?}"));
                 }
             }
-            Request::Change { change: FloorChange::Open, .. } => {}
+            Request::Change { change: FloorChange::Open, .. } | Request::OldChange => {}
             Request::Change { floor, change, by_majority, shown } => {
                 if !is_durable || !has_lives && !written.changed {
                     return;
@@ -197,7 +220,7 @@ impl World {
         if let Some((like, version)) = before.iter().find(|&(like, it)| versions[like] < *it) {
             self.fail("versions only grow", format!("n{machine}: {like:?} was at {version}"));
         }
-        if !self.options.has_update() {
+        if !self.options.has_old_deletions() {
             self.check_deleted_are_empty(machine, state);
         }
         for Like { post, kind, .. } in covered_by(Floor::User(user(USERS[0]))) {

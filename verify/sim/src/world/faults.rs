@@ -193,7 +193,6 @@ impl World {
         }
         let durability = self.options.durability[0];
         let machine = self.add_machine(durability);
-        self.plan_update_of_added(machine);
         self.after(Duration::ZERO, Event::Start { machine, epoch: 0 });
         if paused {
             self.machines[machine].pauses += 1;

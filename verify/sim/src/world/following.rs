@@ -10,7 +10,6 @@ use likewise_replica::request::error::RequestError;
 use likewise_replica::request::id::RequestId;
 use likewise_replica::request::write::Writes;
 use likewise_replica::shards::query::{self, changes};
-use likewise_state::codec::Format;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
@@ -76,7 +75,7 @@ impl World {
         let feed = self.feed.as_mut().expect("the run has a consumer");
         let held = feed.held.entry(answer.progress().source()).or_insert_with(|| likes.clone());
         held.retain(|like, version| !state.is_erasing() && likes.get(like) == Some(version));
-        let digest = self.model.digest(Format::V2, &state);
+        let digest = self.model.digest(&state);
         self.wait_at_barrier(machine, Waiting::Draft(Box::new(draft), slots, digest, asker));
     }
 
@@ -133,7 +132,7 @@ impl World {
         if let Some(item) = answer.items().find(is_ahead) {
             self.fail("a page has nothing that the journal lacks", format!("n{machine}: {item:?}"));
         }
-        let is_settled = self.model.digest(Format::V2, &state) == digest && !state.is_erasing();
+        let is_settled = self.model.digest(&state) == digest && !state.is_erasing();
         if is_settled && answer.progress().has_reached(tail.end()) {
             let complete = (answer.encode(), self.likes_within(&state, &slots));
             self.feed.as_mut().expect("it has asked").complete.insert(slots, complete);

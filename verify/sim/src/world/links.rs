@@ -196,9 +196,7 @@ impl World {
         node.membership.handle_introduction(&peer, local);
         let view = node.membership.view();
         let direction = Self::direction(end.side);
-        let other = self.connections[&end.connection].ends[1 - end.side].machine;
-        let format = self.machines[machine].format.min(self.machines[other].format);
-        self.enqueue(machine, Input::LinkOpened { link, peer, direction, format });
+        self.enqueue(machine, Input::LinkOpened { link, peer, direction });
         self.send_frame(end, Frame::Notice(view));
         self.drive_membership(machine);
     }

@@ -13,7 +13,6 @@ use likewise_replica::input::Input;
 use likewise_replica::membership::{Identity, JoinTimeout, Membership};
 use likewise_replica::replica::Replica;
 use likewise_replica::shards::moving::placement::Saved;
-use likewise_state::codec::Format;
 use likewise_state::state::{Keys, State};
 use likewise_state::table_key::TableKey;
 
@@ -45,10 +44,18 @@ impl World {
             super::shards::own_shard(&self.options, number),
             durability,
             rate,
-            self.options.format(number),
         ));
         self.model.add_machine();
         number
+    }
+
+    /// Tells a replica who the members are. Only deletions and moves depend on that.
+    pub(super) fn tell_members(&mut self, machine: usize) {
+        let is_needed = self.deletions.is_some() || self.moves.is_some();
+        if is_needed && let Some(node) = &self.machines[machine].node {
+            let members = node.membership.members().map(|member| member.identity.node).collect();
+            self.enqueue(machine, Input::Members(members));
+        }
     }
 
     /// An empty state with the cluster's digest key and a random table key.
@@ -142,15 +149,13 @@ impl World {
         let (node, incarnation, address) = (NodeId(id), found.incarnation, it.address);
         let name = format!("n{machine}");
         let (http, takes_contexts) = (String::new(), self.options.takes_contexts(machine));
-        let can_move = it.format == Format::V3 && self.options.quorum.is_none();
+        let can_move = self.options.quorum.is_none();
         let me = Peer { node, name, http, incarnation, takes_contexts, shard, can_move };
         let identity = Identity { node, incarnation, address };
         let is_alone = !has_seeds && it.known_addresses.is_empty();
         let bounds = self.options.bounds;
         let quorum_config = self.quorum_config(machine, incarnation, found.identities.as_deref());
         let replica = Replica::with_bounds(node, found.state.clone(), bounds);
-        let was_older = self.options.format(machine) < Format::V3;
-        let replica = if was_older { replica.after_older_release() } else { replica };
         let saved = found.storage.as_ref().and_then(|storage| storage.placement.as_deref());
         let saved = saved.map(|it| Saved::decode(it, &found.state).expect("a node has written it"));
         let replica = match quorum_config {
@@ -158,7 +163,7 @@ impl World {
             None => replica.with_shard(node, &self.machines[machine].own, saved),
         };
         let seed = self.rng.u64();
-        let mark = self.model.digest(Format::V2, &found.state);
+        let mark = self.model.digest(&found.state);
         let node = Node {
             me,
             replica,

@@ -9,7 +9,6 @@ use likewise_replica::cluster::shard::Shard;
 use likewise_replica::limits::RECENT_CHANGES_MAX;
 use likewise_replica::membership::{Event as MemberEvent, EventKind, MemberState};
 use likewise_replica::request::memory::Memory;
-use likewise_state::codec::Format;
 
 use super::{Event, World, returning};
 use crate::clients::CLIENT_TIMEOUT;
@@ -135,7 +134,7 @@ impl World {
             let node = node.ok_or_else(|| format!("n{machine} is down"))?;
             ids.insert(node.me.node);
         }
-        let (mut roots, mut timed_roots) = (BTreeSet::new(), BTreeSet::new());
+        let mut roots = BTreeSet::new();
         let mut shards = BTreeSet::new();
         for machine in self.running() {
             let node = self.machines[machine].node.as_ref().expect("checked above");
@@ -159,17 +158,13 @@ impl World {
             }
             let shard = self.shard_of(machine);
             shards.insert(shard.clone());
-            roots.insert((shard.clone(), self.model.digest(Format::V1, &node.state)));
-            // Machines of an older release learn no times.
-            if self.options.format(machine) >= Format::V2 {
-                timed_roots.insert((shard, self.model.digest(Format::V2, &node.state)));
-            }
+            roots.insert((shard, self.model.digest(&node.state)));
         }
-        let different = roots.len().max(timed_roots.len());
+        let different = roots.len();
         if different > shards.len() {
             return Err(format!("there are {different} states in {} shards", shards.len()));
         }
-        self.running().try_for_each(|machine| self.check_updated(machine))?;
+        self.running().try_for_each(|machine| self.check_old_deletions_repeated(machine))?;
         self.check_consumer()?;
         self.check_voters()
     }
@@ -193,14 +188,14 @@ impl World {
             let Some(state) = state else { continue };
             // Over all slots: until now only the slots of posts were compared.
             let shard = self.shard_of(machine);
-            roots.insert((shard.clone(), state.root_digest_in(Format::V1).to_bytes()));
-            user_floors.insert(state.user_floors_digest(Format::V2).to_bytes());
+            roots.insert((shard.clone(), state.root_digest().to_bytes()));
+            user_floors.insert(state.user_floors_digest().to_bytes());
             self.check_idle_queues(machine);
             let checked = self.model.check_state(machine, &state);
             self.check("the state of a node is valid", machine, checked);
             self.check_deletions_stand(machine, &state);
             self.check_choices_stand(machine, &state);
-            if self.must_finish_update(machine) {
+            if self.must_repeat_old_deletions(machine) {
                 self.check_deleted_are_empty(machine, &state);
             }
             let returned = self.check_returned(machine, &state);

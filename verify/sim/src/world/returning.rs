@@ -90,7 +90,7 @@ impl Returning {
             Side::Posts => options.has_deletions(),
         };
         let is_durable = options.durability.iter().all(|it| *it == Some(Durability::Always));
-        (has_owners && is_durable && !options.has_update()).then(|| Self {
+        (has_owners && is_durable && !options.has_old_deletions()).then(|| Self {
             rng,
             side,
             owner: 0,

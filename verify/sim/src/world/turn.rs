@@ -7,12 +7,9 @@ use likewise_replica::cluster::member::LinkId;
 use likewise_replica::input::Input;
 use likewise_replica::message::Message;
 use likewise_replica::output::Output;
-use likewise_replica::replication::peers::OUTDATED;
 use likewise_replica::replication::peers::PeerStatus;
 use likewise_replica::shards::query;
 use likewise_replica::shards::query::changes::Changes;
-use likewise_state::codec::Format;
-use likewise_state::delta::Delta;
 
 use super::deletions::USERS;
 use super::{Event, Waiting, World};
@@ -153,10 +150,7 @@ impl World {
             }
             Output::Close { link, reason } => {
                 let Some(&end) = node.links.get(&link) else { return };
-                // An older node can arrive after the others have finished the update.
-                if reason != OUTDATED || !self.options.has_update() {
-                    self.check_close_reason(machine, &reason);
-                }
+                self.check_close_reason(machine, &reason);
                 self.close_end(end, &reason);
             }
             Output::Applied { peer, contexts, .. } => {
@@ -245,12 +239,6 @@ impl World {
             let what = if entries.is_empty() { String::new() } else { format!(" {entries:?}") };
             format!("{name}, {number} bytes, link {}{what}", link.0)
         });
-        let has_times = |delta: &Delta| delta.likes().any(|(_, value)| value.at().is_some());
-        if self.options.format(machine) == Format::V1
-            && matches!(&decoded, Message::Delta { delta, .. } if has_times(delta))
-        {
-            self.fail("only nodes that know times receive them", format!("n{machine} does not"));
-        }
         if matches!(decoded, Message::Contexts { .. }) && !self.options.takes_contexts(machine) {
             self.fail(
                 "only peers that accept trace contexts receive them",
@@ -282,7 +270,7 @@ impl World {
     /// Checks the state and the queues of a node after a turn.
     fn check_node(&mut self, machine: usize) {
         let Some(node) = &self.machines[machine].node else { return };
-        let mark = self.model.digest(Format::V2, &node.state);
+        let mark = self.model.digest(&node.state);
         let state = node.state.clone();
         if mark != node.mark {
             self.machines[machine].node.as_mut().expect("the node runs").mark = mark;
@@ -290,9 +278,6 @@ impl World {
             self.check("the state of a node is valid", machine, checked);
             self.check_deletions(machine, &state);
             self.check_choices(machine, &state);
-            if self.machines[machine].format == Format::V2 && state.oldest_format() > Format::V2 {
-                self.fail("an older node gets only what it understands", format!("n{machine}"));
-            }
         }
         self.check_shard(machine);
         self.check_serving(machine);

@@ -7,7 +7,6 @@ use likewise_sim::options::{FIRST_MOVING_SEED, Options};
 use likewise_sim::run::Totals;
 use likewise_sim::schedule::{Fault, Kind, Planned};
 use likewise_sim::world::World;
-use likewise_state::codec::Format;
 
 use super::*;
 
@@ -26,8 +25,6 @@ const FOUND: &[(u64, &str)] = &[
     (326_438, "one round that missed a slot counted as proof that a peer has no missing entries"),
     (625_954, "a node left its data to a peer whose disk had failed"),
     (703_483, "readers had to be answered while streams still retransmitted lost bytes"),
-    (91_200_079, "the simulator added a node of release 0.1.0 after a deletion, which is refused"),
-    (91_200_319, "the same"),
     (91_306_889, "each round of repair queued the entries again that waited for a slow link"),
     (93_075_349, "an old erasure was not repeated once no other floor could be its reopening"),
     (1_000_001_581, "a node asked one of its own shard, and then began to serve the slot itself"),
@@ -60,15 +57,6 @@ fn runs_with_moves_pass_and_drop_slots() {
         sum.add(&result.unwrap_or_else(|failure| panic!("--seed {seed}: {failure}")));
     }
     assert!(sum.stats.dropped_slots > RUNS, "{} slots were dropped", sum.stats.dropped_slots);
-}
-
-/// The nodes would rightly refuse such a machine, and it is never updated.
-#[test]
-fn no_run_with_deletions_has_a_machine_of_release_0_1() {
-    for options in (1..10_000).map(Options::of).filter(Options::has_deletions) {
-        let mut with_added = 0..options.machines + 2;
-        assert!(with_added.all(|it| options.format(it) > Format::V1), "seed {}", options.seed);
-    }
 }
 
 /// Each retransmission waits twice as long as the last one, so packet loss delays streams for seconds after it ends.

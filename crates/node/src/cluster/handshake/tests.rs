@@ -134,10 +134,17 @@ async fn each_release_connects_to_the_previous_and_the_next_one() {
     assert_eq!(spoken(release(3), release(1)).await, None);
 }
 
-#[test]
-fn this_release_speaks_the_version_before_its_newest() {
-    let Versions { oldest, newest } = Versions::SPOKEN;
-    assert!(oldest == 1 || oldest < newest, "version {} could not be updated from", newest - 1);
+#[tokio::test]
+async fn this_release_connects_to_0_3_and_tells_how_to_update_older_peers() {
+    let release = |newest| Versions { oldest: 1, newest };
+    assert_eq!(spoken(release(3), Versions::SPOKEN).await, Some(3));
+    assert_eq!(spoken(Versions::SPOKEN, release(3)).await, Some(3));
+    for theirs in [release(1), release(2)] {
+        assert_eq!(spoken(theirs, Versions::SPOKEN).await, None);
+        assert_eq!(spoken(Versions::SPOKEN, theirs).await, None);
+        let text = LinkError::Version { theirs, ours: Versions::SPOKEN }.to_string();
+        assert!(text.contains("update it to 0.3.0 first, or stop all nodes"), "{text}");
+    }
 }
 
 #[tokio::test]

@@ -5,7 +5,7 @@
 //! lacks the likes. If all nodes are stalled, none is behind, and reads go on.
 //!
 //! To tell the two cases apart, only a node that is fit sends its digest in a [`Status`](Message::Status). Other nodes send
-//! one of two reserved values, which older releases take for a digest that differs from theirs.
+//! one of two reserved values.
 
 use likewise_state::digest::Digest;
 use likewise_state::mistake;

@@ -7,7 +7,6 @@
 //! ```
 //!
 //! A restarted node differs from each peer by the backlogs of all peers, so it waits for the first status of each.
-//! A peer of an older release has no backlog, and sends its status within a second.
 
 use std::collections::BTreeSet;
 
@@ -17,10 +16,6 @@ use crate::cluster::member::NodeId;
 use crate::limits::{BACKLOG_TIMEOUT, MEMBER_LINK_TIMEOUT};
 
 impl Peers {
-    pub(crate) fn set_members(&mut self, members: &BTreeSet<NodeId>) {
-        self.members.clone_from(members);
-    }
-
     /// Stops sending to a peer, and keeps the entries that the peer has not acknowledged.
     pub(super) fn suspend(&mut self, node: NodeId) {
         let Some(receiver) = self.receivers.remove(&node) else { return };

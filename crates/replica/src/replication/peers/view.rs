@@ -3,7 +3,6 @@
 
 use std::ops::Range;
 
-use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
 use likewise_state::slot::{SLOTS, Slots};
 use likewise_state::slot_reader::SlotReader;
@@ -14,22 +13,17 @@ use likewise_state::state::erasure::USER_FLOORS_SLOT;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct View {
     pub(crate) slots: Slots,
-    pub(crate) format: Format,
-}
-
-impl Default for View {
-    fn default() -> Self {
-        Self { slots: Slots::ALL, format: Format::default() }
-    }
 }
 
 impl View {
+    pub(crate) const ALL: Self = Self { slots: Slots::ALL };
+
     /// The digest of the entries of a slot. O(1).
     #[inline]
     pub(crate) fn slot_digest(&self, state: &State, slot: usize) -> Digest {
         match slot {
-            _ if self.slots.contains(slot) => state.slot_digest_in(self.format, slot),
-            USER_FLOORS_SLOT => state.user_floors_digest(self.format),
+            _ if self.slots.contains(slot) => state.slot_digest(slot),
+            USER_FLOORS_SLOT => state.user_floors_digest(),
             _ => Digest::default(),
         }
     }
@@ -37,7 +31,7 @@ impl View {
     /// The digest of the entries of some slots. O(slots).
     pub(crate) fn slots_digest(&self, state: &State, slots: Range<usize>) -> Digest {
         match self.slots {
-            Slots::ALL => slots.map(|slot| state.slot_digest_in(self.format, slot)).sum(),
+            Slots::ALL => slots.map(|slot| state.slot_digest(slot)).sum(),
             _ => slots.map(|slot| self.slot_digest(state, slot)).sum(),
         }
     }
@@ -45,8 +39,8 @@ impl View {
     /// The digest of all entries. O(slots).
     pub(crate) fn root_digest(&self, state: &State) -> Digest {
         match self.slots {
-            Slots::ALL => state.root_digest_in(self.format),
-            Slots::NONE => state.user_floors_digest(self.format),
+            Slots::ALL => state.root_digest(),
+            Slots::NONE => state.user_floors_digest(),
             _ => self.slots_digest(state, 0..SLOTS),
         }
     }
@@ -62,8 +56,8 @@ impl View {
     /// A reader of these entries.
     pub(crate) fn reader(&self, state: &State, slot: usize) -> SlotReader {
         match self.slots.contains(slot) {
-            true => SlotReader::new(state, self.format, slot),
-            false => SlotReader::of_user_floors(state, self.format, slot),
+            true => SlotReader::new(state, slot),
+            false => SlotReader::of_user_floors(state, slot),
         }
     }
 }

@@ -32,8 +32,7 @@ impl Cover {
 
 /// The view of a round. The peer need not serve a slot that moves.
 pub(super) fn view_of(peers: &Peers, link: LinkId, is_cover: bool) -> View {
-    let view = peers.view(link);
-    if is_cover { View { slots: Slots::ALL, ..view } } else { view }
+    if is_cover { View::ALL } else { peers.view(link) }
 }
 
 /// The entries of one step of a sketch. A move is not urgent, so its steps are short.

@@ -118,13 +118,13 @@ mod tests {
             let _ = state.raise(like, |_| Some(CausalLength::LIKED_ONCE));
         }
         let slots: Vec<u16> = (0..SLOTS as u16).collect();
-        let mut steps = SlotSketch::new(slots.clone(), View::default(), 7, STEP);
+        let mut steps = SlotSketch::new(slots.clone(), View::ALL, 7, STEP);
         let mut count = 1;
         while !steps.advance(&state, Some(100)) {
             count += 1;
         }
         assert!(count >= 6, "all was read and made in {count} steps");
-        let mut at_once = SlotSketch::new(slots, View::default(), 7, usize::MAX);
+        let mut at_once = SlotSketch::new(slots, View::ALL, 7, usize::MAX);
         while !at_once.advance(&state, None) {}
         assert_eq!(steps.symbols(100), at_once.symbols(100));
         assert_eq!(steps.len(), 3 * STEP);

@@ -34,7 +34,7 @@ pub enum Refusal {
         "this node has not heard yet that the post or the user was cleared; retry in a moment, or use another node"
     )]
     Behind,
-    /// Release 0.1.0 knows no floors, and release 0.2.0 neither lives nor kinds that are not plain.
+    /// Only a shard of release 0.3.0 replies this, while it counts a member as older than itself.
     #[error(
         "some members run a release that doesn't understand this request: update all members, then repeat the request"
     )]

@@ -63,9 +63,8 @@ impl Writes {
             return Err(reader.error(DecodeCause::NumberTooLarge));
         }
         let concerns_floors = packed.iter().filter_map(Write::decode).any(Write::concerns_floor);
-        let has_new_kinds = packed.iter().any(|(entry, ..)| entry.has_new_kind());
         let consistency = Consistency::Local;
-        Ok(Self { packed, now, trace, concerns_floors, has_new_kinds, consistency })
+        Ok(Self { packed, now, trace, concerns_floors, consistency })
     }
 }
 

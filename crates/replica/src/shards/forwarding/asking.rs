@@ -338,7 +338,7 @@ impl Asking {
             {
                 open.is_sent = true;
                 bytes += open.question.bytes.len();
-                questions.push((*number, open.question.encode(&open.slots, route.peer.can_move)));
+                questions.push((*number, open.question.encode(&open.slots)));
             }
         }
         route.unsent.drain(..taken);

@@ -1,7 +1,6 @@
 //! Nodes of different releases ask each other, so the bytes between shards never change. `payloads.txt` has a line for
 //! each payload; lines are only added. Release 0.2.0 wrote those above the empty line.
 
-use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Kinds, Like};
@@ -210,7 +209,7 @@ fn what_moving_needs_keeps_its_bytes() {
     };
     query(Census, Some(Report { status, entries: vec![300], memory: Some((5, 7)) }));
     let question = Question::read(&entries::CountAll, slots);
-    check(&format!("within {}", hex(&question.encode(&slots, true))));
+    check(&format!("within {}", hex(&question.encode(&slots))));
     let (number, digest) = (300, Digest::from_bytes(*b"0123456789abcdef"));
     for message in [
         MoveMessage::Holding { map: map.clone(), held: Held::of_ready(slots) },
@@ -227,10 +226,7 @@ fn what_moving_needs_keeps_its_bytes() {
         MoveMessage::Refusal { number },
     ] {
         let name = message.name();
-        check(&format!(
-            "moving-{name} {}",
-            hex(&Message::Moving(Box::new(message)).encode(Format::default()))
-        ));
+        check(&format!("moving-{name} {}", hex(&Message::Moving(Box::new(message)).encode())));
     }
 }
 

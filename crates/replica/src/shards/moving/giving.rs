@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
@@ -204,7 +203,7 @@ impl Moving {
         let (peers, slots) = (&mut replication.peers, gift.slots - gift.sent);
         if !slots.is_empty() {
             let digests = slots.iter().map(|slot| peers.state.posts_digest(slot)).collect();
-            let floors = peers.state.user_floors_digest(Format::V2);
+            let floors = peers.state.user_floors_digest();
             send(peers, gift.link, MoveMessage::Offer { number, map, slots, digests, floors });
             return Some(Stage::Offered(slots));
         }

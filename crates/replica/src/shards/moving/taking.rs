@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use likewise_state::codec::Format;
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
@@ -55,7 +54,7 @@ impl Moving {
         }
         let equal =
             slots.iter().zip(digests).filter(|&(slot, &it)| peers.state.posts_digest(slot) == it);
-        let floors = peers.state.user_floors_digest(Format::V2) == floors;
+        let floors = peers.state.user_floors_digest() == floors;
         MoveMessage::Equal { number, slots: equal.map(|(slot, _)| slot).collect(), floors }
     }
 

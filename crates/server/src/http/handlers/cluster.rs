@@ -8,7 +8,6 @@ use likewise_node::cluster::shards::ShardView;
 use likewise_node::cluster::verdict::{SyncState, Verdict};
 use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::request::majority::ReplyStatus;
-use likewise_state::codec::Format;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -241,7 +240,7 @@ pub(crate) async fn read(
         cluster: api.cluster.name().to_owned(),
         node: api.node.name().to_owned(),
         id: members[0].id.clone(),
-        digest: state.tag(state.root_digest_in(Format::V1)),
+        digest: state.tag(state.root_digest_without_times()),
         equal: alive.all(|member| member.equal == Some(true)),
         sync: verdict.sync.name(),
         verdict: verdict.sentence,
