@@ -6,8 +6,8 @@ use std::io::{self, Read};
 use std::time::Duration;
 
 use jiff::Timestamp;
-use likewise_server::http::response::bulk::BulkAnswer;
-use likewise_server::http::response::error::ProblemDocument;
+use likewise_api::problem::ProblemDocument;
+use likewise_api::writes::BulkAnswer;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use ureq::http::{Response, StatusCode};
 use ureq::{Agent, Body, BodyReader};

@@ -2,8 +2,7 @@
 
 use std::io::{self, Write};
 
-use likewise_server::http::handlers::deletion::{ClearedAnswer, DeletedAnswer};
-use likewise_server::http::handlers::likes::WrittenAnswer;
+use likewise_api::writes::{ClearedAnswer, DeletedAnswer, WrittenAnswer};
 
 use crate::args::{Command, ConsistencyArgs, DeleteArgs, HealthArgs, WriteArgs};
 use crate::client::answer::Answer;

@@ -13,9 +13,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use likewise_api::cluster::ClusterAnswer;
+use likewise_api::posts::PostAnswer;
 use likewise_node::signals;
-use likewise_server::http::handlers::cluster::ClusterAnswer;
-use likewise_server::http::handlers::posts::PostAnswer;
 use tempfile::TempDir;
 
 use crate::args::DemoArgs;

@@ -1,6 +1,6 @@
 //! Entry points for the command line: files to import, and responses of servers.
 
-use likewise_server::http::handlers::cluster::ClusterAnswer;
+use likewise_api::cluster::ClusterAnswer;
 
 use crate::client::ClientError;
 use crate::client::answer::Answer;

@@ -19,7 +19,7 @@ use crate::http::middleware::observe::{Shedding, UNKNOWN};
 use crate::http::middleware::{Middleware, MiddlewareConfig, wrap};
 use crate::http::response::error::{ApiError, excerpt};
 
-pub mod handlers;
+pub(crate) mod handlers;
 mod route;
 mod request;
 pub mod response;

@@ -15,7 +15,7 @@ mod permit;
 mod audit;
 pub mod metrics;
 pub mod consistency;
-pub mod timestamp;
+mod timestamp;
 
 #[doc(hidden)]
 pub mod fuzz;

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use jiff::Timestamp;
-use likewise_server::http::handlers::users::UserAnswer;
+use likewise_api::users::UserAnswer;
 use likewise_state::digest::DigestKey;
 use likewise_state::entry::Entry;
 use likewise_state::id::Like;

@@ -5,11 +5,11 @@
 use std::io::{self, Read, Seek, Write};
 
 use indicatif::ProgressBar;
+use likewise_api::writes::RestoredAnswer;
 use likewise_backup::error::BackupError;
 use likewise_backup::format::{Footer, Header, MEDIA_TYPE};
 use likewise_backup::reader::{Content, Part, Reader};
 use likewise_backup::writer::Writer;
-use likewise_server::http::handlers::restore::RestoredAnswer;
 use serde_json::{Value, json};
 
 use crate::args::backup::RestoreArgs;

@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use likewise_server::http::handlers::changes::ALONE;
+use likewise_api::headers::ALONE;
 use ureq::http::{HeaderMap, StatusCode};
 
 use super::{Client, ClientError, refused};

@@ -5,8 +5,8 @@ use std::io::{self, Write};
 use std::thread::sleep;
 use std::time::Duration;
 
-use likewise_server::http::handlers::erasure::ClearedUserAnswer;
-use likewise_server::http::handlers::users::UserAnswer;
+use likewise_api::users::UserAnswer;
+use likewise_api::writes::ClearedUserAnswer;
 use serde::Deserialize;
 
 use crate::args::{EraseArgs, NodeArgs};

@@ -1,8 +1,6 @@
 //! The commands that show the members of a cluster and remove some.
 
-use likewise_server::http::handlers::cluster::{
-    ClusterAnswer, LeaveAnswer, MemberAnswer, VoterAnswer,
-};
+use likewise_api::cluster::{ClusterAnswer, LeaveAnswer, MemberAnswer, VoterAnswer};
 
 use crate::args::{ForgetArgs, LeaveArgs, MembersArgs};
 use crate::client::{Client, ClientError, encoded};

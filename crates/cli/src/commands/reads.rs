@@ -2,13 +2,11 @@
 
 use std::time::{Duration, Instant};
 
-use likewise_server::http::handlers::feed::{FeedAnswer, FeedPost};
-use likewise_server::http::handlers::history::HistoryAnswer;
-use likewise_server::http::handlers::likers::LikersAnswer;
-use likewise_server::http::handlers::scopes::{ReceivedAnswer, TotalAnswer};
-use likewise_server::http::handlers::top::TopAnswer;
-use likewise_server::http::handlers::users::LikedPostsAnswer;
-use likewise_server::timestamp::At;
+use likewise_api::feed::{FeedAnswer, FeedPost};
+use likewise_api::posts::{HistoryAnswer, LikersAnswer};
+use likewise_api::scopes::{ReceivedAnswer, TopAnswer, TotalAnswer};
+use likewise_api::time::At;
+use likewise_api::users::LikedPostsAnswer;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;

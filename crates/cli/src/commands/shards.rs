@@ -5,7 +5,8 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
-use likewise_server::http::handlers::shards::{MoveAnswer, ShardNode, ShardState, ShardsAnswer};
+
+use likewise_api::shards::{MoveAnswer, ShardNode, ShardState, ShardsAnswer};
 
 use super::members::table;
 use super::{note, print};

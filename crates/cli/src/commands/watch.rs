@@ -3,7 +3,7 @@
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::time::{Duration, Instant};
 
-use likewise_server::http::handlers::events::{ChangeData, CountData, GapData};
+use likewise_api::events::{ChangeData, CountData, GapData};
 use serde::Deserialize;
 use serde_json::Value;
 use ureq::BodyReader;

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use jiff::Timestamp;
-use likewise_server::timestamp::At;
+use likewise_api::time::At;
 use likewise_state::id::{Kind, Like};
 use likewise_state::value::Time;
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,6 @@
 //! Shows the plan of an import, and what it makes of the file.
 
-use likewise_server::timestamp::At;
+use likewise_api::time::At;
 use serde_json::{Map, Value, json};
 
 use crate::client::counted;

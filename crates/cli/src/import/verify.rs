@@ -8,7 +8,7 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Seek, Write};
 use std::ops::Bound::{Included, Unbounded};
 
-use likewise_server::timestamp::At;
+use likewise_api::time::At;
 
 use crate::client::{Client, ClientError, counted};
 use crate::commands::{note, print_and_go_on};

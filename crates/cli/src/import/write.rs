@@ -3,7 +3,7 @@
 use std::sync::mpsc;
 use std::thread;
 
-use likewise_server::http::response::bulk::BulkAnswer;
+use likewise_api::writes::BulkAnswer;
 use serde_json::json;
 
 use crate::args::import::ImportArgs;
@@ -147,7 +147,7 @@ impl Imported {
 
 #[cfg(test)]
 mod tests {
-    use likewise_server::http::response::bulk::LineError;
+    use likewise_api::writes::LineError;
 
     use super::*;
 

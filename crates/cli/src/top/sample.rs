@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender};
 use std::time::{Duration, Instant};
 
-use likewise_server::http::handlers::cluster::{ClusterAnswer, MemberAnswer};
-use likewise_server::http::handlers::likers::LikersAnswer;
-use likewise_server::http::handlers::posts::PostAnswer;
-use likewise_server::http::handlers::top::TopAnswer;
+use likewise_api::cluster::{ClusterAnswer, MemberAnswer};
+use likewise_api::posts::{LikersAnswer, PostAnswer};
+use likewise_api::scopes::TopAnswer;
 
 use crate::args::NodeArgs;
 use crate::args::reads::TopArgs;

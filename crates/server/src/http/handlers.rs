@@ -1,7 +1,7 @@
 //! The table of routes, and their handlers.
 //!
-//! A handler's file also has its parameters and its response types, which the commands share. The fields of a response
-//! are public API: never change or remove a field, and give a new field `#[serde(default)]`, because older nodes lack it.
+//! A handler's file also has its parameters. The response types that the commands read too are in `likewise_api`, and
+//! the rules there hold for every response.
 //!
 //! Handlers never call the replica or the journal: they read and write through the node.
 
@@ -11,28 +11,28 @@ use crate::http::middleware::observe::Shedding;
 use crate::http::openapi;
 use crate::http::route::{Route, routes};
 
-pub mod likes;
-pub mod posts;
-pub mod likers;
-pub mod history;
-pub mod top;
-pub mod scopes;
-pub mod feed;
-pub mod users;
+pub(crate) mod likes;
+pub(crate) mod posts;
+pub(crate) mod likers;
+pub(crate) mod history;
+pub(crate) mod top;
+pub(crate) mod scopes;
+pub(crate) mod feed;
+pub(crate) mod users;
 mod visitors;
-pub mod deletion;
-pub mod erasure;
-pub mod events;
-pub mod changes;
+pub(crate) mod deletion;
+pub(crate) mod erasure;
+pub(crate) mod events;
+pub(crate) mod changes;
 pub(crate) mod bulk;
 mod export;
-pub mod backup;
-pub mod restore;
+pub(crate) mod backup;
+pub(crate) mod restore;
 mod original;
 mod pages;
-pub mod cluster;
+pub(crate) mod cluster;
 mod cluster_events;
-pub mod shards;
+pub(crate) mod shards;
 mod monitoring;
 
 // Each path, whether overload sheds its requests, and the permission and the handler of each method.

@@ -6,6 +6,7 @@ use axum::http::header::CONTENT_TYPE;
 use axum::http::{Method, Uri};
 use axum::response::{IntoResponse, Response};
 use likewise_access::permission::RequiredPermission;
+use likewise_api::problem::ProblemDocument;
 use utoipa::openapi::path::{Operation, PathItem};
 use utoipa::openapi::response::ResponseBuilder;
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme};
@@ -14,7 +15,7 @@ use utoipa::{Modify, OpenApi};
 
 use crate::http::handlers::{Operations, routes};
 use crate::http::request::parameters::Parameters;
-use crate::http::response::error::{ApiError, PROBLEM_JSON, ProblemDocument};
+use crate::http::response::error::{ApiError, PROBLEM_JSON};
 
 #[derive(OpenApi)]
 #[openapi(

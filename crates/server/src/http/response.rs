@@ -16,9 +16,8 @@ use serde::Serialize;
 
 use crate::budgets::pool::SMALL_BYTES_MAX;
 
-pub mod bulk;
 pub mod problem;
-pub mod error;
+pub(crate) mod error;
 pub(crate) mod sse;
 pub(crate) mod download;
 

@@ -4,9 +4,9 @@ use std::hash::{BuildHasher, RandomState};
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
+use likewise_api::headers::{MORE, NEXT, REPLAYING, UNAVAILABLE};
 use likewise_backup::reader::Content;
 use likewise_backup::writer::Writer;
-use likewise_server::http::handlers::backup::{MORE, NEXT, REPLAYING, UNAVAILABLE};
 
 use super::{Follower, is_invalid, log};
 use crate::args::backup::FollowArgs;

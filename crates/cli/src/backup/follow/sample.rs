@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use likewise_server::http::handlers::feed::FeedAnswer;
+use likewise_api::feed::FeedAnswer;
 use likewise_state::id::Like;
 use serde_json::json;
 

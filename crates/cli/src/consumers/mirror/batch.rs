@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use likewise_server::http::handlers::changes::Change;
+use likewise_api::changes::Change;
 use serde_json::Value;
 
 use crate::client::ClientError;

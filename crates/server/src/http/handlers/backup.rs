@@ -6,6 +6,7 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{AppendHeaders, IntoResponse, Response};
+use likewise_api::headers::{MORE, NEXT, REPLAYING, UNAVAILABLE};
 use likewise_backup::format::{Header, MEDIA_TYPE};
 use likewise_backup::writer::Writer;
 use likewise_changes::question;
@@ -24,15 +25,6 @@ use crate::http::request::parameters::Parameters;
 use crate::http::response::download::Download;
 use crate::http::response::error::ApiError;
 use crate::limits::BACKUPS_MAX;
-
-/// The header of a page with the cursor for the next request.
-pub const NEXT: &str = "likewise-next";
-/// The header that says whether another page is ready.
-pub const MORE: &str = "likewise-more";
-/// The header that says whether a replay is in progress.
-pub const REPLAYING: &str = "likewise-replaying";
-/// The header with the names of the shards that the feed waits for, separated by commas. Absent if there are none.
-pub const UNAVAILABLE: &str = "likewise-unavailable";
 
 parameters!(ToRead: AFTER.about("`start`, or the last `Likewise-Next`, for one page of a continuous backup"), ENTRIES, WAIT, PATIENCE);
 

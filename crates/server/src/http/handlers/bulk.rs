@@ -12,6 +12,7 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
+use likewise_api::writes::{BulkAnswer, LineError};
 use likewise_replica::limits::WRITES_MAX;
 use likewise_replica::request::write::{Anew, Writes};
 use likewise_state::id::Like;
@@ -30,7 +31,6 @@ use crate::http::limits::{
 use crate::http::request::body::BulkBody;
 use crate::http::request::parameter::{Form, Parameter, parameters, query};
 use crate::http::request::requester::Requester;
-use crate::http::response::bulk::{BulkAnswer, LineError};
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
 use crate::http::writes::PendingOutcome;

@@ -4,11 +4,10 @@ use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
+use likewise_api::writes::{ClearedAnswer, DeletedAnswer};
 use likewise_replica::request::write::{Writes, Written};
 use likewise_replica::shards::query::posts::Count;
 use likewise_state::floor::{Floor, FloorChange};
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::http::quorum::{QuorumOptions, Retry};
@@ -103,29 +102,4 @@ pub(crate) async fn change(
     let mut writes = Writes::default();
     writes.push_floor(floor, change, Writes::NOW);
     Ok(api.write_with(writes, voters, Retry::Deletion).await?[0]?)
-}
-
-/// The likes of a post were removed.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = Cleared)]
-pub struct ClearedAnswer<'a> {
-    /// The post.
-    pub post: &'a str,
-    /// The kind of the likes. Absent if it is `like`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub kind: Option<&'a str>,
-    /// How many likes this node knew before.
-    pub removed: u64,
-}
-
-/// Whether a post is deleted.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = Deleted)]
-pub struct DeletedAnswer<'a> {
-    /// The post.
-    pub post: &'a str,
-    /// Whether it is deleted, and takes no likes.
-    pub deleted: bool,
-    /// Whether this request changed that.
-    pub changed: bool,
 }

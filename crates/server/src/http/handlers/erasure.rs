@@ -3,13 +3,12 @@
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
+use likewise_api::writes::{ClearedUserAnswer, ErasedAnswer};
 use likewise_replica::request::write::Written;
 use likewise_replica::shards::query::kinds::CountOfUser;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kinds, UserId};
 use likewise_state::scope::Scope;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
@@ -108,28 +107,4 @@ async fn change_user(
     let written = change(api, Floor::User(user), to, voters).await?;
     let likes = before.filter(|_| written.changed).map_or(written.likes, |(likes, _)| likes);
     Ok(Written { likes, ..written })
-}
-
-/// Likes of a user that were removed.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = ClearedUser)]
-pub struct ClearedUserAnswer<'a> {
-    /// The user.
-    pub user: &'a str,
-    /// How many likes of all kinds this node knew before.
-    pub removed: u64,
-}
-
-/// Whether a user is erased.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = Erased)]
-pub struct ErasedAnswer<'a> {
-    /// The user.
-    pub user: &'a str,
-    /// Whether the user is erased, and can't like posts.
-    pub erased: bool,
-    /// Whether this request changed that.
-    pub changed: bool,
-    /// How many likes of all kinds this request removed, as known to this node.
-    pub removed: u64,
 }

@@ -15,9 +15,10 @@ use std::time::Duration;
 use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
+use likewise_api::events::{ChangeData, CountData, GapData};
 use likewise_node::changes::{Cursor, PURGE_INTERVAL, Subscription, Watcher};
 use likewise_replica::cluster::directory::Ticket;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use tokio::time::{Instant, sleep, sleep_until};
 use utoipa::ToSchema;
 
@@ -35,7 +36,6 @@ use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::sse::{self, EventSender};
 use crate::metrics::open::OpenGuard;
-use crate::timestamp::At;
 
 mod filter;
 mod round;
@@ -47,59 +47,6 @@ pub(crate) use rounds::serve;
 
 /// The first line of each stream: clients wait this many milliseconds before they reconnect.
 const RETRY: &str = "retry: 2000\n\n";
-
-/// The data of a `change` event: a user liked or unliked a post, and the change is durable on this node.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = LikeChanged)]
-pub struct ChangeData<'a> {
-    /// The post.
-    pub post: &'a str,
-    /// The kind of like. Absent if it is `like`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub kind: Option<&'a str>,
-    /// The user.
-    pub user: &'a str,
-    /// Whether the user likes the post.
-    pub liked: bool,
-    /// The version of the like. Send it as `seen` with the next write.
-    pub version: u64,
-    /// When the user liked the post. Absent if the user doesn't like it, or if the time is unknown.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, format = DateTime)]
-    pub at: Option<At>,
-}
-
-/// The data of a `count` event: the current count of a post.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = PostCounted)]
-pub struct CountData<'a> {
-    /// The post.
-    pub post: &'a str,
-    /// The kind of like. Absent if it is `like`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub kind: Option<&'a str>,
-    /// How many users like the post.
-    pub likes: u64,
-    /// How many changes this count includes, counting those sent as `change` events. Absent from the first count.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub changes: Option<u64>,
-    /// Whether the `user` of the request likes the post.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub liked: Option<bool>,
-    /// The version of that user's like.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub version: Option<u64>,
-}
-
-/// The data of a `gap` event: this client missed changes.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = ChangesMissed)]
-pub struct GapData<'a> {
-    /// How many changes the client missed. It may include those of other posts. Null if unknown.
-    pub missed: Option<u64>,
-    /// The reason, and what to do.
-    pub reason: &'a str,
-}
 
 const POSTS: Parameter =
     query("post", Form::List, "A post; repeat for up to 100 posts. All posts by default");

@@ -6,6 +6,7 @@ use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use bytes::Bytes;
+use likewise_api::time::At;
 use likewise_replica::limits::SEEN_AHEAD_MAX;
 use likewise_replica::shards::query::entries::{CountAll, Wanted};
 use likewise_state::id::Like;
@@ -24,7 +25,6 @@ use crate::http::response::download::Download;
 use crate::http::response::error::ApiError;
 use crate::http::response::non_default;
 use crate::limits::EXPORTS_MAX;
-use crate::timestamp::At;
 
 /// One line of an export.
 #[derive(Debug, Serialize, ToSchema)]

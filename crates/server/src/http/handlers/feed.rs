@@ -7,19 +7,22 @@ use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
+use likewise_api::feed::{AmongAnswer, FeedAnswer, FeedKind, FeedPost};
+use likewise_api::posts::LikeOfPost;
+use likewise_api::problem::ProblemDocument;
+use likewise_api::time::At;
 use likewise_replica::request::majority::Operation;
 use likewise_replica::shards::query::feed::{Feed, FeedItem};
 use likewise_replica::shards::query::kinds::{FEED_BYTES_MAX, FeedKinds};
 use likewise_state::id::{Kinds, PostId, UserId};
 use likewise_state::kinds::{KindLikes, PostKinds};
 use likewise_state::length::CausalLength;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use tokio::task::JoinSet;
 use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{REQUEST_WORK, Visitor, in_turn};
-use crate::http::handlers::likers::LikeOfPost;
 use crate::http::limits::{
     AMONG_MAX, AMONG_NAMES_MAX, CHEAP_QUERY_POSTS_MAX, QUERY_NEWEST_MAX, QUERY_POSTS_MAX,
 };
@@ -28,12 +31,10 @@ use crate::http::request::body::{check_json, object, read};
 use crate::http::request::id::Id;
 use crate::http::request::parameter::{CONSISTENCY_OF_POSTS, KIND, TIMEOUT, parameters};
 use crate::http::request::requester::Requester;
-use crate::http::response::error::{ApiError, ProblemDocument};
+use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
-use crate::timestamp::At;
 
 mod private;
-mod by_name;
 
 /// A query for the likes of many posts.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -164,15 +165,15 @@ async fn agree_on_all<'a>(
         let (api, operation) = (api.clone(), read(post, kind, feed.user));
         requests.spawn(async move { (index, api.agree(operation, timeout).await) });
     }
-    let mut answers = Vec::from_iter(feed.posts.iter().map(|&post| FeedPost::new(post, 0, None)));
+    let mut answers = Vec::from_iter(feed.posts.iter().map(|&post| counted_post(post, 0, None)));
     // Returning early drops the set, which cancels the other requests.
     while let Some(joined) = requests.join_next().await {
         let (index, agreed) =
             joined.expect("these tasks are never cancelled, and a panic aborts the process");
         let (post, agreed) = (feed.posts[index], agreed?);
         answers[index] = match agreed.kinds {
-            Some(kinds) => FeedPost::of_kinds(post, kinds, feed),
-            None => FeedPost::new(post, agreed.likes, feed.user.map(|_| agreed.length)),
+            Some(kinds) => post_of_kinds(post, kinds, feed),
+            None => counted_post(post, agreed.likes, feed.user.map(|_| agreed.length)),
         };
     }
     Ok(answers)
@@ -194,14 +195,14 @@ async fn look_up<'a>(
 ) -> Result<Vec<FeedPost<'a>>, ApiError> {
     let Some(kind) = feed.kind.kinds.one().filter(|_| feed.kind.newest == 0) else {
         let items = api.node.read_feed(feed).await?;
-        let post = |(&post, kinds): (_, Option<_>)| Some(FeedPost::of_kinds(post, kinds?, feed));
+        let post = |(&post, kinds): (_, Option<_>)| Some(post_of_kinds(post, kinds?, feed));
         return feed.posts.iter().zip(items).map(post).collect::<Option<_>>().ok_or_else(too_large);
     };
     let Feed { posts, user, among, names_max, .. } = feed.clone();
     let feed = Feed { posts, kind, user, among, names_max };
     let items = api.node.read_feed(&feed).await?;
     let posts = feed.posts.iter().zip(items).map(|(&post, FeedItem { likes, length, among })| {
-        FeedPost { among: among.map(AmongAnswer::new), ..FeedPost::new(post, likes, length) }
+        FeedPost { among: among.map(among_answer), ..counted_post(post, likes, length) }
     });
     Ok(posts.collect())
 }
@@ -213,106 +214,35 @@ fn too_large() -> ApiError {
     ))
 }
 
-impl<'a> FeedPost<'a> {
-    fn new(post: PostId<'a>, likes: u64, length: Option<CausalLength>) -> Self {
-        let (liked, version) = (length.map(CausalLength::liked), length.map(CausalLength::value));
-        Self { post: post.as_str(), likes, liked, version, among: None, newest: None, kinds: None }
-    }
-
-    fn of_kinds(post: PostId<'a>, all: PostKinds, feed: &Feed<'_, FeedKinds<'_>>) -> Self {
-        let empty = Self::new(post, all.likes, feed.user.map(|_| all.length));
-        let liked = feed.user.map(|_| all.kinds.iter().any(|it| it.value.liked()));
-        let mut kinds =
-            all.kinds.into_iter().map(|KindLikes { kind, likes, value, newest, among }| {
-                let like =
-                    |(user, at): (_, Option<_>)| LikeOfPost { user, kind: None, at: at.map(At) };
-                let item = FeedKind {
-                    likes,
-                    liked: feed.user.map(|_| value.liked()),
-                    version: feed.user.map(|_| value.length().value()),
-                    among: among.map(AmongAnswer::new),
-                    newest: (feed.kind.newest > 0).then(|| newest.into_iter().map(like).collect()),
-                };
-                (kind, item)
-            });
-        match feed.kind.kinds.one().and_then(|_| kinds.next()) {
-            Some((_, FeedKind { among, newest, .. })) => Self { among, newest, ..empty },
-            None => Self { liked, kinds: Some(kinds.collect()), ..empty },
-        }
-    }
+fn counted_post<'a>(post: PostId<'a>, likes: u64, length: Option<CausalLength>) -> FeedPost<'a> {
+    let (liked, version) = (length.map(CausalLength::liked), length.map(CausalLength::value));
+    FeedPost { post: post.as_str(), likes, liked, version, among: None, newest: None, kinds: None }
 }
 
-impl AmongAnswer {
-    fn new((likes, users): (u64, Vec<String>)) -> Self {
-        Self { likes, users }
+fn post_of_kinds<'a>(
+    post: PostId<'a>,
+    all: PostKinds,
+    feed: &Feed<'_, FeedKinds<'_>>,
+) -> FeedPost<'a> {
+    let empty = counted_post(post, all.likes, feed.user.map(|_| all.length));
+    let liked = feed.user.map(|_| all.kinds.iter().any(|it| it.value.liked()));
+    let mut kinds = all.kinds.into_iter().map(|KindLikes { kind, likes, value, newest, among }| {
+        let like = |(user, at): (_, Option<_>)| LikeOfPost { user, kind: None, at: at.map(At) };
+        let item = FeedKind {
+            likes,
+            liked: feed.user.map(|_| value.liked()),
+            version: feed.user.map(|_| value.length().value()),
+            among: among.map(among_answer),
+            newest: (feed.kind.newest > 0).then(|| newest.into_iter().map(like).collect()),
+        };
+        (kind, item)
+    });
+    match feed.kind.kinds.one().and_then(|_| kinds.next()) {
+        Some((_, FeedKind { among, newest, .. })) => FeedPost { among, newest, ..empty },
+        None => FeedPost { liked, kinds: Some(kinds.collect()), ..empty },
     }
 }
 
-/// The likes of several posts.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = Feed)]
-pub struct FeedAnswer<'a> {
-    /// The kind of the likes. Absent if it is `like`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub kind: Option<&'a str>,
-    /// The posts in the order of the request.
-    pub posts: Vec<FeedPost<'a>>,
-}
-
-/// The likes of one post.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct FeedPost<'a> {
-    /// The post.
-    pub post: &'a str,
-    /// How many users like it. Several kinds are added up.
-    pub likes: u64,
-    /// Whether the `user` of the request likes it, with any of the kinds. Absent if the request names no user.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub liked: Option<bool>,
-    /// The version of that user's like. Send it as `seen` with the next write. With several kinds it is the `seen` for a kind
-    /// that is not in `kinds`. A choice of a group needs at least the highest version in the group, rounded up to even.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(maximum = 9_007_199_254_740_991i64)]
-    pub version: Option<u64>,
-    /// Who of the users in `among` likes it. Absent if the request has no `among`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub among: Option<AmongAnswer>,
-    /// The newest likes, if the request asks for them and for one kind.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub newest: Option<Vec<LikeOfPost>>,
-    /// Only if the request asks for several kinds: the 200 with the most likes, and those that `user` has liked or unliked.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[serde(with = "by_name")]
-    #[schema(value_type = Option<BTreeMap<String, FeedKind>>)]
-    pub kinds: Option<Vec<(String, FeedKind)>>,
-}
-
-/// One kind of a post.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct FeedKind {
-    /// How many users like the post so.
-    pub likes: u64,
-    /// Whether the `user` of the request does. Absent if the request names no user.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub liked: Option<bool>,
-    /// The version of that user's like. Send it as `seen` with the next write.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(maximum = 9_007_199_254_740_991i64)]
-    pub version: Option<u64>,
-    /// Who of the users in `among` does. Absent if the request has no `among`, or the kind is private to the caller.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub among: Option<AmongAnswer>,
-    /// The newest likes, if the request asks for them and the kind is not private to the caller.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub newest: Option<Vec<LikeOfPost>>,
-}
-
-/// Who of some users likes a post.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = Among)]
-pub struct AmongAnswer {
-    /// How many of them.
-    pub likes: u64,
-    /// Up to 10 of them, the newest like first.
-    pub users: Vec<String>,
+fn among_answer((likes, users): (u64, Vec<String>)) -> AmongAnswer {
+    AmongAnswer { likes, users }
 }

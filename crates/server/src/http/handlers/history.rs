@@ -8,13 +8,13 @@ use axum::response::Response;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use likewise_access::visitors::Disclosure;
+use likewise_api::posts::{HistoryAnswer, HistoryStep};
+use likewise_api::time::At;
 use likewise_node::node::RequestError;
 use likewise_replica::shards::query::kinds::Steps;
 use likewise_replica::shards::query::posts::History;
 use likewise_replica::shards::query::until::Until;
 use likewise_state::value::Time;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
@@ -23,7 +23,7 @@ use crate::http::request::parameter::{Form, KINDS, POST, Parameter, SINCE, param
 use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
-use crate::timestamp::{At, now};
+use crate::timestamp::now;
 
 const START: Parameter = query(
     SINCE.name,
@@ -134,29 +134,6 @@ async fn counts(api: &Api, query: History<'_>) -> Result<Vec<u64>, ApiError> {
         Err(RequestError::Unanswerable(_)) => Ok(api.node.read(&query).await?),
         counts => Ok(counts?),
     }
-}
-
-/// The likes of a post by when they were given.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = History)]
-pub struct HistoryAnswer<'a> {
-    /// The post.
-    pub post: &'a str,
-    /// The kind of the likes. Absent if it is `like`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub kind: Option<&'a str>,
-    /// The steps, the oldest first. The last one is not over yet.
-    pub steps: Vec<HistoryStep>,
-}
-
-/// A step of a history.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct HistoryStep {
-    /// When the step begins.
-    #[schema(value_type = String, format = DateTime)]
-    pub at: At,
-    /// How many likes were given in it.
-    pub likes: u64,
 }
 
 #[cfg(test)]

@@ -6,14 +6,15 @@ use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
+use likewise_api::posts::{LikeOfPost, LikersAnswer};
+use likewise_api::problem::ProblemDocument;
+use likewise_api::time::At;
 use likewise_replica::request::majority::Operation;
 use likewise_replica::shards::query::kinds::PageOfPost;
 use likewise_replica::shards::query::posts::{Likers, NewestLikers};
 use likewise_replica::shards::query::work_of_sets;
 use likewise_state::id::{Kind, Kinds, PostId};
 use likewise_state::page::{Listed, Order, Page};
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
@@ -23,9 +24,8 @@ use crate::http::request::parameter::{
     CONSISTENCY_OF_POSTS, CURSOR, KINDS, LIMIT, POST, Parameter, TIMEOUT, parameters,
 };
 use crate::http::request::requester::Requester;
-use crate::http::response::error::{ApiError, ProblemDocument};
+use crate::http::response::error::ApiError;
 use crate::http::response::json;
-use crate::timestamp::At;
 
 const ORDER: Parameter = page::ORDER.about(
     "Which like comes first. By default the list is sorted by id, or with `since` or `until` the newest comes first",
@@ -117,32 +117,4 @@ async fn agree(
 
 fn untimed(users: Vec<String>) -> Vec<Listed> {
     users.into_iter().map(|user| Listed { user, ..Listed::default() }).collect()
-}
-
-/// A page of users who like a post.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = Likers)]
-pub struct LikersAnswer {
-    /// The users, sorted by the bytes of their ids, or as `order` says. With several kinds, one for each like.
-    pub users: Vec<String>,
-    /// The same users with the times of their likes. Only in lists by time, and in lists of several kinds.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub likes: Option<Vec<LikeOfPost>>,
-    /// The `cursor` for the next page. Any node accepts it. Null on the last page.
-    #[schema(required)]
-    pub next: Option<String>,
-}
-
-/// A user who likes a post.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct LikeOfPost {
-    /// The user.
-    pub user: String,
-    /// The kind of the like. Only in lists of several kinds.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub kind: Option<String>,
-    /// When the user liked the post. Absent if that is unknown.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, format = DateTime)]
-    pub at: Option<At>,
 }

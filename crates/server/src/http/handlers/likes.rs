@@ -4,6 +4,9 @@ use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
+use likewise_api::problem::ProblemDocument;
+use likewise_api::time::At;
+use likewise_api::writes::WrittenAnswer;
 use likewise_replica::request::majority::{Agreed, Operation};
 use likewise_replica::request::write::{Writes, Written};
 use likewise_replica::shards::query::feed::Feed;
@@ -12,7 +15,7 @@ use likewise_replica::shards::query::posts::{IsLiked, ValueOf};
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::value::Value;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::api::Api;
@@ -25,9 +28,8 @@ use crate::http::request::parameter::{
     CONSISTENCY, IF_NONE_MATCH, KIND, LIKER, POST, Parameter, SEEN, TIMEOUT, parameters,
 };
 use crate::http::request::requester::Requester;
-use crate::http::response::error::{ApiError, ProblemDocument};
+use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default, tagged_json};
-use crate::timestamp::At;
 
 const LEVEL: Parameter = CONSISTENCY.about("`local` asks this node only. `quorum` and `linearizable` ask a majority of the voters: `quorum` is linearizable per like, `linearizable` per post. Defaults to the node's setting");
 
@@ -245,38 +247,6 @@ async fn read_choice(
     let seconds = answer.at.map_or(0, |At(time)| time.seconds());
     let choice = cursor::write(Some(seconds.into()), &[answer.choice.unwrap_or_default()]);
     Ok(tagged_json(headers, &format!("\"{}-{choice}\"", answer.version), &answer))
-}
-
-/// The result of a like or unlike.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = Written)]
-pub struct WrittenAnswer<'a> {
-    /// The post.
-    pub post: &'a str,
-    /// The user.
-    pub user: &'a str,
-    /// The kind of the like. Absent if it is `like`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub kind: Option<&'a str>,
-    /// Whether the user likes the post. With consistency `quorum` or `linearizable`, as of this write.
-    pub liked: bool,
-    /// How often the like has changed: odd means liked, even means not liked. Send it as `seen`
-    /// with the next write. With consistency `quorum` or `linearizable`, this is the version that
-    /// this write produced; later writes may have changed it since.
-    #[schema(maximum = 9_007_199_254_740_991i64)]
-    pub version: u64,
-    /// Whether this request changed anything. Absent with consistency `quorum` or `linearizable`: deciding which of two
-    /// concurrent requests for the same version made the change would need consensus.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub changed: Option<bool>,
-    /// How many users like the post. Absent with consistency `quorum` or `linearizable`, because
-    /// the write does not read the count. Request the count separately.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub likes: Option<u64>,
-    /// When the user liked the post. Absent if the user doesn't like it, or if the time is unknown.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, format = DateTime)]
-    pub at: Option<At>,
 }
 
 /// Whether a user likes a post.

@@ -10,6 +10,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri};
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
+use likewise_api::writes::WrittenAnswer;
 use likewise_replica::shards::query::posts::{Count, Likers};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::Action;
@@ -18,7 +19,7 @@ use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
-use crate::http::handlers::likes::{WrittenAnswer, write_one};
+use crate::http::handlers::likes::write_one;
 use crate::http::handlers::pages;
 use crate::http::limits::{DETAIL_PAGE, DETAIL_USERS_MAX};
 use crate::http::request::body::{object, read};

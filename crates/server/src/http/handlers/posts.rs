@@ -7,11 +7,13 @@ use axum::http::header::CACHE_CONTROL;
 use axum::http::{HeaderMap, HeaderValue, Uri};
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
+use likewise_api::posts::PostAnswer;
+use likewise_api::problem::ProblemDocument;
 use likewise_replica::request::majority::Operation;
 use likewise_replica::shards::query::kinds::SummaryOfKinds;
 use likewise_replica::shards::query::posts::{Reactions, Summary};
 use likewise_state::id::{Kind, Kinds};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
 
@@ -21,7 +23,7 @@ use crate::http::request::parameter::{
     CONSISTENCY_OF_POSTS, IF_NONE_MATCH, KIND, KINDS, POST, TIMEOUT, parameters,
 };
 use crate::http::request::requester::Requester;
-use crate::http::response::error::{ApiError, ProblemDocument};
+use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default, tagged_json};
 
 parameters!(ToCount: POST, KINDS, CONSISTENCY_OF_POSTS, TIMEOUT, IF_NONE_MATCH);
@@ -112,22 +114,6 @@ pub(crate) async fn reactions(
         kinds.retain(|(kind, _)| Kind::new(kind).is_ok_and(|kind| only.contains(kind)));
     }
     Ok(json(&ReactionsAnswer { post: post.as_str(), kinds: kinds.into_iter().collect() }))
-}
-
-/// How many users like a post.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = Post)]
-pub struct PostAnswer<'a> {
-    /// The post.
-    pub post: &'a str,
-    /// The kind of the likes. Absent if it is `like`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub kind: Option<&'a str>,
-    /// How many users like it. Several kinds are added up.
-    pub likes: u64,
-    /// The count of each of the 200 kinds with the most likes. Only if the request asks for several kinds.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub kinds: Option<BTreeMap<String, u64>>,
 }
 
 /// How many users like a post, by kind.

@@ -6,36 +6,21 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
+use likewise_api::writes::RestoredAnswer;
 use likewise_backup::format::BLOCK_ENTRIES_MAX;
 use likewise_backup::reader::{Content, Reader};
 use likewise_replica::limits::WRITES_MAX;
 use likewise_replica::request::write::Writes;
 use likewise_state::delta::Delta;
 use likewise_state::length::CausalLength;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::http::limits::CHUNKS_IN_FLIGHT_MAX;
 use crate::http::request::body::BulkBody;
 use crate::http::request::parameters::Parameters;
-use crate::http::response::bulk::is_zero;
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
 use crate::http::writes::PendingOutcome;
-
-/// The result of a restore request.
-#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
-#[schema(as = Restored)]
-pub struct RestoredAnswer {
-    /// Entries that were processed. Each is durable on this node, at the version in the backup or a later one.
-    pub entries: u64,
-    /// Entries that changed something on this node.
-    pub changed: u64,
-    /// Likes that a later clear or deletion keeps away. Absent if there are none.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub void: u64,
-}
 
 /// Merges a backup, or some of its blocks.
 ///

@@ -7,12 +7,12 @@ use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
+use likewise_api::scopes::{ReceivedAnswer, ReceivedLike, TotalAnswer};
+use likewise_api::time::At;
 use likewise_replica::shards::query::kinds::PageOfScope;
 use likewise_state::kinds::SHOWN_KINDS_MAX;
 use likewise_state::page::Listed;
 use likewise_state::scope::{Scope, Total};
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
@@ -22,7 +22,6 @@ use crate::http::request::parameters::Parameters;
 use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
-use crate::timestamp::At;
 
 const SCOPE: Parameter =
     PREFIX.about("Only posts whose ids begin with this. It must end in `/`. All posts by default");
@@ -104,49 +103,4 @@ fn scope<'a, const N: usize>(
         return Err(SCOPE.invalid(prefix, valid));
     }
     Ok(Scope::new(prefix, parameters.kinds(requester, disclosure)?))
-}
-
-/// What the posts with a prefix add up to.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = Total)]
-pub struct TotalAnswer<'a> {
-    /// The prefix.
-    pub prefix: &'a str,
-    /// The kind of the likes. Absent if it is `like`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub kind: Option<&'a str>,
-    /// How many likes the posts have.
-    pub likes: u64,
-    /// How many of the posts have likes.
-    pub posts: u64,
-    /// The count of each of the 200 kinds with the most likes. Only if the request asks for several kinds.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub kinds: Option<BTreeMap<String, u64>>,
-}
-
-/// A page of the likes that some posts have received.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = ReceivedLikes)]
-pub struct ReceivedAnswer {
-    /// The likes, the newest first unless `order` says otherwise.
-    pub likes: Vec<ReceivedLike>,
-    /// The `cursor` for the next page. Any node accepts it. Null on the last page.
-    #[schema(required)]
-    pub next: Option<String>,
-}
-
-/// A like that a post has received.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct ReceivedLike {
-    /// The post.
-    pub post: String,
-    /// The user.
-    pub user: String,
-    /// The kind of the like. Only in lists of several kinds.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub kind: Option<String>,
-    /// When the user liked the post. Absent if that is unknown.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, format = DateTime)]
-    pub at: Option<At>,
 }

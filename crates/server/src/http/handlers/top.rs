@@ -4,14 +4,13 @@ use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
+use likewise_api::scopes::{TopAnswer, TopPost};
 use likewise_node::node::RequestError;
 use likewise_replica::shards::query::all::Top;
 use likewise_replica::shards::query::until::Until;
 use likewise_state::scope::Scope;
 use likewise_state::top::Ranking;
 use likewise_state::value::Time;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::http::limits::TOP_DEFAULT;
@@ -68,27 +67,4 @@ async fn read(api: &Api, ranking: &Ranking<'_>) -> Result<Vec<(String, u64)>, Re
         Err(RequestError::Unanswerable(_)) => api.node.read_all(&query).await,
         top => top,
     }
-}
-
-/// The most liked posts.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = Top)]
-pub struct TopAnswer<'a> {
-    /// The kind of the likes. Absent if it is `like`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub kind: Option<&'a str>,
-    /// The posts, most liked first. Posts with the same count are sorted by id.
-    pub posts: Vec<TopPost>,
-    /// The `cursor` for the next page. Any node accepts it. Null on the last page.
-    #[serde(default)]
-    pub next: Option<String>,
-}
-
-/// One of the most liked posts.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct TopPost {
-    /// The post.
-    pub post: String,
-    /// How many users like it.
-    pub likes: u64,
 }

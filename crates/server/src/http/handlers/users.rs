@@ -4,13 +4,13 @@ use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
+use likewise_api::time::At;
+use likewise_api::users::{LikedPost, LikedPostsAnswer, UserAnswer};
 use likewise_replica::shards::query::all::{LikedPosts, LikesOfUser};
 use likewise_replica::shards::query::kinds::{CountOfUser, PageOfScope};
 use likewise_state::id::{Kind, UserId};
 use likewise_state::page::{Listed, Order, Page};
 use likewise_state::scope::Scope;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
@@ -20,7 +20,6 @@ use crate::http::request::parameters::Parameters;
 use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
-use crate::timestamp::At;
 
 parameters!(ToCount: USER, KINDS, PREFIX);
 parameters!(ToList: USER, LIMIT.about("Posts per page, 100 by default"), CURSOR, KINDS, PREFIX, ORDER, LIKED_SINCE, UNTIL);
@@ -116,48 +115,4 @@ fn scope<'a, const N: usize>(
 /// The kind of a scope that a query of release 0.2.0 can ask for. Other shards may still run that release.
 fn plain(scope: Scope<'_>) -> Option<Kind<'_>> {
     scope.kinds.one().filter(|_| scope.prefix.is_empty())
-}
-
-/// How many posts a user likes.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = User)]
-pub struct UserAnswer<'a> {
-    /// The user.
-    pub user: &'a str,
-    /// The kind of the likes. Absent if it is `like`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub kind: Option<&'a str>,
-    /// How many posts the user likes. With several kinds, a post counts for each.
-    pub likes: u64,
-    /// Whether the user is erased, and can't like posts. Absent if not.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub erased: bool,
-    /// Whether files of this node may still have the id. Only for an erased user.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub on_disk: Option<bool>,
-}
-
-/// A page of posts that a user likes.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = LikedPosts)]
-pub struct LikedPostsAnswer {
-    /// The posts, the newest like first unless `order` says otherwise.
-    pub likes: Vec<LikedPost>,
-    /// The `cursor` for the next page. Any node accepts it. Null on the last page.
-    #[schema(required)]
-    pub next: Option<String>,
-}
-
-/// A post that a user likes.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct LikedPost {
-    /// The post.
-    pub post: String,
-    /// The kind of the like. Only in lists of several kinds.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub kind: Option<String>,
-    /// When the user liked it. Absent if that is unknown.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, format = DateTime)]
-    pub at: Option<At>,
 }

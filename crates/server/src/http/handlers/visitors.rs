@@ -3,13 +3,14 @@
 use axum::extract::{Request, State};
 use axum::response::Response;
 use likewise_access::anonymous::NewVisitor;
+use likewise_api::problem::ProblemDocument;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::http::middleware::client_address::client_key;
 use crate::http::request::parameters::Parameters;
-use crate::http::response::error::{ApiError, ProblemDocument};
+use crate::http::response::error::ApiError;
 use crate::http::response::json;
 
 /// Creates an anonymous visitor.

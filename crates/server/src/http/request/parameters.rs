@@ -8,6 +8,7 @@ use std::fmt::Display;
 
 use axum::http::Uri;
 use likewise_access::visitors::Disclosure;
+use likewise_api::time::At;
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
 use percent_encoding::percent_decode_str;
@@ -16,7 +17,7 @@ use crate::http::limits::PAGE_MAX;
 use crate::http::request::parameter::{Form, KIND, LIMIT, POST, Parameter, Place, SEEN, USER};
 use crate::http::request::requester::Requester;
 use crate::http::response::error::{ApiError, excerpt};
-use crate::timestamp::{At, now};
+use crate::timestamp::now;
 
 impl Parameter {
     /// The value of a parameter in the path, percent-decoded.

@@ -1,21 +1,19 @@
 //! Errors of the HTTP API, and the responses that report them.
 
-use std::collections::BTreeMap;
-
 use axum::body::Body;
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use likewise_access::denial::Denial;
 use likewise_access::kinds::UnlistedKind;
+use likewise_api::problem::ProblemDocument;
+use likewise_api::writes::BulkAnswer;
 use likewise_backup::error::BackupError;
 use likewise_node::cluster::moves::ChangeError;
 use likewise_node::node::RequestError;
 use likewise_replica::membership::ForgetError;
 use likewise_replica::request::write::Refusal;
 use likewise_state::id::IdError;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use crate::budgets::Exceeded;
 use crate::http::limits::{
@@ -23,7 +21,6 @@ use crate::http::limits::{
 };
 use crate::http::middleware::access;
 use crate::http::quorum::{self, ConsistencyError};
-use crate::http::response::bulk::{BulkAnswer, LineError};
 use crate::http::response::problem::{self, Problem};
 
 /// The media type of every error response.
@@ -248,43 +245,6 @@ impl ApiError {
     fn status(&self) -> StatusCode {
         self.problem().status
     }
-}
-
-/// An error, in the format of RFC 9457.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = Problem)]
-pub struct ProblemDocument {
-    /// The problem type, stable for programs. The path returns an explanation.
-    #[schema(example = "/problems/invalid-parameter")]
-    pub r#type: String,
-    /// A summary of the problem type.
-    pub title: String,
-    /// The HTTP status code.
-    pub status: u16,
-    /// What is wrong with this request, and what to do. For people, not for programs.
-    pub detail: String,
-    /// How many voters form a majority. Only with `no-majority` and `contended`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub voters_needed: Option<usize>,
-    /// How many voters answered in the last round. Only with `no-majority` and `contended`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub voters_answered: Option<usize>,
-    /// What each voter did, by name. Only with `no-majority` and `contended`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(example = json!({"a": "answered", "b": "not reached", "c": "catching up, without a vote"}))]
-    pub voters: Option<BTreeMap<String, String>>,
-    /// 0. Only with `nothing-accepted`, like `changed`, `rejected` and `errors`, which a bulk write returns too.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub accepted: Option<u64>,
-    /// 0. Only with `nothing-accepted`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub changed: Option<u64>,
-    /// How many lines were rejected. Only with `nothing-accepted`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub rejected: Option<u64>,
-    /// The first 100 rejected lines. Only with `nothing-accepted`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub errors: Option<Vec<LineError>>,
 }
 
 impl IntoResponse for ApiError {

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::fmt;
 
+use likewise_api::time::At;
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::value::Time;
@@ -12,7 +13,6 @@ use utoipa::ToSchema;
 use crate::http::limits::LINE_BYTES_MAX;
 use crate::http::request::body::object;
 use crate::http::request::id::Id;
-use crate::timestamp::At;
 
 /// Splits a stream into lines. A line that lies within one piece of the stream is not copied.
 #[derive(Debug, Default)]

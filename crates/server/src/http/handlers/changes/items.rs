@@ -5,14 +5,13 @@
 
 use std::io::Write;
 
+use likewise_api::time::At;
 use likewise_changes::page::Item;
 use likewise_changes::question::Source;
 use likewise_state::id::{Kind, PostId};
 use likewise_state::removals::{LikeId, Removal};
 use likewise_state::state::State;
 use likewise_state::value::Time;
-
-use crate::timestamp::At;
 
 /// Appends items, with commas between them.
 pub(super) fn write<'a>(to: &mut Vec<u8>, items: impl Iterator<Item = Item<'a>>, state: &State) {

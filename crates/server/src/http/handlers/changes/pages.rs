@@ -4,6 +4,7 @@ use std::hash::{BuildHasher, RandomState};
 use std::time::Duration;
 
 use axum::response::AppendHeaders;
+use likewise_api::headers::ALONE;
 use likewise_changes::cursor::Cursor;
 use likewise_changes::limits::{LIMIT_DEFAULT, LIMIT_MAX, PATIENCE_DEFAULT, WAIT_MAX};
 use likewise_changes::page::Page;
@@ -94,7 +95,7 @@ pub(crate) async fn read<'a, const N: usize>(
 /// The header that warns of a node without a link to any other: it may be cut off from the latest likes.
 pub(crate) fn alone(api: &Api) -> AppendHeaders<Option<(&'static str, &'static str)>> {
     let is_alone = api.cluster.address().is_some() && !api.node.has_links();
-    AppendHeaders(is_alone.then_some((super::ALONE, "true")))
+    AppendHeaders(is_alone.then_some((ALONE, "true")))
 }
 
 fn cursor(api: &Api, layout: &Layout, after: &str, wanted: &[Wanted]) -> Result<Cursor, ApiError> {

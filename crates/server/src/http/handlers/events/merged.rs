@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use likewise_api::events::GapData;
 use likewise_node::changes::Cursor;
 use likewise_node::node::RequestError;
 use likewise_replica::cluster::directory::Layout;
@@ -24,7 +25,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 use super::filter::Filter;
 use super::id::EventId;
 use super::round::{self, CHANGES_UNAVAILABLE};
-use super::{GapData, RETRY, UNKNOWN_CURSOR};
+use super::{RETRY, UNKNOWN_CURSOR};
 use crate::api::Api;
 use crate::budgets::visitor::REQUEST_WORK;
 use crate::http::limits::{EVENT_HEARTBEAT, ROUND, STREAM_TIME_MAX, SUBSCRIBE_TIMEOUT};

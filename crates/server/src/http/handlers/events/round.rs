@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use likewise_api::events::{ChangeData, CountData, GapData};
+use likewise_api::time::At;
 use likewise_node::changes::{Cursor, Gap, Unread, redact};
 use likewise_replica::shards::query::streams;
 use likewise_state::digest::Digest;
@@ -13,11 +15,9 @@ use likewise_state::removals::Removal;
 use likewise_state::value::Value;
 
 use super::filter::{Filter, kind};
-use super::{ChangeData, CountData, GapData};
 use crate::api::Api;
 use crate::http::limits::{ROUND_CHANGES_MAX, ROUND_POSTS_MAX};
 use crate::http::response::{non_default, sse};
-use crate::timestamp::At;
 
 const SLOW_CLIENT: &str =
     "the client reads more slowly than likes arrive; read faster, or select fewer posts";

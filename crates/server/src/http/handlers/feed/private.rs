@@ -1,11 +1,12 @@
 //! Leaves the users of private kinds out of a feed of all kinds.
 
 use likewise_access::visitors::Disclosure;
+use likewise_api::feed::{FeedKind, FeedPost};
 use likewise_replica::shards::query::feed::Feed;
 use likewise_replica::shards::query::kinds::{FEED_BYTES_MAX, FeedKinds, ITEM_BYTES};
 use likewise_state::id::{ID_BYTES_MAX, Kinds};
 
-use super::{FeedKind, FeedPost, too_large};
+use super::too_large;
 use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 

@@ -1,0 +1,146 @@
+//! Responses about the members of a cluster.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// The cluster as one node sees it.
+#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
+#[schema(as = Cluster)]
+pub struct ClusterAnswer<'a> {
+    /// The name of the cluster.
+    pub cluster: String,
+    /// The name of the node that responds.
+    pub node: String,
+    /// The id of this node, which belongs to its data folder.
+    pub id: String,
+    /// Two nodes of a cluster have the same digest exactly if they have the same likes, at any times.
+    pub digest: String,
+    /// Whether all live members are known to have the same likes as this node. Under constant load it is often false.
+    /// With shards, only the members of the same shard count.
+    pub equal: bool,
+    /// `in-sync` (all members have the same likes, except for those of the last moments), `waiting` (some have not
+    /// reported yet), `catching-up` or `unreachable`. The worst state of a member counts. With shards, `in-sync` is about
+    /// the members of the same shard, and says that those of other shards can be reached.
+    #[serde(default)]
+    #[schema(required, example = "in-sync")]
+    pub sync: &'a str,
+    /// The same in a sentence or two, with names and numbers.
+    #[serde(default)]
+    #[schema(required, example = "All 3 nodes are in sync.")]
+    pub verdict: String,
+    /// Whether the token of this request permits to write, and to delete posts and users.
+    #[serde(default)]
+    #[schema(required)]
+    pub may_write: bool,
+    /// All members that this node knows, itself first. With shards, they are grouped by shard, beginning with the shard of
+    /// this node.
+    pub members: Vec<MemberAnswer<'a>>,
+    /// All shards, sorted by name. Left out if there are none: then each node has all likes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub shards: Vec<ShardAnswer>,
+    /// The voters, sorted by name. Empty if none are configured.
+    pub voters: Vec<VoterAnswer<'a>>,
+    /// How many voters must answer a request with consistency `quorum` or `linearizable`.
+    pub majority: Option<usize>,
+    /// The status of this node as a voter: `resuming` or `fresh` (it syncs from the other voters), `settling` (it
+    /// persists what it has synced) or `active` (it votes). Null if it is not a voter.
+    #[schema(example = "active")]
+    pub standing: Option<&'a str>,
+}
+
+/// A shard as one node sees it.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Shard)]
+pub struct ShardAnswer {
+    /// Its name.
+    pub name: String,
+    /// Whether this node can reach a node of it. If not, its posts can't be read or liked here.
+    pub reachable: bool,
+    /// How many of the 1,024 slots it owns.
+    #[serde(default)]
+    #[schema(required)]
+    pub slots: usize,
+}
+
+/// A voter as one node sees it.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Voter)]
+pub struct VoterAnswer<'a> {
+    /// Its name.
+    pub name: String,
+    /// `active` (it can vote), `fresh` (it is still syncing), `unreachable` (there is no link to it), `other-list` (it
+    /// is configured with different voters) or `replaced` (another node has taken over its name).
+    #[schema(example = "active")]
+    pub state: &'a str,
+}
+
+/// A member as one node sees it.
+#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
+#[schema(as = Member)]
+pub struct MemberAnswer<'a> {
+    /// Its name. Null until this node has had a link to it.
+    pub name: Option<String>,
+    /// Its id, which belongs to its data folder and identifies it.
+    pub id: String,
+    /// Whether it is the node that responds.
+    #[serde(rename = "self")]
+    pub is_self: bool,
+    /// Its cluster address. Null for a node without a cluster.
+    pub address: Option<String>,
+    /// Its HTTP address. Null until this node has had a link to it.
+    pub http: Option<String>,
+    /// `alive`, `suspect` (it does not respond), `down` (marked as down) or `left` (it has stopped cleanly).
+    #[schema(example = "alive")]
+    pub state: &'a str,
+    /// When it entered this state, in RFC 3339 format.
+    pub since: String,
+    /// Its incarnation, which grows with each start.
+    pub incarnation: u64,
+    /// Its shard. Left out without shards, and until this node has had a link to it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = "a")]
+    pub shard: Option<String>,
+    /// The version of Likewise that it runs. Null if unknown.
+    #[schema(example = "0.3.0")]
+    pub version: Option<String>,
+    /// Its uptime in seconds. Null if it is not alive, or if unknown.
+    pub uptime_s: Option<u64>,
+    /// Whether there are links in both directions.
+    pub linked: bool,
+    /// Entries that wait to be sent to it.
+    pub outbox: u64,
+    /// How long the oldest unacknowledged entry has been waiting, in milliseconds.
+    pub lag_ms: f64,
+    /// Entries that it has not acknowledged.
+    pub lag_entries: u64,
+    /// How often its outbox overflowed. Repair then transfers the entries.
+    pub overflows: u64,
+    /// Whether it has the same likes as this node, according to its last report, about a second old
+    /// at most. Null if unknown, and for a member of another shard.
+    pub equal: Option<bool>,
+    /// Whether repair is pending: it may lack entries that are not in its outbox.
+    pub owed: bool,
+    /// Whether it is in sync with this node, with the same words as for the cluster. A member of another shard is
+    /// `reachable` instead, whatever its likes. Null if it has left.
+    #[schema(example = "in-sync")]
+    pub sync: Option<&'a str>,
+    /// About how many changes of this node it is missing. Null if unknown.
+    pub missing: Option<u64>,
+}
+
+impl MemberAnswer<'_> {
+    /// The name, or the id while the name is unknown.
+    #[must_use]
+    pub fn label(&self) -> &str {
+        self.name.as_deref().unwrap_or(&self.id)
+    }
+}
+
+/// A node that is leaving.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Leave)]
+pub struct LeaveAnswer {
+    /// Its name.
+    pub leaving: String,
+}

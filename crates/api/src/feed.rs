@@ -1,0 +1,77 @@
+//! The response to a query about many posts.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::posts::LikeOfPost;
+
+mod by_name;
+
+/// The likes of several posts.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Feed)]
+pub struct FeedAnswer<'a> {
+    /// The kind of the likes. Absent if it is `like`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<&'a str>,
+    /// The posts in the order of the request.
+    pub posts: Vec<FeedPost<'a>>,
+}
+
+/// The likes of one post.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct FeedPost<'a> {
+    /// The post.
+    pub post: &'a str,
+    /// How many users like it. Several kinds are added up.
+    pub likes: u64,
+    /// Whether the `user` of the request likes it, with any of the kinds. Absent if the request names no user.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub liked: Option<bool>,
+    /// The version of that user's like. Send it as `seen` with the next write. With several kinds it is the `seen` for a kind
+    /// that is not in `kinds`. A choice of a group needs at least the highest version in the group, rounded up to even.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(maximum = 9_007_199_254_740_991i64)]
+    pub version: Option<u64>,
+    /// Who of the users in `among` likes it. Absent if the request has no `among`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub among: Option<AmongAnswer>,
+    /// The newest likes, if the request asks for them and for one kind.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub newest: Option<Vec<LikeOfPost>>,
+    /// Only if the request asks for several kinds: the 200 with the most likes, and those that `user` has liked or unliked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(with = "by_name")]
+    #[schema(value_type = Option<BTreeMap<String, FeedKind>>)]
+    pub kinds: Option<Vec<(String, FeedKind)>>,
+}
+
+/// One kind of a post.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct FeedKind {
+    /// How many users like the post so.
+    pub likes: u64,
+    /// Whether the `user` of the request does. Absent if the request names no user.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub liked: Option<bool>,
+    /// The version of that user's like. Send it as `seen` with the next write.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(maximum = 9_007_199_254_740_991i64)]
+    pub version: Option<u64>,
+    /// Who of the users in `among` does. Absent if the request has no `among`, or the kind is private to the caller.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub among: Option<AmongAnswer>,
+    /// The newest likes, if the request asks for them and the kind is not private to the caller.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub newest: Option<Vec<LikeOfPost>>,
+}
+
+/// Who of some users likes a post.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Among)]
+pub struct AmongAnswer {
+    /// How many of them.
+    pub likes: u64,
+    /// Up to 10 of them, the newest like first.
+    pub users: Vec<String>,
+}

@@ -1,0 +1,16 @@
+//! The names of the response headers that the commands read.
+
+/// The header of a page of a backup with the cursor for the next request.
+pub const NEXT: &str = "likewise-next";
+
+/// The header that says whether another page is ready.
+pub const MORE: &str = "likewise-more";
+
+/// The header that says whether a replay is in progress.
+pub const REPLAYING: &str = "likewise-replaying";
+
+/// The header with the names of the shards that the feed waits for, separated by commas. Absent if there are none.
+pub const UNAVAILABLE: &str = "likewise-unavailable";
+
+/// The header of a page from a node of a cluster that has no link to any other node.
+pub const ALONE: &str = "likewise-alone";

@@ -1,0 +1,18 @@
+//! The responses of the HTTP API: the server writes them, and the commands read them.
+//!
+//! This crate is a part of the `likewise` binary, and its Rust names can change with every release. The JSON is a
+//! promise: never change or remove a field. Give a new field `#[serde(default)]`, because older nodes lack it.
+//! The comments on types and fields become the descriptions in `docs/openapi.json`.
+
+pub mod time;
+pub mod problem;
+pub mod headers;
+pub mod posts;
+pub mod writes;
+pub mod scopes;
+pub mod feed;
+pub mod users;
+pub mod events;
+pub mod changes;
+pub mod cluster;
+pub mod shards;

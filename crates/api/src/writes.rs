@@ -1,0 +1,130 @@
+//! Responses to writes: likes, bulk writes, deletions and restores.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::time::At;
+
+/// The result of a like or unlike.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Written)]
+pub struct WrittenAnswer<'a> {
+    /// The post.
+    pub post: &'a str,
+    /// The user.
+    pub user: &'a str,
+    /// The kind of the like. Absent if it is `like`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<&'a str>,
+    /// Whether the user likes the post. With consistency `quorum` or `linearizable`, as of this write.
+    pub liked: bool,
+    /// How often the like has changed: odd means liked, even means not liked. Send it as `seen`
+    /// with the next write. With consistency `quorum` or `linearizable`, this is the version that
+    /// this write produced; later writes may have changed it since.
+    #[schema(maximum = 9_007_199_254_740_991i64)]
+    pub version: u64,
+    /// Whether this request changed anything. Absent with consistency `quorum` or `linearizable`: deciding which of two
+    /// concurrent requests for the same version made the change would need consensus.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub changed: Option<bool>,
+    /// How many users like the post. Absent with consistency `quorum` or `linearizable`, because
+    /// the write does not read the count. Request the count separately.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub likes: Option<u64>,
+    /// When the user liked the post. Absent if the user doesn't like it, or if the time is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub at: Option<At>,
+}
+
+/// The result of a bulk write.
+#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
+#[schema(as = BulkWritten)]
+pub struct BulkAnswer {
+    /// Lines that were applied and are durable.
+    pub accepted: u64,
+    /// Accepted lines that changed something.
+    pub changed: u64,
+    /// Accepted lines without effect, because their `seen` is from before a clear or a deletion. Absent if there are none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub void: u64,
+    /// Invalid lines, which were skipped.
+    pub rejected: u64,
+    /// The first 100 rejected lines.
+    pub errors: Vec<LineError>,
+}
+
+/// Why a line was rejected.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct LineError {
+    /// The line number, or the position in the array, starting at 1.
+    pub line: u64,
+    /// What is wrong with the line, and how to fix it.
+    pub detail: String,
+}
+
+/// The likes of a post were removed.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Cleared)]
+pub struct ClearedAnswer<'a> {
+    /// The post.
+    pub post: &'a str,
+    /// The kind of the likes. Absent if it is `like`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<&'a str>,
+    /// How many likes this node knew before.
+    pub removed: u64,
+}
+
+/// Whether a post is deleted.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Deleted)]
+pub struct DeletedAnswer<'a> {
+    /// The post.
+    pub post: &'a str,
+    /// Whether it is deleted, and takes no likes.
+    pub deleted: bool,
+    /// Whether this request changed that.
+    pub changed: bool,
+}
+
+/// Likes of a user that were removed.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = ClearedUser)]
+pub struct ClearedUserAnswer<'a> {
+    /// The user.
+    pub user: &'a str,
+    /// How many likes of all kinds this node knew before.
+    pub removed: u64,
+}
+
+/// Whether a user is erased.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Erased)]
+pub struct ErasedAnswer<'a> {
+    /// The user.
+    pub user: &'a str,
+    /// Whether the user is erased, and can't like posts.
+    pub erased: bool,
+    /// Whether this request changed that.
+    pub changed: bool,
+    /// How many likes of all kinds this request removed, as known to this node.
+    pub removed: u64,
+}
+
+/// The result of a restore request.
+#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
+#[schema(as = Restored)]
+pub struct RestoredAnswer {
+    /// Entries that were processed. Each is durable on this node, at the version in the backup or a later one.
+    pub entries: u64,
+    /// Entries that changed something on this node.
+    pub changed: u64,
+    /// Likes that a later clear or deletion keeps away. Absent if there are none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub void: u64,
+}
+
+const fn is_zero(count: &u64) -> bool {
+    *count == 0
+}
