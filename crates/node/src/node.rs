@@ -143,9 +143,7 @@ impl Role {
     fn assign(self, replica: Replica, me: NodeId) -> (Replica, OwnShard) {
         match self {
             Self::Shard(own, saved) => (replica.with_shard(me, &own, saved.map(|it| *it)), own),
-            Self::WithVoters(it) => {
-                (replica.with_voters(me, it).with_forwarding(me), OwnShard::default())
-            }
+            Self::WithVoters(it) => (replica.with_voters(me, it), OwnShard::default()),
         }
     }
 }

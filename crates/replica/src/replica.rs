@@ -8,8 +8,17 @@
 //!            └──> Moving        the shard map, and the slots that change their shard; only where there are no voters
 //! ```
 //!
-//! Each has its own state. The quorum and moving use the replication to reach the state and the peers; the
-//! replication knows nothing of the others.
+//! Each state machine has its own state. The quorum and moving call the replication to reach the likes and the peers.
+//! The replication never calls them, but it has services that only they use, such as write pauses and relaying.
+//!
+//! | module | subject |
+//! |---|---|
+//! | `role` | which of the state machines a node has |
+//! | `writes` | the first step of every write, and the loop that turns each answer into the next step |
+//! | `dividing`, `erasing`, `majority` | the writes that take several steps |
+//! | `forwarding`, `long_reads` | how this node answers the questions of other nodes |
+//! | `moving` | how requests follow the slots that move |
+//! | `status` | what the node can ask about the replica |
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,90 +30,99 @@ use likewise_state::removals::Removals;
 use likewise_state::state::State;
 
 use crate::cluster::directory::Directory;
-use crate::cluster::member::{LinkId, NodeId};
+use crate::cluster::member::{Direction, LinkId, NodeId, Peer};
+use crate::cluster::shard::OwnShard;
 use crate::input::Input;
 use crate::limits::Bounds;
 use crate::message::Message;
 use crate::output::{BatchId, Output};
-use crate::quorum::status::{QuorumStatus, VoterStatus};
 use crate::quorum::{self, Quorum, QuorumConfig};
 use crate::replication::group_commit::{Journal, Waiter};
-use crate::replication::outbox::Outbox;
-use crate::replication::peers::{PeerStatus, RepairMetrics};
 use crate::replication::recent::RecentChanges;
 use crate::replication::shared_batch::SharedBatch;
 use crate::replication::write_pause::Paused;
 use crate::replication::{Entries, Frame, Replication};
 use crate::request::answer::Answer;
-use crate::request::division::{Division, Part};
-use crate::request::error::RequestError;
-use crate::request::id::RequestId;
-use crate::request::majority::Operation;
-use crate::shards::forwarding::Reply;
+use crate::request::id::{Origin, RequestId};
+use crate::shards::forwarding::Forwarding;
 use crate::shards::moving::Moving;
+use crate::shards::moving::placement::Saved;
 
+mod role;
 mod writes;
+mod dividing;
+mod erasing;
+mod majority;
 mod forwarding;
+mod long_reads;
 mod moving;
+mod status;
 
-use forwarding::Forwarding;
-use writes::MajorityWrite;
+use dividing::Divisions;
+use erasing::Erasure;
+use long_reads::LongReads;
+use majority::MajorityWrite;
+use role::Role;
+pub use status::Backlog;
 
 /// One node's part of the protocol. [`crate`] says how to drive it.
 pub struct Replica {
     replication: Replication,
-    quorum: Option<Box<Quorum>>,
-    forwarding: Option<Box<Forwarding>>,
-    moving: Option<Box<Moving>>,
+    role: Role,
     directory: Arc<Directory>,
-    /// Writes of several steps. Each waits in one of the three state machines, whose limits bound them.
-    divided: BTreeMap<RequestId, Division>,
+    // Requests that take several steps. Each step waits in one of the state machines, whose limits bound these too.
+    divisions: Divisions,
+    erasures: BTreeMap<RequestId, Erasure>,
     by_majority: BTreeMap<RequestId, MajorityWrite>,
-    /// The parts of divided writes, each with its request, and how many there ever were.
-    parts: BTreeMap<RequestId, (RequestId, Part)>,
-    parts_begun: u64,
+    long_reads: LongReads,
 }
 
 impl Replica {
-    /// The replica of node `me`, over a state that has been recovered.
+    /// The replica of node `me`, over a state that has been recovered. A real node also calls [`Self::with_shard`] or
+    /// [`Self::with_voters`].
     #[must_use]
     pub fn new(me: NodeId, state: Arc<State>) -> Self {
         Self::with_bounds(me, state, Bounds::default())
     }
 
-    /// The same with other bounds than the usual ones.
+    /// Creates a replica with custom limits for its queues, for tests.
     #[must_use]
     pub fn with_bounds(me: NodeId, state: Arc<State>, bounds: Bounds) -> Self {
         let directory = Arc::<Directory>::default();
         Self {
             replication: Replication::new(me, state, bounds, directory.clone()),
-            quorum: None,
-            forwarding: None,
-            moving: None,
+            role: Role::Plain,
             directory,
-            parts: BTreeMap::new(),
-            parts_begun: 0,
-            divided: BTreeMap::new(),
+            divisions: Divisions::default(),
+            erasures: BTreeMap::new(),
             by_majority: BTreeMap::new(),
+            long_reads: LongReads::default(),
         }
     }
 
-    /// The same in a cluster with voters. This node may be one of them or not.
+    /// Makes this the replica of a node in a cluster with voters. The node may be a voter or not.
     #[must_use]
     pub fn with_voters(mut self, me: NodeId, config: QuorumConfig) -> Self {
+        // Voters pause writes and remember the order of changes. Both need every write to pass through the replica.
         self.replication.recent = Some(RecentChanges::default());
-        // Voters pause writes, and remember the order of changes.
         self.replication.commit.shared = None;
-        self.quorum = Some(Box::new(Quorum::new(me, config, &mut self.replication)));
+        let quorum = Box::new(Quorum::new(me, config, &mut self.replication));
+        self.role = Role::WithVoters { quorum, forwarding: self.new_forwarding(me) };
         self
     }
 
-    /// The same for a node that passes on questions to single nodes, as the change feed has them.
+    /// Makes this the replica of a node in a shard. `saved` is the placement that the node has saved last.
     #[must_use]
-    pub fn with_forwarding(mut self, me: NodeId) -> Self {
-        let open_max = self.replication.bounds().forwarded;
-        self.forwarding = Some(Box::new(Forwarding::new(me, self.directory.clone(), open_max)));
+    pub fn with_shard(mut self, me: NodeId, own: &OwnShard, saved: Option<Saved>) -> Self {
+        self.replication.peers.set_shard(own.shard.clone());
+        let moving = Box::new(Moving::new(own, saved));
+        self.role = Role::InShard { moving, forwarding: self.new_forwarding(me) };
+        self.advance_moving();
         self
+    }
+
+    fn new_forwarding(&self, me: NodeId) -> Box<Forwarding> {
+        Box::new(Forwarding::new(me, self.directory.clone(), self.replication.bounds().forwarded))
     }
 
     /// Merges writes on the threads of their clients, for this replica. `None` where there are voters.
@@ -113,14 +131,19 @@ impl Replica {
         self.replication.commit.shared.clone()
     }
 
+    /// Tells the threads of clients where posts are.
+    #[must_use]
+    pub fn directory(&self) -> Arc<Directory> {
+        self.directory.clone()
+    }
+
     /// Handles an event. `now` is the time since a fixed moment. Then call [`Self::poll_output`] until it returns
     /// `None`. Events that are handled before the first such call share a batch.
     pub fn handle(&mut self, input: Input, now: Duration) {
-        self.replication.peers.begin_turn(now);
-        self.replication.sweeping.begin_turn();
-        self.replication.forget_ids();
+        // Timers go first. So a write whose pause has ended stays ahead of a new write.
+        self.replication.begin_turn(now);
         self.resume_writes();
-        if let Some(forwarding) = self.forwarding.as_mut().filter(|_| cfg!(feature = "shards")) {
+        if let Some(forwarding) = self.role.forwarding_mut() {
             forwarding.asking.expire(now);
         }
         match input {
@@ -129,63 +152,84 @@ impl Replica {
             Input::Coordinate { request, operation, timeout } => {
                 self.coordinate(request, operation, timeout);
             }
-            Input::Ask { request, question } => self.ask(request, question),
+            Input::Ask { request, question } => self.ask(Origin::Client(request), question),
             Input::Map(map) => self.with_moving(|moving, it| moving.merge(&map, it)),
-            Input::Read { request, answer } => self.forwarded(request, Reply::Read(answer)),
+            Input::Read { request, answer } => self.long_read_done(request, answer),
             Input::Leaving => self.leave(),
             Input::Persisted { batch } => self.persisted(batch),
-            Input::LinkOpened { link, peer, direction } => {
-                self.route_opened(link, &peer, direction);
-                self.replication.peers.opened(link, peer, direction);
-                self.route_to_quorum(quorum::Input::LinkOpened(link));
-                self.with_moving(|moving, it| moving.link_opened(link, it));
-            }
+            Input::LinkOpened { link, peer, direction } => self.link_opened(link, peer, direction),
             Input::Received { link, message } => self.received(link, &message),
-            Input::LinkClosed { link } => {
-                self.route_to_quorum(quorum::Input::LinkClosed(link));
-                self.replication.link_closed(link);
-                self.route_closed(link);
-                self.with_moving(|moving, _| moving.link_closed(link));
-            }
+            Input::LinkClosed { link } => self.link_closed(link),
             Input::Tick => {}
             Input::Alone => self.replication.peers.set_caught_up(),
-            Input::Joining { peers } => self.replication.peers.expect(peers),
+            Input::Joining { peers } => self.replication.peers.readiness.expect(peers),
             Input::Members(members) => self.replication.set_members(members),
-            Input::Memory(memory) => self.replication.peers.set_memory(memory),
+            Input::Memory(memory) => self.replication.peers.readiness.set_memory(memory),
             Input::JournalStalled => self.replication.journal_stopped(Journal::Stalled),
             Input::JournalFailed => self.replication.journal_stopped(Journal::Failed),
         }
+        // Work in the background goes last, because the input may have made some of it possible.
         self.replication.repeat_old_deletions();
         self.route_to_quorum(quorum::Input::Tick);
         self.advance_moving();
     }
 
     /// The next thing to do, if there is any.
+    ///
+    /// Each call goes through the steps from the top. So a step is reached only when the steps above have nothing left.
     pub fn poll_output(&mut self) -> Option<Output> {
+        // 1. Answers go first, because clients wait for them. A step of an erasure can produce one.
         self.replication.sweep();
         if let Some(answer) = self.next_answer() {
             return Some(answer);
         }
+        // 2. Collect the changes of this turn: from peers, from voters, and from the threads of clients.
         self.replication.merge_frames();
-        if let Some(quorum) = &mut self.quorum {
+        if let Some(quorum) = self.role.quorum_mut() {
             quorum.poll(&mut self.replication);
         }
         if !mistake!("changes of clients are taken after the batch was closed") {
             self.replication.send_merged();
         }
-        // A part of a request goes first. If the floor of a user came earlier, that part could not count the likes that it removes.
-        let part = if self.divided.is_empty() { None } else { self.poll_forwarding() };
-        if let Some(output) = part.or_else(|| self.replication.poll()) {
+        // 3. The parts of a divided request leave before replication does. If the floor of a user reached another shard
+        //    by replication first, that shard would report that its part has changed nothing.
+        if !self.divisions.is_empty()
+            && let Some(output) = self.poll_forwarding()
+        {
             return Some(output);
         }
+        // 4. Send changes to the peers. They need not wait for the disk of this node.
+        if let Some(output) = self.replication.poll() {
+            return Some(output);
+        }
+        // 5. Close the batch. It now has all changes of this turn, so they share one sync.
         if let Some(batch) = self.next_batch() {
             return Some(batch);
         }
-        let output = if self.forwarding.is_some() { self.poll_forwarding() } else { None };
-        if output.is_none() {
-            self.replication.commit.publish_pending(self.replication.peers.memory);
+        // 6. The other questions and replies leave last, so that all those of this turn share a message.
+        if let Some(output) = self.poll_forwarding() {
+            return Some(output);
         }
-        output
+        // 7. The turn is over. The threads of clients learn how much waits for the disk, so that they respect the limits.
+        self.replication.commit.publish_pending(self.replication.peers.readiness.memory());
+        None
+    }
+
+    /// The time of the next timer. The caller must pass a [`Tick`](Input::Tick) then, unless another event comes first.
+    #[must_use]
+    pub fn next_deadline(&self) -> Option<Duration> {
+        let now = self.replication.now();
+        let quorum = self.role.quorum().and_then(|quorum| quorum.next_deadline(now));
+        let forwarded = self.role.forwarding().and_then(|it| it.asking.next_deadline());
+        let moving = self.role.moving().and_then(Moving::next_deadline);
+        [self.replication.next_deadline(), quorum, forwarded, moving].into_iter().flatten().min()
+    }
+
+    /// Ends the replica. Returns what it has merged and has not handed out yet, as a last batch.
+    #[must_use]
+    pub fn into_last_batch(mut self) -> (BatchId, Delta, Removals) {
+        let (batch, delta) = self.replication.commit.end();
+        (batch, delta, self.replication.state.take_removals())
     }
 
     /// Hands an input to the quorum, if there are voters.
@@ -193,17 +237,9 @@ impl Replica {
     /// Inlined, because an input is large, and most nodes have no voters.
     #[inline]
     fn route_to_quorum(&mut self, input: quorum::Input) {
-        if let Some(quorum) = &mut self.quorum {
+        if let Some(quorum) = self.role.quorum_mut() {
             quorum.handle(input, &mut self.replication);
         }
-    }
-
-    /// Asks the voters for a client.
-    fn coordinate(&mut self, request: RequestId, operation: Operation, timeout: Duration) {
-        if self.quorum.is_none() {
-            return self.replication.answer(request, Answer::Quorum(Err(RequestError::NoVoters)));
-        }
-        self.route_to_quorum(quorum::Input::Begin { request, operation, timeout });
     }
 
     /// Goes on with writes whose pause has ended.
@@ -213,7 +249,7 @@ impl Replica {
         }
         for paused in self.replication.pauses.take_resumed(self.replication.now()) {
             match paused {
-                Paused::Client(request, writes) => self.replication.write(request, &writes),
+                Paused::Client(origin, writes) => self.replication.write(origin, &writes),
                 Paused::Target(target) => {
                     self.route_to_quorum(quorum::Input::TargetResumed(target))
                 }
@@ -221,6 +257,37 @@ impl Replica {
                     self.route_to_quorum(quorum::Input::MergeResumed { from, round, entries });
                 }
             }
+        }
+    }
+
+    fn link_opened(&mut self, link: LinkId, peer: Peer, direction: Direction) {
+        // A node asks only on the links that it has opened.
+        if direction == Direction::Outgoing
+            && let Some(forwarding) = self.role.forwarding_mut()
+        {
+            forwarding.asking.routes.opened(link, &peer);
+        }
+        // The replication goes before the quorum and moving, because they look the link up there.
+        self.replication.peers.opened(link, peer, direction);
+        self.route_to_quorum(quorum::Input::LinkOpened(link));
+        self.with_moving(|moving, it| moving.link_opened(link, it));
+    }
+
+    fn link_closed(&mut self, link: LinkId) {
+        self.route_to_quorum(quorum::Input::LinkClosed(link));
+        self.replication.link_closed(link);
+        if let Some(forwarding) = self.role.forwarding_mut() {
+            forwarding.asking.closed(link, self.replication.now());
+            forwarding.serving.closed(link);
+        }
+        self.with_moving(|moving, _| moving.link_closed(link));
+    }
+
+    /// This node is about to leave. It gives its peers what they lack, and takes no more questions.
+    fn leave(&mut self) {
+        self.replication.peers.compare_with_all();
+        if let Some(forwarding) = self.role.forwarding_mut() {
+            forwarding.serving.is_leaving = true;
         }
     }
 
@@ -233,9 +300,9 @@ impl Replica {
                 return self.quorum_message(link, message);
             }
             Ok(message @ (Message::Forward { .. } | Message::Forwarded { .. })) => {
-                return self.shard_message(link, &message);
+                return self.forwarding_message(link, &message);
             }
-            Ok(Message::Moving(message)) if self.moving.is_some() => {
+            Ok(Message::Moving(message)) if self.role.moving().is_some() => {
                 return self.with_moving(|moving, it| moving.received(link, *message, it));
             }
             Ok(message) if message.is_repair() => {
@@ -263,33 +330,29 @@ impl Replica {
         }
     }
 
-    /// Gives the journal the next batch, if it can take one.
+    /// Gives the journal the next batch, if it can take one. The voter identities and the placement travel with a batch,
+    /// because they may reach the disk only after the entries that they vouch for.
     fn next_batch(&mut self) -> Option<Output> {
-        let has_identities = self.quorum.as_ref().is_some_and(|quorum| quorum.has_unsaved());
-        let has_placement = self.moving.as_ref().is_some_and(|moving| moving.has_unsaved());
+        let has_identities = self.role.quorum().is_some_and(Quorum::has_unsaved);
+        let has_placement = self.role.moving().is_some_and(Moving::has_unsaved);
         let Replication { commit, state, peers, .. } = &mut self.replication;
         let has_more = has_identities || has_placement || state.has_removals();
         let (batch, delta) = commit.begin(has_more, peers.now)?;
-        let moving = self.moving.as_mut().filter(|_| has_placement && cfg!(feature = "shards"));
-        let placement = moving.map(|moving| Box::new(moving.save(batch, state)));
+        let placement = match self.role.moving_mut() {
+            Some(moving) if has_placement => Some(Box::new(moving.save(batch, state))),
+            _ => None,
+        };
         let removals = state.take_removals();
-        let identities = self.quorum.as_mut().and_then(|quorum| quorum.save(batch));
+        let identities = self.role.quorum_mut().and_then(|quorum| quorum.save(batch));
         Some(Output::Persist { batch, delta, removals, identities, placement })
     }
 
-    /// Ends the replica. Returns what it has merged and has not handed out yet, as a last batch.
-    #[must_use]
-    pub fn into_last_batch(mut self) -> (BatchId, Delta, Removals) {
-        let (batch, delta) = self.replication.commit.end();
-        (batch, delta, self.replication.state.take_removals())
-    }
-
-    /// Answers those who waited for a batch.
+    /// A batch is durable. Answers the clients, peers and coordinators that have waited for it.
     fn persisted(&mut self, batch: BatchId) {
         for waiter in self.replication.commit.persisted(batch) {
             match waiter {
-                Waiter::Client(request, outcomes) => {
-                    self.replication.answer(request, Answer::written(outcomes));
+                Waiter::Client(origin, outcomes) => {
+                    self.replication.answer(origin, Answer::written(outcomes));
                 }
                 Waiter::Peer(link, frame) => self.replication.peers.acknowledge(link, frame),
                 Waiter::Coordinator(link, reply) => {
@@ -301,130 +364,4 @@ impl Replica {
         self.replication.journal_resumed();
         self.with_moving(|moving, it| moving.persisted(batch, it));
     }
-
-    /// The time of the next timer. The caller must pass a [`Tick`](Input::Tick) then, unless another event comes first.
-    #[must_use]
-    pub fn next_deadline(&self) -> Option<Duration> {
-        let now = self.replication.now();
-        let quorum = self.quorum.as_ref().and_then(|quorum| quorum.next_deadline(now));
-        let forwarded = self.forwarding.as_ref().and_then(|it| it.asking.next_deadline());
-        let moving = self.moving.as_ref().and_then(|moving| moving.next_deadline());
-        [self.replication.next_deadline(), quorum, forwarded, moving].into_iter().flatten().min()
-    }
-
-    /// Whether this replica has caught up with the cluster: it holds what a peer held when this node started, or
-    /// there is no peer to catch up with. After a move it also knows who serves which slots.
-    #[must_use]
-    pub fn has_caught_up(&self) -> bool {
-        self.replication.peers.has_caught_up() && !self.is_starting()
-    }
-
-    /// Whether it has had links to as many peers as [`Input::Joining`] asks for.
-    #[must_use]
-    pub const fn has_met_peers(&self) -> bool {
-        self.replication.peers.has_met_peers()
-    }
-
-    /// Whether its memory or disk is too full for the changes of peers, while a peer with other likes has room. Clients
-    /// should read there. O(links) while it is that full.
-    #[must_use]
-    pub fn is_behind(&self) -> bool {
-        self.replication.peers.is_behind()
-    }
-
-    /// Whether all peers have acknowledged everything.
-    #[must_use]
-    pub fn is_flushed(&self) -> bool {
-        let forwarded = self.forwarding.as_ref().map_or(0, |forwarding| forwarding.serving.len());
-        self.replication.commit.is_sent() && self.replication.peers.is_flushed() && forwarded == 0
-    }
-
-    /// Whether a peer is bootstrapped, as far as it has said: see [`PeerStatus::bootstrapped`].
-    #[must_use]
-    pub fn is_bootstrapped(&self, peer: NodeId) -> Option<bool> {
-        self.replication.peers.can_catch_up_with(peer)
-    }
-
-    /// The peers that there is a link with. O(slots).
-    #[must_use]
-    pub fn peers(&self) -> Vec<PeerStatus> {
-        self.replication.peers.statuses()
-    }
-
-    /// About how many changes each peer is missing, also those that there is no link with. Peers of which that is unknown
-    /// are left out.
-    #[must_use]
-    pub fn missing(&self) -> BTreeMap<NodeId, u64> {
-        self.replication.peers.missing()
-    }
-
-    /// Voters and their requests as this node sees them, if there are voters. O(voters).
-    #[must_use]
-    pub fn quorum_status(&self) -> Option<QuorumStatus> {
-        self.quorum.as_ref().map(|quorum| quorum.status(&self.replication))
-    }
-
-    /// The status of this node as a voter, if it is one.
-    #[must_use]
-    pub fn voter_status(&self) -> Option<VoterStatus> {
-        self.quorum.as_ref()?.voter_status()
-    }
-
-    /// What repair has done so far.
-    #[must_use]
-    pub const fn repair_metrics(&self) -> RepairMetrics {
-        self.replication.repair.metrics(&self.replication.peers)
-    }
-
-    /// How much waits in this replica. All of it is bounded. O(peers and waiting requests).
-    #[must_use]
-    pub fn backlog(&self) -> Backlog {
-        let Replication { commit, peers, pauses, recent, .. } = &self.replication;
-        let outboxes = peers.receivers.values().map(|receiver| &receiver.outbox);
-        Backlog {
-            links: peers.links.len(),
-            batch_bytes: commit.bytes(),
-            waiting: commit.waiting(),
-            frames: self.replication.frames(),
-            outbox: outboxes.clone().map(Outbox::waiting).max().unwrap_or(0),
-            in_flight: outboxes.map(Outbox::in_flight).max().unwrap_or(0),
-            operations: self.quorum.as_ref().map_or(0, |quorum| quorum.operations()),
-            paused_writes: pauses.waiting().0,
-            voter_replies: commit.voter_replies(),
-            recent_changes: recent.as_ref().map_or(0, RecentChanges::len),
-            forwarded: self
-                .forwarding
-                .as_ref()
-                .map_or([0; 2], |it| [it.asking.len(), it.serving.len()]),
-        }
-    }
-}
-
-/// How much waits in a replica.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Backlog {
-    /// Open links.
-    pub links: usize,
-    /// Bytes of entries in the next batch.
-    pub batch_bytes: usize,
-    /// Requests and frames that wait for the next batch.
-    pub waiting: usize,
-    /// Frames of peers that have not been merged.
-    pub frames: usize,
-    /// Entries in the fullest outbox.
-    pub outbox: usize,
-    /// The most frames that one peer has not acknowledged.
-    pub in_flight: usize,
-    /// Requests that wait for voters: at most [`OPERATIONS_MAX`](crate::limits::OPERATIONS_MAX).
-    pub operations: usize,
-    /// Writes that wait for a write pause to end: at most as many, and as many requests as may wait for a batch.
-    pub paused_writes: usize,
-    /// Voter replies that wait for the disk: for the batch on its way and for the next one, at most as many each as
-    /// requests may wait for a batch.
-    pub voter_replies: usize,
-    /// Changes that are remembered in order: at most [`RECENT_CHANGES_MAX`](crate::limits::RECENT_CHANGES_MAX).
-    pub recent_changes: usize,
-    /// Questions to other shards, and those of other shards, that wait for an answer: at most
-    /// [`FORWARDED_MAX`](crate::limits::FORWARDED_MAX) for each shard, and from each peer.
-    pub forwarded: [usize; 2],
 }

@@ -8,6 +8,15 @@
 //! An entry travels one hop: the node that took it from a client sends it to every peer, and peers don't pass it
 //! on. Anti-entropy repair finds what a peer has missed (see `repair`).
 //!
+//! | module | subject |
+//! |---|---|
+//! | [`shared_batch`] | clients merge their writes on their own threads |
+//! | `group_commit` | all changes that arrive during one sync share the next sync |
+//! | [`peers`], `outbox`, `backlogs` | the links, and the changes that wait for each peer |
+//! | `repair` | anti-entropy |
+//! | `sweeping`, `old_deletions` | the work that deletions leave |
+//! | `write_pause`, `recent` | what the quorum needs: short pauses of writes, and the order of recent changes |
+//!
 //! When the disk is behind, this node first slows its peers down: it acknowledges frames late, and a peer sends only a
 //! few before it waits for acknowledgements. Clients are turned away only when that is not enough.
 
@@ -42,7 +51,7 @@ use crate::replication::sweeping::Sweeping;
 use crate::replication::write_pause::{Paused, WritePauses};
 use crate::request::answer::Answer;
 use crate::request::error::RequestError;
-use crate::request::id::RequestId;
+use crate::request::id::Origin;
 use crate::request::majority::PostKey;
 use crate::request::memory::Memory;
 use crate::request::trace::TraceContext;
@@ -70,7 +79,7 @@ pub(crate) struct Replication {
     pub(crate) pauses: WritePauses,
     /// Kept where there are voters.
     pub(crate) recent: Option<RecentChanges>,
-    pub(crate) answers: VecDeque<(RequestId, Answer)>,
+    pub(crate) answers: VecDeque<(Origin, Answer)>,
     old_deletions: OldDeletions,
     pub(crate) sweeping: Sweeping,
     /// When the ids of users who were erased here are forgotten.
@@ -122,13 +131,15 @@ impl Replication {
         &self.peers.bounds
     }
 
-    pub(crate) fn answer(&mut self, request: RequestId, answer: Answer) {
-        self.answers.push_back((request, answer));
+    pub(crate) fn answer(&mut self, origin: Origin, answer: Answer) {
+        self.answers.push_back((origin, answer));
     }
 
-    /// Forgets the ids of erased users if it is time to.
-    pub(crate) fn forget_ids(&mut self) {
-        if self.forget_ids_at.take_if(|at| *at <= self.peers.now).is_some() {
+    /// An input comes in at `now`. Does what has become due since the last one.
+    pub(crate) fn begin_turn(&mut self, now: Duration) {
+        self.peers.begin_turn(now);
+        self.sweeping.begin_turn();
+        if self.forget_ids_at.take_if(|at| *at <= now).is_some() {
             self.state.forget_ids();
         }
     }
@@ -152,15 +163,15 @@ impl Replication {
     }
 
     /// Writes what a client wants, once no write pause covers any of its posts.
-    pub(crate) fn write_or_wait(&mut self, request: RequestId, writes: Writes) {
+    pub(crate) fn write_or_wait(&mut self, origin: Origin, writes: Writes) {
         assert!(writes.len() <= WRITES_MAX, "a request of {} writes", writes.len());
         let slots = writes.iter().map(|write| self.state.slot_of(write.entry()));
         if !self.pauses.covers_any(slots, self.now()) {
-            self.write(request, &writes);
+            self.write(origin, &writes);
         } else if self.may_pause() {
-            self.pauses.wait(Paused::Client(request, writes));
+            self.pauses.wait(Paused::Client(origin, writes));
         } else {
-            self.answer(request, Answer::Write(Err(RequestError::Overloaded)));
+            self.answer(origin, Answer::Write(Err(RequestError::Overloaded)));
         }
     }
 
@@ -172,65 +183,72 @@ impl Replication {
 
     /// Writes what a client wants. A write that changes nothing waits for the disk like any other: the change that
     /// it found may not be durable yet.
-    pub(crate) fn write(&mut self, request: RequestId, writes: &Writes) {
+    pub(crate) fn write(&mut self, origin: Origin, writes: &Writes) {
         if !self.commit.is_writable() {
-            return self.answer(request, Answer::Write(Err(RequestError::ReadOnly(None))));
+            return self.answer(origin, Answer::Write(Err(RequestError::ReadOnly(None))));
         }
         mistake!("a barrier does not wait for the batch" => if writes.is_empty() {
-            return self.answer(request, Answer::written(Vec::new()));
+            return self.answer(origin, Answer::written(Vec::new()));
         });
         let bounds = self.bounds();
         let is_full = self.commit.bytes() + writes.bytes() > bounds.batch_bytes;
         if is_full || self.commit.waiting() + self.sweeping.waiting() >= bounds.batch_requests {
-            return self.answer(request, Answer::Write(Err(RequestError::Overloaded)));
+            return self.answer(origin, Answer::Write(Err(RequestError::Overloaded)));
         }
         let state = self.state.clone();
-        let (memory, mut last) = (self.peers.memory, None);
+        let memory = self.peers.readiness.memory();
+        let mut last_changed = None;
         let (outcomes, trace) = writes.merge(&state, memory, |entry, value, at| {
-            last = Some(at);
+            last_changed = Some(at);
             self.changed(entry, value, at);
         });
+        // The floor of a user takes effect at once, but the state must search for the likes under it.
         state.begin_search(SWEEP_STEP);
         let merged = Merged { outcomes, trace, batch: self.commit.next(), division: None };
-        let is_erasing = |write| matches!(write, Write::Floor(Floor::User(user), ..) if state.is_erasing_user(user));
-        if state.is_erasing() && writes.iter().last().is_some_and(is_erasing) {
-            return self.sweeping.wait(request, merged, last);
+        if state.is_erasing()
+            && let Some(Write::Floor(Floor::User(user), ..)) = writes.iter().last()
+            && state.is_erasing_user(user)
+        {
+            // The client is told how many likes were removed, so the answer waits for the end of that search.
+            return self.sweeping.wait(origin, merged, last_changed);
         }
-        self.wait_for_disk(request, merged);
+        self.wait_for_disk(origin, merged);
     }
 
     /// Does a step of the work that deletions have left.
     #[inline]
     pub(crate) fn sweep(&mut self) {
-        for (request, merged) in self.sweeping.advance(&self.state, self.peers.now) {
-            self.merged(request, merged);
+        for (origin, merged) in self.sweeping.advance(&self.state, self.peers.now) {
+            self.merged(origin, merged);
         }
     }
 
     /// A client has merged its writes on its own thread.
-    pub(crate) fn merged(&mut self, request: RequestId, merged: Merged) {
+    pub(crate) fn merged(&mut self, origin: Origin, merged: Merged) {
         if !self.commit.is_writable() && !self.commit.is_durable(merged.batch) {
-            return self.answer(request, Answer::Write(Err(RequestError::ReadOnly(None))));
+            return self.answer(origin, Answer::Write(Err(RequestError::ReadOnly(None))));
         }
-        self.wait_for_disk(request, merged);
+        self.wait_for_disk(origin, merged);
     }
 
     /// Answers a client when its writes are durable.
-    fn wait_for_disk(&mut self, request: RequestId, merged: Merged) {
+    fn wait_for_disk(&mut self, origin: Origin, merged: Merged) {
         let Merged { outcomes, trace, batch, .. } = merged;
         if outcomes.contains(&Err(Refusal::Behind)) {
+            // The client has seen a deletion that this node has missed. Repair fetches it before the client retries.
             self.peers.look_for_deletions();
         }
         if let Some(context) = trace {
-            // The context follows the changes.
+            // The trace context must follow its changes in the outboxes.
             self.send_merged();
             self.peers.trace(context);
         }
         if self.commit.is_durable(batch) {
-            return self.answer(request, Answer::written(outcomes));
+            // The client has merged on its own thread, and the disk was faster than the news of that.
+            return self.answer(origin, Answer::written(outcomes));
         }
-        mistake!("writes are acknowledged before the sync" => return self.answer(request, Answer::written(outcomes)));
-        self.commit.add_client(batch, request, outcomes);
+        mistake!("writes are acknowledged before the sync" => return self.answer(origin, Answer::written(outcomes)));
+        self.commit.add_client(batch, origin, outcomes);
     }
 
     /// Puts the changes into the outboxes that clients have merged on their own threads.
@@ -264,6 +282,8 @@ impl Replication {
             self.forget_ids_at.get_or_insert(self.peers.now + ERASED_ID_TIME);
         }
         self.commit_entry(entry, value, at);
+        // A choice that has lost to another one, such as `vote:up` to `vote:down`, is not sent. Peers derive the loss
+        // from the winner.
         if !at.is_displaced() {
             self.peers.changed(at);
         }
@@ -313,7 +333,7 @@ impl Replication {
     /// The node measures its memory between batches, so a full node takes smaller steps.
     fn batch_bytes_from_peers(&self) -> usize {
         let bytes = self.bounds().batch_bytes_from_peers;
-        if self.peers.memory == Memory::Available {
+        if self.peers.readiness.memory() == Memory::Available {
             bytes
         } else {
             bytes.min(BATCH_BYTES_WHEN_FULL)
@@ -358,7 +378,8 @@ impl Replication {
         self.peers.merged(link, missing as u64, new as u64);
         mistake!("frames are acknowledged before the sync" => return self.peers.acknowledge(link, frame.number));
         let waiter = Waiter::Peer(link, frame.number);
-        // The peer must not run out of frames that it may send.
+        // No client waits for a chunk of a slot that moves here, so the chunk can share the sync of the next write. But
+        // the peer must not run out of frames that it may send.
         let has_time = self.commit.waiting() < self.bounds().frames_in_flight / 2;
         match merged {
             Ok(None) if has_time && !self.peers.is_same_shard(link) => {
@@ -393,7 +414,7 @@ impl Replication {
     /// Whether entries of other nodes can be merged: memory and disk take them, and not too many wait for the disk.
     pub(crate) fn takes_entries(&self) -> bool {
         self.commit.is_writable()
-            && self.peers.memory < Memory::Critical
+            && self.peers.readiness.memory() < Memory::Critical
             && self.commit.bytes() <= self.bounds().batch_bytes
     }
 
@@ -403,9 +424,9 @@ impl Replication {
     /// they become durable when it goes on. Until it does, or after a failure until the restart, a repeated request
     /// gets the same error. Peers wait for their acknowledgements, and send no more than fits their window.
     pub(crate) fn journal_stopped(&mut self, journal: Journal) {
-        self.peers.set_writable(false);
-        for request in self.commit.stop(journal) {
-            self.answer(request, Answer::Write(Err(RequestError::ReadOnly(None))));
+        self.peers.readiness.set_writable(false);
+        for origin in self.commit.stop(journal) {
+            self.answer(origin, Answer::Write(Err(RequestError::ReadOnly(None))));
         }
     }
 
@@ -413,7 +434,7 @@ impl Replication {
     pub(crate) fn journal_resumed(&mut self) {
         if self.commit.resume() {
             mistake!("no repair after a stall" => return);
-            self.peers.set_writable(true);
+            self.peers.readiness.set_writable(true);
         }
     }
 

@@ -115,7 +115,9 @@ impl Directory {
         }
         if here != self.here() {
             self.here.set(&here);
-            let next = (self.ticket().0 | 1) + 1 + u64::from(here == Slots::ALL);
+            // The ticket changes after the slots do. So a thread that has seen the old slots has an old ticket.
+            let changes = self.ticket().0 / 2 + 1;
+            let next = 2 * changes + u64::from(here == Slots::ALL);
             self.ticket.store(next, Ordering::SeqCst);
         }
     }

@@ -19,7 +19,7 @@ use crate::replication::Replication;
 use crate::replication::write_pause::Paused;
 use crate::request::answer::Answer;
 use crate::request::error::RequestError;
-use crate::request::id::RequestId;
+use crate::request::id::{Origin, RequestId};
 use crate::request::majority::{Agreed, NoMajority, Operation, OperationKind, Target};
 use crate::request::memory::Memory;
 use crate::request::trace::TraceContext;
@@ -76,7 +76,8 @@ impl Quorum {
         replication: &mut Replication,
     ) {
         if self.operations.len() >= OPERATIONS_MAX {
-            return replication.answer(request, Answer::Quorum(Err(RequestError::Overloaded)));
+            return replication
+                .answer(Origin::Client(request), Answer::Quorum(Err(RequestError::Overloaded)));
         }
         let deadline = replication.now() + timeout;
         self.next_check = self.next_check.min(deadline);
@@ -165,7 +166,7 @@ impl Quorum {
             return self.finish(request, Err(RequestError::Refused(deleted.into())), replication);
         }
         let held = replication.state.value(like);
-        let memory = replication.peers.memory;
+        let memory = replication.peers.readiness.memory();
         if memory >= Memory::Critical || is_change && memory.admit(held, length.into()).is_err() {
             return self.finish(request, Err(Refusal::MemoryFull.into()), replication);
         }
@@ -339,7 +340,7 @@ impl Quorum {
     ) {
         let Some(pending) = self.operations.remove(&request) else { return };
         let result = result.map(|agreed| Agreed { rounds: pending.rounds, ..agreed });
-        replication.answer(request, Answer::Quorum(result));
+        replication.answer(Origin::Client(request), Answer::Quorum(result));
     }
 
     /// Gives up operations that have timed out, and retries those that no reply has come for.

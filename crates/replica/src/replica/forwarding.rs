@@ -1,90 +1,50 @@
-//! How the replica takes part in [forwarding](crate::shards::forwarding): it asks other shards for its clients, and answers what
-//! theirs ask.
-
-use std::collections::BTreeMap;
-use std::sync::Arc;
+//! How the replica takes part in [forwarding](crate::shards::forwarding): it sends the questions of this node, and answers
+//! the questions of other nodes.
 
 use likewise_state::codec::{DecodeCause, DecodeError};
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
-use crate::cluster::directory::Directory;
-use crate::cluster::member::{Direction, LinkId, NodeId, Peer};
-use crate::cluster::shard::Shard;
+use crate::cluster::member::LinkId;
 use crate::message::{Message, Numbered};
 use crate::output::Output;
 use crate::replica::Replica;
-use crate::request::id::RequestId;
-use crate::shards::forwarding::asking::Asking;
-use crate::shards::forwarding::serving::Serving;
-use crate::shards::forwarding::{Question, Received, Reply, ShardStatus};
+use crate::request::id::{ForwardedId, Origin};
+use crate::shards::forwarding::serving::{Asker, Serving};
+use crate::shards::forwarding::{Question, Received, Reply};
 use crate::shards::query::{self, QueryError};
 
-/// Both sides of forwarding.
-pub(super) struct Forwarding {
-    pub(super) asking: Asking,
-    pub(super) serving: Serving,
-}
-
-impl Forwarding {
-    pub(super) fn new(me: NodeId, directory: Arc<Directory>, open_max: usize) -> Self {
-        Self { asking: Asking::new(me, directory, open_max), serving: Serving::default() }
-    }
-}
+/// A peer has sent something that no release sends, so its link is closed.
+struct Invalid;
 
 impl Replica {
     /// Sends a request of a client, or a part of one, to another node.
-    pub(super) fn ask(&mut self, request: RequestId, question: Question) {
-        if let Some(forwarding) = self.forwarding.as_mut().filter(|_| cfg!(feature = "shards")) {
-            forwarding.asking.ask(request, question, self.replication.now());
+    pub(super) fn ask(&mut self, origin: Origin, question: Question) {
+        if let Some(forwarding) = self.role.forwarding_mut() {
+            forwarding.asking.ask(origin, question, self.replication.now());
         }
     }
 
-    /// A request of another shard has its reply. A long read is void if slots have left meanwhile.
-    pub(super) fn forwarded(&mut self, request: RequestId, reply: Reply) {
-        let departures = self.departures();
-        if let Some(forwarding) = &mut self.forwarding {
-            forwarding.serving.answered(request, reply, departures);
-        }
+    /// Replies to a question of another node that had to wait, for the disk or for another thread.
+    pub(super) fn reply(&mut self, id: ForwardedId, reply: Reply) {
+        self.serving().answered(id, reply);
     }
 
-    fn departures(&self) -> u64 {
-        self.moving.as_ref().map_or(0, |moving| moving.placement.departures)
+    fn serving(&mut self) -> &mut Serving {
+        &mut self.role.forwarding_mut().expect("only a node that forwards takes questions").serving
     }
 
-    /// This node is about to leave.
-    pub(super) fn leave(&mut self) {
-        self.replication.peers.compare_with_all();
-        if let Some(forwarding) = &mut self.forwarding {
-            forwarding.serving.is_leaving = true;
-        }
-    }
-
-    pub(super) fn route_opened(&mut self, link: LinkId, peer: &Peer, direction: Direction) {
-        if let Some(forwarding) = &mut self.forwarding
-            && direction == Direction::Outgoing
-        {
-            forwarding.asking.routes.opened(link, peer);
-        }
-    }
-
-    pub(super) fn route_closed(&mut self, link: LinkId) {
-        if let Some(forwarding) = self.forwarding.as_mut().filter(|_| cfg!(feature = "shards")) {
-            forwarding.asking.closed(link, self.replication.now());
-            forwarding.serving.closed(link);
-        }
-    }
-
-    /// A node of another shard has sent questions, or replies.
-    pub(super) fn shard_message(&mut self, link: LinkId, message: &Message) {
+    /// Another node has sent questions, or replies.
+    pub(super) fn forwarding_message(&mut self, link: LinkId, message: &Message) {
         let Some(known) = self.replication.peers.links.get(&link) else { return };
-        let now = self.replication.now();
-        let is_expected = cfg!(feature = "shards") && message.may_come_in(known.direction);
-        let is_valid = match (message, &mut self.forwarding) {
+        let is_expected = message.may_come_in(known.direction);
+        let is_valid = match (message, self.role.forwarding_mut()) {
             (Message::Forwarded { replies }, Some(forwarding)) if is_expected => {
-                forwarding.asking.replied(link, replies, now)
+                forwarding.asking.replied(link, replies, self.replication.now())
             }
-            (Message::Forward { questions }, Some(_)) if is_expected => self.serve(link, questions),
+            (Message::Forward { questions }, Some(_)) if is_expected => {
+                self.serve(link, questions).is_ok()
+            }
             _ => false,
         };
         if !is_valid {
@@ -92,42 +52,40 @@ impl Replica {
         }
     }
 
-    /// Answers questions of another shard. False if one is invalid, or if there are too many.
-    fn serve(&mut self, link: LinkId, questions: &Numbered) -> bool {
-        let questions_max = self.replication.bounds().forwarded;
-        let is_leaving = self.forwarding.as_ref().is_some_and(|it| it.serving.is_leaving);
-        let is_ready = self.has_caught_up() && !self.is_behind() && !is_leaving;
-        questions.iter().all(|&(number, ref question)| {
-            let reply = match Received::decode_within(question) {
-                // A question about no slot is about the node.
+    /// Answers the questions of another node, or begins to.
+    fn serve(&mut self, link: LinkId, questions: &Numbered) -> Result<(), Invalid> {
+        let is_ready = self.has_caught_up() && !self.is_behind() && !self.serving().is_leaving;
+        for &(number, ref question) in questions {
+            let asker = Asker { link, number };
+            match Received::decode_within(question) {
+                // A question about no slot is about the node itself, which can answer it before it is ready.
                 Ok((slots, _)) if !is_ready && slots != Some(Slots::NONE) => {
-                    Ok(Some(Reply::NotReady))
+                    self.serving().reply(asker, Reply::NotReady);
                 }
-                Ok((slots, received)) => self.answer_question((link, number), slots, received),
+                Ok((slots, received)) => self.answer_question(asker, slots, received)?,
+                // The peer runs a later release. The link must live through the update.
                 Err(DecodeError { cause: DecodeCause::UnknownVersion { .. }, .. }) => {
-                    Ok(Some(Reply::Unanswerable))
+                    self.serving().reply(asker, Reply::Unanswerable);
                 }
-                Err(_) => return false,
-            };
-            let serving = &mut self.forwarding.as_mut().expect("the caller has checked it").serving;
-            match reply {
-                Ok(reply) => reply.into_iter().for_each(|reply| serving.reply(link, number, reply)),
-                Err(QueryError::Unknown(_)) => serving.reply(link, number, Reply::Unanswerable),
-                Err(QueryError::Invalid(_)) => return false,
+                Err(_) => return Err(Invalid),
             }
-            serving.open_on(link) <= questions_max
-        })
+            // The peer limits its open questions by the same number.
+            if self.serving().open_on(link) > self.replication.bounds().forwarded {
+                return Err(Invalid);
+            }
+        }
+        Ok(())
     }
 
-    /// The reply to a question, or `None` if that takes a while.
+    /// Answers one question about the slots that it has `named`, or else about all slots that this node answers for.
     fn answer_question(
         &mut self,
-        asker: (LinkId, u64),
+        asker: Asker,
         named: Option<Slots>,
         received: Received<'_>,
-    ) -> Result<Option<Reply>, QueryError> {
-        let (state, departures) = (self.replication.state.clone(), self.departures());
-        let answered = self.moving.as_ref().map_or(Slots::ALL, |it| it.placement.answered());
+    ) -> Result<(), Invalid> {
+        let state = self.replication.state.clone();
+        let answered = self.role.moving().map_or(Slots::ALL, |it| it.placement.answered());
         let slots = named.unwrap_or(answered);
         let needed = match &received {
             Received::Read(_) => slots,
@@ -136,46 +94,40 @@ impl Replica {
         if !answered.includes(&needed)
             && !mistake!("a node answers for a slot that it has stopped serving")
         {
-            return Ok(Some(Reply::Moved));
+            // A question is never passed on. This node has already told the asker what it serves, so the asker can
+            // choose again.
+            self.serving().reply(asker, Reply::Moved);
+            return Ok(());
         }
-        let serving = &mut self.forwarding.as_mut().expect("the caller has checked it").serving;
         match received {
-            Received::Read(query) => {
-                if let Some(answer) = query::answer(query, &state, &slots, false)? {
-                    return Ok(Some(Reply::Read(answer)));
+            Received::Read(query) => match query::answer(query, &state, &slots, false) {
+                Ok(Some(answer)) => self.serving().reply(asker, Reply::Read(answer)),
+                Ok(None) => {
+                    let id = self.serving().begin(asker);
+                    self.begin_long_read(Origin::Forwarded(id), query, slots);
                 }
-                let (request, slots) = (serving.begin(asker, departures), Box::new(slots));
-                serving.reads.push_back(Output::Read { request, query: query.to_vec(), slots });
-            }
+                Err(QueryError::Unknown(_)) => self.serving().reply(asker, Reply::Unanswerable),
+                Err(QueryError::Invalid(_)) => return Err(Invalid),
+            },
             Received::Write(writes) => {
-                self.replication.write_or_wait(serving.begin(asker, departures), writes);
+                let id = self.serving().begin(asker);
+                self.replication.write_or_wait(Origin::Forwarded(id), writes);
             }
         }
-        Ok(None)
+        Ok(())
     }
 
-    /// The next long read for another shard, or message to one.
+    /// The next long read, or the next message with questions or replies.
     #[inline]
     pub(super) fn poll_forwarding(&mut self) -> Option<Output> {
-        let Forwarding { asking, serving, .. } = &mut **self.forwarding.as_mut()?;
-        if let Some(read) = serving.reads.pop_front() {
+        let forwarding = self.role.forwarding_mut()?;
+        if let Some(read) = self.long_reads.outputs.pop_front() {
             return Some(read);
         }
-        let (link, message) = asking.poll_message().or_else(|| serving.poll_message())?;
+        let (link, message) = forwarding.poll_message()?;
+        // The message joins the queue of the replication. So it stays behind a message that tells the peer which slots
+        // this node serves now.
         self.replication.peers.send(link, &message);
         self.replication.poll()
-    }
-
-    /// The other node that gets the questions for a slot at present.
-    #[must_use]
-    pub fn asked_node(&self, slot: usize) -> Option<NodeId> {
-        self.forwarding.as_ref()?.asking.routes.chosen_node(slot)
-    }
-
-    /// The other shards that this node has a link to, or has asked. O(links).
-    #[must_use]
-    pub fn other_shards(&self) -> BTreeMap<Shard, ShardStatus> {
-        let asking = self.forwarding.as_ref().map(|forwarding| &forwarding.asking);
-        asking.map(|asking| asking.shards(self.replication.now())).unwrap_or_default()
     }
 }

@@ -24,7 +24,7 @@ use crate::cluster::member::LinkId;
 use crate::message::voter::VoterReply;
 use crate::output::BatchId;
 use crate::replication::shared_batch::{Pending, SharedBatch};
-use crate::request::id::RequestId;
+use crate::request::id::Origin;
 use crate::request::memory::Memory;
 use crate::request::write::Outcome;
 
@@ -53,7 +53,7 @@ pub(crate) struct GroupCommit {
 /// Who is told that a batch is durable, and what it is told.
 pub(crate) enum Waiter {
     /// A client, with the outcomes of its writes.
-    Client(RequestId, Vec<Outcome>),
+    Client(Origin, Vec<Outcome>),
     /// The peer on this link, with the number of its frame.
     Peer(LinkId, u64),
     /// The coordinator on this link, or this node as coordinator.
@@ -148,7 +148,9 @@ impl GroupCommit {
     pub(crate) fn publish_pending(&mut self, memory: Memory) {
         let is_blocked = !self.is_writable() || memory != Memory::Available;
         let pending = Pending { is_blocked, bytes: self.bytes(), requests: self.waiting() };
-        if let Some(shared) = self.shared.as_ref().filter(|_| pending != self.published) {
+        if pending != self.published
+            && let Some(shared) = &self.shared
+        {
             shared.set_pending(pending);
             self.published = pending;
         }
@@ -169,7 +171,8 @@ impl GroupCommit {
 
     /// When the next batch leaves, if it could now and only patient waiters need it.
     pub(crate) fn next_deadline(&self) -> Option<Duration> {
-        self.patient_until.filter(|_| self.in_flight.is_none() && self.is_writable())
+        let is_disk_free = self.in_flight.is_none() && self.is_writable();
+        if is_disk_free { self.patient_until } else { None }
     }
 
     /// Whether a batch is on the disk.
@@ -189,13 +192,8 @@ impl GroupCommit {
     }
 
     /// Adds a client to a batch that is not durable yet.
-    pub(crate) fn add_client(
-        &mut self,
-        batch: BatchId,
-        request: RequestId,
-        outcomes: Vec<Outcome>,
-    ) {
-        self.waiters_for(batch).push(Waiter::Client(request, outcomes));
+    pub(crate) fn add_client(&mut self, batch: BatchId, origin: Origin, outcomes: Vec<Outcome>) {
+        self.waiters_for(batch).push(Waiter::Client(origin, outcomes));
     }
 
     fn waiters_for(&mut self, batch: BatchId) -> &mut Vec<Waiter> {
@@ -257,14 +255,14 @@ impl GroupCommit {
     }
 
     /// The journal has stalled or failed. These clients must not wait for it.
-    pub(crate) fn stop(&mut self, journal: Journal) -> Vec<RequestId> {
+    pub(crate) fn stop(&mut self, journal: Journal) -> Vec<Origin> {
         if self.journal != Journal::Failed {
             self.journal = journal;
         }
         let mut clients = Vec::new();
         self.retain_waiters(|waiter| {
-            let Waiter::Client(request, _) = waiter else { return true };
-            clients.push(*request);
+            let Waiter::Client(origin, _) = waiter else { return true };
+            clients.push(*origin);
             false
         });
         clients

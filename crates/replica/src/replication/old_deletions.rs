@@ -82,8 +82,8 @@ impl OldDeletions {
         let mut in_sync = peers.statuses();
         in_sync.retain(|it| it.outgoing && !it.repair_pending && it.in_sync != Some(false));
         self.knows_members
-            && peers.has_caught_up()
-            && !peers.is_stalled()
+            && peers.readiness.has_caught_up()
+            && !peers.readiness.is_stalled()
             && peers.members.iter().all(|node| in_sync.iter().any(|it| it.peer.node == *node))
     }
 

@@ -3,6 +3,16 @@
 //! Each node opens a link to every other one, and sends its changes over the links that it has opened. So a pair of
 //! nodes has two links, one for the changes of each. About every 5 seconds, a node compares its state with one
 //! peer's, and repairs what differs.
+//!
+//! | module | subject |
+//! |---|---|
+//! | `view` | the slots that both ends of a link serve, and so compare |
+//! | `spreading` | which peers get a change |
+//! | `resuming` | a new link begins with the changes that the last link did not deliver |
+//! | `schedule`, `missing`, `transfer` | when repair runs, and how its findings are sent and received |
+//! | `readiness` | whether the likes of this node are fit to be read |
+//! | `pace` | how fast slots move |
+//! | `status`, `progress` | what operators see |
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -16,27 +26,30 @@ use likewise_state::state::State;
 use crate::cluster::member::{Direction, LinkId, NodeId, Peer};
 use crate::cluster::shard::Shard;
 use crate::limits::{
-    BACKLOG_TIMEOUT, Bounds, MOVED_CHUNK_INTERVAL, PEERS_MAX, PENDING_REPAIR_ROUNDS,
-    REPAIR_INTERVAL, REPAIR_START_DELAY, TICK_MAX, TICK_MIN, TICK_PER_PEER,
+    BACKLOG_TIMEOUT, Bounds, MOVED_CHUNK_INTERVAL, PEERS_MAX, PENDING_REPAIR_ROUNDS, TICK_MAX,
+    TICK_MIN, TICK_PER_PEER,
 };
 use crate::message::Message;
 use crate::output::Output;
 use crate::replication::backlogs::Backlogs;
 use crate::replication::outbox::Outbox;
-use crate::request::memory::Memory;
 use crate::request::trace::TraceContext;
 
 pub(crate) mod view;
 pub(crate) mod spreading;
 mod schedule;
 mod missing;
+mod pace;
 mod progress;
 mod readiness;
 mod resuming;
 mod status;
 mod transfer;
 
+use pace::Pace;
 use progress::Progress;
+use readiness::Readiness;
+use schedule::RepairSchedule;
 use spreading::Wanted;
 pub use status::{PeerStatus, RepairMetrics};
 use transfer::Transfer;
@@ -45,7 +58,6 @@ use view::View;
 /// Everything that a replica knows of its peers. Other modules read some of the fields, and only methods change them.
 pub(crate) struct Peers {
     pub(crate) state: Arc<State>,
-    me: NodeId,
     /// The shard of this node.
     shard: Shard,
     pub(crate) bounds: Bounds,
@@ -55,10 +67,8 @@ pub(crate) struct Peers {
     pub(crate) links: BTreeMap<LinkId, Link>,
     /// The peers that this node sends its changes to, because it has opened a link to them.
     pub(crate) receivers: BTreeMap<NodeId, Receiver>,
-    /// The slots that are relayed to any of them.
+    /// The slots that are relayed to any receiver.
     relayed: Slots,
-    /// How many of them have slots to get from this node. They share the pace of a move.
-    takers: u32,
     backlogs: Backlogs,
     /// The other members, in all states.
     pub(crate) members: BTreeSet<NodeId>,
@@ -67,46 +77,12 @@ pub(crate) struct Peers {
     /// The earliest time at which an outbox has a frame to send. Checking hundreds of outboxes after each input would
     /// take most of a node's time.
     frames_due: Duration,
-    next_status: Duration,
-    /// What the last status had in place of the digest: see [`readiness`].
-    last_unfit: Option<Digest>,
-    /// The peers that were fit and had other likes at their last status, since this node has stalled.
-    ahead: BTreeSet<NodeId>,
-    repairs: u64,
-    next_repair: Duration,
-    /// Peers to compare states with ahead of their turn, and when.
-    repairs_due: BTreeMap<NodeId, Duration>,
-    last_repaired: Option<NodeId>,
-    /// When an entry has last changed here.
-    last_change: Duration,
+    pub(crate) readiness: Readiness,
+    schedule: RepairSchedule,
+    pub(crate) pace: Pace,
     progress: Progress,
-    /// Whether this node had any entries when it started.
-    came_with_data: bool,
-    /// Whether this node holds what a peer held when this node started.
-    caught_up: bool,
-    /// The peers of its shard that a new node must have links to. Zero once it had them.
-    expected_peers: usize,
-    /// What was missing here at the last comparison.
-    awaited: Option<Awaited>,
-    /// Comparisons after which everything has arrived that was missing.
-    completed_rounds: u32,
-    /// Whether the journal takes writes.
-    writable: bool,
-    pub(crate) memory: Memory,
-    /// The peer that sends whole slots, and when it last did. One at a time, or every peer would send the same to an
-    /// empty node.
-    transfer: Option<(NodeId, Duration)>,
     outputs: VecDeque<Output>,
     metrics: RepairMetrics,
-}
-
-/// Entries that a peer holds and that were missing here. Entries from other peers don't count, because they may be
-/// different ones.
-#[derive(Clone, Copy)]
-struct Awaited {
-    from: NodeId,
-    /// How many are still to come.
-    entries: u64,
 }
 
 /// A peer that this node sends its changes to.
@@ -115,7 +91,7 @@ pub(crate) struct Receiver {
     is_same_shard: bool,
     wanted: Wanted,
     pub(crate) outbox: Outbox,
-    /// How often the peer has turned out to lack changes that are not in its outbox.
+    /// How often the peer has turned out to lack changes that are not in its outbox. A move must then start over.
     pub(crate) lapses: u64,
     /// Until when the status waits for the backlog. `None` once the backlog has arrived.
     first_status_due: Option<Duration>,
@@ -164,9 +140,7 @@ impl Peers {
     pub(crate) fn new(me: NodeId, state: Arc<State>, bounds: Bounds) -> Self {
         let came_with_data = state.root_digest() != Digest::default();
         Self {
-            came_with_data,
             state,
-            me,
             shard: Shard::default(),
             bounds,
             now: Duration::ZERO,
@@ -175,27 +149,13 @@ impl Peers {
             receivers: BTreeMap::new(),
             backlogs: Backlogs::new(bounds.outbox_entries, came_with_data),
             relayed: Slots::NONE,
-            takers: 0,
             members: BTreeSet::new(),
             first_link: None,
             frames_due: Duration::MAX,
-            next_status: Duration::ZERO,
-            last_unfit: None,
-            ahead: BTreeSet::new(),
-            repairs: 0,
-            next_repair: REPAIR_INTERVAL,
-            repairs_due: BTreeMap::new(),
-            // Each node begins with the one after it, so that not all choose the same one.
-            last_repaired: Some(me),
-            last_change: Duration::ZERO,
+            readiness: Readiness::new(came_with_data),
+            schedule: RepairSchedule::new(me),
+            pace: Pace::default(),
             progress: Progress::default(),
-            caught_up: false,
-            expected_peers: 0,
-            awaited: None,
-            completed_rounds: 0,
-            writable: true,
-            memory: Memory::Available,
-            transfer: None,
             outputs: VecDeque::new(),
             metrics: RepairMetrics::default(),
         }
@@ -229,7 +189,7 @@ impl Peers {
 
     /// The time since an entry has last changed here.
     pub(crate) const fn quiet_time(&self) -> Duration {
-        self.now.saturating_sub(self.last_change)
+        self.pace.quiet_time(self.now)
     }
 
     pub(crate) fn opened(&mut self, link: LinkId, peer: Peer, direction: Direction) {
@@ -243,19 +203,18 @@ impl Peers {
             }
             self.add_receiver(link, &peer);
         } else {
-            // The awaited entries were lost with an earlier link, and a backlog must not count in their place.
-            self.awaited.take_if(|awaited| awaited.from == peer.node);
+            self.readiness.link_opened_by(peer.node);
         }
         self.first_link.get_or_insert(self.now);
-        let (node, chunks, traced) = (peer.node, None, VecDeque::new());
+        let node = peer.node;
         let opened = Link {
             peer,
             direction,
             view,
             is_same_shard,
             has_all_of_theirs: true,
-            chunks,
-            traced,
+            chunks: None,
+            traced: VecDeque::new(),
             frames: 0,
             root: None,
         };
@@ -289,11 +248,9 @@ impl Peers {
             busy_delay: Duration::ZERO,
         };
         self.receivers.insert(peer.node, receiver);
-        let delay = if self.me < peer.node { Duration::ZERO } else { REPAIR_START_DELAY };
-        self.repairs_due.insert(peer.node, self.now + delay);
-        if self.of_this_shard().count() >= self.expected_peers {
-            self.expected_peers = 0;
-        }
+        self.schedule.link_opened(peer.node, self.now);
+        let peers_of_shard = self.of_this_shard().count();
+        self.readiness.has_links_to(peers_of_shard);
     }
 
     pub(crate) fn closed(&mut self, link: LinkId) {
@@ -302,7 +259,7 @@ impl Peers {
             self.suspend(closed.peer.node);
         }
         if closed.direction == Direction::Incoming {
-            self.transfer.take_if(|(node, _)| *node == closed.peer.node);
+            self.schedule.end_transfer_from(closed.peer.node);
         }
     }
 
@@ -342,13 +299,13 @@ impl Peers {
     pub(crate) fn merged(&mut self, link: LinkId, missing: u64, new: u64) {
         self.metrics.merged += new;
         if new > 0 {
-            self.last_change = self.now;
+            self.pace.changed(self.now);
             self.progress.changed(new);
         }
-        let from = self.links.get(&link).map(|known| known.peer.node);
-        if let Some(awaited) = self.awaited.as_mut().filter(|awaited| Some(awaited.from) == from) {
-            awaited.entries = awaited.entries.saturating_sub(missing);
-            self.check_caught_up();
+        if let Some(known) = self.links.get(&link)
+            && self.readiness.arrived(known.peer.node, missing)
+        {
+            self.set_caught_up();
         }
     }
 
@@ -426,8 +383,9 @@ impl Peers {
 
     fn send_frames(&mut self) {
         let peers = self.of_this_shard().count() as u32;
+        // With more peers, each gets frames less often, so that the number of frames in a second stays bounded.
         let tick = (TICK_PER_PEER * peers).clamp(TICK_MIN, TICK_MAX);
-        let pause = self.paced(MOVED_CHUNK_INTERVAL) * self.takers.max(1);
+        let pause = self.paced(MOVED_CHUNK_INTERVAL) * self.pace.shares();
         let mut frames = Vec::new();
         self.frames_due = Duration::MAX;
         for receiver in self.receivers.values_mut() {
@@ -453,7 +411,7 @@ impl Peers {
 
     /// When [`Self::advance`] has something to do, if nothing else happens before.
     pub(crate) fn next_deadline(&self) -> Option<Duration> {
-        (!self.receivers.is_empty()).then(|| self.frames_due.min(self.next_status))
+        (!self.receivers.is_empty()).then(|| self.frames_due.min(self.readiness.next_status))
     }
 
     pub(crate) fn is_flushed(&self) -> bool {

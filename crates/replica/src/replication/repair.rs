@@ -393,7 +393,7 @@ impl Repair {
         }
         round.is_quiet &= peers.quiet_time() > REPAIR_RETRY_INTERVAL;
         if !round.is_quiet && is_narrowing && round.comparisons < REPAIR_COMPARISONS_MAX {
-            let is_urgent = !peers.has_likes_of_a_peer();
+            let is_urgent = !peers.readiness.has_likes_of_a_peer();
             let delay = if is_urgent { CATCH_UP_INTERVAL } else { REPAIR_RETRY_INTERVAL };
             round.suspected = Some(differing);
             round.stage = Stage::Confirming(peers.now + delay);

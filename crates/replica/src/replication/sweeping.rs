@@ -10,7 +10,7 @@ use likewise_state::state::sweep::{Due, Erased};
 
 use crate::limits::{EMPTY_KINDS_TIME, SWEEP_STEP};
 use crate::replication::shared_batch::Merged;
-use crate::request::id::RequestId;
+use crate::request::id::Origin;
 
 /// The progress of [`State::sweep`] at one replica.
 #[derive(Default)]
@@ -20,7 +20,7 @@ pub(crate) struct Sweeping {
     /// When the state looks again at what had to wait.
     later: Option<Duration>,
     /// Requests whose last write erases a user, each with the floor if the request has raised it.
-    waiting: Vec<(RequestId, Merged, Option<EntryRef>)>,
+    waiting: Vec<(Origin, Merged, Option<EntryRef>)>,
 }
 
 impl Sweeping {
@@ -29,8 +29,8 @@ impl Sweeping {
     }
 
     /// Keeps a request until its erasure is done. One that repeats an erasure waits until none is left.
-    pub(crate) fn wait(&mut self, request: RequestId, merged: Merged, floor: Option<EntryRef>) {
-        self.waiting.push((request, merged, floor));
+    pub(crate) fn wait(&mut self, origin: Origin, merged: Merged, floor: Option<EntryRef>) {
+        self.waiting.push((origin, merged, floor));
     }
 
     pub(crate) const fn waiting(&self) -> usize {
@@ -39,7 +39,7 @@ impl Sweeping {
 
     /// Does a step if one is due, and returns the requests that need not wait any more.
     #[inline]
-    pub(crate) fn advance(&mut self, state: &State, now: Duration) -> Vec<(RequestId, Merged)> {
+    pub(crate) fn advance(&mut self, state: &State, now: Duration) -> Vec<(Origin, Merged)> {
         if self.waiting.is_empty() && state.sweep_due() == Due::Never {
             self.later = None;
             return Vec::new();
@@ -47,7 +47,7 @@ impl Sweeping {
         self.step(state, now)
     }
 
-    fn step(&mut self, state: &State, now: Duration) -> Vec<(RequestId, Merged)> {
+    fn step(&mut self, state: &State, now: Duration) -> Vec<(Origin, Merged)> {
         if self.later.take_if(|later| *later <= now).is_some() {
             state.forget_kinds();
         }
@@ -55,18 +55,17 @@ impl Sweeping {
         let mut done = Vec::new();
         if state.sweep_due() == Due::Now && std::mem::take(&mut self.may_step) {
             for Erased { floor, likes } in state.sweep(SWEEP_STEP) {
-                for (request, mut merged, _) in
-                    self.waiting.extract_if(.., |it| it.2 == Some(floor))
+                for (origin, mut merged, _) in self.waiting.extract_if(.., |it| it.2 == Some(floor))
                 {
                     if let Some(Ok(erasure)) = merged.outcomes.last_mut() {
                         erasure.likes = likes;
                     }
-                    done.push((request, merged));
+                    done.push((origin, merged));
                 }
             }
         }
         if !state.is_erasing() {
-            done.extend(self.waiting.drain(..).map(|(request, merged, _)| (request, merged)));
+            done.extend(self.waiting.drain(..).map(|(origin, merged, _)| (origin, merged)));
         }
         done
     }

@@ -12,14 +12,14 @@ use likewise_state::slot::SLOTS;
 use crate::cluster::member::LinkId;
 use crate::limits::{WRITE_PAUSE, WRITE_PAUSE_INTERVAL};
 use crate::message::voter::RoundId;
-use crate::request::id::RequestId;
+use crate::request::id::Origin;
 use crate::request::majority::Target;
 use crate::request::write::Writes;
 
 /// A write that waits for a pause to end.
 pub(crate) enum Paused {
     /// Writes of a client.
-    Client(RequestId, Writes),
+    Client(Origin, Writes),
     /// A write of this node as coordinator.
     Target(Target),
     /// A coordinator wants entries merged. Without a link, the coordinator is this node.
@@ -140,6 +140,9 @@ impl WritePauses {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::request::id::RequestId;
+
+    const CLIENT: Origin = Origin::Client(RequestId(1));
 
     const HOT: usize = 7;
 
@@ -163,12 +166,12 @@ mod tests {
         let (mut pauses, ms) = (WritePauses::default(), Duration::from_millis);
         pauses.begin(HOT, ms(0));
         pauses.begin(8, ms(3));
-        pauses.wait(Paused::Client(RequestId(1), Writes::default()));
+        pauses.wait(Paused::Client(CLIENT, Writes::default()));
         assert!(pauses.take_resumed(ms(4)).is_empty());
         assert_eq!(pauses.next_deadline(), Some(ms(5)));
         assert_eq!(pauses.take_resumed(ms(5)).len(), 1);
         assert_eq!((pauses.waiting(), pauses.next_deadline()), ((0, 0), Some(ms(8))));
-        pauses.wait(Paused::Client(RequestId(2), Writes::default()));
+        pauses.wait(Paused::Client(CLIENT, Writes::default()));
         pauses.end(8, ms(6));
         assert_eq!(pauses.take_resumed(ms(6)).len(), 1);
         assert!(pauses.is_empty());

@@ -8,7 +8,7 @@ use likewise_state::mistake;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
-use crate::request::answer::{Answer, Durable};
+use crate::request::answer::Durable;
 use crate::request::error::RequestError;
 use crate::request::write::{Outcome, Refusal, Write, Writes, Written};
 
@@ -22,7 +22,7 @@ pub(crate) struct Division {
     /// The request, if it can need a second round.
     with_floors: Option<Writes>,
     /// In the second round, the outcomes of the first.
-    pub(crate) first_round: Option<Vec<Outcome>>,
+    first_round: Option<Vec<Outcome>>,
 }
 
 /// Some writes of a request.
@@ -58,29 +58,37 @@ impl Writes {
 }
 
 impl Part {
-    /// Divides it by groups of slots, which together have all of its own. Each part comes with the number of its group, and
-    /// ends when it has `bytes_max`.
+    /// Divides this part by groups of slots, which together have all slots of the part. Each new part comes with the
+    /// number of its group. A group gets another part when its last part has `bytes_max`.
     pub(crate) fn split(
         &self,
         groups: &[Slots],
         bytes_max: usize,
         state: &State,
     ) -> Vec<(usize, Self)> {
-        let (mut parts, mut filling) = (Vec::new(), vec![None; groups.len()]);
+        let mut parts: Vec<(usize, Self)> = Vec::new();
+        // For each group, the index of the part that takes its next write.
+        let mut filling: Vec<Option<usize>> = vec![None; groups.len()];
         for (write, &number) in self.writes.iter().zip(&self.numbers) {
+            // A write to a post goes to one group. The floor of a user concerns all slots, so it goes to every group.
             let post = write.entry().post();
             let slots = post.map_or(self.slots, |post| Slots::one(state.slot(post)));
             mistake!("the floor of a user stays in one shard" => let slots = Slots::one(slots.iter().next().unwrap_or(0)));
-            for (group, all) in groups.iter().enumerate().filter(|it| it.1.intersects(&slots)) {
-                let at = *filling[group].get_or_insert_with(|| {
+            for (group, of_group) in groups.iter().enumerate() {
+                if !of_group.intersects(&slots) {
+                    continue;
+                }
+                let index = *filling[group].get_or_insert_with(|| {
                     parts.push((group, self.without_writes()));
                     parts.len() - 1
                 });
-                let part: &mut Self = &mut parts[at].1;
+                let (_, part) = &mut parts[index];
                 part.writes.add(write);
                 part.numbers.push(number);
-                part.slots |= slots & *all;
-                filling[group].take_if(|_| part.writes.bytes() >= bytes_max);
+                part.slots |= slots & *of_group;
+                if part.writes.bytes() >= bytes_max {
+                    filling[group] = None;
+                }
             }
         }
         parts
@@ -93,11 +101,14 @@ impl Part {
     }
 }
 
-/// What follows when all parts are answered.
+/// What follows the answer to a part.
 pub(crate) enum Joined {
-    Answer(Answer),
-    /// The client gets the outcomes when these floors are written.
-    SecondRound(Writes, Vec<Outcome>),
+    /// Other parts are still open.
+    Waiting,
+    /// These floors must be written in all shards before the client is answered.
+    SecondRound(Box<Part>),
+    /// The result for the client.
+    Done(Result<Durable, RequestError>),
 }
 
 impl Division {
@@ -109,41 +120,49 @@ impl Division {
         (Self { open: 0, outcomes, with_floors, first_round: None }, part)
     }
 
-    /// Takes the answer to a part. `None` while other parts are open. A shard that fails takes only the writes for its
-    /// posts with it, unless the request has no others.
+    /// Takes the answer to a part that no longer counts as open.
     pub(crate) fn answered(
         &mut self,
-        Part { numbers, .. }: Part,
+        part: &Part,
         result: Result<Durable, RequestError>,
-    ) -> Option<Joined> {
-        self.open -= 1;
+    ) -> Joined {
+        let writes = part.numbers.len();
+        let is_only_part =
+            self.open == 0 && self.outcomes.iter().all(Vec::is_empty) && self.first_round.is_none();
         let outcomes = match result {
-            Ok(Durable { outcomes, .. }) if outcomes.len() == numbers.len() => outcomes,
-            Ok(_) => vec![Err(Refusal::OutcomeUnknown); numbers.len()],
-            Err(error) if self.open == 0 && self.outcomes.iter().all(Vec::is_empty) => {
-                return Some(Joined::Answer(Answer::Write(Err(error))));
-            }
-            Err(error) => vec![Err(error.of_each_write()); numbers.len()],
+            Ok(Durable { outcomes, .. }) if outcomes.len() == writes => outcomes,
+            Ok(_) => vec![Err(Refusal::OutcomeUnknown); writes],
+            // The client gets the error itself, which names the shard.
+            Err(error) if is_only_part => return Joined::Done(Err(error)),
+            // A shard that fails takes only the writes for its own posts with it.
+            Err(error) => vec![Err(error.of_each_write()); writes],
         };
-        mistake!("outcomes come back in another order" => let outcomes = outcomes.into_iter().rev().collect());
-        for (number, outcome) in numbers.into_iter().zip(outcomes) {
+        mistake!("outcomes come back in another order" => let outcomes = outcomes.into_iter().rev().collect::<Vec<_>>());
+        for (&number, outcome) in part.numbers.iter().zip(outcomes) {
             self.outcomes[number].push(outcome);
         }
-        (self.open == 0).then(|| self.join())
+        if self.open > 0 { Joined::Waiting } else { self.end_round() }
     }
 
-    fn join(&mut self) -> Joined {
+    /// All parts of a round are answered.
+    fn end_round(&mut self) -> Joined {
         let floors = self.highest_floors();
         let joined = self.outcomes.drain(..).map(|of_shards| of_shards.into_iter().reduce(join));
         let outcomes: Vec<_> = joined.map(|it| it.expect("each write is in a part")).collect();
+        let done = |outcomes| Joined::Done(Ok(Durable { outcomes, rounds: 0 }));
         match self.first_round.take() {
-            None if floors.is_empty() => Joined::Answer(Answer::written(outcomes)),
-            None => Joined::SecondRound(floors, outcomes),
+            None if floors.is_empty() => done(outcomes),
+            None => {
+                let (second_round, all) = Self::new(floors, Slots::ALL);
+                *self = Self { first_round: Some(outcomes), ..second_round };
+                Joined::SecondRound(Box::new(all))
+            }
             Some(mut first_round) => {
-                if let Some(refused) = outcomes.into_iter().find(Result::is_err) {
-                    first_round.fill(refused);
+                // The first round has written, so no failure of the second round may say that nothing was done.
+                if outcomes.iter().any(Result::is_err) {
+                    first_round.fill(Err(Refusal::OutcomeUnknown));
                 }
-                Joined::Answer(Answer::written(first_round))
+                done(first_round)
             }
         }
     }
@@ -167,10 +186,8 @@ impl Division {
 
 /// The outcome of a write that concerns several shards.
 fn join(one: Outcome, other: Outcome) -> Outcome {
-    if let (Ok(_), Err(refusal)) | (Err(refusal), Ok(_)) = (one, other)
-        && refusal.is_temporary()
-    {
-        // One shard has done it, and repair brings it to the others.
+    if one.is_ok() != other.is_ok() {
+        // One shard has done the write, and repair brings it to the others. A refusal would say that nothing was done.
         return Err(Refusal::OutcomeUnknown);
     }
     let (one, other) = (one?, other?);
@@ -180,4 +197,54 @@ fn join(one: Outcome, other: Outcome) -> Outcome {
         is_new: one.is_new || other.is_new,
         likes: one.likes.saturating_add(other.likes),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use likewise_state::floor::{Floor, FloorChange};
+    use likewise_state::id::UserId;
+    use likewise_state::length::CausalLength;
+
+    use super::*;
+
+    fn floor_at(length: u64) -> Outcome {
+        let value = CausalLength::new(length).unwrap().into();
+        Ok(Written { value, changed: true, ..Written::default() })
+    }
+
+    fn erasure() -> (Division, Part) {
+        let mut writes = Writes::default();
+        writes.push_floor(Floor::User(UserId::new("ann").unwrap()), FloorChange::Clear, 1_000);
+        Division::new(writes, Slots::ALL)
+    }
+
+    /// Two shards answer a round with these outcomes.
+    fn round(division: &mut Division, part: &Part, outcomes: [Outcome; 2]) -> Joined {
+        let [one, other] = outcomes.map(|it| Ok(Durable { outcomes: vec![it], rounds: 0 }));
+        division.open = 1;
+        assert!(matches!(division.answered(part, one), Joined::Waiting));
+        division.open = 0;
+        division.answered(part, other)
+    }
+
+    fn assert_unknown(joined: Joined) {
+        let Joined::Done(Ok(durable)) = joined else { panic!("the request has no outcomes") };
+        assert_eq!(durable.outcomes, [Err(Refusal::OutcomeUnknown)]);
+    }
+
+    #[test]
+    fn a_write_that_one_shard_has_done_is_not_reported_as_refused() {
+        let (mut division, all) = erasure();
+        assert_unknown(round(&mut division, &all, [floor_at(1_004), Err(Refusal::OlderMembers)]));
+    }
+
+    #[test]
+    fn a_refusal_of_the_second_round_does_not_hide_that_the_first_has_written() {
+        for refusal in [Refusal::OlderMembers, Refusal::MemoryFull, Refusal::ShardUnreachable] {
+            let (mut division, all) = erasure();
+            let first = round(&mut division, &all, [floor_at(1_004), floor_at(2_004)]);
+            let Joined::SecondRound(floors) = first else { panic!("the floors differ") };
+            assert_unknown(round(&mut division, &floors, [Err(refusal); 2]));
+        }
+    }
 }

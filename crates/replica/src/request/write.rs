@@ -108,7 +108,7 @@ impl Change {
         let length = target(held.length(), action, seen)?;
         if length > held.length() {
             // A client that has seen the like already, for example in an export, repeats it. It was given earlier.
-            let now = now.filter(|_| seen != Some(length));
+            let now = if seen == Some(length) { None } else { now };
             return Ok(Value::new(length, at.or(now)));
         }
         // The like is there already. Only a given time can change it, and of equal lengths the earlier time wins. So a

@@ -18,7 +18,7 @@
 //! A node whose disk can't write still answers reads. A question of the change feed can be [for one node](Question::to), also in
 //! a cluster without shards. No other node gets it then.
 //!
-//! `asking` is the side of the client, `serving` the other one. `write::division` divides the writes of a request between
+//! `asking` is the side of the client, `serving` the other one. `request::division` divides the writes of a request between
 //! the shards, and puts their outcomes in order.
 
 use std::sync::Arc;
@@ -28,7 +28,9 @@ use likewise_state::codec::{DecodeCause, DecodeError, Reader};
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
-use crate::cluster::member::NodeId;
+use crate::cluster::directory::Directory;
+use crate::cluster::member::{LinkId, NodeId};
+use crate::message::Message;
 use crate::request::answer::Durable;
 use crate::request::error::RequestError;
 use crate::request::write::{Outcome, Writes};
@@ -40,11 +42,32 @@ pub(crate) mod asking;
 pub(crate) mod routes;
 pub(crate) mod serving;
 
+use asking::Asking;
+use serving::Serving;
+
 /// The first byte of a question.
 const READ: u8 = 0;
 const WRITE: u8 = 1;
 /// A set of slots follows, and then the question about them.
 const WITHIN: u8 = 2;
+
+/// Both sides of forwarding at one node.
+pub(crate) struct Forwarding {
+    pub(crate) asking: Asking,
+    pub(crate) serving: Serving,
+}
+
+impl Forwarding {
+    pub(crate) fn new(me: NodeId, directory: Arc<Directory>, open_max: usize) -> Self {
+        Self { asking: Asking::new(me, directory, open_max), serving: Serving::default() }
+    }
+
+    /// The next message with questions or replies.
+    #[inline]
+    pub(crate) fn poll_message(&mut self) -> Option<(LinkId, Message)> {
+        self.asking.poll_message().or_else(|| self.serving.poll_message())
+    }
+}
 
 /// What a client wants of another shard.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -152,6 +175,10 @@ pub struct ShardStatus {
     pub overloaded: u64,
     /// Writes that may have been done or not.
     pub outcome_unknown: u64,
+    /// Writes that were never sent, because no node of the shard can write to its disk.
+    pub read_only: u64,
+    /// Reads that a node could not answer, because it runs an older release or the answer is too long.
+    pub unanswerable: u64,
 }
 
 /// A question as the other node reads it.

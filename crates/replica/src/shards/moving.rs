@@ -163,7 +163,7 @@ impl Moving {
         if !self.placement.map().clone().merge(map).0 {
             return;
         }
-        if !self.placement.needs_telling() && !replication.peers.has_caught_up() {
+        if !self.placement.needs_telling() && !replication.peers.readiness.has_caught_up() {
             self.start_over(&replication.peers);
         }
         self.placement.merge(map);
@@ -282,8 +282,8 @@ impl Moving {
             serving: self.placement.serving,
             paused: self.placement.paused,
             orphans,
-            is_ready: peers.has_caught_up() && self.starting.is_none(),
-            is_stalled: peers.is_stalled(),
+            is_ready: peers.readiness.has_caught_up() && self.starting.is_none(),
+            is_stalled: peers.readiness.is_stalled(),
         };
         // Dropping changes the orphans a thousand times. That some are left says enough.
         let is_dropping =

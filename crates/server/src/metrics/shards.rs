@@ -26,6 +26,8 @@ pub(super) fn encode(lines: &mut Lines<'_>, shards: &[ShardView]) -> fmt::Result
             ("unreachable", it.unreachable),
             ("overloaded", it.overloaded),
             ("unknown", it.outcome_unknown),
+            ("read_only", it.read_only),
+            ("unanswerable", it.unanswerable),
         ]
         .map(|(outcome, count)| ([("shard", name), ("outcome", outcome)], count))
     });

@@ -159,7 +159,7 @@ impl World {
         let saved = found.storage.as_ref().and_then(|storage| storage.placement.as_deref());
         let saved = saved.map(|it| Saved::decode(it, &found.state).expect("a node has written it"));
         let replica = match quorum_config {
-            Some(config) => replica.with_voters(node, config).with_forwarding(node),
+            Some(config) => replica.with_voters(node, config),
             None => replica.with_shard(node, &self.machines[machine].own, saved),
         };
         let seed = self.rng.u64();

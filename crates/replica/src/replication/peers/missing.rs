@@ -1,6 +1,5 @@
 //! Sends a peer the entries that repair, or a voter that copies the state, has found missing there.
 
-use likewise_state::sketch::salted;
 use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::state::erasure::USER_FLOORS_SLOT;
 
@@ -23,7 +22,7 @@ impl Peers {
         if entries.len() > room {
             // Not the same ones first each time: entries that the peer has a later length of would be sent again and
             // again.
-            let chance = salted(self.repairs, self.now.as_nanos() as u64) as usize;
+            let chance = self.schedule.salt(self.now) as usize;
             let first = chance % entries.len();
             entries.rotate_left(first);
             entries.truncate(room);

@@ -19,7 +19,7 @@ impl Peers {
     /// Stops sending to a peer, and keeps the entries that the peer has not acknowledged.
     pub(super) fn suspend(&mut self, node: NodeId) {
         let Some(receiver) = self.receivers.remove(&node) else { return };
-        self.repairs_due.remove(&node);
+        self.schedule.cancel(node);
         if receiver.is_same_shard {
             self.backlogs.begin(node, receiver.outbox.into_unacknowledged(), self.now);
         }
@@ -33,7 +33,7 @@ impl Peers {
     /// Whether this node has restarted, and the backlog of a peer may still come. O(links and members).
     pub(crate) fn awaits_backlogs(&self) -> bool {
         let Some(first_link) = self.first_link else { return false };
-        if self.caught_up || !self.came_with_data || self.now >= first_link + BACKLOG_TIMEOUT {
+        if !self.readiness.is_restarting() || self.now >= first_link + BACKLOG_TIMEOUT {
             return false;
         }
         let mut awaited = BTreeSet::new();
@@ -53,7 +53,8 @@ impl Peers {
     /// Sends the first status of a link if the backlog has arrived, so that the peer need not wait for the regular one.
     pub(super) fn end_backlog(&mut self, node: NodeId) {
         let Some(receiver) = self.receivers.get_mut(&node) else { return };
-        if receiver.first_status_due.take_if(|_| !receiver.outbox.has_backlog()).is_some() {
+        if receiver.first_status_due.is_some() && !receiver.outbox.has_backlog() {
+            receiver.first_status_due = None;
             let (link, state) = (receiver.link, self.state.clone());
             self.send_status_on(link, |view| view.root_digest(&state));
         }
@@ -64,7 +65,7 @@ impl Peers {
         let due = self.receivers.get(&node).and_then(|receiver| receiver.first_status_due);
         let mut links = self.links.values().filter(|link| link.peer.node == node);
         due.is_some_and(|due| self.now < due)
-            && !self.is_stalled()
+            && !self.readiness.is_stalled()
             && !links.any(|link| link.root == Some(STALLED))
     }
 }

@@ -1,6 +1,7 @@
 //! Whose turn it is to be repaired, and when. Nodes of the same shard compare their states in turn. Those of other shards
 //! have only the floors of users in common, and slots that move. They compare them when their digests differ.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use likewise_state::mistake;
@@ -9,9 +10,73 @@ use likewise_state::sketch::salted;
 use super::{Peers, Receiver};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{
-    PENDING_REPAIR_ROUNDS, REPAIR_INTERVAL, REPAIR_RETRY_INTERVAL, SETTLING_TIME,
-    TRANSFER_IDLE_TIME,
+    PENDING_REPAIR_ROUNDS, REPAIR_INTERVAL, REPAIR_RETRY_INTERVAL, REPAIR_START_DELAY,
+    SETTLING_TIME, TRANSFER_IDLE_TIME,
 };
+
+/// When this node compares its state with which peer.
+pub(super) struct RepairSchedule {
+    me: NodeId,
+    /// How many rounds this node has begun.
+    rounds: u64,
+    /// When the next peer has its regular turn, and which peer had the last one.
+    next_regular: Duration,
+    last_regular: NodeId,
+    /// The peers to compare states with ahead of their turn, and when.
+    due: BTreeMap<NodeId, Duration>,
+    /// The peer that sends whole slots, and when it last did. Only one peer at a time may, or every peer would send the
+    /// same slots to an empty node.
+    transfer: Option<(NodeId, Duration)>,
+}
+
+impl RepairSchedule {
+    pub(super) const fn new(me: NodeId) -> Self {
+        Self {
+            me,
+            rounds: 0,
+            next_regular: REPAIR_INTERVAL,
+            // Each node begins with the peer after itself, so that not all nodes choose the same peer.
+            last_regular: me,
+            due: BTreeMap::new(),
+            transfer: None,
+        }
+    }
+
+    /// This node has opened a link to a peer. The node with the smaller id compares first, so that the two nodes don't
+    /// do the same work at the same time.
+    pub(super) fn link_opened(&mut self, node: NodeId, now: Duration) {
+        let delay = if self.me < node { Duration::ZERO } else { REPAIR_START_DELAY };
+        self.due.insert(node, now + delay);
+    }
+
+    /// The link to a peer is gone.
+    pub(super) fn cancel(&mut self, node: NodeId) {
+        self.due.remove(&node);
+    }
+
+    /// The link from a peer is gone.
+    pub(super) fn end_transfer_from(&mut self, node: NodeId) {
+        self.transfer.take_if(|(from, _)| *from == node);
+    }
+
+    /// The peer that is sending whole slots, and until when no states are compared because of that.
+    fn running_transfer(&self, now: Duration) -> Option<(NodeId, Duration)> {
+        let (from, last_chunk) = self.transfer?;
+        let until = last_chunk + TRANSFER_IDLE_TIME;
+        (now < until).then_some((from, until))
+    }
+
+    /// A number that differs from round to round. It stands in for a random number, which this crate must not draw.
+    pub(super) fn salt(&self, now: Duration) -> u64 {
+        salted(self.rounds, now.as_nanos() as u64)
+    }
+
+    /// [`REPAIR_INTERVAL`], shorter or longer by up to a quarter, so that nodes that started together drift apart.
+    fn regular_interval(&self) -> Duration {
+        let chance = salted(self.rounds, self.me.0) % 1_024;
+        REPAIR_INTERVAL.mul_f64(0.75 + chance as f64 / 2_048.0)
+    }
+}
 
 impl Peers {
     /// A peer lacks something that is not in its outbox. States are compared at the time `at`.
@@ -19,21 +84,25 @@ impl Peers {
         if let Some(receiver) = self.receivers.get_mut(&node) {
             receiver.pending_rounds = PENDING_REPAIR_ROUNDS;
             receiver.lapses += 1;
-            self.repairs_due.insert(node, at);
+            self.schedule.due.insert(node, at);
         }
     }
 
     /// Compares states with all peers of this shard once more. A peer whose disk has failed does not take part: it has
     /// changes only in memory, so this node must not leave them to it.
     pub(crate) fn compare_with_all(&mut self) {
-        let peers: Vec<NodeId> = self.of_this_shard().filter(|_| !self.is_stalled()).collect();
-        peers.into_iter().for_each(|node| self.needs_repair(node, self.now));
+        if self.readiness.is_stalled() {
+            return;
+        }
+        for node in Vec::from_iter(self.of_this_shard()) {
+            self.needs_repair(node, self.now);
+        }
     }
 
     /// Compares states with a peer ahead of its turn, if this node sends to it.
     pub(crate) fn repair_soon(&mut self, node: NodeId) {
         if self.receivers.contains_key(&node) {
-            self.repairs_due.entry(node).or_insert(self.now);
+            self.schedule.due.entry(node).or_insert(self.now);
         }
     }
 
@@ -41,27 +110,20 @@ impl Peers {
     pub(crate) fn look_for_deletions(&mut self) {
         let due = self.now + REPAIR_RETRY_INTERVAL;
         for &node in self.receivers.keys() {
-            self.repairs_due.entry(node).or_insert(due);
+            self.schedule.due.entry(node).or_insert(due);
         }
-    }
-
-    /// Until when no states are compared, because a peer sends whole slots.
-    pub(super) fn transfer_until(&self) -> Option<Duration> {
-        let (_, last) = self.transfer?;
-        Some(last + TRANSFER_IDLE_TIME).filter(|&until| until > self.now)
     }
 
     /// A peer sends whole slots, or is about to.
     pub(crate) fn transfer_from(&mut self, node: NodeId) {
         if !self.has_other_transfer(node) {
-            self.transfer = Some((node, self.now));
+            self.schedule.transfer = Some((node, self.now));
         }
     }
 
     /// Whether another peer than this one sends whole slots.
     pub(crate) fn has_other_transfer(&self, node: NodeId) -> bool {
-        let from = self.transfer.filter(|_| self.transfer_until().is_some());
-        from.is_some_and(|(from, _)| from != node)
+        self.schedule.running_transfer(self.now).is_some_and(|(from, _)| from != node)
     }
 
     /// The peer whose repair begins now, the link to the peer, and the salt of the round.
@@ -74,40 +136,42 @@ impl Peers {
             self.repair_again(node, REPAIR_RETRY_INTERVAL);
             return None;
         }
-        self.repairs_due.remove(&node);
-        self.repairs += 1;
-        Some((node, receiver.link, salted(self.repairs, self.now.as_nanos() as u64)))
+        self.schedule.due.remove(&node);
+        self.schedule.rounds += 1;
+        Some((node, receiver.link, self.schedule.salt(self.now)))
     }
 
     /// When the next repair is due. A stalled node waits for the input that there is room again.
     pub(crate) fn next_repair_at(&self) -> Option<Duration> {
-        if self.receivers.is_empty() || self.is_stalled() {
+        if self.receivers.is_empty() || self.readiness.is_stalled() {
             return None;
         }
-        let due = self.repairs_due.values().copied();
-        due.chain([self.next_repair]).min().max(self.transfer_until())
+        let RepairSchedule { due, next_regular, .. } = &self.schedule;
+        let first = due.values().copied().chain([*next_regular]).min();
+        let transfer_end = self.schedule.running_transfer(self.now).map(|(_, until)| until);
+        first.max(transfer_end)
     }
 
     fn next_to_repair(&mut self) -> Option<NodeId> {
         mistake!("no repair after an overflow" => if self.metrics.overflows > 0 {
-            self.repairs_due.clear();
-            self.next_repair = self.now + REPAIR_INTERVAL;
+            self.schedule.due.clear();
+            self.schedule.next_regular = self.now + REPAIR_INTERVAL;
         });
-        if self.is_stalled() || self.transfer_until().is_some() {
+        if self.readiness.is_stalled() || self.schedule.running_transfer(self.now).is_some() {
             return None;
         }
-        let due = self.repairs_due.iter().find(|&(_, &due)| due <= self.now);
-        if let Some((&node, _)) = due {
+        // A peer that needs a repair goes before the regular turns.
+        if let Some((&node, _)) = self.schedule.due.iter().find(|&(_, &due)| due <= self.now) {
             return Some(node);
         }
-        if self.now < self.next_repair {
+        if self.now < self.schedule.next_regular {
             return None;
         }
-        self.next_repair = self.now + self.repair_interval();
-        // In turn: when every node does that, it is as good as a random choice.
-        let after = self.of_this_shard().find(|&node| Some(node) > self.last_repaired);
+        self.schedule.next_regular = self.now + self.schedule.regular_interval();
+        // The peers take turns in the order of their ids. When every node does that, it is as good as a random choice.
+        let after = self.of_this_shard().find(|&node| node > self.schedule.last_regular);
         let next = after.or_else(|| self.of_this_shard().next())?;
-        self.last_repaired = Some(next);
+        self.schedule.last_regular = next;
         Some(next)
     }
 
@@ -121,7 +185,7 @@ impl Peers {
 
     /// Whether this node has room for the entries of a peer, and is not getting them in another way.
     pub(crate) fn can_take_from(&self, node: NodeId) -> bool {
-        !(self.is_stalled() || self.has_other_transfer(node) || self.awaits_backlogs())
+        !(self.readiness.is_stalled() || self.has_other_transfer(node) || self.awaits_backlogs())
     }
 
     /// A round is over, and everything that it found missing at a peer is in the outbox.
@@ -129,7 +193,7 @@ impl Peers {
         let Some(receiver) = self.receivers.get_mut(&node) else { return };
         receiver.busy_delay = Duration::ZERO;
         // If the outbox could not hold all of it, another repair is due already.
-        if !self.repairs_due.contains_key(&node) {
+        if !self.schedule.due.contains_key(&node) {
             receiver.pending_rounds = receiver.pending_rounds.saturating_sub(1);
         }
     }
@@ -142,7 +206,7 @@ impl Peers {
     pub(crate) fn repair_again(&mut self, node: NodeId, delay: Duration) {
         // The link may have been replaced and closed by now.
         if self.receivers.contains_key(&node) {
-            self.repairs_due.insert(node, self.now + delay);
+            self.schedule.due.insert(node, self.now + delay);
         }
     }
 
@@ -150,13 +214,7 @@ impl Peers {
     pub(crate) fn found_busy(&mut self, node: NodeId) {
         let Some(Receiver { busy_delay, .. }) = self.receivers.get_mut(&node) else { return };
         *busy_delay = (*busy_delay * 2).clamp(REPAIR_RETRY_INTERVAL, REPAIR_INTERVAL);
-        self.repairs_due.insert(node, self.now + *busy_delay);
-    }
-
-    /// [`REPAIR_INTERVAL`], shorter or longer by up to a quarter, so that nodes that started together drift apart.
-    pub(super) fn repair_interval(&self) -> Duration {
-        let chance = salted(self.repairs, self.me.0) % 1_024;
-        REPAIR_INTERVAL.mul_f64(0.75 + chance as f64 / 2_048.0)
+        self.schedule.due.insert(node, self.now + *busy_delay);
     }
 
     /// The peers of the same shard that this node sends its changes to.
@@ -174,7 +232,7 @@ impl Peers {
             && theirs != Some(view.root_digest(&self.state))
             && self.receivers.contains_key(&node)
         {
-            self.repairs_due.entry(node).or_insert(self.now + SETTLING_TIME);
+            self.schedule.due.entry(node).or_insert(self.now + SETTLING_TIME);
         }
     }
 }

@@ -3,23 +3,19 @@
 //! An entry travels one hop, with one exception. A node that gives a slot to a peer *relays* to it what others send for that
 //! slot. So the peer has all that this node has, once it has acknowledged the outbox.
 
-use std::time::Duration;
-
 use likewise_state::slot::Slots;
 use likewise_state::state::entry_ref::EntryRef;
 
 use super::{Peers, Receiver};
 use crate::cluster::member::{LinkId, NodeId};
-use crate::limits::{HURRY_AFTER, HURRY_FACTOR};
 use crate::replication::outbox::Mark;
-use crate::request::memory::Memory;
 
 /// The slots whose changes go to one peer.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Wanted {
-    /// Those that clients make here.
+    /// The slots whose changes go to the peer when a client of this node makes them.
     pub(crate) own: Slots,
-    /// Those that peers send too.
+    /// The slots whose changes also go to the peer when another node has sent them here.
     pub(crate) relayed: Slots,
     /// Whether floors of users go there. Otherwise the node that a client asks sends them, or repair does.
     pub(crate) user_floors: bool,
@@ -36,24 +32,13 @@ impl Wanted {
 }
 
 impl Peers {
-    /// Sets the slots that this node serves, and those that the peer on a link does.
+    /// Sets the slots that this node serves, and those that the peer on a link serves. `helps` tells whether this node has
+    /// all that the peer needs to catch up.
     pub(crate) fn set_slots(&mut self, link: LinkId, ours: Slots, theirs: Slots, helps: bool) {
         if let Some(known) = self.links.get_mut(&link) {
             known.view.slots = ours & theirs;
             known.has_all_of_theirs = helps;
         }
-    }
-
-    /// The time between two steps of a move. It is this interval while the node takes likes, and shorter if it can't or none come.
-    pub(crate) fn paced(&self, interval: Duration) -> Duration {
-        let takes_likes = self.memory == Memory::Available && self.quiet_time() < HURRY_AFTER;
-        if takes_likes { interval } else { interval / HURRY_FACTOR }
-    }
-
-    /// Sets how many peers have slots to get. Each has a fixed share of the pace, so that it does not matter how many nodes
-    /// of this shard send to them.
-    pub(crate) const fn set_takers(&mut self, takers: usize) {
-        self.takers = takers as u32;
     }
 
     /// Sets which changes go to a peer.
@@ -66,7 +51,7 @@ impl Peers {
 
     /// Spreads a change of a client.
     pub(crate) fn changed(&mut self, entry: EntryRef) {
-        self.last_change = self.now;
+        self.pace.changed(self.now);
         self.progress.changed(1);
         self.backlogs.push(entry);
         self.push(entry, |wanted| match entry.is_of_user_floor() {
@@ -78,7 +63,7 @@ impl Peers {
     /// An entry of another node has changed the state.
     #[inline]
     pub(crate) fn changed_by_peer(&mut self, entry: EntryRef) {
-        self.last_change = self.now;
+        self.pace.changed(self.now);
         let is_relayed = |slots: &Slots| match entry.is_of_user_floor() {
             true => !slots.is_empty(),
             false => slots.contains(entry.slot()),
@@ -93,7 +78,7 @@ impl Peers {
         !self.relayed.is_empty()
     }
 
-    /// A bulk transfer has changed these slots. That is not relayed.
+    /// A bulk transfer has changed these slots. Its entries are not relayed, so a peer that gets the slots now lacks some.
     pub(crate) fn changed_in_bulk(&mut self, slots: &Slots) {
         for receiver in self.receivers.values_mut() {
             receiver.lapses += u64::from(receiver.wanted.relayed.intersects(slots));
@@ -114,7 +99,10 @@ impl Peers {
             self.frames_due = self.frames_due.min(outbox.next_deadline());
         }
         self.metrics.overflows += emptied.len() as u64;
-        emptied.into_iter().for_each(|node| self.needs_repair(node, self.now));
+        // A full outbox drops all its entries. Repair finds them again.
+        for node in emptied {
+            self.needs_repair(node, self.now);
+        }
     }
 
     /// Marks all that is in the outbox of a peer.

@@ -114,7 +114,7 @@ impl Peers {
             status.repair_pending = receiver.pending_rounds > 0;
             status.bootstrapped = self.can_catch_up_with(*node);
         }
-        let is_settling = self.now < self.last_change + SETTLING_TIME;
+        let is_settling = self.quiet_time() < SETTLING_TIME;
         for status in statuses.values_mut().filter(|status| status.in_sync.is_none()) {
             let follows = !status.repair_pending && status.lag < LAG_IN_SYNC_MAX;
             status.in_sync = status.equal.map(|is_equal| is_equal || is_settling && follows);

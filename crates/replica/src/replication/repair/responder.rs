@@ -56,7 +56,7 @@ pub(super) fn compare(
     let view = peers.view(link);
     mistake!("only roots are compared" => let root = view.root_digest(&peers.state));
     // What the disk could not take may be gone after the next start, so then this node is equal to none.
-    if peers.is_writable() && view.root_digest(&peers.state) == root {
+    if peers.readiness.is_writable() && view.root_digest(&peers.state) == root {
         peers.found_equal(peers.links[&link].peer.node);
         let bootstrapped = peers.helps_to_catch_up(link);
         return peers.send(link, &Message::Equal { bootstrapped });

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use likewise_state::slot::Slots;
 
-use super::routes::{Route, Routes, Way};
+use super::routes::{Routes, Way};
 use super::{Question, Reply, ShardStatus};
 use crate::cluster::directory::Directory;
 use crate::cluster::member::{LinkId, NodeId};
@@ -15,7 +15,7 @@ use crate::limits::{FORWARDED_MESSAGE_BYTES, FORWARDED_WRITE_TIMEOUT, NOT_WRITAB
 use crate::message::{Message, Numbered};
 use crate::request::answer::{Answer, Lookup, Read};
 use crate::request::error::RequestError;
-use crate::request::id::RequestId;
+use crate::request::id::Origin;
 use crate::shards::moving::Moving;
 
 /// The asking side.
@@ -24,30 +24,38 @@ pub(crate) struct Asking {
     /// The most open questions to one shard.
     open_max: usize,
     open: BTreeMap<u64, Open>,
-    /// Those of them that wait for a handover to end.
+    /// The numbers of the open questions that wait for a handover to end.
     parked: Vec<u64>,
     /// The writes by the time at which they were given to a link. Some have been answered since, or have another link.
     writes: VecDeque<(Duration, u64, LinkId)>,
-    /// How many of them each shard has, and what became of the others. Those of streams and of the change feed are not counted: the node limits
-    /// them, and their answers take as long as nothing happens.
+    /// How many open questions each shard has, and what became of the earlier ones. The questions of streams and of the
+    /// change feed are not counted: the node limits them, and their answers wait until something changes.
     by_shard: BTreeMap<Shard, ShardStatus>,
     /// How many questions there ever were.
     asked: u64,
-    answers: VecDeque<(RequestId, Answer)>,
+    finished: VecDeque<Finished>,
+}
+
+/// How a question has ended.
+#[derive(Debug)]
+pub(crate) enum Finished {
+    Answered(Origin, Answer),
+    /// The question has writes, and none of them was done. Their slots have moved: to this node, or to several nodes.
+    DivideAgain(Origin),
 }
 
 /// A question without an answer.
 struct Open {
-    request: RequestId,
+    origin: Origin,
     /// The shard that answered for its first slot when it was asked.
     shard: Shard,
     question: Question,
-    /// `None` while it is parked.
+    /// The link that has the question. `None` while the question is parked.
     link: Option<LinkId>,
-    /// Those of its slots that the node on that link is asked about.
+    /// The slots of the question that the node on that link is asked about.
     slots: Slots,
     is_sent: bool,
-    /// Whether a node may have done it without an answer.
+    /// Whether a node may have done the writes without an answer.
     may_be_done: bool,
     since: Duration,
 }
@@ -72,7 +80,7 @@ impl Asking {
             writes: VecDeque::new(),
             by_shard: BTreeMap::new(),
             asked: 0,
-            answers: VecDeque::new(),
+            finished: VecDeque::new(),
         }
     }
 
@@ -82,17 +90,22 @@ impl Asking {
         self.drain(now);
     }
 
-    /// Lets questions follow the slots that have left a node, as far as it has answered the earlier ones.
+    /// Lets questions follow the slots that have left a node, once that node has answered the earlier questions.
     fn drain(&mut self, now: Duration) {
-        let counted = self.open.values().filter(|it| it.question.is_counted());
-        let asked =
-            |link| counted.clone().filter(|it| it.link == Some(link)).map(|it| it.slots).collect();
-        self.routes.drain(asked, now);
+        let slots_asked_on = |link| -> Slots {
+            let open =
+                self.open.values().filter(|it| it.question.is_counted() && it.link == Some(link));
+            open.map(|it| it.slots).collect()
+        };
+        self.routes.drain(slots_asked_on, now);
         self.unpark(now);
     }
 
+    /// Routes the parked questions again. Those that must still wait are parked again.
     fn unpark(&mut self, now: Duration) {
-        std::mem::take(&mut self.parked).into_iter().for_each(|number| self.route(number, now));
+        for number in std::mem::take(&mut self.parked) {
+            self.route(number, now);
+        }
     }
 
     /// Divides slots by the nodes that answer for them.
@@ -150,7 +163,7 @@ impl Asking {
     }
 
     /// A client asks another node.
-    pub(crate) fn ask(&mut self, request: RequestId, question: Question, now: Duration) {
+    pub(crate) fn ask(&mut self, origin: Origin, question: Question, now: Duration) {
         let layout = self.routes.directory.layout();
         let first = question.slots.iter().next();
         let shard = first.map_or(&self.routes.own, |slot| layout.shards.holder(slot)).clone();
@@ -159,7 +172,7 @@ impl Asking {
         status.waiting += usize::from(question.is_counted());
         self.asked += 1;
         let open = Open {
-            request,
+            origin,
             shard,
             slots: *question.slots,
             question,
@@ -175,52 +188,42 @@ impl Asking {
         self.route(self.asked, now);
     }
 
-    /// Gives a question to the node that answers for its first slot.
+    /// Gives a question to the node that answers for its first slot, parks the question, or ends it.
     fn route(&mut self, number: u64, now: Duration) {
         let open = self.open.get_mut(&number).expect("only open questions are routed");
-        (open.link, open.is_sent) = (None, false);
+        open.link = None;
+        open.is_sent = false;
         let (open, routes) = (&self.open[&number], &self.routes);
-        let (all, is_write) = (*open.question.slots, open.question.is_write());
-        let (way, slots) = match (open.question.node, all.iter().next()) {
-            (None, Some(first)) => {
-                let mut plan = routes.plan(all, now).into_iter();
-                match plan.find(|(_, slots)| slots.contains(first)).expect("each slot has a way") {
-                    // The slots of a shard may be chosen at several of its nodes.
-                    (Way::Link(link), _)
-                        if open.question.is_whole
-                            && routes.links[&link].held.serving.includes(&all) =>
-                    {
-                        (Way::Link(link), all)
-                    }
-                    part => part,
-                }
-            }
-            (node, _) => {
-                let is_it =
-                    |it: &Route| Some(it.peer.node) == node && it.held.serving.includes(&all);
-                let found = routes.links.iter().rfind(|(_, route)| is_it(route));
-                (found.map_or(Way::Nowhere, |(&link, _)| Way::Link(link)), all)
-            }
-        };
-        if routes.must_wait(way, &slots) && (way != Way::Nowhere || open.question.node.is_none()) {
+        let question = &open.question;
+        let (way, slots) = routes.way_of(question, now);
+        // A question for one node does not wait for other nodes to take over.
+        let is_for_missing_node = way == Way::Nowhere && question.node.is_some();
+        if routes.must_wait(way, &slots) && !is_for_missing_node {
             return self.parked.push(number);
         }
+        // A read can be answered for some of its slots. Writes must go to one node as a whole.
+        let is_scattered = question.is_write() && slots != *question.slots;
         // A refusal from before the question may be outdated: a rolling update stops a node as soon as the previous one is
-        // ready. If the best node has refused since then, all of them have.
+        // ready. The best node is the one with the oldest refusal. If that node has refused since then, all nodes have.
         let has_refused = |link| routes.links[&link].recent_refusal(now) >= Some(open.since);
         match way {
-            Way::Link(link) if !has_refused(link) && (!is_write || slots == all) => {
+            Way::Link(link) if !has_refused(link) && !is_scattered => {
                 self.send(number, link, slots, now)
             }
+            // The results below all say that nothing was done.
             _ if open.may_be_done => self.fail(number, Failure::OutcomeUnknown),
-            Way::Here => self.finish(number, Answer::Query(Ok(Lookup::ReadHere)), now),
-            _ if is_write && slots != all => {
-                self.finish(number, Answer::Query(Ok(Lookup::ReadHere)), now)
+            Way::Here if !question.is_write() => {
+                self.answer(number, Answer::Query(Ok(Lookup::ReadHere)), now)
             }
-            Way::Link(_) | Way::Nowhere => self.fail(number, Failure::Unreachable),
+            _ if way == Way::Here || is_scattered => {
+                let origin = self.finish(number, now);
+                self.finished.push_back(Finished::DivideAgain(origin));
+            }
+            _ => self.fail(number, Failure::Unreachable),
         }
     }
 
+    /// Puts a question into the next message on a link.
     fn send(&mut self, number: u64, link: LinkId, slots: Slots, now: Duration) {
         let open = self.open.get_mut(&number).expect("only open questions are sent");
         if open.question.node.is_none() {
@@ -228,56 +231,64 @@ impl Asking {
         }
         let route = self.routes.links.get_mut(&link).expect("only open links are chosen");
         if open.question.is_write() {
+            // Nodes that can write are preferred, so no other node of the shard can write either.
             if !route.can_write(now) {
                 return self.fail(number, Failure::ReadOnly);
             }
             self.writes.push_back((now, number, link));
         }
-        (open.link, open.slots) = (Some(link), slots);
+        open.link = Some(link);
+        open.slots = slots;
         route.unsent.push(number);
     }
 
-    /// Replies have come in. False if one is to a question that this node has not sent.
+    /// Replies have come in. Returns false if one is to a question that this node has never asked.
     pub(crate) fn replied(&mut self, link: LinkId, replies: &Numbered, now: Duration) -> bool {
+        if replies.iter().any(|&(number, _)| number > self.asked) {
+            return false;
+        }
         let is_draining = self.routes.is_draining(link);
-        let are_valid = replies.iter().all(|(number, reply)| {
-            let open = self.open.get(number).filter(|open| open.link == Some(link) && open.is_sent);
-            let Some(open) = open else {
-                // The node was too slow, and the question has gone to another one.
-                return *number <= self.asked;
-            };
-            let is_write = open.question.is_write();
-            match Reply::decode(reply) {
-                Some(Reply::Read(answer)) if !is_write => {
-                    let read = Box::new(Read { slots: open.slots, answer });
-                    self.finish(*number, Answer::Query(Ok(Lookup::Answered(read))), now)
-                }
-                Some(Reply::Written(outcomes)) if is_write => {
-                    self.finish(*number, Answer::written(outcomes), now)
-                }
-                Some(Reply::Overloaded) => self.fail(*number, Failure::Overloaded),
-                Some(Reply::NotReady) => {
-                    self.routes.give_up(link, now, |route| route.refused_at = Some(now));
-                    self.route(*number, now);
-                }
-                Some(Reply::Moved) => self.route(*number, now),
-                Some(Reply::Unavailable) => {
-                    self.send_no_writes(link, now);
-                    self.ask_again(*number, now);
-                }
-                // A later release has other replies. The links must live through an update.
-                Some(Reply::Read(_) | Reply::Written(_) | Reply::Unanswerable) | None => {
-                    let why =
-                        if is_write { Failure::OutcomeUnknown } else { Failure::Unanswerable };
-                    self.fail(*number, why);
-                }
+        for (number, reply) in replies {
+            // If the question is not open on this link, the node was too slow, and the question has gone to another one.
+            if self.open.get(number).is_some_and(|open| open.link == Some(link) && open.is_sent) {
+                self.take_reply(*number, link, Reply::decode(reply), now);
             }
-            true
-        });
+        }
         if is_draining {
             self.drain(now);
         }
-        are_valid
+        true
+    }
+
+    /// Takes the reply to an open question. `None` stands for a reply that this release can't read.
+    fn take_reply(&mut self, number: u64, link: LinkId, reply: Option<Reply>, now: Duration) {
+        let open = &self.open[&number];
+        let is_write = open.question.is_write();
+        match reply {
+            Some(Reply::Read(answer)) if !is_write => {
+                let read = Box::new(Read { slots: open.slots, answer });
+                self.answer(number, Answer::Query(Ok(Lookup::Answered(read))), now);
+            }
+            Some(Reply::Written(outcomes)) if is_write => {
+                self.answer(number, Answer::written(outcomes), now)
+            }
+            Some(Reply::Overloaded) => self.fail(number, Failure::Overloaded),
+            Some(Reply::NotReady) => {
+                self.routes.give_up(link, now, |route| route.refused_at = Some(now));
+                self.route(number, now);
+            }
+            // The node has told its new slots before this reply, so the routes already know where to go.
+            Some(Reply::Moved) => self.route(number, now),
+            Some(Reply::Unavailable) => {
+                self.send_no_writes(link, now);
+                self.ask_again(number, now);
+            }
+            // A later release has other replies. The links must live through an update.
+            Some(Reply::Read(_) | Reply::Written(_) | Reply::Unanswerable) | None => {
+                let why = if is_write { Failure::OutcomeUnknown } else { Failure::Unanswerable };
+                self.fail(number, why);
+            }
+        }
     }
 
     /// The node at the other end of a link can't write to its disk. If no other node can, it still gets the reads.
@@ -285,29 +296,38 @@ impl Asking {
         self.routes.give_up(link, now, |route| route.not_writable_until = now + NOT_WRITABLE_TIME);
     }
 
-    fn finish(&mut self, number: u64, answer: Answer, now: Duration) {
-        let Some(open) = self.open.remove(&number) else { return };
+    fn answer(&mut self, number: u64, answer: Answer, now: Duration) {
+        let origin = self.finish(number, now);
+        self.finished.push_back(Finished::Answered(origin, answer));
+    }
+
+    /// Ends a question that has not failed, and returns who waits for it.
+    fn finish(&mut self, number: u64, now: Duration) -> Origin {
+        let open = self.open.remove(&number).expect("only open questions end");
         if open.question.is_counted() {
             let status = self.by_shard.entry(open.shard.clone()).or_default();
             status.waiting -= 1;
             status.answered += 1;
             status.answer_time += now.saturating_sub(open.since);
         }
-        self.answers.push_back((open.request, answer));
+        open.origin
     }
 
     fn fail(&mut self, number: u64, failure: Failure) {
-        let Some(open) = self.open.remove(&number) else { return };
+        let open = self.open.remove(&number).expect("only open questions end");
         let status = self.by_shard.entry(open.shard.clone()).or_default();
         let name = open.shard.name().to_owned();
         let (error, count) = match failure {
             Failure::Unreachable => (RequestError::ShardUnreachable(name), &mut status.unreachable),
-            Failure::Unanswerable => (RequestError::Unanswerable(name), &mut status.unreachable),
+            Failure::Unanswerable => (RequestError::Unanswerable(name), &mut status.unanswerable),
             Failure::Overloaded => (RequestError::ShardOverloaded(name), &mut status.overloaded),
             Failure::OutcomeUnknown => {
                 (RequestError::OutcomeUnknown(name), &mut status.outcome_unknown)
             }
-            Failure::ReadOnly => (RequestError::ShardReadOnly(name), &mut status.outcome_unknown),
+            Failure::ReadOnly if open.may_be_done => {
+                (RequestError::ShardReadOnly(name), &mut status.outcome_unknown)
+            }
+            Failure::ReadOnly => (RequestError::ShardReadOnly(name), &mut status.read_only),
         };
         if open.question.is_counted() {
             status.waiting -= 1;
@@ -315,12 +335,12 @@ impl Asking {
         }
         let is_write = open.question.is_write();
         let answer = if is_write { Answer::Write(Err(error)) } else { Answer::Query(Err(error)) };
-        self.answers.push_back((open.request, answer));
+        self.finished.push_back(Finished::Answered(open.origin, answer));
     }
 
-    /// The next answer, with its request. Writes that have to be divided anew get that of a read that is to be asked again.
-    pub(crate) fn poll_answer(&mut self) -> Option<(RequestId, Answer)> {
-        self.answers.pop_front()
+    /// The next question that has ended.
+    pub(crate) fn poll_finished(&mut self) -> Option<Finished> {
+        self.finished.pop_front()
     }
 
     /// The next message to another shard. What clients have asked in one turn leaves together.
@@ -333,8 +353,10 @@ impl Asking {
                 break;
             }
             taken += 1;
-            if let Some(open) =
-                self.open.get_mut(number).filter(|it| it.link == Some(link) && !it.is_sent)
+            // A question may have ended since it was put here, or may have gone to another link.
+            if let Some(open) = self.open.get_mut(number)
+                && open.link == Some(link)
+                && !open.is_sent
             {
                 open.is_sent = true;
                 bytes += open.question.bytes.len();

@@ -1,8 +1,10 @@
 //! Which node answers for each slot, for the clients of this one.
 //!
-//! The first question for a slot chooses a node that serves it: this one, or else one of another shard, the owner first, by a
-//! hash of both ids, which spreads the load. The choice stays as long as it can, even if this node begins to serve the slot: the
-//! chosen one may have shown a like that has not arrived here yet.
+//! The first question for a slot *chooses* a node that serves the slot. This node comes first. Otherwise the choice is a
+//! node of the owning shard, picked by a hash of both ids, which spreads the load.
+//!
+//! The choice stays as long as it can, even if this node begins to serve the slot itself. The chosen node may have shown a
+//! like that has not arrived here yet, so a change could make a count go back.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,6 +14,7 @@ use likewise_state::mistake;
 use likewise_state::sketch::salted;
 use likewise_state::slot::Slots;
 
+use super::Question;
 use crate::cluster::directory::Directory;
 use crate::cluster::member::{LinkId, NodeId, Peer};
 use crate::cluster::shard::{Shard, Shards};
@@ -24,12 +27,14 @@ pub(crate) struct Routes {
     me: NodeId,
     pub(super) own: Shard,
     owners: Shards,
-    /// The slots that this node has chosen itself for, and those that it is handing over.
-    here: Slots,
+    /// The slots that this node serves.
+    serving: Slots,
+    /// The served slots that this node is handing over. Requests for them wait.
     paused: Slots,
     /// The links that this node has opened.
     pub(super) links: BTreeMap<LinkId, Route>,
-    /// Slots that were just handed over, by the shards whose nodes may lack their last likes. Until then they avoid these nodes.
+    /// Slots that were just handed over, listed under each shard whose nodes may still serve them without their last
+    /// likes. Questions for these slots avoid that shard until the given time.
     released: BTreeMap<Shard, (Slots, Duration)>,
     pub(super) directory: Arc<Directory>,
 }
@@ -37,8 +42,9 @@ pub(crate) struct Routes {
 /// A link to another node.
 pub(super) struct Route {
     pub(super) peer: Peer,
+    /// What the node has last told about its slots.
     pub(super) held: Held,
-    /// The slots that it was chosen for.
+    /// The slots that the node was chosen for.
     chosen: Slots,
     /// When the node last replied that it is not ready.
     pub(super) refused_at: Option<Duration>,
@@ -56,6 +62,41 @@ pub(super) enum Way {
     Nowhere,
 }
 
+/// How well a node suits as a new choice. The least rank is the best, and an earlier field decides before a later one.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    /// No refusal is best. Otherwise the node with the oldest refusal is the most likely to be ready by now.
+    refused_at: Option<Duration>,
+    is_not_ready: bool,
+    cannot_write: bool,
+    /// A node of this shard would hand nothing over when this node begins to serve the slot, so a count could go back.
+    is_same_shard: bool,
+    is_not_owner: bool,
+    /// Differs from one asking node to the next, which spreads the load.
+    hash: u64,
+}
+
+/// A division of slots between ways. Each slot takes the first way that is offered for it.
+struct Plan {
+    parts: Vec<(Way, Slots)>,
+    /// The slots that have no way yet.
+    left: Slots,
+}
+
+impl Plan {
+    fn offer(&mut self, way: Way, offered: Slots) {
+        let slots = self.left & offered;
+        if slots.is_empty() {
+            return;
+        }
+        self.left -= slots;
+        match self.parts.iter_mut().find(|(known, _)| *known == way) {
+            Some((_, known)) => *known |= slots,
+            None => self.parts.push((way, slots)),
+        }
+    }
+}
+
 impl Route {
     /// When the node replied that it is not ready, if that was within [`NOT_READY_TIME`].
     pub(super) fn recent_refusal(&self, now: Duration) -> Option<Duration> {
@@ -68,10 +109,19 @@ impl Route {
 }
 
 impl Routes {
-    /// Those of a node that holds everything, as all its peers do.
+    /// The routes of a node that holds everything, as all its peers do.
     pub(super) fn new(me: NodeId, directory: Arc<Directory>) -> Self {
         let (own, owners, links, released) = Default::default();
-        Self { me, own, owners, here: Slots::ALL, paused: Slots::NONE, links, released, directory }
+        Self {
+            me,
+            own,
+            owners,
+            serving: Slots::ALL,
+            paused: Slots::NONE,
+            links,
+            released,
+            directory,
+        }
     }
 
     /// This node has opened a link.
@@ -87,30 +137,36 @@ impl Routes {
         self.links.insert(link, route);
     }
 
-    /// Takes over who serves what. [`Self::drain`] must follow.
+    /// Learns from `moving` which node serves which slots now. [`Self::drain`] must follow.
+    ///
+    /// A handover makes sure only that the nodes of the new owner have the last likes. Other nodes that still serve the
+    /// slots may lack those likes, so the slots are *released*: questions avoid such nodes for a while.
     pub(super) fn follow(&mut self, moving: &Moving, now: Duration) {
         let placement = &moving.placement;
         self.own.clone_from(&placement.shard);
         self.owners.clone_from(&placement.owners);
         let mut release = |shard: &Shard, slots: Slots| {
             if !slots.is_empty() {
-                let known = self.released.entry(shard.clone()).or_default();
-                *known = (known.0 | slots, now + HANDOVER_TIME_MAX);
+                let (released, until) = self.released.entry(shard.clone()).or_default();
+                *released |= slots;
+                *until = now + HANDOVER_TIME_MAX;
             }
         };
+        // Slots that were paused and are no longer served have been handed over.
         release(&self.own, self.paused - placement.serving);
         for (&link, route) in &mut self.links {
             let before = std::mem::replace(&mut route.held, moving.held_on(link));
             let handed_over = (route.chosen & before.paused) - route.held.serving;
             release(&route.peer.shard, handed_over);
-            // It has waited only for the nodes of their owner.
+            // This node's own copy is as doubtful, unless its shard is the new owner.
             release(&self.own, handed_over - placement.owned());
-            // Nodes of one shard hand nothing over to each other.
+            // A node of the same shard will never hand its slots over to this node, so that choice would stay forever.
             if route.peer.shard == self.own {
                 route.chosen -= placement.serving;
             }
         }
-        (self.here, self.paused) = (placement.serving, placement.paused);
+        self.serving = placement.serving;
+        self.paused = placement.paused;
     }
 
     /// Whether a node has stopped serving slots that it is still chosen for.
@@ -118,7 +174,8 @@ impl Routes {
         self.links.get(&link).is_some_and(|it| !it.held.serving.includes(&it.chosen))
     }
 
-    /// Chooses anew for such slots, unless the node is still `asked` about them: it may serve them again when the question arrives.
+    /// Ends the choice of a node for slots that it no longer serves. The choice stays while the node is still `asked` about
+    /// a slot, because the node may serve the slot again when that question arrives.
     pub(super) fn drain(&mut self, asked: impl Fn(LinkId) -> Slots, now: Duration) {
         for (&link, route) in &mut self.links {
             if !route.held.serving.includes(&route.chosen) {
@@ -137,7 +194,7 @@ impl Routes {
         }
     }
 
-    /// Ends the time of slots that were released. Returns whether there were any.
+    /// Forgets the released slots whose time is over. Returns whether there were any.
     pub(super) fn expire(&mut self, now: Duration) -> bool {
         let has_expired = self.next_deadline().is_some_and(|until| until <= now);
         if has_expired {
@@ -151,18 +208,20 @@ impl Routes {
         self.released.values().map(|&(_, until)| until).min()
     }
 
-    /// Tells the threads of clients.
+    /// Writes to the directory which slots the threads of clients may use here, and which shards answer for the others.
     pub(super) fn publish(&self, now: Duration) {
         let (mut parts, mut here) = (Vec::new(), Slots::NONE);
         for (way, mut slots) in self.plan(Slots::ALL, now) {
             match way {
                 Way::Here => here = slots,
                 Way::Link(link) => parts.push((self.links[&link].peer.shard.clone(), slots)),
+                // No node answers for these slots at present. Errors and cursors still need the name of a shard, so
+                // the slots count for the shard that has just released them, or else for their owner.
                 Way::Nowhere => {
-                    let released = self.released.iter().map(|(shard, it)| (shard, it.0));
-                    for (shard, all) in released.chain(self.owners.iter()) {
-                        parts.push((shard.clone(), slots & all));
-                        slots -= all;
+                    let released = self.released.iter().map(|(shard, &(slots, _))| (shard, slots));
+                    for (shard, of_shard) in released.chain(self.owners.iter()) {
+                        parts.push((shard.clone(), slots & of_shard));
+                        slots -= of_shard;
                     }
                 }
             }
@@ -171,32 +230,52 @@ impl Routes {
         self.directory.publish(here - self.paused, Shards::of_parts(parts));
     }
 
-    /// Where the questions for some slots would go now. O(links).
-    pub(super) fn plan(&self, mut left: Slots, now: Duration) -> Vec<(Way, Slots)> {
-        let mut plan: Vec<(Way, Slots)> = Vec::new();
-        let here = self.here - self.avoided_at(&self.own);
-        // Returns whether any slots are left.
-        let mut give = |way, offered: Slots| {
-            let slots = left & offered;
-            left -= slots;
-            match plan.iter_mut().find(|(known, _)| *known == way) {
-                Some((_, known)) => *known |= slots,
-                None => plan.extend((!slots.is_empty()).then_some((way, slots))),
+    /// Where the questions for some slots would go now. Each slot is in exactly one part of the result. O(links).
+    pub(super) fn plan(&self, slots: Slots, now: Duration) -> Vec<(Way, Slots)> {
+        let mut plan = Plan { parts: Vec::new(), left: slots };
+        // 1. Earlier choices stay.
+        for (&link, route) in &self.links {
+            plan.offer(Way::Link(link), route.chosen);
+        }
+        // 2. This node answers for what it serves.
+        plan.offer(Way::Here, self.serving - self.avoided_at(&self.own));
+        // 3. The best other node gets each remaining slot. Ranking the nodes costs most, and is seldom needed.
+        if !plan.left.is_empty() {
+            for (link, slots) in self.candidates(now) {
+                plan.offer(Way::Link(link), slots);
             }
-            !left.is_empty()
+        }
+        // 4. No linked node serves the rest.
+        plan.offer(Way::Nowhere, Slots::ALL);
+        plan.parts
+    }
+
+    /// Where a question goes now, and which of its slots are answered there. These include its first slot.
+    pub(super) fn way_of(&self, question: &Question, now: Duration) -> (Way, Slots) {
+        let all = *question.slots;
+        let serves_all = |route: &Route| route.held.serving.includes(&all);
+        let (None, Some(first)) = (question.node, all.iter().next()) else {
+            // The question is for one node. If there are two links to that node, the later link is the live one.
+            let mut links = self.links.iter();
+            let found = links
+                .rfind(|(_, route)| Some(route.peer.node) == question.node && serves_all(route));
+            return (found.map_or(Way::Nowhere, |(&link, _)| Way::Link(link)), all);
         };
-        let _ = self.links.iter().all(|(&link, route)| give(Way::Link(link), route.chosen))
-            && give(Way::Here, here)
-            && self.candidates(now).into_iter().all(|(link, slots)| give(Way::Link(link), slots))
-            && give(Way::Nowhere, Slots::ALL);
-        plan
+        let mut plan = self.plan(all, now).into_iter();
+        match plan.find(|(_, slots)| slots.contains(first)).expect("each slot has a way") {
+            // The slots of a shard may be chosen at several of its nodes, but this question can't be answered in parts.
+            (Way::Link(link), _) if question.is_whole && serves_all(&self.links[&link]) => {
+                (Way::Link(link), all)
+            }
+            part => part,
+        }
     }
 
     fn avoided_at(&self, shard: &Shard) -> Slots {
         self.released.get(shard).map_or(Slots::NONE, |&(slots, _)| slots)
     }
 
-    /// What each node could answer for, those first that are most likely to: without a refusal, or else with the oldest.
+    /// The slots that each node could answer for, with the best nodes first.
     fn candidates(&self, now: Duration) -> Vec<(LinkId, Slots)> {
         let salt = self.me.0;
         mistake!("a node asks another one each time" => let salt = salt ^ now.as_nanos() as u64);
@@ -204,11 +283,17 @@ impl Routes {
         for (&link, route @ Route { peer, held, .. }) in &self.links {
             let slots = held.serving - self.avoided_at(&peer.shard);
             let owned = slots & self.owners.slots(&peer.shard);
-            let doubts = (route.recent_refusal(now), !held.is_ready, !route.can_write(now));
-            // A node of this shard would hand nothing over when this one begins to serve, so a count could go back.
-            let is_near = peer.shard == self.own;
-            let rank = |is_owner: bool| (doubts, is_near, !is_owner, salted(peer.node.0, salt));
-            ranked.extend([(rank(true), link, owned), (rank(false), link, slots - owned)]);
+            for (is_owner, slots) in [(true, owned), (false, slots - owned)] {
+                let rank = Rank {
+                    refused_at: route.recent_refusal(now),
+                    is_not_ready: !held.is_ready,
+                    cannot_write: !route.can_write(now),
+                    is_same_shard: peer.shard == self.own,
+                    is_not_owner: !is_owner,
+                    hash: salted(peer.node.0, salt),
+                };
+                ranked.push((rank, link, slots));
+            }
         }
         ranked.sort_by_key(|&(rank, ..)| rank);
         ranked.into_iter().map(|(_, link, slots)| (link, slots)).collect()
@@ -220,13 +305,15 @@ impl Routes {
             Way::Here => self.paused.intersects(slots),
             Way::Link(link) => {
                 let Route { held, chosen, .. } = &self.links[&link];
-                (held.paused | (*chosen - held.serving)).intersects(slots)
+                // The node has stopped serving these slots, but has not answered all earlier questions about them.
+                let draining = *chosen - held.serving;
+                (held.paused | draining).intersects(slots)
             }
             Way::Nowhere => self.released.values().any(|(released, _)| released.intersects(slots)),
         }
     }
 
-    /// A question about these slots goes to a link. From now on all go there that would at present.
+    /// A question about these slots goes to a link. That chooses the node, for all slots that the plan gives it.
     pub(super) fn choose(&mut self, link: LinkId, slots: &Slots, now: Duration) {
         mistake!("a node asks another one each time" => self.links.values_mut().for_each(|it| it.chosen = Slots::NONE));
         if !self.links[&link].chosen.includes(slots) {

@@ -145,7 +145,7 @@ impl Moving {
             }
             self.adapt_outbox(&self.heard[&link], peers);
         }
-        peers.set_takers(self.gifts.len());
+        peers.pace.set_takers(self.gifts.len());
     }
 
     /// Takes the next step of each gift. One that rests goes on only if the node `is_looking` for work.

@@ -34,7 +34,7 @@ impl Moving {
 
     /// A node that has not caught up hears that the map is no longer the first one.
     pub(super) fn start_over(&mut self, peers: &Peers) {
-        if !peers.is_bootstrapped() {
+        if !peers.readiness.is_bootstrapped() {
             self.placement.stop_serving(Slots::ALL);
         }
         self.starting = Some(Starting::new(self.placement.serving));
@@ -58,7 +58,7 @@ impl Moving {
         if starting.recovered.is_empty() && has_heard {
             peers.set_caught_up();
         }
-        if peers.has_caught_up() {
+        if peers.readiness.has_caught_up() {
             starting.caught_up_at.get_or_insert(peers.now);
         }
         let is_late = starting.caught_up_at.is_some_and(|at| peers.now >= at + HEARING_TIME);
@@ -68,7 +68,7 @@ impl Moving {
         let knows_cluster =
             self.placement.first.is_some() || self.placement.map().all().len() > 0 || has_heard;
         let is_informed = is_late || self.has_heard_all(nearby | elsewhere);
-        if peers.has_caught_up() && knows_cluster && is_informed && !is_filling {
+        if peers.readiness.has_caught_up() && knows_cluster && is_informed && !is_filling {
             self.changed();
         } else {
             self.starting = Some(starting);

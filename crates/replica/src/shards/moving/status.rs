@@ -100,14 +100,16 @@ impl Moving {
     }
 
     fn obstacle(&self, status: &MoveStatus, peers: &Peers) -> Option<Obstacle> {
-        if status.is_moving() && !peers.is_writable() {
+        if status.is_moving() && !peers.readiness.is_writable() {
             return Some(Obstacle::Disk);
         }
         let leaving = status.outgoing | status.orphaned;
         let mut owners = self.placement.owners.iter().filter(|it| it.1.intersects(&leaving));
         owners.find_map(|(owner, _)| self.obstacle_at(owner, peers)).or_else(|| {
             match self.unserved().len() {
-                0 if !status.incoming.is_empty() && peers.is_stalled() => Some(Obstacle::Memory),
+                0 if !status.incoming.is_empty() && peers.readiness.is_stalled() => {
+                    Some(Obstacle::Memory)
+                }
                 0 => None,
                 slots => Some(Obstacle::Unserved { slots }),
             }

@@ -48,7 +48,8 @@ impl Moving {
         peers: &Peers,
     ) -> MoveMessage {
         // Until a transfer has ended, a second peer would send the same.
-        let is_busy = peers.is_stalled() || peers.has_other_transfer(peers.links[&link].peer.node);
+        let is_busy =
+            peers.readiness.is_stalled() || peers.has_other_transfer(peers.links[&link].peer.node);
         if is_busy || self.placement.saved_hash() != Some(map) {
             return MoveMessage::Refusal { number };
         }

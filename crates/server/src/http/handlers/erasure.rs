@@ -5,15 +5,11 @@ use axum::http::Uri;
 use axum::response::Response;
 use likewise_api::writes::{ClearedUserAnswer, ErasedAnswer};
 use likewise_replica::request::write::Written;
-use likewise_replica::shards::query::kinds::CountOfUser;
 use likewise_state::floor::{Floor, FloorChange};
-use likewise_state::id::{Kinds, UserId};
-use likewise_state::scope::Scope;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::handlers::deletion::change;
-use crate::http::quorum::QuorumOptions;
 use crate::http::request::body::NoBody;
 use crate::http::request::parameter::{CONSISTENCY, TIMEOUT, USER, parameters};
 use crate::http::request::requester::Requester;
@@ -45,7 +41,7 @@ pub(crate) async fn clear(
     if let Some(visitor) = &visitor {
         visitor.take_changes(1)?;
     }
-    let clear = change_user(&api, user, FloorChange::Clear, voters);
+    let clear = change(&api, Floor::User(user), FloorChange::Clear, voters);
     let written = in_turn(visitor.as_ref(), clear).await?;
     Ok(json(&ClearedUserAnswer { user: user.as_str(), removed: written.likes }))
 }
@@ -86,25 +82,7 @@ async fn open_or_close(api: &Api, uri: &Uri, to: FloorChange) -> Result<Response
     let parameters = ToChange::parse(uri)?;
     let voters = parameters.quorum_options(api.consistency)?;
     let user = parameters.user()?;
-    let Written { changed, likes, .. } = change_user(api, user, to, voters).await?;
+    let Written { changed, likes, .. } = change(api, Floor::User(user), to, voters).await?;
     let erased = to == FloorChange::Close;
     Ok(json(&ErasedAnswer { user: user.as_str(), erased, changed, removed: likes }))
-}
-
-/// Changes the floor of a user. If other nodes have some of the likes, it counts them first: while slots move, the floor
-/// can reach such a node before the request does, and two shards can remove the same like.
-async fn change_user(
-    api: &Api,
-    user: UserId<'_>,
-    to: FloorChange,
-    voters: Option<QuorumOptions>,
-) -> Result<Written, ApiError> {
-    let mut before = None;
-    if to != FloorChange::Open && api.node.ticket_for_all().is_none() {
-        // A shard that can't count must not keep the others from removing.
-        before = api.node.read_all(&CountOfUser(user, Scope::everywhere(Kinds::ALL))).await.ok();
-    }
-    let written = change(api, Floor::User(user), to, voters).await?;
-    let likes = before.filter(|_| written.changed).map_or(written.likes, |(likes, _)| likes);
-    Ok(Written { likes, ..written })
 }

@@ -1,0 +1,121 @@
+//! Requests that a majority of the voters must stand behind. [`crate::quorum`] talks to the voters.
+//!
+//! A like takes one operation of the quorum. A change of a floor takes three steps:
+//!
+//! 1. Read the post from a majority, so that this node knows every like that the floor must cover.
+//! 2. Raise the floor on this node, and wait for the disk.
+//! 3. Have a majority merge the floor.
+
+use std::time::Duration;
+
+use likewise_state::entry::Entry;
+use likewise_state::id::{Kind, PostId};
+
+use crate::quorum;
+use crate::replica::Replica;
+use crate::request::answer::{Answer, Durable};
+use crate::request::error::RequestError;
+use crate::request::id::{Origin, RequestId};
+use crate::request::majority::{Agreed, Level, Operation};
+use crate::request::write::{Change, Write, Writes, Written};
+
+/// A write that waits for a majority of the voters.
+pub(super) struct MajorityWrite {
+    writes: Writes,
+    timeout: Duration,
+    rounds: u32,
+    /// The outcome of a change of a floor, once the change is durable on this node.
+    written: Option<Written>,
+}
+
+impl Replica {
+    /// Asks the voters for a client.
+    pub(super) fn coordinate(
+        &mut self,
+        request: RequestId,
+        operation: Operation,
+        timeout: Duration,
+    ) {
+        if self.role.quorum().is_none() {
+            let answer = Answer::Quorum(Err(RequestError::NoVoters));
+            return self.replication.answer(Origin::Client(request), answer);
+        }
+        self.route_to_quorum(quorum::Input::Begin { request, operation, timeout });
+    }
+
+    /// Begins the only write of a request.
+    pub(super) fn write_by_majority(
+        &mut self,
+        request: RequestId,
+        writes: Writes,
+        level: Level,
+        timeout: Duration,
+    ) {
+        let operation = match writes.only() {
+            Write::Like(like, Change::Action { action, seen, .. }) => {
+                Operation::write(level, like, action, seen)
+            }
+            // A floor is above everything that this node knows of the post. So the node must know what a majority has.
+            Write::Floor(floor, ..) => {
+                Operation::list(floor.post().unwrap_or(PostId::ALL), Kind::LIKE)
+            }
+            Write::Like(_, Change::Anew { .. } | Change::Conditional { .. }) | Write::Entry(..) => {
+                panic!("voters take only likes, unlikes and changes of floors")
+            }
+        };
+        let operation = Operation { now: writes.now, trace: writes.trace, ..operation };
+        let write = MajorityWrite { writes, timeout, rounds: 0, written: None };
+        self.by_majority.insert(request, write);
+        self.coordinate(request, operation, timeout);
+    }
+
+    /// A step of such a write has ended.
+    pub(super) fn majority_step_answered(&mut self, request: RequestId, answer: Answer) {
+        match answer {
+            Answer::Quorum(Ok(agreed)) => self.agreed(request, &agreed),
+            Answer::Write(Ok(here)) => self.floor_written(request, &here),
+            Answer::Quorum(Err(error)) | Answer::Write(Err(error)) => {
+                self.end_by_majority(request, Err(error))
+            }
+            Answer::Query(_) => unreachable!("a write by majority asks no query"),
+        }
+    }
+
+    /// A majority has answered: it has the like, it has told what it knows before a floor, or it has the floor.
+    fn agreed(&mut self, request: RequestId, agreed: &Agreed) {
+        let write = self.by_majority.get_mut(&request).expect("the write is open");
+        write.rounds += agreed.rounds;
+        match (write.writes.only().entry(), write.written) {
+            (_, Some(written)) => self.end_by_majority(request, Ok(written)),
+            (Entry::Floor(_), None) => {
+                self.replication.write_or_wait(Origin::Client(request), write.writes.clone())
+            }
+            (Entry::Like(like), None) => {
+                // The voters agree on the length. The time is that of this node.
+                let held = self.replication.state.value(like);
+                let value =
+                    if held.length() == agreed.length { held } else { agreed.length.into() };
+                self.end_by_majority(request, Ok(Written { value, ..Written::default() }));
+            }
+        }
+    }
+
+    /// The floor is durable on this node. The voters must get it next.
+    fn floor_written(&mut self, request: RequestId, here: &Durable) {
+        let write = self.by_majority.get_mut(&request).expect("the write is open");
+        match here.outcomes[0] {
+            Ok(written) => write.written = Some(written),
+            Err(refusal) => return self.end_by_majority(request, Err(refusal.into())),
+        }
+        let Write::Floor(floor, ..) = write.writes.only() else { unreachable!("not a floor") };
+        let entries = self.replication.state.floor_entries(floor);
+        let timeout = write.timeout;
+        self.coordinate(request, Operation::confirm(entries), timeout);
+    }
+
+    fn end_by_majority(&mut self, request: RequestId, result: Result<Written, RequestError>) {
+        let rounds = self.by_majority.remove(&request).expect("the write is open").rounds;
+        let result = result.map(|written| Durable { outcomes: vec![Ok(written)], rounds });
+        self.replication.answer(Origin::Client(request), Answer::Write(result));
+    }
+}

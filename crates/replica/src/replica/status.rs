@@ -1,0 +1,164 @@
+//! What a node can ask about its replica, for readiness, metrics and tests. Nothing here changes the replica.
+
+use std::collections::BTreeMap;
+
+use crate::cluster::member::NodeId;
+use crate::cluster::shard::Shard;
+use crate::quorum::Quorum;
+use crate::quorum::status::{QuorumStatus, VoterStatus};
+use crate::replica::Replica;
+use crate::replication::Replication;
+use crate::replication::outbox::Outbox;
+use crate::replication::peers::{PeerStatus, RepairMetrics};
+use crate::replication::recent::RecentChanges;
+use crate::shards::forwarding::ShardStatus;
+use crate::shards::moving::status::MoveStatus;
+
+impl Replica {
+    /// Whether this replica has caught up with the cluster: it holds what a peer held when this node started, or
+    /// there is no peer to catch up with. After a move it also knows who serves which slots.
+    #[must_use]
+    pub fn has_caught_up(&self) -> bool {
+        self.replication.peers.readiness.has_caught_up() && !self.is_starting()
+    }
+
+    /// Whether it has had links to as many peers as [`Input::Joining`] asks for.
+    #[must_use]
+    pub const fn has_met_peers(&self) -> bool {
+        self.replication.peers.readiness.has_met_peers()
+    }
+
+    /// Whether its memory or disk is too full for the changes of peers, while a peer with other likes has room. Clients
+    /// should read there. O(links) while it is that full.
+    #[must_use]
+    pub fn is_behind(&self) -> bool {
+        self.replication.peers.readiness.is_behind()
+    }
+
+    /// Whether all peers have acknowledged everything.
+    #[must_use]
+    pub fn is_flushed(&self) -> bool {
+        let forwarded = self.role.forwarding().map_or(0, |forwarding| forwarding.serving.len());
+        self.replication.commit.is_sent() && self.replication.peers.is_flushed() && forwarded == 0
+    }
+
+    /// Whether a peer is bootstrapped, as far as it has said: see [`PeerStatus::bootstrapped`].
+    #[must_use]
+    pub fn is_bootstrapped(&self, peer: NodeId) -> Option<bool> {
+        self.replication.peers.can_catch_up_with(peer)
+    }
+
+    /// The peers that there is a link with. O(slots).
+    #[must_use]
+    pub fn peers(&self) -> Vec<PeerStatus> {
+        self.replication.peers.statuses()
+    }
+
+    /// About how many changes each peer is missing, also those that there is no link with. Peers of which that is unknown
+    /// are left out.
+    #[must_use]
+    pub fn missing(&self) -> BTreeMap<NodeId, u64> {
+        self.replication.peers.missing()
+    }
+
+    /// Voters and their requests as this node sees them, if there are voters. O(voters).
+    #[must_use]
+    pub fn quorum_status(&self) -> Option<QuorumStatus> {
+        self.role.quorum().map(|quorum| quorum.status(&self.replication))
+    }
+
+    /// The status of this node as a voter, if it is one.
+    #[must_use]
+    pub fn voter_status(&self) -> Option<VoterStatus> {
+        self.role.quorum()?.voter_status()
+    }
+
+    /// The other node that gets the questions for a slot at present.
+    #[must_use]
+    pub fn asked_node(&self, slot: usize) -> Option<NodeId> {
+        self.role.forwarding()?.asking.routes.chosen_node(slot)
+    }
+
+    /// The other shards that this node has a link to, or has asked. O(links).
+    #[must_use]
+    pub fn other_shards(&self) -> BTreeMap<Shard, ShardStatus> {
+        let now = self.replication.now();
+        self.role.forwarding().map(|it| it.asking.shards(now)).unwrap_or_default()
+    }
+
+    /// The shard map, and what is moving here. `None` where there are voters. O(links).
+    #[must_use]
+    pub fn move_status(&self) -> Option<MoveStatus> {
+        Some(self.role.moving()?.status(&self.replication))
+    }
+
+    /// Whether this node has yet to hear who serves which slots, because they may have moved.
+    #[must_use]
+    pub fn is_starting(&self) -> bool {
+        self.role.moving().is_some_and(|moving| !moving.has_started())
+    }
+
+    /// A number that grows whenever the map changes or is saved, or the slots that this node serves.
+    #[must_use]
+    pub fn moves(&self) -> u64 {
+        self.role.moving().map_or(0, |moving| moving.placement.changes)
+    }
+
+    /// What repair has done so far.
+    #[must_use]
+    pub const fn repair_metrics(&self) -> RepairMetrics {
+        self.replication.repair.metrics(&self.replication.peers)
+    }
+
+    /// How much waits in this replica. All of it is bounded. O(peers and waiting requests).
+    #[must_use]
+    pub fn backlog(&self) -> Backlog {
+        let Replication { commit, peers, pauses, recent, .. } = &self.replication;
+        let outboxes = peers.receivers.values().map(|receiver| &receiver.outbox);
+        Backlog {
+            links: peers.links.len(),
+            batch_bytes: commit.bytes(),
+            waiting: commit.waiting(),
+            frames: self.replication.frames(),
+            outbox: outboxes.clone().map(Outbox::waiting).max().unwrap_or(0),
+            in_flight: outboxes.map(Outbox::in_flight).max().unwrap_or(0),
+            operations: self.role.quorum().map_or(0, Quorum::operations),
+            paused_writes: pauses.waiting().0,
+            voter_replies: commit.voter_replies(),
+            recent_changes: recent.as_ref().map_or(0, RecentChanges::len),
+            forwarded: self
+                .role
+                .forwarding()
+                .map_or([0; 2], |it| [it.asking.len(), it.serving.len()]),
+        }
+    }
+}
+
+/// How much waits in a replica.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Backlog {
+    /// Open links.
+    pub links: usize,
+    /// Bytes of entries in the next batch.
+    pub batch_bytes: usize,
+    /// Requests and frames that wait for the next batch.
+    pub waiting: usize,
+    /// Frames of peers that have not been merged.
+    pub frames: usize,
+    /// Entries in the fullest outbox.
+    pub outbox: usize,
+    /// The most frames that one peer has not acknowledged.
+    pub in_flight: usize,
+    /// Requests that wait for voters: at most [`OPERATIONS_MAX`](crate::limits::OPERATIONS_MAX).
+    pub operations: usize,
+    /// Writes that wait for a write pause to end: at most as many, and as many requests as may wait for a batch.
+    pub paused_writes: usize,
+    /// Voter replies that wait for the disk: for the batch on its way and for the next one, at most as many each as
+    /// requests may wait for a batch.
+    pub voter_replies: usize,
+    /// Changes that are remembered in order: at most [`RECENT_CHANGES_MAX`](crate::limits::RECENT_CHANGES_MAX).
+    pub recent_changes: usize,
+    /// Questions to other shards, and those of other shards, that wait for an answer: at most
+    /// [`FORWARDED_MAX`](crate::limits::FORWARDED_MAX) for each shard, and from each peer.
+    pub forwarded: [usize; 2],
+}
