@@ -38,6 +38,8 @@
 //!
 //! `mistake` has the points where the simulator plants a mistake; readers can skip them.
 
+#[cfg(not(mistakes))]
+mod mistake;
 mod algebra;
 mod encoding;
 mod storage;
@@ -48,8 +50,6 @@ mod reads;
 pub mod query;
 mod reconciliation;
 pub mod image;
-#[cfg(not(mistakes))]
-mod mistake;
 
 pub use algebra::{entry, exclusive, floor, id, lattice, length, life, value};
 pub use encoding::{codec, delta, digest, packed, removals};

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// The maximum number of lines in a file. Split a longer one by topic.
+/// The maximum number of [lines of code](lines_of_code) in a file. Split a longer one by topic.
 const FILE_LINES_MAX: usize = 500;
 
-/// The maximum number of lines in a function.
+/// The maximum number of lines of code in a function.
 const FUNCTION_LINES_MAX: usize = 70;
 
 /// The allowed dependencies of the pure crates. Before you add one, check that it reads no clock, opens no files or
@@ -61,6 +61,15 @@ fn files(ending: &str) -> Vec<(String, String)> {
         .collect()
 }
 
+/// Counts the lines that are neither blank nor a comment, so that no limit punishes an explanation.
+fn lines_of_code<'a>(lines: impl IntoIterator<Item = &'a str>) -> usize {
+    lines
+        .into_iter()
+        .map(str::trim)
+        .filter(|line| !line.is_empty() && !line.starts_with("//"))
+        .count()
+}
+
 fn assert_none(rule: &str, offenders: &[String]) {
     assert!(offenders.is_empty(), "{rule}:\n{}", offenders.join("\n"));
 }
@@ -79,8 +88,9 @@ fn every_source_file_starts_with_its_documentation() {
 fn no_file_is_too_long() {
     let long: Vec<String> = files(".rs")
         .into_iter()
-        .filter(|(_, text)| text.lines().count() > FILE_LINES_MAX)
-        .map(|(name, text)| format!("{name}: {} lines", text.lines().count()))
+        .map(|(name, text)| (name, lines_of_code(text.lines())))
+        .filter(|&(_, lines)| lines > FILE_LINES_MAX)
+        .map(|(name, lines)| format!("{name}: {lines} lines of code"))
         .collect();
     assert_none("split the file by topic", &long);
 }
@@ -103,16 +113,18 @@ fn no_function_is_too_long() {
         let lines: Vec<&str> = text.lines().collect();
         for (start, line) in lines.iter().enumerate() {
             let indent = line.len() - line.trim_start().len();
-            let is_function = ["fn ", "pub fn ", "pub(crate) fn ", "async fn ", "pub async fn "]
-                .iter()
-                .any(|head| line.trim_start().starts_with(head));
+            let mut words = line.split_whitespace();
+            let is_modifier =
+                |word: &str| word.starts_with("pub") || ["const", "async"].contains(&word);
+            let is_function = words.find(|word| !is_modifier(word)) == Some("fn");
             if !is_function || line.trim_end().ends_with(['}', ';']) {
                 continue;
             }
             let end = format!("{}}}", " ".repeat(indent));
-            let length = lines[start..].iter().position(|line| *line == end).unwrap_or(0) + 1;
+            let last = start + lines[start..].iter().position(|line| *line == end).unwrap_or(0);
+            let length = lines_of_code(lines[start..=last].iter().copied());
             if length > FUNCTION_LINES_MAX {
-                long.push(format!("{name}:{}: {length} lines", start + 1));
+                long.push(format!("{name}:{}: {length} lines of code", start + 1));
             }
         }
     }
@@ -188,37 +200,39 @@ fn only_the_http_server_uses_its_modules() {
     assert_none("move what both ports need next to api.rs", &offenders);
 }
 
+/// The crates whose parts import in one direction. Their `lib.rs` lists the parts in that order, the lowest first.
+const LAYERED_CRATES: [&str; 2] = ["state", "replica"];
+
+/// The name at the start of a path of modules or files.
+fn first_name(path: &str) -> &str {
+    path.split(|it: char| !it.is_alphanumeric() && it != '_').next().unwrap_or_default()
+}
+
 #[test]
-fn the_folders_of_the_state_import_in_one_direction() {
-    const FOLDERS: [&str; 11] = [
-        "mistake",
-        "algebra",
-        "encoding",
-        "storage",
-        "indexes",
-        "store",
-        "state",
-        "reads",
-        "query",
-        "reconciliation",
-        "image",
-    ];
-    let rank = |path: &str| {
-        let folder = path.split(|it: char| !it.is_alphanumeric()).next();
-        FOLDERS.iter().position(|&it| Some(it) == folder)
-    };
-    let mut offenders = Vec::new();
-    for (name, text) in files(".rs") {
-        let Some(module) = name.strip_prefix("crates/state/src/") else { continue };
-        let shipped = text.lines().take_while(|line| *line != "#[cfg(test)]");
-        for line in shipped.filter(|line| !line.trim_start().starts_with("//")) {
-            let Some((_, import)) = line.split_once(" crate::") else { continue };
-            if rank(import).is_none() || rank(import) > rank(module) {
-                offenders.push(format!("{name}: {line}"));
+fn the_parts_of_a_crate_import_in_one_direction() {
+    let (sources, mut offenders) = (files(".rs"), Vec::new());
+    for name in LAYERED_CRATES {
+        let folder = format!("crates/{name}/src/");
+        let lib = std::fs::read_to_string(root().join(&folder).join("lib.rs")).unwrap();
+        let declarations =
+            lib.lines().filter_map(|line| line.trim_start_matches("pub ").strip_prefix("mod "));
+        let parts: Vec<&str> = declarations.map(first_name).collect();
+        let rank = |path: &str| parts.iter().position(|&part| part == first_name(path));
+        for (file, text) in &sources {
+            let Some(own) = file.strip_prefix(&folder).and_then(rank) else { continue };
+            let shipped = text.lines().take_while(|line| *line != "#[cfg(test)]");
+            for line in shipped.filter(|line| !line.trim_start().starts_with("//")) {
+                // `$crate` in a macro names what the user of the macro imports.
+                let mut imports = line.split("crate::").skip(1);
+                if !line.contains("$crate")
+                    && imports.any(|import| rank(import).is_none_or(|it| it > own))
+                {
+                    offenders.push(format!("{file}: {line}"));
+                }
             }
         }
     }
-    assert_none("name the folder, and import only from those above it in lib.rs", &offenders);
+    assert_none("name the part, and import only from the parts above it in lib.rs", &offenders);
 }
 
 #[test]

@@ -1,33 +1,43 @@
 //! Moving: slots change their shard while clients go on, without a coordinator and without consensus.
 //!
-//! An operator raises the [shard map](crate::cluster::shard::map), and each node works towards it. To keep a slot is always safe.
+//! An operator opens or closes a shard at any node. That makes the [shard map](crate::cluster::shard::map) greater, the
+//! nodes tell each other the new map, and each node works towards it. To keep a slot is always safe.
+//!
+//! A node *owns* a slot if the map gives the slot to the node's shard. A node *serves* a slot if the node has all likes of
+//! the slot and answers requests for it. A move is over when the two agree at every node:
 //!
 //! | owned | served | state | next |
 //! |:-:|:-:|---|---|
-//! | yes | yes | held | the map gives it away: outgoing |
-//! | yes | no | incoming | a node that serves it has covered it: held |
-//! | no | yes | outgoing | the nodes of the owner serve it, and it is handed over: orphaned |
-//! | no | no | orphaned, if there are entries | enough nodes of the owner have confirmed it: dropped |
+//! | yes | yes | held | the map gives the slot away: outgoing |
+//! | yes | no | incoming | a node that serves the slot has sent all of it: held |
+//! | no | yes | outgoing | the nodes of the owner serve the slot, and this node hands it over: orphaned |
+//! | no | no | orphaned, if there are entries | enough nodes of the owner have confirmed their copy: dropped |
 //!
-//! One conversation fills the nodes that lack a slot, and relieves those that should not have it. X has entries of a slot that
-//! the shard of O owns:
+//! One conversation, a *gift*, both fills the nodes that lack a slot and relieves the nodes that should not have it. The
+//! *giver* has entries of a slot that the shard of the *taker* owns:
 //!
 //! ```text
-//! X ── Offer {digests} ──────> O    from now on X relays each change of these slots to O
-//! X <── Equal {slots} ──────── O
-//! X ── CoverSlots, entries ──> O    a repair of the others, in one direction
-//! X ── Covered {served} ─────> O    O has acknowledged all of it; O begins to serve what X serves
-//! X <── Confirm ────────────── O    synced, and saved under the same map
+//! giver ── Offer {digests} ──────> taker    from now on the giver relays each change of these slots to the taker
+//! giver <── Equal {slots} ──────── taker    the taker has these slots already
+//! giver ── CoverSlots, entries ──> taker    a repair of the other slots, in one direction: a *cover*
+//! giver ── Covered {served} ─────> taker    the taker has acknowledged it all, and may serve what the giver serves
+//! giver <── Confirm ────────────── taker    the entries are synced, and so is the map
 //! ```
+//!
+//! The last two messages are exchanged twice for a slot. The first time, the giver still serves the slot, and `Covered`
+//! lets the taker begin to serve it. Then the giver hands the slot over. The second time, the slot is an orphan at the
+//! giver, and `Confirm` lets the giver drop it.
 //!
 //! | module | what it does |
 //! |---|---|
 //! | [`placement`] | the map and the served slots, in memory and on disk |
-//! | `giving`, `taking` | the two sides of the conversation |
-//! | `handover` | X stops serving, and no client notices |
-//! | `dropping` | X forgets a slot |
+//! | `giving`, `taking` | the two sides of a gift |
+//! | `handover` | the giver stops serving, and no client notices |
+//! | `dropping` | the giver forgets a slot |
 //! | `starting` | a node that was away or is new finds out what it may serve |
-//! | [`message`], [`status`] | what nodes say, and what operators see |
+//! | [`status`] | what operators see |
+//!
+//! [`crate::message::moving`] has the messages.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -61,7 +71,7 @@ use giving::Gift;
 use handover::Handover;
 use placement::{Placement, Saved};
 use starting::Starting;
-use taking::Taking;
+use taking::{Offer, Taking};
 
 /// Why a link is closed if the peer can't be told which slots this node serves.
 pub const CANNOT_MOVE: &str = "the peer has voters, so it can't be in a cluster whose shards change; restart it without --voters";
@@ -75,17 +85,19 @@ pub(crate) struct Moving {
     pub(crate) placement: Placement,
     /// The peer on each link.
     heard: BTreeMap<LinkId, Heard>,
-    /// The hash of the map and the slots that this node has told last. `None` while nobody has to be told.
+    /// The hash of the map and the slots that this node has told its peers last. `None` in a cluster that has never
+    /// had a move: there, the settings of each node tell what it holds, and this state machine is idle.
     told: Option<(u64, Held)>,
-    /// The conversations in which this node is X, and how many requests they have made.
+    /// The conversations in which this node is the giver, by their takers.
     gifts: BTreeMap<NodeId, Gift>,
+    /// How many requests the gifts have made. Each request has its own number.
     requests: u64,
     taking: Taking,
     handover: Handover,
     dropping: Dropping,
     /// `None` once the node has started.
     starting: Option<Starting>,
-    /// When to look for something to do.
+    /// When to look for new work: gifts to begin, slots to hand over, and orphans to drop.
     next_look: Duration,
     /// Set when the map or a node's slots change, until the routes are updated.
     has_changed: bool,
@@ -95,12 +107,19 @@ pub(crate) struct Moving {
 struct Heard {
     node: NodeId,
     shard: Shard,
-    /// The hash of its map, once it has told it.
+    /// The hash of the peer's map, once the peer has told it.
     map: Option<u64>,
-    /// What it has told. Until a map changes, its settings tell that.
+    /// What the peer holds. Until the first move, this follows from the peer's shard.
     held: Held,
-    /// Whether it is told what this node holds.
+    /// Whether this node has told the peer what this node holds.
     is_told: bool,
+}
+
+/// A request of a giver: its number, and the hash of the map under which the giver has made it.
+#[derive(Clone, Copy)]
+struct GiftRequest {
+    number: u64,
+    map: u64,
 }
 
 impl Moving {
@@ -158,16 +177,20 @@ impl Moving {
         self.changed();
     }
 
-    /// Merges the map of an operator or of a peer. All that was said under the old one is void.
+    /// Merges the map of an operator or of a peer.
     pub(crate) fn merge(&mut self, map: &ShardMap, replication: &mut Replication) {
-        if !self.placement.map().clone().merge(map).0 {
+        let is_news = self.placement.map().clone().merge(map).0;
+        if !is_news {
             return;
         }
+        // This node has assumed that the cluster still has its first map. The slots that it has claimed under that
+        // assumption may have moved long ago.
         if !self.placement.needs_telling() && !replication.peers.readiness.has_caught_up() {
             self.start_over(&replication.peers);
         }
         self.placement.merge(map);
         self.told.get_or_insert_default();
+        // All that was agreed under the old map is void, and a slot that is being dropped may belong here again.
         self.taking.covered.clear();
         if !mistake!("a confirmation counts under another map") {
             self.gifts.clear();
@@ -188,16 +211,13 @@ impl Moving {
         match (direction, message) {
             (_, MoveMessage::Holding { map, held }) => self.holding(link, &map, held, replication),
             (Direction::Incoming, MoveMessage::Offer { number, map, slots, digests, floors }) => {
-                let reply = self.offered(
-                    link,
-                    (number, map),
-                    (slots, &digests, floors),
-                    &replication.peers,
-                );
+                let offer = Offer { slots, digests, floors };
+                let reply =
+                    self.offered(link, GiftRequest { number, map }, &offer, &replication.peers);
                 send(&mut replication.peers, link, reply);
             }
             (Direction::Incoming, MoveMessage::Covered { number, map, served }) => {
-                self.covered(link, (number, map), served, &mut replication.peers);
+                self.covered(link, GiftRequest { number, map }, served, &mut replication.peers);
             }
             (Direction::Outgoing, reply) => self.replied(link, &reply, &mut replication.peers),
             (Direction::Incoming, reply) => {
@@ -206,13 +226,15 @@ impl Moving {
         }
     }
 
+    /// A peer has told its map and what it holds.
     fn holding(&mut self, link: LinkId, map: &ShardMap, held: Held, replication: &mut Replication) {
         if self.placement.first.as_ref().is_some_and(|first| !map.follows(first)) {
             return replication.peers.close(link, OTHER_CLUSTER.to_owned());
         }
         self.merge(map, replication);
         let Some(heard) = self.heard.get_mut(&link) else { return };
-        (heard.map, heard.held) = (Some(map.hash()), held);
+        heard.map = Some(map.hash());
+        heard.held = held;
         self.told.get_or_insert_default();
         self.changed();
     }
@@ -237,94 +259,112 @@ impl Moving {
         }
     }
 
-    /// Does what is due. If it returns true, requests must follow the slots, and then it must be called again.
+    /// Does what is due. Returns true if the slots of this node or of a peer have changed. The caller must then let the
+    /// requests follow, and call this function again.
     #[inline]
     pub(crate) fn advance(&mut self, replication: &mut Replication) -> bool {
-        (self.told.is_some() || self.has_changed) && self.step(replication)
-    }
-
-    fn step(&mut self, replication: &mut Replication) -> bool {
+        let is_idle = self.told.is_none() && !self.has_changed;
+        if is_idle {
+            return false;
+        }
+        // No step may build on a change that requests have not followed yet. For example, a handover must not end
+        // before the threads of clients have stopped writing to the paused slots.
         if !self.has_changed {
             self.work(replication);
         }
         self.tell(&mut replication.peers);
-        let has_changed = std::mem::take(&mut self.has_changed);
-        if has_changed {
-            self.adapt_replication(&mut replication.peers);
+        if !self.has_changed {
+            return false;
         }
-        has_changed
+        self.has_changed = false;
+        self.placement.assert_consistent();
+        self.adapt_replication(&mut replication.peers);
+        true
     }
 
+    /// Takes the next step of everything that is under way. A search for new work costs more, so it has a timer.
     fn work(&mut self, replication: &mut Replication) {
         let now = replication.now();
-        let is_due = now >= self.next_look;
-        if is_due || self.starting.is_some() {
-            self.start(&mut replication.peers);
-        }
+        let is_looking = now >= self.next_look;
+        self.start(&mut replication.peers);
         self.end_lapsed_gifts(&replication.peers);
-        if is_due {
+        if is_looking {
             self.begin_gifts(&mut replication.peers);
             self.adopt_abandoned(&replication.peers);
             let is_busy = !self.gifts.is_empty();
             self.next_look = now + if is_busy { MOVE_STEP_INTERVAL } else { MOVE_RETRY_INTERVAL };
         }
-        self.advance_gifts(is_due, replication);
-        self.advance_handover(is_due, replication);
-        self.advance_dropping(is_due, &replication.peers);
+        self.advance_gifts(is_looking, replication);
+        self.advance_handover(is_looking, replication);
+        self.advance_dropping(is_looking, &replication.peers);
     }
 
     /// Tells the peers what this node holds, if that has changed or they have not heard it.
     fn tell(&mut self, peers: &mut Peers) {
-        let orphans = self.told.is_some().then(|| self.stranded(&peers.state));
-        let (Some(told), Some(orphans)) = (&mut self.told, orphans) else { return };
+        let Some(told) = self.told else { return };
         let (map, hash) = self.placement.told_map();
-        let held = Held {
+        let mut held = Held {
             serving: self.placement.serving,
             paused: self.placement.paused,
-            orphans,
+            orphans: self.stranded(&peers.state),
             is_ready: peers.readiness.has_caught_up() && self.starting.is_none(),
             is_stalled: peers.readiness.is_stalled(),
         };
-        // Dropping changes the orphans a thousand times. That some are left says enough.
-        let is_dropping =
-            self.dropping.next_step.is_some() && told.1.orphans.includes(&held.orphans);
-        let held = if is_dropping { Held { orphans: told.1.orphans, ..held } } else { held };
-        let is_news = std::mem::replace(told, (hash, held)) != (hash, held);
+        // Dropping changes the orphans up to a thousand times. The peers hear of that once, at the end.
+        let (_, told_held) = told;
+        if self.dropping.next_step.is_some() && told_held.orphans.includes(&held.orphans) {
+            held.orphans = told_held.orphans;
+        }
+        let is_news = told != (hash, held);
+        self.told = Some((hash, held));
         if !is_news && !self.has_changed {
             return;
         }
         let tells_all = self.placement.needs_telling();
-        for (&link, heard) in self.heard.iter_mut().filter(|it| tells_all || it.1.map.is_some()) {
-            if std::mem::replace(&mut heard.is_told, true) && !is_news {
+        for (&link, heard) in &mut self.heard {
+            // While the settings tell what this node holds, only a peer that has told its own slots gets this message.
+            let wants_it = tells_all || heard.map.is_some();
+            let knows_it = heard.is_told && !is_news;
+            if !wants_it || knows_it {
                 continue;
             }
-            match peers.links.get(&link).is_some_and(|it| it.peer.can_move) {
-                true => send(peers, link, MoveMessage::Holding { map: map.clone(), held }),
-                false => peers.close(link, CANNOT_MOVE.to_owned()),
+            heard.is_told = true;
+            if peers.links.get(&link).is_some_and(|it| it.peer.can_move) {
+                send(peers, link, MoveMessage::Holding { map: map.clone(), held });
+            } else {
+                peers.close(link, CANNOT_MOVE.to_owned());
             }
         }
     }
 
-    /// Makes links compare what both sides serve, and sends changes to those who own or serve their slots.
+    /// Makes links compare what both sides serve, and sends changes to the peers that own or serve their slots.
     fn adapt_replication(&self, peers: &mut Peers) {
         let placement = &self.placement;
         for (&link, heard) in &self.heard {
             let (ours, theirs) = (placement.serving, heard.held.serving);
-            peers.set_slots(link, ours, theirs, ours.includes(&(theirs & placement.owned())));
+            // A restarted peer may catch up with this node only if this node has all the peer's slots that stay here.
+            let helps_to_catch_up = ours.includes(&(theirs & placement.owned()));
+            peers.set_slots(link, ours, theirs, helps_to_catch_up);
             if peers.is_sending_on(link) {
                 self.adapt_outbox(heard, peers);
             }
         }
     }
 
+    /// Sets which changes go to one peer.
     fn adapt_outbox(&self, heard: &Heard, peers: &mut Peers) {
         let (ours, theirs) = (self.placement.serving, heard.held.serving);
-        let is_saved = self.placement.saved_hash().is_some();
-        let own =
-            if is_saved { self.placement.owners.slots(&heard.shard) | theirs } else { theirs };
-        mistake!("replication follows the map only" => let own = self.placement.owners.slots(&heard.shard));
+        // The peer gets the changes of the slots that it serves, whatever the map says. It also gets those of the slots
+        // that it owns, but only once this node has saved the map.
+        let mut own = theirs;
+        if self.placement.saved_hash().is_some() {
+            own |= self.placement.owners.slots(&heard.shard);
+        }
+        mistake!("replication follows the map only" => own = self.placement.owners.slots(&heard.shard));
         let relayed = self.gifts.get(&heard.node).map_or(Slots::NONE, |gift| gift.slots);
         let is_apart = heard.shard != self.placement.shard && !ours.intersects(&theirs);
+        // The floor of a user reaches a shard that is apart as a part of the client's request. But a peer that serves
+        // nothing gets no such part, and a taker must get the floors together with the likes that they cover.
         let user_floors = !is_apart || theirs.is_empty() || !relayed.is_empty();
         peers.set_wanted(heard.node, Wanted { own, relayed, user_floors, is_apart });
     }

@@ -126,6 +126,18 @@ fn without_enough_copies_nothing_is_dropped_and_the_status_says_why() {
     settle(&mut cluster, &grown());
 }
 
+/// Node 2 has the slots of shard b, and nodes 0 and 1 still have them too. So both shards remove the same likes.
+#[test]
+fn an_erasure_during_a_move_counts_each_like_once() {
+    for node in [0, 2] {
+        let mut cluster = stuck();
+        let mut writes = Writes::default();
+        writes.push_floor(Floor::User(UserId::new("user-0").unwrap()), FloorChange::Close, 1_000);
+        let outcomes = cluster.commit(node, writes).unwrap();
+        assert_eq!(outcomes[0].unwrap().likes, POSTS as u64, "at node {node}");
+    }
+}
+
 #[test]
 fn a_node_whose_offers_are_refused_relays_nothing() {
     let mut cluster = cluster(Bounds::default());

@@ -255,6 +255,9 @@ fn a_shard_that_can_not_write_answers_reads() {
         assert_eq!(it.cluster.commit(0, writes), Err(ShardReadOnly(OTHER.into())));
         assert!(it.count(0, &post).is_ok());
     }
+    // The first like of bob and the like of cid had reached a node. The last two likes were never sent.
+    let status = it.cluster.nodes[0].replica.other_shards()[&shard(1)];
+    assert_eq!((status.outcome_unknown, status.read_only, status.unreachable), (2, 2, 0));
 }
 
 /// A query that only a later release knows.
@@ -293,6 +296,8 @@ fn a_question_without_an_answer_fails_alone() {
     feed.posts.truncate(AMONG_POSTS_MAX);
     let longest = it.ask(0, &shard(1), &feed);
     assert!(matches!(it.cluster.answer(0, longest), Answer::Query(Ok(_))));
+    let status = it.cluster.nodes[0].replica.other_shards()[&shard(1)];
+    assert_eq!((status.unanswerable, status.unreachable), (2, 0));
     assert!(it.cluster.closed.is_empty(), "{:?}", it.cluster.closed);
 }
 

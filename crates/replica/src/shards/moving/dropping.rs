@@ -1,8 +1,11 @@
 //! Dropping: the only place where a node forgets entries that count.
 //!
-//! Suppose a node drops the last copy of an entry under one map. A node of the owner had confirmed it under that map and has it
-//! no more, so that node dropped it under a greater map. Then a third one had confirmed it under the greater map, and so on.
-//! There are only finitely many maps. With `copies` confirmations, one disk fewer than that may be lost as well.
+//! A node drops an orphan when `copies` nodes of the owner have confirmed that they have it on disk, under the present map.
+//!
+//! That can't lose an entry, even if the map changes meanwhile. A node that has confirmed the entry owned it under that
+//! map, so it can drop the entry only under a greater map, and only when yet another node has confirmed it under the
+//! greater map. There are only finitely many maps, so the last node of this chain still has the entry. With `copies`
+//! confirmations at each step, the entry also survives the loss of `copies - 1` disks.
 
 use std::time::Duration;
 
@@ -18,11 +21,13 @@ use crate::replication::peers::Peers;
 /// The slot that is being dropped.
 #[derive(Default)]
 pub(super) struct Dropping {
+    /// What is left of the slot. A slot is dropped in small steps, so that likes never wait long for its lock.
     pub(super) remainder: Option<Remainder>,
     /// `None` while there is nothing to drop.
     pub(super) next_step: Option<Duration>,
-    /// The entries that were dropped since a snapshot was last asked for, and the slots that ever were.
+    /// How many entries were dropped since a snapshot was last asked for.
     entries: u64,
+    /// How many slots were dropped since the node started.
     pub(super) slots: u64,
 }
 
@@ -32,39 +37,63 @@ impl Moving {
         let placement = &self.placement;
         let copies = placement.map().copies(placement.owners.holder(slot));
         mistake!("one confirmation is enough" => let copies = 1);
+        // A confirmation is about the slot as it was. If a late entry has arrived since, the takers may lack that entry.
         let is_same = |it: &Digest| {
             *it == digest || mistake!("a confirmation counts although something came since")
         };
         let confirmed =
             self.gifts.values().filter(|it| it.confirmed.get(&slot).is_some_and(is_same));
+        // After a crash, this node would serve a slot that the file still names, with some of its likes missing.
         let is_served = placement.served_on_disk().contains(slot)
             && !mistake!("the file still names a dropped slot");
-        !is_served
-            && placement.saved_hash().is_some()
-            && (digest == Digest::default() || confirmed.count() >= copies)
+        let is_empty = digest == Digest::default();
+        !is_served && placement.saved_hash().is_some() && (is_empty || confirmed.count() >= copies)
     }
 
-    /// Does a step if one is due, or if the node `is_looking` for work.
+    /// Does a step if one is due. While nothing is being dropped, it looks for an orphan if the node `is_looking` for work.
     pub(super) fn advance_dropping(&mut self, is_looking: bool, peers: &Peers) {
-        let Peers { state, now, .. } = peers;
-        if !self.dropping.next_step.map_or(is_looking, |at| at <= *now) {
+        let is_due = match self.dropping.next_step {
+            Some(at) => at <= peers.now,
+            None => is_looking,
+        };
+        if !is_due {
             return;
         }
-        let remainder = self.dropping.remainder.take().or_else(|| self.choose_orphan(state));
-        self.dropping.next_step = remainder.map(|_| *now + peers.paced(DROP_INTERVAL));
-        self.dropping.remainder = remainder.and_then(|it| state.drop_step(it, DROP_STEP));
-        let dropped = self.dropping.entries;
-        if remainder.is_none() && dropped > 0 && dropped > state.totals().likes / 8 {
+        let state = &peers.state;
+        let Some(remainder) = self.dropping.remainder.take().or_else(|| self.choose_orphan(state))
+        else {
+            return self.end_dropping(state);
+        };
+        let in_use = self.placement.owned() | self.placement.serving;
+        assert!(
+            !in_use.contains(remainder.slot),
+            "a slot is dropped that this node owns or serves"
+        );
+        // The step stops early if a new entry has arrived in the slot. The rest is then an orphan again.
+        self.dropping.remainder = state.drop_step(remainder, DROP_STEP);
+        self.dropping.next_step = Some(peers.now + peers.paced(DROP_INTERVAL));
+    }
+
+    /// No orphan may be dropped at present.
+    fn end_dropping(&mut self, state: &State) {
+        self.dropping.next_step = None;
+        // The snapshot and the journal still have the dropped entries, and a restart would load them again. A new
+        // snapshot is worth its cost once they are an eighth of the likes that are left.
+        if self.dropping.entries > state.totals().likes / 8 {
             self.dropping.entries = 0;
-            (self.placement.has_shrunk, self.placement.has_unsaved) = (true, true);
+            self.placement.has_shrunk = true;
+            self.placement.has_unsaved = true;
         }
     }
 
+    /// Begins to drop the first orphan that may be dropped.
     fn choose_orphan(&mut self, state: &State) -> Option<Remainder> {
         let mut orphans =
             self.placement.orphans(state).iter().map(|slot| (slot, state.posts_digest(slot)));
         let (slot, digest) = orphans.find(|&(slot, digest)| self.may_drop(slot, digest))?;
-        self.gifts.values_mut().for_each(|gift| gift.forget(slot));
+        for gift in self.gifts.values_mut() {
+            gift.forget(slot);
+        }
         self.dropping.entries += (state.entries_in(slot) - state.user_floors_in(slot)) as u64;
         self.dropping.slots += 1;
         Some(Remainder::all(slot, digest))

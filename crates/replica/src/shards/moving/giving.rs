@@ -1,7 +1,8 @@
-//! The side of a node that has slots which a peer's shard owns: it makes sure that the peer has all of them.
+//! The giver's side of a gift. The giver has slots that a peer's shard owns, and makes sure that the peer has all of them.
 //!
-//! A *gift* lasts as long as its link and the map, and until an entry misses the outbox. Within it, each change of its slots is
-//! relayed. So a slot that was *sent* once stays so: the peer has all of it, or will have when it has acknowledged the outbox.
+//! While a gift lasts, the giver relays each change of its slots to the taker. So a slot that was *sent* once stays sent:
+//! the taker has all of the slot, or will have when it has acknowledged the outbox. A gift ends when that could become
+//! false: when the link closes, the map changes, or an entry misses the outbox. A new gift then starts over.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,9 +10,10 @@ use std::time::Duration;
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
+use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
 
-use super::{Heard, Moving, send};
+use super::{GiftRequest, Heard, Moving, send};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{MOVE_RETRY_INTERVAL, OFFERS_MAX, REFUSED_INTERVAL_MAX};
 use crate::message::moving::MoveMessage;
@@ -23,40 +25,63 @@ use crate::replication::repair::cover::Cover;
 /// What this node gives to one peer.
 pub(super) struct Gift {
     link: LinkId,
-    /// The lapses of the peer's outbox at the beginning.
+    /// How often the taker's outbox had missed entries when the gift began.
     lapses: u64,
-    /// The slots, those of them that are sent, and those that one sketch was made of. Two sketches can't both be wrong.
+    /// The slots of the gift, whose changes are relayed.
     pub(super) slots: Slots,
+    /// The slots that the taker will have completely, once `unsent` is in the outbox and the outbox is acknowledged.
     sent: Slots,
+    /// The slots that one sketch was made of. A sketch can miss an entry, so one sketch does not make a slot sent.
     sketched: Slots,
-    /// Entries that wait for room in the outbox. Until they are in, no slot counts as sent.
+    /// Entries that wait for room in the outbox.
     unsent: Vec<EntryRef>,
     /// Whether the floors of users are sent.
     has_floors: bool,
-    /// Offers since the last sketches.
+    /// The offers since the last cover.
     offers: u32,
-    /// How long it rests after the next refusal.
+    /// How long the gift rests after the next refusal.
     rest: Duration,
-    /// The orphans that the peer has confirmed, each with the digest that it had here.
+    /// The orphans that the taker has confirmed, each with the digest that it had here.
     pub(super) confirmed: BTreeMap<usize, Digest>,
     stage: Stage,
     /// The number of the last request.
     request: u64,
 }
 
+/// What a gift waits for. It goes through the first four stages until all slots are sent, and then through the last two.
 enum Stage {
-    /// Until this time.
+    /// The next request may be made at this time.
     Resting(Duration),
+    /// These slots are offered, and the taker has not replied yet.
     Offered(Slots),
-    /// These slots differ, and wait for repair to be free.
+    /// These slots differ. They wait until repair is free to cover them.
     Differing(Slots),
+    /// Repair is finding what the taker lacks.
     Covering,
-    /// When the peer has acknowledged the mark, it has orphans with these digests.
+    /// When the taker has acknowledged the mark, it has all sent slots, and the orphans among them with these digests.
     Delivering(Mark, BTreeMap<usize, Digest>),
+    /// The taker was told so, and has not confirmed it yet.
     Covered(BTreeMap<usize, Digest>),
 }
 
 impl Gift {
+    const fn new(link: LinkId, lapses: u64) -> Self {
+        Self {
+            link,
+            lapses,
+            slots: Slots::NONE,
+            sent: Slots::NONE,
+            sketched: Slots::NONE,
+            unsent: Vec::new(),
+            has_floors: false,
+            offers: 0,
+            rest: MOVE_RETRY_INTERVAL,
+            confirmed: BTreeMap::new(),
+            stage: Stage::Resting(Duration::ZERO),
+            request: 0,
+        }
+    }
+
     /// The slots that the peer has all of when it has acknowledged the outbox.
     pub(super) const fn sent(&self) -> Slots {
         if self.unsent.is_empty() { self.sent } else { Slots::NONE }
@@ -73,20 +98,52 @@ impl Gift {
         }
     }
 
-    /// Whether it rests after a refusal, and has achieved nothing that relays would have to keep true.
+    /// Whether the gift rests after a refusal, and has achieved nothing that relaying would have to keep true.
     fn is_put_off(&self, now: Duration) -> bool {
         matches!(self.stage, Stage::Resting(until) if now < until)
             && (self.sent | self.sketched).is_empty()
     }
 
-    /// Sets the slots. What is no longer relayed does not stay sent.
+    /// Sets the slots. A slot that is no longer relayed does not stay sent.
     fn relay(&mut self, slots: Slots) {
-        (self.slots, self.sent, self.sketched) = (slots, self.sent & slots, self.sketched & slots);
-        self.has_floors &= !slots.is_empty();
+        self.slots = slots;
+        self.sent &= slots;
+        self.sketched &= slots;
+        if slots.is_empty() {
+            self.has_floors = false;
+        }
     }
 
+    /// The taker has replied to an offer: it has the `equal` slots, and perhaps the same floors of users.
+    fn compared(&mut self, offered: Slots, equal: Slots, has_equal_floors: bool, state: &State) {
+        // Most slots differ only by changes that are on their way. So the offer is repeated a few times, which is cheap,
+        // before the slots that still differ are covered.
+        self.offers += 1;
+        let is_last_offer = self.offers >= OFFERS_MAX;
+        // The floors of users belong to no slot, but they decide which likes of a slot count. They get the same number of
+        // offers to become equal. After that, all of them are sent.
+        if has_equal_floors {
+            self.has_floors = true;
+        } else if is_last_offer && !self.has_floors {
+            self.unsent = state.user_floor_refs();
+            self.has_floors = true;
+        }
+        // Without the floors, a taker could serve likes of an erased user. So no slot counts as sent before them.
+        let offered = offered & self.slots;
+        if self.has_floors {
+            self.sent |= equal & offered;
+        }
+        let differing = offered - self.sent;
+        if is_last_offer && !differing.is_empty() {
+            self.stage = Stage::Differing(differing);
+        }
+    }
+
+    /// Repair has ended a cover.
     fn covered(&mut self, cover: Cover, now: Duration) {
         let (whole, sketched) = (cover.whole & self.slots, cover.sketched & self.slots);
+        // A sketched slot counts as sent if a later offer finds it equal. If the taker has more than this node, that never
+        // happens. Then a second sketch, with another salt, settles it: both sketches won't miss the same entry.
         self.sent |= whole | (sketched & self.sketched);
         self.sketched |= sketched;
         self.unsent.extend(cover.missing);
@@ -99,14 +156,22 @@ impl Gift {
 impl Moving {
     /// The slots that this node has to give to a peer.
     fn due_to(&self, heard: &Heard, peers: &Peers) -> Slots {
-        let (placement, dropping) = (&self.placement, self.dropping.remainder);
-        let lacking = placement.serving - (placement.owned() & heard.held.serving);
-        let orphans = self.stranded(&peers.state) - dropping.iter().map(|it| it.slot).collect();
+        let placement = &self.placement;
+        // Both nodes must agree on the owners, and this node must know what it serves.
         let is_same_map = heard.map.is_some() && heard.map == placement.saved_hash();
-        match is_same_map && self.starting.is_none() {
-            true => (lacking | orphans) & placement.owners.slots(&heard.shard),
-            false => Slots::NONE,
+        if !is_same_map || self.starting.is_some() {
+            return Slots::NONE;
         }
+        // Every served slot needs a gift, unless it stays with this shard and the peer serves it already. So a slot that
+        // is leaving keeps its gift when the peer serves it: the handover relies on the relaying.
+        let settled = placement.owned() & heard.held.serving;
+        let served = placement.serving - settled;
+        // A slot that is not served needs a gift too, because its entries may exist nowhere else.
+        let mut stranded = self.stranded(&peers.state);
+        if let Some(half_dropped) = self.dropping.remainder {
+            stranded -= Slots::one(half_dropped.slot);
+        }
+        (served | stranded) & placement.owners.slots(&heard.shard)
     }
 
     /// Ends the gifts whose link is gone, or whose outbox has missed an entry.
@@ -127,20 +192,9 @@ impl Moving {
             if slots.is_empty() && !is_kept {
                 self.gifts.remove(&node);
             } else {
-                let gift = self.gifts.entry(node).or_insert_with(|| Gift {
-                    link,
-                    lapses: peers.receivers[&node].lapses,
-                    slots,
-                    sent: Slots::NONE,
-                    sketched: Slots::NONE,
-                    unsent: Vec::new(),
-                    has_floors: false,
-                    offers: 0,
-                    rest: MOVE_RETRY_INTERVAL,
-                    confirmed: BTreeMap::new(),
-                    stage: Stage::Resting(Duration::ZERO),
-                    request: 0,
-                });
+                let lapses = peers.receivers[&node].lapses;
+                let gift = self.gifts.entry(node).or_insert_with(|| Gift::new(link, lapses));
+                // A taker that refuses may have no room, so nothing is relayed to it until the next offer.
                 gift.relay(if gift.is_put_off(peers.now) { Slots::NONE } else { slots });
             }
             self.adapt_outbox(&self.heard[&link], peers);
@@ -148,77 +202,111 @@ impl Moving {
         peers.pace.set_takers(self.gifts.len());
     }
 
-    /// Takes the next step of each gift. One that rests goes on only if the node `is_looking` for work.
+    /// Takes the next step of each gift. A gift that rests goes on only if the node `is_looking` for work.
     pub(super) fn advance_gifts(&mut self, is_looking: bool, replication: &mut Replication) {
-        let now = replication.now();
         if let Some(cover) = replication.repair.take_cover() {
-            let is_it =
-                |it: &&mut Gift| it.link == cover.link && matches!(it.stage, Stage::Covering);
-            if let Some(gift) = self.gifts.values_mut().find(is_it) {
-                gift.covered(cover, now);
+            let mut gifts = self.gifts.values_mut();
+            if let Some(gift) =
+                gifts.find(|it| it.link == cover.link && matches!(it.stage, Stage::Covering))
+            {
+                gift.covered(cover, replication.now());
             }
         }
-        let Some(map) = self.placement.saved_hash().filter(|_| !self.gifts.is_empty()) else {
-            return;
-        };
+        // A request names its map, and a map may be named only once it is saved.
+        let Some(map) = self.placement.saved_hash() else { return };
+        // The gifts are taken out for the loop, because a step reads the rest of `self`.
         for (node, mut gift) in std::mem::take(&mut self.gifts) {
-            let (peers, number) = (&mut replication.peers, self.requests + 1);
-            peers.send_some(node, &mut gift.unsent);
-            let next = match &mut gift.stage {
-                _ if !gift.unsent.is_empty() => None,
-                &mut Stage::Resting(until) if is_looking && until <= now => {
-                    self.next_request(node, &gift, (number, map), replication)
-                }
-                Stage::Differing(slots) => {
-                    let has_begun =
-                        replication.repair.begin_cover((node, gift.link), slots, number, peers);
-                    has_begun.then_some(Stage::Covering)
-                }
-                Stage::Delivering(mark, digests)
-                    if peers.has_delivered(node, *mark)
-                        || mistake!("a slot is served after its first chunk") =>
-                {
-                    let served = gift.sent & self.placement.serving;
-                    send(peers, gift.link, MoveMessage::Covered { number, map, served });
-                    Some(Stage::Covered(std::mem::take(digests)))
-                }
-                _ => None,
-            };
-            if let Some(stage) = next {
-                (gift.stage, gift.request, self.requests) = (stage, number, number);
+            let request = GiftRequest { number: self.requests + 1, map };
+            if let Some(stage) = self.next_stage(node, &mut gift, request, is_looking, replication)
+            {
+                gift.stage = stage;
+                gift.request = request.number;
+                self.requests = request.number;
             }
+            assert!(
+                gift.slots.includes(&(gift.sent | gift.sketched)),
+                "a slot counts as sent, but is not relayed"
+            );
             self.gifts.insert(node, gift);
         }
     }
 
-    /// Offers what is not sent. Then it waits for the outbox, if the peer does not serve a slot or has not confirmed one.
+    /// Takes a step of one gift, if it can. Returns the stage after the step.
+    fn next_stage(
+        &self,
+        node: NodeId,
+        gift: &mut Gift,
+        request: GiftRequest,
+        is_looking: bool,
+        replication: &mut Replication,
+    ) -> Option<Stage> {
+        let peers = &mut replication.peers;
+        peers.send_some(node, &mut gift.unsent);
+        if !gift.unsent.is_empty() {
+            return None;
+        }
+        let GiftRequest { number, map } = request;
+        match &mut gift.stage {
+            &mut Stage::Resting(until) if is_looking && until <= peers.now => {
+                self.next_request(node, gift, request, replication)
+            }
+            Stage::Differing(slots) => {
+                let has_begun =
+                    replication.repair.begin_cover((node, gift.link), slots, number, peers);
+                has_begun.then_some(Stage::Covering)
+            }
+            Stage::Delivering(mark, digests)
+                if peers.has_delivered(node, *mark)
+                    || mistake!("a slot is served after its first chunk") =>
+            {
+                // An orphan may be incomplete, so the taker may begin to serve only what this node serves.
+                let served = gift.sent & self.placement.serving;
+                send(peers, gift.link, MoveMessage::Covered { number, map, served });
+                Some(Stage::Covered(std::mem::take(digests)))
+            }
+            _ => None,
+        }
+    }
+
+    /// Goes on with a gift that has rested. `None` if there is nothing to do.
     fn next_request(
         &self,
         node: NodeId,
         gift: &Gift,
-        (number, map): (u64, u64),
+        GiftRequest { number, map }: GiftRequest,
         replication: &mut Replication,
     ) -> Option<Stage> {
+        // The digests and the mark below must include what clients have merged on their own threads.
         replication.send_merged();
-        let (peers, slots) = (&mut replication.peers, gift.slots - gift.sent);
+        let peers = &mut replication.peers;
+
+        // 1. Offer the slots that are not sent yet.
+        let slots = gift.slots - gift.sent;
         if !slots.is_empty() {
             let digests = slots.iter().map(|slot| peers.state.posts_digest(slot)).collect();
             let floors = peers.state.user_floors_digest();
             send(peers, gift.link, MoveMessage::Offer { number, map, slots, digests, floors });
             return Some(Stage::Offered(slots));
         }
+
+        // 2. All slots are sent. The taker must hear so if it does not serve a slot that this node serves, or if it has
+        //    not confirmed an orphan as the orphan is now.
         let orphans = gift.sent - self.placement.serving;
-        let digests = orphans.iter().map(|slot| (slot, peers.state.posts_digest(slot)));
-        let digests =
-            BTreeMap::from_iter(digests.filter(|(slot, it)| gift.confirmed.get(slot) != Some(it)));
-        let is_served = self.held_on(gift.link).serving.includes(&(gift.sent - orphans));
-        if is_served && digests.is_empty() {
+        let mut unconfirmed = BTreeMap::new();
+        for slot in orphans.iter() {
+            let digest = peers.state.posts_digest(slot);
+            if gift.confirmed.get(&slot) != Some(&digest) {
+                unconfirmed.insert(slot, digest);
+            }
+        }
+        let taker_serves_all = self.held_on(gift.link).serving.includes(&(gift.sent - orphans));
+        if taker_serves_all && unconfirmed.is_empty() {
             return None;
         }
-        Some(Stage::Delivering(peers.mark(node)?, digests))
+        Some(Stage::Delivering(peers.mark(node)?, unconfirmed))
     }
 
-    /// A peer has replied. A reply to a gift that has ended means nothing.
+    /// A taker has replied. A reply to a gift that has ended means nothing.
     pub(super) fn replied(&mut self, link: LinkId, reply: &MoveMessage, peers: &mut Peers) {
         let (&MoveMessage::Equal { number, .. }
         | &MoveMessage::Confirm { number }
@@ -227,29 +315,19 @@ impl Moving {
             return peers.close(link, format!("{} in the wrong direction", reply.name()));
         };
         let mut gifts = self.gifts.values_mut();
-        let Some(gift) = gifts.find(|it| (it.link, it.request) == (link, number)) else {
+        let Some(gift) = gifts.find(|it| it.link == link && it.request == number) else {
             return;
         };
         match (std::mem::replace(&mut gift.stage, Stage::Resting(peers.now)), reply) {
             (Stage::Offered(offered), &MoveMessage::Equal { slots, floors, .. }) => {
-                gift.offers += 1;
-                let is_last = gift.offers >= OFFERS_MAX;
-                if is_last && !floors && !gift.has_floors {
-                    gift.unsent = peers.state.user_floor_refs();
-                }
-                gift.has_floors |= floors || is_last;
-                if gift.has_floors {
-                    gift.sent |= slots & offered & gift.slots;
-                }
-                let differing = (offered & gift.slots) - gift.sent;
-                if is_last && !differing.is_empty() {
-                    gift.stage = Stage::Differing(differing);
-                }
+                gift.compared(offered, slots, floors, &peers.state);
             }
             (Stage::Covered(digests), MoveMessage::Confirm { .. }) => {
                 gift.confirmed.extend(digests);
+                // An orphan may have all its confirmations now.
                 self.next_look = Duration::ZERO;
             }
+            // The taker has refused. It may go on refusing for long, so the gift rests longer each time.
             _ => {
                 gift.stage = Stage::Resting(peers.now + gift.rest);
                 gift.rest = (2 * gift.rest).min(REFUSED_INTERVAL_MAX);

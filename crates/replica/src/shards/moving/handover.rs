@@ -1,7 +1,11 @@
 //! The handover: a node stops serving slots that the nodes of their owner serve too.
 //!
-//! Requests for the slots wait while these nodes acknowledge the outboxes. So a request that then goes to any of them finds
-//! all that was written or read here. Otherwise a count could go back, and an unlike without `seen` could miss its like.
+//! 1. This node *pauses* the slots: requests for them wait, here and at the nodes that forward them.
+//! 2. This node marks the outbox of each taker, and waits until each taker has acknowledged its mark.
+//! 3. This node stops serving the slots. The waiting requests go on, at the takers.
+//!
+//! So a request that goes to any taker finds all that was written or read here. Otherwise a count could go back, and an
+//! unlike without `seen` could miss its like. If step 2 takes too long, this node ends the pause and tries again later.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,7 +13,6 @@ use std::time::Duration;
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
-use super::giving::Gift;
 use super::{Heard, Moving};
 use crate::cluster::member::NodeId;
 use crate::cluster::shard::Shard;
@@ -23,7 +26,7 @@ use crate::replication::peers::Peers;
 pub(super) struct Handover {
     /// The owner of the paused slots, and when the pause ends at the latest.
     pause: Option<(Shard, Duration)>,
-    /// The marks in the outboxes of its nodes. A gift that ends takes the pause with it.
+    /// The marks in the outboxes of the owner's nodes. A mark can't outlive its outbox: the pause ends with any gift.
     marks: BTreeMap<NodeId, Mark>,
     /// No pause begins before this time.
     next: Duration,
@@ -36,63 +39,77 @@ impl Moving {
         heard.filter(|it| it.shard == *shard && !it.held.is_stalled).collect()
     }
 
-    /// The slots that this node serves, and that each taker of their owner serves too and was sent.
+    /// The slots that can be handed over to a shard: this node serves them, and each taker serves them too and was sent
+    /// all of them.
     fn ready_for(&self, owner: &Shard, peers: &Peers) -> Slots {
         let takers = self.takers(owner, peers);
         if *owner == self.placement.shard || takers.len() < self.placement.map().copies(owner) {
             return Slots::NONE;
         }
-        takers.into_iter().fold(self.placement.serving, |slots, heard| {
-            let gift = self.gifts.get(&heard.node).filter(|_| heard.held.is_ready);
-            slots & heard.held.serving & gift.map_or(Slots::NONE, Gift::sent)
-        })
+        let mut ready = self.placement.serving;
+        for taker in takers {
+            match self.gifts.get(&taker.node) {
+                Some(gift) if taker.held.is_ready => ready &= taker.held.serving & gift.sent(),
+                _ => return Slots::NONE,
+            }
+        }
+        ready
     }
 
+    /// Takes the next step of a handover. A new handover begins only if the node `is_looking` for work.
     pub(super) fn advance_handover(&mut self, is_looking: bool, replication: &mut Replication) {
         let Some((owner, until)) = self.handover.pause.clone() else {
             if is_looking && replication.now() >= self.handover.next {
-                self.pause(&replication.peers);
+                self.begin_handover(&replication.peers);
             }
             return;
         };
+        // The threads of clients have stopped writing to the paused slots. Their last changes must precede the marks.
         replication.send_merged();
         let (peers, paused) = (&mut replication.peers, self.placement.paused);
         if peers.now >= until || !self.ready_for(&owner, peers).includes(&paused) {
+            // A taker is too slow, or is gone. This node answers the waiting requests itself.
             self.handover =
                 Handover { next: peers.now + MOVE_RETRY_INTERVAL, ..Handover::default() };
             self.placement.paused = Slots::NONE;
             return self.changed();
         }
-        let mut is_done = true;
+        let mut is_delivered = true;
         for node in Vec::from_iter(self.takers(&owner, peers).iter().map(|it| it.node)) {
-            let mark = self.handover.marks.get(&node).copied().or_else(|| peers.mark(node));
-            self.handover.marks.extend(mark.map(|mark| (node, mark)));
-            is_done &= mark.is_some_and(|mark| peers.has_delivered(node, mark));
+            let new_mark = || peers.mark(node).expect("a taker has an outbox");
+            let mark = *self.handover.marks.entry(node).or_insert_with(new_mark);
+            is_delivered &= peers.has_delivered(node, mark);
         }
-        if is_done || mistake!("a node stops serving before its outbox has arrived") {
+        if is_delivered || mistake!("a node stops serving before its outbox has arrived") {
             self.handover = Handover::default();
             self.placement.stop_serving(paused);
             self.changed();
         }
     }
 
-    /// Lets the requests for some slots wait, if any are ready and nothing long is in the outboxes.
-    fn pause(&mut self, peers: &Peers) {
-        let is_slow = |heard: &&Heard| {
-            let outbox = &peers.receivers[&heard.node].outbox;
+    /// Pauses the slots that are ready for one shard, if there are any.
+    fn begin_handover(&mut self, peers: &Peers) {
+        let Some((owner, slots)) = self.next_handover(peers) else { return };
+        self.handover.pause = Some((owner, peers.now + HANDOVER_TIME_MAX));
+        self.placement.pause(slots);
+        self.changed();
+    }
+
+    fn next_handover(&self, peers: &Peers) -> Option<(Shard, Slots)> {
+        // Clients wait during the pause, so it begins only if every outbox is likely to be acknowledged soon.
+        let is_slow = |taker: &&Heard| {
+            let outbox = &peers.receivers[&taker.node].outbox;
             outbox.is_transferring() || outbox.lag(peers.now) > HANDOVER_TIME_MAX / 2
         };
-        let owners =
-            self.placement.owners.iter().filter(|it| it.1.intersects(&self.placement.serving));
-        let mut ready = owners.map(|(owner, _)| (owner.clone(), self.ready_for(owner, peers)));
-        let found = ready
-            .find(|(owner, it)| !it.is_empty() && !self.takers(owner, peers).iter().any(is_slow));
-        drop(ready);
-        if let Some((owner, slots)) = found {
-            self.handover.pause = Some((owner, peers.now + HANDOVER_TIME_MAX));
-            self.placement.paused = slots;
-            self.placement.departures += 1;
-            self.changed();
+        for (owner, owned) in self.placement.owners.iter() {
+            if !owned.intersects(&self.placement.serving) {
+                continue;
+            }
+            let slots = self.ready_for(owner, peers);
+            if !slots.is_empty() && !self.takers(owner, peers).iter().any(is_slow) {
+                return Some((owner.clone(), slots));
+            }
         }
+        None
     }
 }

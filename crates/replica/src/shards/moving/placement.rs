@@ -1,8 +1,21 @@
 //! The placement of a node: its map and the slots that it serves, in memory and on disk.
 //!
-//! - A slot is in the file only after its entries are durable, and is served only once it is in the file.
-//! - It is out of the file before anything of it is dropped.
-//! - A map is in the file before it is told, and before a confirmation is given or relied on under it.
+//! Three rules make the file `placement` safe to rely on after a crash:
+//!
+//! - A slot enters the file only after its entries are durable, and the node serves the slot only after that.
+//! - A slot leaves the file before any of its entries is dropped.
+//! - A map is in the file before the node tells it, and before the node gives a confirmation or relies on one under it.
+//!
+//! So "the slots of this node" has several meanings while slots move. In a settled cluster they are all the same:
+//!
+//! | set | meaning |
+//! |---|---|
+//! | `owned()` | the map gives them to the shard of this node, whether the node has them or not |
+//! | `next.serving` | the node has all their likes, and the file will name them after the next save |
+//! | `saved.serving` | the file names them now |
+//! | `serving` | the node tells its peers that it serves them; a subset of both sets above |
+//! | `answered()` | the node takes forwarded requests for them: `serving` without the slots that are being handed over |
+//! | `Directory::here()` | the node's own clients use them here: `answered()` without the slots that they still ask elsewhere |
 
 use std::collections::BTreeSet;
 
@@ -24,7 +37,7 @@ pub struct Saved {
     pub map: ShardMap,
     /// The slots that the node serves.
     pub serving: Slots,
-    /// The shards that may have slots which are still to come here, also if they were closed since.
+    /// The earlier owners of slots that are still to come here. They count even if they were closed since.
     pub(super) sources: BTreeSet<Shard>,
 }
 
@@ -69,23 +82,27 @@ pub(crate) struct Placement {
     /// The shards with which the cluster began, if the settings tell them, and their map.
     pub(super) first: Option<Shards>,
     first_map: ShardMap,
-    /// What the file is to have next, what is on its way there, and what it has.
+    /// What the file is to have next.
     next: Saved,
+    /// What is on its way to the file, with its batch.
     saving: Option<(BatchId, Saved)>,
+    /// What the file has.
     saved: Saved,
     pub(super) has_unsaved: bool,
+    /// Whether the next save asks for a snapshot, because much was dropped.
     pub(super) has_shrunk: bool,
     /// The hashes of the latest map and of the saved one.
     hash: u64,
     hash_on_disk: u64,
     /// The owners of the slots by the latest map.
     pub(crate) owners: Shards,
-    /// The slots that this node serves, and those of them that it is handing over.
+    /// The slots that this node serves.
     pub(crate) serving: Slots,
+    /// The served slots that this node is handing over. Requests for them wait.
     pub(crate) paused: Slots,
-    /// How often it has stopped answering for slots.
+    /// How often this node has stopped answering for slots. A read is void if this number changes while it runs.
     pub(crate) departures: u64,
-    /// How often it has changed or was saved.
+    /// How often the placement has changed or was saved.
     pub(crate) changes: u64,
 }
 
@@ -125,7 +142,8 @@ impl Placement {
 
     /// The hash of the latest map, unless it is not saved yet.
     pub(super) fn saved_hash(&self) -> Option<u64> {
-        Some(self.hash).filter(|&hash| hash == self.told_map().1)
+        let (_, hash_on_disk) = self.told_map();
+        (self.hash == hash_on_disk).then_some(self.hash)
     }
 
     /// Whether the settings don't tell what this node holds, so that its peers have to be told.
@@ -139,22 +157,22 @@ impl Placement {
         self.owners.slots(&self.shard)
     }
 
-    /// The slots for which it takes requests now.
+    /// The slots for which this node takes requests now.
     pub(crate) fn answered(&self) -> Slots {
         self.serving - self.paused
     }
 
-    /// The slots that it owns, and neither serves nor is about to.
+    /// The slots that this node owns, and neither serves nor is about to.
     pub(super) fn awaited(&self) -> Slots {
         self.owned() - self.next.serving
     }
 
-    /// The slots that it has entries of, and neither owns nor serves.
+    /// The slots that this node has entries of, and neither owns nor serves.
     pub(super) fn orphans(&self, state: &State) -> Slots {
         state.occupied() - self.owned() - self.next.serving
     }
 
-    /// The slots that a restart would find served.
+    /// The slots that this node might serve again after a crash now.
     pub(super) fn served_on_disk(&self) -> Slots {
         self.saved.serving | self.saving.as_ref().map_or(Slots::NONE, |(_, it)| it.serving)
     }
@@ -168,7 +186,9 @@ impl Placement {
         let _ = self.next.map.merge(map);
         let before = std::mem::replace(&mut self.owners, self.next.map.owners());
         self.hash = self.next.map.hash();
-        // A new node begins with a map that may be very old. Its closed shards may have been emptied and removed long ago.
+        // The earlier owners may have slots that are to come here, so this node must hear from them before it gives a slot
+        // up for lost. A new node is exempt: it begins with a map that may be very old, and the closed shards of that map
+        // may have been emptied and removed long ago.
         if !self.next.serving.is_empty() || !self.next.sources.is_empty() {
             self.next.sources.extend(before.iter().map(|(shard, _)| shard.clone()));
         }
@@ -177,7 +197,9 @@ impl Placement {
 
     /// Begins to serve slots once that is saved.
     pub(super) fn begin_serving(&mut self, slots: Slots, state: &State) {
+        assert!(self.owned().includes(&slots), "a node begins to serve only slots that it owns");
         if !self.next.serving.includes(&slots) {
+            // The journal of this node lacks the history of these slots, so the change feed can't list what was removed.
             state.note_unknown_removals();
         }
         self.next.serving |= slots;
@@ -193,6 +215,30 @@ impl Placement {
         self.changed();
     }
 
+    /// Lets the requests for these slots wait, for a handover.
+    pub(super) fn pause(&mut self, slots: Slots) {
+        assert!(self.paused.is_empty(), "there is one handover at a time");
+        assert!(
+            !self.owned().intersects(&slots),
+            "a node hands over only slots that it does not own"
+        );
+        self.paused = slots;
+        self.departures += 1;
+    }
+
+    /// Checks how the meanings of "the slots of this node" relate.
+    pub(super) fn assert_consistent(&self) {
+        assert!(self.serving.includes(&self.paused), "a slot is handed over that is not served");
+        assert!(
+            self.saved.serving.includes(&self.serving),
+            "a slot is served before it is in the file"
+        );
+        assert!(
+            self.next.serving.includes(&self.serving),
+            "a slot is served that is leaving the file"
+        );
+    }
+
     fn changed(&mut self) {
         if self.awaited().is_empty() {
             self.next.sources.clear();
@@ -206,7 +252,8 @@ impl Placement {
         let saved = self.next.clone();
         mistake!("the file still names a dropped slot" => let saved = Saved { serving: saved.serving | self.saved.serving, ..saved });
         let bytes = postcard::to_allocvec(&(state.tag(Digest::default()), &saved));
-        (self.saving, self.has_unsaved) = (Some((batch, saved)), false);
+        self.saving = Some((batch, saved));
+        self.has_unsaved = false;
         let has_shrunk = std::mem::take(&mut self.has_shrunk);
         let is_filling = !self.awaited().is_empty();
         Save { bytes: bytes.expect("a placement fits the memory"), has_shrunk, is_filling }
@@ -216,6 +263,7 @@ impl Placement {
     pub(super) fn persisted(&mut self, batch: BatchId) -> bool {
         let Some((_, saved)) = self.saving.take_if(|(id, _)| *id <= batch) else { return false };
         self.hash_on_disk = saved.map.hash();
+        // A slot that was given up while the file was being written must not come back.
         self.serving = saved.serving & self.next.serving;
         self.saved = saved;
         self.changes += 1;

@@ -1,7 +1,8 @@
 //! The start of a node in a cluster whose map has changed. The slots that it remembers may have moved on without it.
 //!
-//! It keeps them unless a node of another shard serves them too. Then it stops: their entries stay, and a gift makes them
-//! complete again or takes them away. A node without data serves nothing until a gift has come.
+//! The node keeps serving such a slot unless a node of another shard serves the slot too. In that case the node stops
+//! serving it. The entries stay, and a gift either completes them or takes them away. A node without data serves nothing
+//! until a gift has come.
 
 use std::time::Duration;
 
@@ -14,9 +15,9 @@ use crate::replication::peers::Peers;
 
 /// A node that is not ready yet.
 pub(super) struct Starting {
-    /// The slots that it still serves from before.
+    /// The slots that the node still serves from before its start.
     recovered: Slots,
-    /// When it had caught up with its shard.
+    /// When the node had caught up with its shard.
     caught_up_at: Option<Duration>,
 }
 
@@ -34,48 +35,63 @@ impl Moving {
 
     /// A node that has not caught up hears that the map is no longer the first one.
     pub(super) fn start_over(&mut self, peers: &Peers) {
+        // A node that came without data has none of the slots that its settings have promised.
         if !peers.readiness.is_bootstrapped() {
             self.placement.stop_serving(Slots::ALL);
         }
         self.starting = Some(Starting::new(self.placement.serving));
     }
 
+    /// Takes the next step of a node that is starting.
     pub(super) fn start(&mut self, peers: &mut Peers) {
         let Some(mut starting) = self.starting.take() else { return };
-        let own = self.placement.shard.clone();
-        let ready = || self.heard.values().filter(|it| it.map.is_some() && it.held.is_ready);
-        let served = |is_own: bool| -> Slots {
-            ready().filter(|it| (it.shard == own) == is_own).map(|it| it.held.serving).collect()
-        };
-        let (nearby, elsewhere, has_heard) =
-            (served(true), served(false), ready().next().is_some());
+
+        // 1. Collect what the peers that are ready serve, in this shard and in the others.
+        let (mut nearby, mut elsewhere, mut has_heard) = (Slots::NONE, Slots::NONE, false);
+        for heard in self.heard.values().filter(|it| it.map.is_some() && it.held.is_ready) {
+            has_heard = true;
+            if heard.shard == self.placement.shard {
+                nearby |= heard.held.serving;
+            } else {
+                elsewhere |= heard.held.serving;
+            }
+        }
+
+        // 2. Give up the slots that another shard serves. That shard may have taken likes that this node lacks.
         let moved_on = starting.recovered & elsewhere;
         if !moved_on.is_empty() {
             starting.recovered -= moved_on;
             self.placement.stop_serving(moved_on);
             self.changed();
         }
+
+        // 3. Catch up. Repair does that for the recovered slots, and a node without any has nothing to catch up on.
         if starting.recovered.is_empty() && has_heard {
             peers.set_caught_up();
         }
-        if peers.readiness.has_caught_up() {
+        let has_caught_up = peers.readiness.has_caught_up();
+        if has_caught_up {
             starting.caught_up_at.get_or_insert(peers.now);
         }
+
+        // 4. Become ready. A shard that is down must not prevent that forever, so the wait to hear from all is limited.
         let is_late = starting.caught_up_at.is_some_and(|at| peers.now >= at + HEARING_TIME);
-        // A new node counts as a copy of its shard once it is ready, so an update may then stop the next one.
+        let is_informed = is_late || self.has_heard_all(nearby | elsewhere);
+        // A new node counts as a copy of its shard once it is ready, so a rolling update may then stop the next node.
+        // Therefore the new node first gets the slots that the other nodes of its shard serve.
         let is_filling = starting.recovered.is_empty()
             && (self.placement.owned() - self.placement.serving).intersects(&nearby);
         let knows_cluster =
             self.placement.first.is_some() || self.placement.map().all().len() > 0 || has_heard;
-        let is_informed = is_late || self.has_heard_all(nearby | elsewhere);
-        if peers.readiness.has_caught_up() && knows_cluster && is_informed && !is_filling {
+        if has_caught_up && knows_cluster && is_informed && !is_filling {
             self.changed();
         } else {
             self.starting = Some(starting);
         }
     }
 
-    /// Whether each slot is served here or there, and the owners of those that this node gives away have told what they hold.
+    /// Whether each slot is served by this node or is among the `served` ones of its peers. The owners of the slots that
+    /// this node gives away must also have told what they hold.
     fn has_heard_all(&self, served: Slots) -> bool {
         let placement = &self.placement;
         let has_told =

@@ -1,4 +1,4 @@
-//! The side of a node whose shard owns the slots that a peer offers.
+//! The taker's side of a gift. The taker's shard owns the slots that a peer offers.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use likewise_state::mistake;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
-use super::{Moving, send};
+use super::{GiftRequest, Moving, send};
 use crate::cluster::member::LinkId;
 use crate::limits::HEARING_TIME;
 use crate::message::moving::MoveMessage;
@@ -17,13 +17,21 @@ use crate::replication::peers::Peers;
 /// What this node takes.
 #[derive(Default)]
 pub(super) struct Taking {
-    /// The confirmations that wait for the next save, and for the one on its way: the request and its map, by link.
-    unsaved: BTreeMap<LinkId, (u64, u64)>,
-    saving: BTreeMap<LinkId, (u64, u64)>,
-    /// The orphans of the peer on each link when it last covered them.
+    /// The requests that are confirmed after the next save, by link.
+    unsaved: BTreeMap<LinkId, GiftRequest>,
+    /// The requests that are confirmed after the save that is on its way.
+    saving: BTreeMap<LinkId, GiftRequest>,
+    /// The orphans that the giver on each link had when it last sent `Covered`. This node has all their entries.
     pub(super) covered: BTreeMap<LinkId, Slots>,
-    /// Slots that nobody has served since this time.
+    /// Slots that no node has served since this time.
     abandoned: Option<(Slots, Duration)>,
+}
+
+/// The slots that a giver offers, with the digest of each, and the digest of the floors of users.
+pub(super) struct Offer {
+    pub(super) slots: Slots,
+    pub(super) digests: Vec<Digest>,
+    pub(super) floors: Digest,
 }
 
 impl Taking {
@@ -43,85 +51,111 @@ impl Moving {
     pub(super) fn offered(
         &self,
         link: LinkId,
-        (number, map): (u64, u64),
-        (slots, digests, floors): (Slots, &[Digest], Digest),
+        GiftRequest { number, map }: GiftRequest,
+        offer: &Offer,
         peers: &Peers,
     ) -> MoveMessage {
-        // Until a transfer has ended, a second peer would send the same.
-        let is_busy =
-            peers.readiness.is_stalled() || peers.has_other_transfer(peers.links[&link].peer.node);
+        // Until the transfer of one giver has ended, a second giver would send the same entries.
+        let giver = peers.links[&link].peer.node;
+        let is_busy = peers.readiness.is_stalled() || peers.has_other_transfer(giver);
         if is_busy || self.placement.saved_hash() != Some(map) {
             return MoveMessage::Refusal { number };
         }
-        let equal =
-            slots.iter().zip(digests).filter(|&(slot, &it)| peers.state.posts_digest(slot) == it);
-        let floors = peers.state.user_floors_digest() == floors;
-        MoveMessage::Equal { number, slots: equal.map(|(slot, _)| slot).collect(), floors }
+        let mut equal = Slots::NONE;
+        for (slot, &digest) in offer.slots.iter().zip(&offer.digests) {
+            if peers.state.posts_digest(slot) == digest {
+                equal.insert(slot);
+            }
+        }
+        let floors = peers.state.user_floors_digest() == offer.floors;
+        MoveMessage::Equal { number, slots: equal, floors }
     }
 
-    /// This node has all that a peer has of some slots. Maps only grow, so it has owned them since the offer if its map is that one.
+    /// This node has all that a giver has of the offered slots. It begins to serve the slots that the giver has `served`.
     pub(super) fn covered(
         &mut self,
         link: LinkId,
-        (number, map): (u64, u64),
+        request: GiftRequest,
         served: Slots,
         peers: &mut Peers,
     ) {
-        if self.placement.saved_hash() != Some(map) {
-            return send(peers, link, MoveMessage::Refusal { number });
+        // Maps only grow. If this node still has the map of the offer, it has owned the slots all the time since, so it
+        // has dropped nothing of them.
+        if self.placement.saved_hash() != Some(request.map) {
+            return send(peers, link, MoveMessage::Refusal { number: request.number });
         }
         self.taking.covered.insert(link, self.held_on(link).orphans);
+        // This causes a save even if no slot is new. A save syncs the journal, whatever `--durability` says, and the giver
+        // drops its copy on the strength of that sync.
         self.placement.begin_serving(served & self.placement.owned(), &peers.state);
-        mistake!("a confirmation is given before the sync" => return send(peers, link, MoveMessage::Confirm { number }));
-        self.taking.unsaved.insert(link, (number, map));
+        mistake!("a confirmation is given before the sync" => return send(peers, link, MoveMessage::Confirm { number: request.number }));
+        self.taking.unsaved.insert(link, request);
     }
 
-    /// The placement is saved, and all before it is synced.
+    /// The placement is saved, and all entries before it are synced.
     pub(super) fn confirm(&mut self, peers: &mut Peers) {
-        for (link, (number, map)) in std::mem::take(&mut self.taking.saving) {
-            match self.placement.saved_hash() == Some(map) {
-                true => send(peers, link, MoveMessage::Confirm { number }),
-                false => send(peers, link, MoveMessage::Refusal { number }),
+        for (link, GiftRequest { number, map }) in std::mem::take(&mut self.taking.saving) {
+            if self.placement.saved_hash() == Some(map) {
+                send(peers, link, MoveMessage::Confirm { number });
+            } else {
+                send(peers, link, MoveMessage::Refusal { number });
             }
         }
     }
 
-    /// The slots that this node owns and that no linked node serves.
+    /// The slots that this node owns, and that neither this node nor any linked node serves.
     pub(super) fn unserved(&self) -> Slots {
-        self.placement.awaited() - self.heard.values().map(|it| it.held.serving).collect()
+        let served_by_peers: Slots = self.heard.values().map(|it| it.held.serving).collect();
+        self.placement.awaited() - served_by_peers
     }
 
-    /// The slots whose entries the nodes of their owner may get from nowhere else: orphans, and own slots that nobody serves.
+    /// The slots of which this node has entries that the nodes of their owner may get from nowhere else. These are the
+    /// orphans, and the owned slots that no node serves.
     pub(super) fn stranded(&self, state: &State) -> Slots {
-        let awaited = self.placement.awaited() & state.occupied();
-        self.placement.orphans(state)
-            | if awaited.is_empty() { awaited } else { awaited & self.unserved() }
+        let mut stranded = self.placement.orphans(state);
+        if !self.placement.awaited().is_empty() {
+            stranded |= self.unserved() & state.occupied();
+        }
+        stranded
     }
 
-    /// Begins to serve slots that nobody does, because all their disks were lost. That takes all members: one that is
-    /// missing may have them, and this node would answer with false zeros.
+    /// Begins to serve slots that no node serves, because all their disks were lost. Otherwise requests for these slots
+    /// would fail forever.
     pub(super) fn adopt_abandoned(&mut self, peers: &Peers) {
-        let (placement, mut slots) = (&self.placement, self.unserved());
+        let mut slots = self.unserved();
+        // A peer may still have some entries of such a slot. The slot waits until the peer has sent them.
+        for (_, heard) in self.receivers(peers) {
+            let from_peer =
+                self.taking.covered.iter().filter(|(link, _)| self.heard[link].node == heard.node);
+            let received: Slots = from_peer.map(|(_, &slots)| slots).collect();
+            slots -= heard.held.orphans - received;
+        }
+        if slots.is_empty() || !self.has_heard_whole_cluster(peers) {
+            self.taking.abandoned = None;
+            return;
+        }
+        // What the peers have told may be a moment old, so the same slots must stay abandoned for a while.
+        match self.taking.abandoned {
+            Some((known, since)) if known == slots => {
+                if peers.now >= since + HEARING_TIME {
+                    self.placement.begin_serving(slots, &peers.state);
+                }
+            }
+            _ => self.taking.abandoned = Some((slots, peers.now)),
+        }
+    }
+
+    /// Whether all members have told what they hold under the present map, and these include a node of every shard that
+    /// may have slots. A node that is missing may have an abandoned slot, and this node would answer with false zeros.
+    fn has_heard_whole_cluster(&self, peers: &Peers) -> bool {
+        let placement = &self.placement;
         let heard = Vec::from_iter(self.receivers(peers).map(|(_, heard)| heard));
-        let shards =
-            Vec::from_iter(placement.owners.iter().map(|it| it.0).chain(placement.sources()));
-        let is_complete = self.starting.is_none()
+        let mut shards = placement.owners.iter().map(|(shard, _)| shard).chain(placement.sources());
+        self.starting.is_none()
             && placement.saved_hash().is_some()
             && heard.iter().all(|it| it.map == placement.saved_hash())
             && peers.members.iter().all(|&node| heard.iter().any(|it| it.node == node))
-            && shards.into_iter().all(|shard| {
-                *shard == placement.shard || heard.iter().any(|it| it.shard == *shard)
-            });
-        for it in heard {
-            let covered =
-                self.taking.covered.iter().filter(|(link, _)| self.heard[link].node == it.node);
-            slots -= it.held.orphans - covered.map(|(_, &slots)| slots).collect();
-        }
-        match self.taking.abandoned {
-            _ if slots.is_empty() || !is_complete => self.taking.abandoned = None,
-            Some((known, since)) if known == slots && peers.now < since + HEARING_TIME => {}
-            Some((known, _)) if known == slots => self.placement.begin_serving(slots, &peers.state),
-            _ => self.taking.abandoned = Some((slots, peers.now)),
-        }
+            && shards
+                .all(|shard| *shard == placement.shard || heard.iter().any(|it| it.shard == *shard))
     }
 }
