@@ -16,3 +16,4 @@ pub mod events;
 pub mod changes;
 pub mod cluster;
 pub mod shards;
+pub mod wording;

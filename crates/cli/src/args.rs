@@ -1,27 +1,24 @@
 //! The command line of the client commands, as typed.
 
-use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::Subcommand;
-use clap::builder::{PossibleValuesParser, TypedValueParser};
-use likewise_access::permission::Permission;
-
-use crate::consumers::args::{ChangesArgs, MirrorArgs};
 
 pub mod backup;
+pub mod consumers;
 pub mod import;
 pub mod reads;
 pub mod shards;
 
 use backup::{BackupArgs, RestoreArgs};
+use consumers::{ChangesArgs, MirrorArgs};
 use import::ImportArgs;
 use reads::{
     CountArgs, HistoryArgs, LikesArgs, ReceivedArgs, TopArgs, TotalArgs, UsersArgs, WatchArgs,
 };
 use shards::ShardCommand;
 
-/// The commands, apart from `serve`.
+/// The commands that talk to a node.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Like a post
@@ -73,12 +70,6 @@ pub enum Command {
     /// List, open or close shards, while clients go on
     #[command(subcommand)]
     Shard(ShardCommand),
-    /// Create the secret key of a cluster
-    Keygen(KeygenArgs),
-    /// Create a client token; prints the token, and on standard error its line for the tokens file
-    Token(TokenArgs),
-    /// Run a cluster on this machine to try it out; its data is deleted at the end
-    Demo(DemoArgs),
 }
 
 /// How to connect to the node.
@@ -242,59 +233,4 @@ pub struct ForgetArgs {
     /// The node.
     #[command(flatten)]
     pub node: NodeArgs,
-}
-
-/// `likewise keygen`
-#[derive(Debug, clap::Args)]
-pub struct KeygenArgs {
-    /// The file to create, readable by its owner only; prints the key unless given
-    pub file: Option<PathBuf>,
-    /// Succeed without a change if the file already has a valid key
-    #[arg(long, requires = "file")]
-    pub keep: bool,
-}
-
-/// `likewise token`
-#[derive(Debug, clap::Args)]
-pub struct TokenArgs {
-    /// What the token allows. like, for back ends, is write without deleting and exporting; write includes read; admin
-    /// includes all
-    #[arg(value_name = "PERMISSION", value_parser = PossibleValuesParser::new(Permission::ALL.map(Permission::as_str)).map(named_permission))]
-    pub permission: Permission,
-    /// Name of the client in logs
-    #[arg(long, value_name = "NAME")]
-    pub name: Option<String>,
-}
-
-fn named_permission(name: String) -> Permission {
-    Permission::from_name(&name).expect("clap accepts only valid names")
-}
-
-/// `likewise demo`
-#[derive(Debug, clap::Args)]
-pub struct DemoArgs {
-    /// Number of nodes [default: 3, or 2 for each shard]
-    #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..=32))]
-    pub nodes: Option<u32>,
-    /// Divide the posts between this number of shards
-    #[arg(long, value_name = "COUNT", conflicts_with = "playground", value_parser = clap::value_parser!(u32).range(2..=16))]
-    pub shards: Option<u32>,
-    /// Serve a web page to cut and heal links, and to pause, kill and restart nodes
-    #[arg(long)]
-    pub playground: bool,
-    /// Address of the playground; other machines can't reach it
-    #[arg(long, requires = "playground", default_value = "127.0.0.1:8090", value_name = "ADDRESS", value_parser = loopback)]
-    pub http: SocketAddr,
-}
-
-/// Parses a loopback address.
-fn loopback(text: &str) -> Result<SocketAddr, String> {
-    let text = text.replacen("localhost:", "127.0.0.1:", 1);
-    match text.parse::<SocketAddr>() {
-        Ok(address) if address.ip().is_loopback() => Ok(address),
-        Ok(_) => Err("the playground can stop processes, so it must not be reachable from outside this machine: \
-                      use 127.0.0.1 and a port"
-            .to_owned()),
-        Err(_) => Err("use an IP address and a port, such as 127.0.0.1:8090".to_owned()),
-    }
 }

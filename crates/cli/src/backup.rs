@@ -6,7 +6,6 @@
 //! A continuous backup is a `target` with `series` of `piece`s. `follow` writes them, and a restore reads a `selection`.
 
 pub mod keep;
-pub mod error;
 mod s3;
 pub(crate) mod take;
 pub(crate) mod restore;

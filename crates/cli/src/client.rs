@@ -16,15 +16,14 @@ use crate::args::NodeArgs;
 use crate::client::answer::Answer;
 use crate::client::token::Token;
 use crate::client::trust::Trust;
+use crate::error::{ClientError, excerpt};
 
 pub mod answer;
-mod error;
 pub mod failover;
+pub mod metrics_text;
 mod retry_after;
-pub mod token;
+mod token;
 pub(crate) mod trust;
-
-pub use error::ClientError;
 
 /// How long opening a connection may take.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -207,7 +206,10 @@ impl Client {
     }
 
     /// Like [`Self::once`], with a timeout for the whole answer.
-    pub(crate) fn within(&self, timeout: Duration, path: &str) -> Result<String, ClientError> {
+    ///
+    /// # Errors
+    /// If the node does not answer in time, or refuses the request.
+    pub fn within(&self, timeout: Duration, path: &str) -> Result<String, ClientError> {
         let request = self.agent.get(self.at(path)).config().timeout_global(Some(timeout)).build();
         self.whole(request.call())
     }
@@ -305,16 +307,6 @@ fn refused(status: StatusCode, text: &str) -> ClientError {
     let document = serde_json::from_str::<ProblemDocument>(text);
     let detail = document.map_or_else(|_| excerpt(text), |document| document.detail);
     ClientError::Refused { status, detail }
-}
-
-/// The beginning of an answer, for an error message.
-fn excerpt(answer: &str) -> String {
-    answer.trim().chars().take(200).collect()
-}
-
-/// A count with its noun: "1 like", "2 likes".
-pub(crate) fn counted(count: u64, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 #[cfg(test)]

@@ -1,19 +1,18 @@
-//! The client commands, one function each. Standard output gets only the result.
+//! The client commands, one function each.
 
-use std::io::{self, Write};
-
+use likewise_api::wording::counted;
 use likewise_api::writes::{ClearedAnswer, DeletedAnswer, WrittenAnswer};
 
 use crate::args::{Command, ConsistencyArgs, DeleteArgs, HealthArgs, WriteArgs};
 use crate::client::answer::Answer;
 use crate::client::trust::{Trust, is_loopback};
-use crate::client::{Client, ClientError, counted, encoded};
-use crate::{backup, consumers, demo, import, load, top, transfer};
+use crate::client::{Client, encoded};
+use crate::error::ClientError;
+use crate::output::print;
+use crate::{backup, consumers, import, load, top, transfer};
 
 pub(crate) mod reads;
 mod erase;
-mod keygen;
-mod token;
 mod watch;
 pub(crate) mod members;
 mod shards;
@@ -34,7 +33,8 @@ pub fn run(command: &Command) -> Result<(), ClientError> {
         Command::History(args) => reads::history(args),
         Command::Delete(args) => delete(args),
         Command::Erase(args) => erase::run(args),
-        Command::Top(args) => top::run(args),
+        Command::Top(args) if top::is_live(args) => top::run(args),
+        Command::Top(args) => reads::top(args),
         Command::Watch(args) => watch::run(args),
         Command::Changes(args) => consumers::changes::run(args),
         Command::Mirror(args) => consumers::mirror::run(args),
@@ -48,41 +48,6 @@ pub fn run(command: &Command) -> Result<(), ClientError> {
         Command::Leave(args) => members::leave(args),
         Command::Forget(args) => members::forget(args),
         Command::Shard(command) => shards::run(command),
-        Command::Keygen(args) => keygen::run(args),
-        Command::Token(args) => token::run(args),
-        Command::Demo(args) => demo::run(args),
-    }
-}
-
-/// Writes to standard output. If the reader has stopped, as `head` does, the process ends with success.
-///
-/// # Errors
-/// If standard output can't be written for another reason.
-pub fn print(text: impl AsRef<[u8]>) -> Result<(), ClientError> {
-    if !is_printed(text.as_ref())? {
-        std::process::exit(0);
-    }
-    Ok(())
-}
-
-/// Writes to standard output before the outcome of a command is known. If the reader has stopped, the command goes on,
-/// because its exit code still matters.
-pub fn print_and_go_on(text: impl AsRef<[u8]>) -> Result<(), ClientError> {
-    is_printed(text.as_ref()).map(|_| ())
-}
-
-/// Writes lines to standard error. If that is closed, the command goes on.
-pub(crate) fn note(text: &str) {
-    let lines: String = text.split_terminator('\n').flat_map(|line| [line, "\n"]).collect();
-    let _ = io::stderr().write_all(lines.as_bytes());
-}
-
-/// Writes to standard output. `false` if its reader has stopped.
-fn is_printed(text: &[u8]) -> Result<bool, ClientError> {
-    let mut output = io::stdout().lock();
-    match output.write_all(text).and_then(|()| output.flush()) {
-        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(false),
-        result => result.map(|()| true).map_err(ClientError::file("write to standard output")),
     }
 }
 

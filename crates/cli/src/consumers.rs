@@ -1,7 +1,5 @@
 //! The commands that read the change feed: `likewise changes` and `likewise mirror`.
 
-pub mod args;
-pub mod error;
 mod retries;
 mod feed;
 pub(crate) mod changes;

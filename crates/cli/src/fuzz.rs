@@ -1,9 +1,13 @@
 //! Entry points for the command line: files to import, and responses of servers.
 
 use likewise_api::cluster::ClusterAnswer;
+use likewise_import::batch::for_each_batch;
+use likewise_import::look::Look;
+use likewise_import::reading::Reading;
+use likewise_import::source::Source;
 
-use crate::client::ClientError;
 use crate::client::answer::Answer;
+use crate::error::ClientError;
 use crate::import::write::Imported;
 use crate::{commands, import};
 
@@ -12,7 +16,16 @@ use crate::{commands, import};
 /// # Errors
 /// If the file has no likes, or can't be read to its end.
 pub fn import_requests(file: &[u8]) -> Result<Vec<(usize, Vec<u8>)>, ClientError> {
-    import::requests(file)
+    let source = Source::of_bytes(file, None);
+    let refused = |fault| import::unusable(&source, fault);
+    let mut look = Look::at(&source, &Reading::default(), &[]).map_err(refused)?;
+    let mut requests = Vec::new();
+    let read = for_each_batch(&source, &mut look, false, &mut |batch| {
+        requests.push((batch.numbers.len(), batch.lines));
+        true
+    });
+    read.map_err(refused)?;
+    Ok(requests)
 }
 
 /// Returns the errors that an import describes after it has received this response twice.

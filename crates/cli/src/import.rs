@@ -1,54 +1,22 @@
-//! `likewise import`: reads likes as databases and people export them, and writes them to a node.
+//! `likewise import`: writes the likes of a file to a node, or compares them with the likes of the cluster.
 //!
-//! ```text
-//!                                 ┌─ look:  survey of the columns ──> plan, or doubts ──> preview
-//! file ──> source ──> rows ───────┤                                     │
-//!          UTF-8      table, json └─ then:  like ──> history ──> write to a node, or verify
-//! ```
-//!
-//! Nothing is written before the whole file has been read once. Each pass streams, so memory does not grow with the file.
+//! `likewise_import` reads the file. Nothing is written before the whole file has been read once.
 
-use std::io;
+use std::fs::File;
+use std::io::{self, BufReader, Read};
 
-use crate::args::import::{ImportArgs, Reading};
-use crate::client::{Client, ClientError};
-use crate::commands::{note, print_and_go_on};
-use crate::import::look::Look;
-use crate::import::source::Source;
+use likewise_import::look::Look;
+use likewise_import::source::Source;
+use likewise_import::{Fault, preview};
 
-// From bytes to rows.
-mod source;
-mod layout;
-mod row;
-mod rows;
-mod table;
-mod json;
-// From cells to values.
-mod words;
-mod id;
-mod date;
-// From rows to a plan.
-mod look;
-mod survey;
-mod names;
-mod template;
-mod plan;
-mod doubt;
-mod summary;
-mod preview;
-// From rows to likes.
-mod like;
-mod history;
+use crate::args::import::ImportArgs;
+use crate::client::Client;
+use crate::error::ClientError;
+use crate::output::{note, print_and_go_on};
+use crate::transfer::{BLOCK_BYTES, is_dash, progress};
+
 pub(crate) mod write;
 mod verify;
-
-/// The size of one request, in bytes: small enough for a smooth progress bar, large enough to make the round trip
-/// negligible.
-pub(crate) const REQUEST_BYTES_MAX: usize = 8 << 20;
-
-/// What is wrong with a whole file, and what to do.
-#[derive(Debug)]
-struct Fault(String);
 
 /// Runs `likewise import`.
 ///
@@ -57,16 +25,16 @@ struct Fault(String);
 /// were rejected.
 pub(crate) fn run(args: &ImportArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
-    let source = Source::open(&args.file, args.reading.encoding)?;
-    let unusable = |fault| source.unusable(fault);
+    let source = open(args)?;
+    let refused = |fault| unusable(&source, fault);
     let command =
         Vec::from_iter(std::env::args_os().map(|word| word.to_string_lossy().into_owned()));
-    let mut look = Look::at(&source, &args.reading, &command).map_err(unusable)?;
+    let mut look = Look::at(&source, &args.reading, &command).map_err(refused)?;
     let plan = match args.dry_run && args.json {
         true => preview::json(&look, &source).map(|json| format!("{json}\n")),
         false => preview::text(&look, &source),
     };
-    let plan = plan.map_err(unusable)?;
+    let plan = plan.map_err(refused)?;
     if args.dry_run {
         source.bar.finish_and_clear();
         return end_dry_run(&plan, &look, &source);
@@ -80,39 +48,46 @@ pub(crate) fn run(args: &ImportArgs) -> Result<(), ClientError> {
 
 fn end_dry_run(plan: &str, look: &Look, source: &Source) -> Result<(), ClientError> {
     print_and_go_on(plan)?;
-    let rejected = &look.pass.summary.rejected;
-    note(&rejected.text(look.layout.unit()));
+    let rejected = look.rejected();
+    note(&rejected.text(look.unit()));
     match rejected.count {
         0 => Ok(()),
-        count => Err(source.unusable(Fault(format!(
-            "{count} of its rows would be rejected; an import takes the others"
-        )))),
+        count => Err(unusable(
+            source,
+            Fault(format!("{count} of its rows would be rejected; an import takes the others")),
+        )),
     }
 }
 
-/// The requests for a file: the number of lines of each, and its bytes.
-pub(crate) fn requests(file: &[u8]) -> Result<Vec<(usize, Vec<u8>)>, ClientError> {
-    let source = Source::of_bytes(file, None);
-    let look = Look::at(&source, &Reading::default(), &[]);
-    let mut requests = Vec::new();
-    write::for_each_batch(&source, &mut look.map_err(|it| source.unusable(it))?, false, |batch| {
-        requests.push((batch.numbers.len(), batch.lines));
-        true
-    })?;
-    Ok(requests)
+/// Opens the file, or standard input if its name is `-`. A pipe is copied to a temporary file.
+fn open(args: &ImportArgs) -> Result<Source, ClientError> {
+    let (name, file) = if is_dash(&args.file) {
+        ("standard input".to_owned(), kept(io::stdin().lock())?)
+    } else {
+        let name = args.file.display().to_string();
+        let file = File::open(&args.file).map_err(ClientError::file(format!("open {name}")))?;
+        let is_pipe = file.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir());
+        (name, if is_pipe { kept(file)? } else { file })
+    };
+    let unread = ClientError::file(format!("read {name}"));
+    Source::of_file(name, file, args.reading.encoding, |bytes| progress(Some(bytes)))
+        .map_err(unread)
 }
 
-impl From<&str> for Fault {
-    fn from(problem: &str) -> Self {
-        Self(problem.to_owned())
-    }
+/// Copies a pipe to a file without a name.
+fn kept(pipe: impl Read) -> Result<File, ClientError> {
+    let folder = std::env::temp_dir();
+    let what = format!("copy the input to {} (TMPDIR names another folder)", folder.display());
+    let bar = progress(None);
+    let copied = tempfile::tempfile_in(folder).and_then(|mut file| {
+        let mut pipe = BufReader::with_capacity(BLOCK_BYTES, bar.wrap_read(pipe));
+        io::copy(&mut pipe, &mut file).map(|_| file)
+    });
+    bar.finish_and_clear();
+    copied.map_err(ClientError::file(what))
 }
 
-impl From<io::Error> for Fault {
-    fn from(error: io::Error) -> Self {
-        Self(format!("it can't be read to its end: {error}"))
-    }
+/// The error for a fault of a file.
+pub(crate) fn unusable(source: &Source, Fault(problem): Fault) -> ClientError {
+    ClientError::Unusable { file: source.name.clone(), problem }
 }
-
-#[cfg(test)]
-mod tests;

@@ -1,17 +1,22 @@
-//! The commands that talk to a node over its public API, and the demonstration cluster.
+//! The commands that talk to a node over its public API. Start with the dispatcher in [`commands`].
+//!
+//! A module imports only from the modules above it in this list. The crate is a part of the `likewise` binary, and its
+//! Rust names can change with every release.
 
+pub mod error;
+pub mod output;
+pub mod signals;
 pub mod args;
-pub mod commands;
 pub mod client;
-mod import;
 mod transfer;
+mod import;
 pub mod backup;
-pub mod consumers;
+mod consumers;
 pub mod load;
 mod top;
-mod demo;
+pub mod commands;
 
 #[doc(hidden)]
 pub mod fuzz;
 
-pub use top::wording::count as with_separators;
+pub use likewise_api::wording::count as with_separators;

@@ -11,8 +11,7 @@ use std::time::{Duration, Instant};
 use crossterm::event::{self, Event, KeyEventKind};
 
 use crate::args::reads::TopArgs;
-use crate::client::ClientError;
-use crate::commands::reads;
+use crate::error::ClientError;
 use crate::top::keys::Action;
 use crate::top::model::Model;
 use crate::top::sample::Sampler;
@@ -20,11 +19,10 @@ use crate::top::terminal::Terminal;
 use crate::top::theme::Theme;
 
 mod sample;
-pub(crate) mod metrics_text;
 mod rates;
 mod model;
 mod keys;
-pub(crate) mod wording;
+mod wording;
 mod theme;
 mod screen;
 mod terminal;
@@ -38,17 +36,14 @@ const FRAME_TIME: Duration = Duration::from_millis(100);
 /// The capacity of the channel from the polling thread to the screen.
 const REPORTS_MAX: usize = 4;
 
-/// Runs the command.
-pub(crate) fn run(args: &TopArgs) -> Result<(), ClientError> {
-    let is_interactive = io::stdout().is_terminal() && theme::can_draw();
-    match args.once || args.json || args.since.is_some() || args.prefix.is_some() || !is_interactive
-    {
-        true => reads::top(args),
-        false => run_screen(args),
-    }
+/// Whether the command shows the live view. Otherwise it prints the list of posts once.
+pub(crate) fn is_live(args: &TopArgs) -> bool {
+    let wants_list = args.once || args.json || args.since.is_some() || args.prefix.is_some();
+    !wants_list && io::stdout().is_terminal() && theme::can_draw()
 }
 
-fn run_screen(args: &TopArgs) -> Result<(), ClientError> {
+/// Shows the live view until the user quits.
+pub(crate) fn run(args: &TopArgs) -> Result<(), ClientError> {
     let sampler = Sampler::new(args, args.limit.unwrap_or(SCREEN_POSTS))?;
     let mut model = Model::new(sampler.url(), args, Instant::now());
     let theme = Theme::of_environment();

@@ -12,8 +12,9 @@ use std::time::Duration;
 use indicatif::{ProgressBar, ProgressStyle};
 
 use crate::args::ExportArgs;
-use crate::client::{Client, ClientError};
-use crate::commands::print;
+use crate::client::Client;
+use crate::error::ClientError;
+use crate::output::print;
 
 /// The size of the buffer for files and answers, in bytes.
 pub(crate) const BLOCK_BYTES: usize = 256 << 10;

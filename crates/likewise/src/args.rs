@@ -2,8 +2,11 @@
 
 use std::path::PathBuf;
 
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::Shell;
+use likewise_access::permission::Permission;
+use likewise_demo::args::DemoArgs;
 
 use crate::config::settings::{HEADINGS, Settings};
 
@@ -40,6 +43,12 @@ pub enum Command {
     /// The client commands.
     #[command(flatten)]
     Client(Box<likewise_cli::args::Command>),
+    /// Create the secret key of a cluster
+    Keygen(KeygenArgs),
+    /// Create a client token; prints the token, and on standard error its line for the tokens file
+    Token(TokenArgs),
+    /// Run a cluster on this machine to try it out; its data is deleted at the end
+    Demo(DemoArgs),
     /// Check the data folder of a stopped node, or save what is readable in it
     #[command(subcommand)]
     Data(DataCommand),
@@ -93,6 +102,32 @@ pub struct ServeArgs {
     /// The settings of the node.
     #[command(flatten)]
     pub settings: Settings,
+}
+
+/// `likewise keygen`
+#[derive(Debug, clap::Args)]
+pub struct KeygenArgs {
+    /// The file to create, readable by its owner only; prints the key unless given
+    pub file: Option<PathBuf>,
+    /// Succeed without a change if the file already has a valid key
+    #[arg(long, requires = "file")]
+    pub keep: bool,
+}
+
+/// `likewise token`
+#[derive(Debug, clap::Args)]
+pub struct TokenArgs {
+    /// What the token allows. like, for back ends, is write without deleting and exporting; write includes read; admin
+    /// includes all
+    #[arg(value_name = "PERMISSION", value_parser = PossibleValuesParser::new(Permission::ALL.map(Permission::as_str)).map(named_permission))]
+    pub permission: Permission,
+    /// Name of the client in logs
+    #[arg(long, value_name = "NAME")]
+    pub name: Option<String>,
+}
+
+fn named_permission(name: String) -> Permission {
+    Permission::from_name(&name).expect("clap accepts only valid names")
 }
 
 impl Args {

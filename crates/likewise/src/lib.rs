@@ -8,10 +8,14 @@ pub mod args;
 pub mod config;
 pub mod server;
 pub mod data;
+pub mod keygen;
+pub mod token;
+pub mod signals;
 pub mod banner;
 pub mod logging;
 pub mod open_files;
 
 pub use config::Config;
+pub use likewise_demo as demo;
 pub use server::Server;
 pub use server::error::StartError;

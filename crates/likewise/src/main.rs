@@ -7,10 +7,12 @@ use std::time::{Duration, Instant};
 use likewise::args::{self, Args, Command, ServeArgs};
 use likewise::banner::Banner;
 use likewise::config::LogFormat;
-use likewise::{Config, Server, data, logging, open_files};
+use likewise::signals::{self, Reading};
+use likewise::{Config, Server, data, demo, keygen, logging, open_files, token};
 use likewise_cli::commands;
+use likewise_cli::error::ClientError;
+use likewise_cli::output::print;
 use likewise_node::cluster::faults::Faults;
-use likewise_node::signals::{self, Reading};
 
 /// How long background tasks, such as saving the addresses of peers, may run after the node has stopped. Then they are
 /// abandoned, because a DNS lookup can block for minutes and can't be cancelled.
@@ -24,18 +26,24 @@ fn main() -> ExitCode {
             Err(error) => (2, Some(error.into())),
         },
         Command::Data(command) => (1, data::run(&command).err().map(Into::into)),
-        Command::Completions { shell } => {
-            (1, commands::print(args::completions(shell)).err().map(Into::into))
-        }
-        Command::Client(command) => match commands::run(&command) {
-            Ok(()) => (0, None),
-            Err(error) => (error.exit_code(), Some(error.into())),
-        },
+        Command::Completions { shell } => outcome(print(args::completions(shell))),
+        Command::Client(command) => outcome(commands::run(&command)),
+        Command::Keygen(args) => outcome(keygen::run(&args)),
+        Command::Token(args) => outcome(token::run(&args)),
+        Command::Demo(args) => outcome(demo::run(&args)),
     };
     let Some(error) = error else { return ExitCode::SUCCESS };
     // If standard error is closed, the error can't be reported.
     let _ = writeln!(io::stderr(), "error: {error}");
     ExitCode::from(code)
+}
+
+/// The exit code of a command, and its error.
+fn outcome(result: Result<(), ClientError>) -> (u8, Option<Box<dyn std::error::Error>>) {
+    match result {
+        Ok(()) => (0, None),
+        Err(error) => (error.exit_code(), Some(error.into())),
+    }
 }
 
 fn serve(config: Config, args: &ServeArgs) -> Result<(), Box<dyn std::error::Error>> {

@@ -10,7 +10,6 @@ pub mod cluster;
 pub mod changes;
 pub mod memory;
 pub mod traces;
-pub mod signals;
 
 mod sync;
 

@@ -120,7 +120,7 @@ fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, TlsError> {
 }
 
 /// The certificates in a PEM file, in order.
-pub fn certificates_of(
+pub(crate) fn certificates_of(
     bytes: &[u8],
 ) -> impl Iterator<Item = Result<CertificateDer<'static>, pem::Error>> {
     CertificateDer::pem_slice_iter(bytes)

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use encoding_rs::Encoding;
+use likewise_import::reading::Reading;
 
 use super::NodeArgs;
 
@@ -40,88 +40,3 @@ pub struct ImportArgs {
 
 const COLUMNS: &str = "A COLUMN is a name, a number from 1, or a path in JSON such as subject.uri.\n\
     --post, --user, --kind and --at also take a template, '{type}/{id}', or one text for all rows, '=TEXT'.";
-
-// What the user says about a file.
-#[expect(missing_docs, reason = "clap would show the comment as the help of the command")]
-#[derive(Debug, Default, clap::Args)]
-pub struct Reading {
-    /// Column of the post, if its name is not like `post` or `post_id`
-    #[arg(long, value_name = "COLUMN")]
-    pub post: Option<String>,
-    /// Column of the user, if its name is not like `user` or `user_id`
-    #[arg(long, value_name = "COLUMN")]
-    pub user: Option<String>,
-    /// Column of the time of the like, if its name is not like `at` or `created_at`; UTC unless it has a zone
-    #[arg(long, value_name = "COLUMN")]
-    pub at: Option<String>,
-    /// Column of the kind, if its name is not like `kind`, `emoji` or `reaction`
-    #[arg(long, value_name = "COLUMN")]
-    pub kind: Option<String>,
-    /// The kind for each value of that column, as in 1=vote:up,-1=vote:down; `0=` leaves such rows out
-    #[arg(long, value_name = "VALUE=KIND", value_delimiter = ',', allow_hyphen_values = true, value_parser = pair)]
-    pub map: Vec<(String, String)>,
-    /// Column that says whether the user likes the post: true or false, or one of these values
-    #[arg(long, value_name = "COLUMN[=VALUE,...]")]
-    pub liked: Option<String>,
-    /// Leave out the rows in which this column is true or has a time, or one of these values; can be repeated
-    #[arg(long, value_name = "COLUMN[=VALUE,...]")]
-    pub deleted: Vec<String>,
-    /// A column that does not matter, whatever its name and values; can be repeated
-    #[arg(long, value_name = "COLUMN")]
-    pub ignore: Vec<String>,
-    /// Whether 7.0, NA and spaces around a text belong to an id, if the file does not show it
-    #[arg(long, value_name = "HOW")]
-    pub ids: Option<Ids>,
-    /// How a table protects special characters, if the file does not show it
-    #[arg(long, value_name = "HOW")]
-    pub quoting: Option<Quoting>,
-    /// Order of day and month in dates such as 03/04/2024, if the file does not show it
-    #[arg(long, value_name = "ORDER")]
-    pub dates: Option<DateOrder>,
-    /// Encoding of the file, such as windows-1252, if it is neither UTF-8 nor UTF-16
-    #[arg(long, value_name = "NAME", value_parser = encoding)]
-    pub encoding: Option<&'static Encoding>,
-}
-
-/// Whether a tool has changed the ids of a file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum Ids {
-    /// Each id is the text in the file
-    Exact,
-    /// 7.0 is 7, NA is no id, and spaces outside quotes are dropped
-    Tidy,
-}
-
-/// How a table writes a separator within a field.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum Quoting {
-    /// As CSV, pandas and spreadsheets do
-    Quotes,
-    /// As mysql and the text format of PostgreSQL's COPY do
-    Backslashes,
-    /// Not at all, as sqlite3 and psql -A do
-    None,
-}
-
-/// Whether `03/04/2024` is in April or in March.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum DateOrder {
-    /// 3 April 2024
-    DayFirst,
-    /// March 4, 2024
-    MonthFirst,
-}
-
-fn pair(text: &str) -> Result<(String, String), String> {
-    let (value, kind) = text.split_once('=').ok_or("write it like 1=vote:up,-1=vote:down")?;
-    let (value, kind) = (value.trim(), kind.trim());
-    if !kind.is_empty() {
-        likewise_state::id::Kind::new(kind).map_err(|error| error.to_string())?;
-    }
-    Ok((value.to_owned(), kind.to_owned()))
-}
-
-fn encoding(name: &str) -> Result<&'static Encoding, String> {
-    let found = Encoding::for_label(name.as_bytes());
-    found.ok_or_else(|| "use a name such as windows-1252, shift_jis or gbk".to_owned())
-}

@@ -8,6 +8,8 @@ use std::ops::ControlFlow;
 
 use jiff::Timestamp;
 use likewise_api::users::UserAnswer;
+use likewise_api::wording::counted;
+use likewise_import::batch::REQUEST_BYTES_MAX;
 use likewise_state::digest::DigestKey;
 use likewise_state::entry::Entry;
 use likewise_state::id::Like;
@@ -19,9 +21,9 @@ use serde::Serialize;
 use serde_json::json;
 
 use crate::args::backup::RestoreArgs;
-use crate::client::{Client, ClientError, counted, encoded};
-use crate::commands::print;
-use crate::import::REQUEST_BYTES_MAX;
+use crate::client::{Client, encoded};
+use crate::error::ClientError;
+use crate::output::print;
 
 /// The likes of the named posts and users in a backup.
 struct Chosen<'a> {

@@ -11,18 +11,18 @@ use std::sync::mpsc::{self, Receiver};
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
-use likewise_node::signals;
 use parking_lot::Mutex;
 use tokio::runtime::Builder;
 use ureq::http::StatusCode;
 
 use crate::args::NodeArgs;
 use crate::args::backup::{BackupArgs, FollowArgs};
-use crate::backup::error::TargetError;
 use crate::backup::series::Series;
 use crate::backup::target::Target;
-use crate::client::ClientError;
 use crate::client::failover::{Backoff, Failover};
+use crate::error::ClientError;
+use crate::error::target::TargetError;
+use crate::signals;
 use crate::transfer::is_dash;
 
 mod appender;

@@ -8,7 +8,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
-use crate::client::ClientError;
+use crate::error::ClientError;
 use crate::transfer::sync_folder;
 
 /// Only the owner may read a backup: it shows who likes what.

@@ -5,6 +5,7 @@
 use std::io::{self, Read, Seek, Write};
 
 use indicatif::ProgressBar;
+use likewise_api::wording::counted;
 use likewise_api::writes::RestoredAnswer;
 use likewise_backup::error::BackupError;
 use likewise_backup::format::{Footer, Header, MEDIA_TYPE};
@@ -14,15 +15,16 @@ use serde_json::{Value, json};
 
 use crate::args::backup::RestoreArgs;
 use crate::backup::anew;
-use crate::backup::error::TargetError;
 use crate::backup::piece::Piece;
 use crate::backup::s3::S3;
 use crate::backup::s3::transfer::Download;
 use crate::backup::selection::Selection;
 use crate::backup::take::{check, open, sentence, summary, unread};
 use crate::backup::target::Target;
-use crate::client::{Client, ClientError, counted};
-use crate::commands::print;
+use crate::client::Client;
+use crate::error::ClientError;
+use crate::error::target::TargetError;
+use crate::output::print;
 use crate::transfer::{BLOCK_BYTES, is_dash, progress};
 
 /// Bytes of blocks per request, or one block more. Small enough for a smooth progress bar and for

@@ -10,8 +10,8 @@ use object_store::{ObjectStore, ObjectStoreExt, RetryConfig};
 use tokio::runtime::{Builder, Runtime};
 use ureq::http::Uri;
 
-use crate::backup::error::TargetError;
-use crate::client::ClientError;
+use crate::error::ClientError;
+use crate::error::target::TargetError;
 
 mod transport;
 pub(super) mod transfer;

@@ -4,16 +4,17 @@ use std::io::{self, Write};
 use std::thread;
 
 use jiff::{SignedDuration, Timestamp};
+use likewise_api::wording::counted;
 use likewise_state::entry::Entry;
 use likewise_state::floor::{Floor, is_closed};
 use likewise_state::value::Value;
 use serde_json::json;
 
-use crate::backup::error::TargetError;
 use crate::backup::piece::Piece;
 use crate::backup::series::{Series, SeriesName};
 use crate::backup::target::Target;
-use crate::client::{ClientError, counted};
+use crate::error::ClientError;
+use crate::error::target::TargetError;
 use crate::transfer::progress;
 
 /// How many pieces are fetched at once, and held in memory. Most are so small that the round trip is all their cost.

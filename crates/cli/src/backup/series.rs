@@ -11,11 +11,11 @@ use likewise_backup::reader::{Content, Part};
 use likewise_state::entry::Entry;
 use likewise_state::value::Value;
 
-use crate::backup::error::TargetError;
 use crate::backup::piece::{Piece, compact, id_of};
 use crate::backup::restore::for_each_part;
 use crate::backup::target::Target;
-use crate::client::ClientError;
+use crate::error::ClientError;
+use crate::error::target::TargetError;
 
 /// The folder of a series, such as `20260301T081500.123Z_9f2c41e0`. Names are ordered by time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -9,13 +9,14 @@ use likewise_backup::reader::{Content, Reader};
 use serde_json::{Value, json};
 
 use crate::args::backup::BackupArgs;
-use crate::backup::error::TargetError;
 use crate::backup::follow;
 use crate::backup::keep::PendingFile;
 use crate::backup::s3::S3;
 use crate::backup::s3::transfer::Upload;
-use crate::client::{Client, ClientError};
-use crate::commands::print;
+use crate::client::Client;
+use crate::error::ClientError;
+use crate::error::target::TargetError;
+use crate::output::print;
 use crate::transfer::{BLOCK_BYTES, copy, is_dash, progress};
 
 /// Runs `likewise backup`.

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use crate::backup::keep::PendingFile;
 use crate::backup::s3::S3;
-use crate::client::ClientError;
+use crate::error::ClientError;
 use crate::transfer::sync_folder;
 
 /// Only the owner may look into a folder of backups.

@@ -5,7 +5,7 @@ use std::fmt;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::client::ClientError;
+use crate::error::ClientError;
 
 /// The JSON of a response. `Display` writes all fields, also those of a newer release.
 #[derive(Debug)]
@@ -16,7 +16,10 @@ pub struct Answer {
 
 impl Answer {
     /// Parses the response of the node at `url`.
-    pub(crate) fn parse(url: &str, text: String) -> Result<Self, ClientError> {
+    ///
+    /// # Errors
+    /// If the response is not JSON.
+    pub fn parse(url: &str, text: String) -> Result<Self, ClientError> {
         let url = url.to_owned();
         match serde_json::from_str(&text) {
             Ok(json) => Ok(Self { url, json }),
@@ -25,7 +28,10 @@ impl Answer {
     }
 
     /// Reads the response as a `T`, and ignores unknown fields.
-    pub(crate) fn read<'a, T: Deserialize<'a>>(&'a self) -> Result<T, ClientError> {
+    ///
+    /// # Errors
+    /// If the response is not a `T`.
+    pub fn read<'a, T: Deserialize<'a>>(&'a self) -> Result<T, ClientError> {
         T::deserialize(&self.json)
             .map_err(|_| ClientError::Answer { url: self.url.clone(), answer: self.to_string() })
     }

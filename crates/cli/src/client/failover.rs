@@ -6,8 +6,9 @@ use std::time::{Duration, Instant};
 use likewise_api::headers::ALONE;
 use ureq::http::{HeaderMap, StatusCode};
 
-use super::{Client, ClientError, refused};
+use super::{Client, refused};
 use crate::args::NodeArgs;
+use crate::error::ClientError;
 
 /// How long a node may take for a whole answer, beyond the time that the request lets it wait. Then the next node is asked.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);

@@ -2,15 +2,16 @@
 //! users of the machine can see those.
 
 use std::fs::File;
-use std::io::{self, Read};
-use std::path::{Path, PathBuf};
+use std::io::Read;
+use std::path::Path;
 
 use likewise_access::is_token;
 use likewise_access::text::as_utf8;
-use thiserror::Error;
 use ureq::http::{HeaderValue, Request, Response, header};
 use ureq::middleware::{Middleware, MiddlewareNext};
 use ureq::{Body, SendBody};
+
+use crate::error::token::TokenError;
 
 /// The variable with the token, for use without a file.
 const VARIABLE: &str = "LIKEWISE_TOKEN";
@@ -21,30 +22,6 @@ const FILE_BYTES_MAX: u64 = 8 << 10;
 /// The value of the `Authorization` header. It has no `Debug`, so that nothing can print it.
 #[derive(Clone)]
 pub(crate) struct Token(HeaderValue);
-
-/// Why there is no usable token. The messages never contain the text that was found.
-#[derive(Debug, Error)]
-pub enum TokenError {
-    /// The file can't be read.
-    #[error("can't read the token file {}: {source}; check --token-file or LIKEWISE_TOKEN_FILE", file.display())]
-    Read {
-        /// The file.
-        file: PathBuf,
-        /// The system's error.
-        source: io::Error,
-    },
-    /// The file does not contain a token.
-    #[error("invalid token in {}: the file must contain a token from `likewise token` and nothing else", file.display())]
-    File {
-        /// The file.
-        file: PathBuf,
-    },
-    /// The variable does not contain a token.
-    #[error(
-        "invalid token in LIKEWISE_TOKEN; set it to a token from `likewise token`, or unset it"
-    )]
-    Variable,
-}
 
 impl Token {
     /// The token from `file`, or else from the variable; `None` if neither is given.

@@ -7,14 +7,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use likewise_access::reload;
-use likewise_server::tls::certificates_of;
 use rustls::crypto::ring;
 use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
 use rustls::{ClientConfig, RootCertStore};
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
 use crate::args::NodeArgs;
-use crate::client::ClientError;
+use crate::error::ClientError;
 
 /// Which certificates a client accepts.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -79,7 +79,7 @@ fn roots(file: &Path) -> Result<Vec<Certificate<'static>>, ClientError> {
     let failed =
         || ClientError::file(format!("read the certificates of --ca-file {}", file.display()));
     let bytes = reload::bytes(file).map_err(failed())?;
-    let found: Result<Vec<_>, _> = certificates_of(&bytes).collect();
+    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&bytes).collect();
     let found = found.map_err(|error| failed()(std::io::Error::other(error)))?;
     if found.is_empty() {
         let problem = "the file has none; it must start with -----BEGIN CERTIFICATE-----";

@@ -6,11 +6,14 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use likewise_api::users::UserAnswer;
+use likewise_api::wording::counted;
 use likewise_api::writes::ClearedUserAnswer;
 use serde::Deserialize;
 
 use crate::args::{EraseArgs, NodeArgs};
-use crate::client::{Client, ClientError, counted, encoded};
+use crate::client::{Client, encoded};
+use crate::error::ClientError;
+use crate::output::print_and_go_on;
 
 /// The time between two questions to all members grows from the first to the second.
 const INTERVALS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(60)];
@@ -24,7 +27,7 @@ pub(super) fn run(args: &EraseArgs) -> Result<(), ClientError> {
     // The response to an erasure has these fields too.
     let ClearedUserAnswer { user, removed } = answer.read()?;
     let removed = counted(removed, "like");
-    super::print_and_go_on(match (args.json, args.reopen, args.likes) {
+    print_and_go_on(match (args.json, args.reopen, args.likes) {
         (true, ..) => format!("{answer}\n"),
         (_, true, _) => format!("{user} can like posts\n"),
         (_, _, true) => format!("{user}: removed {removed}\n"),
@@ -55,7 +58,7 @@ fn wait(client: &Client, node: &NodeArgs, path: &str) -> Result<(), ClientError>
         sleep(interval);
         interval = (interval * 2).min(INTERVALS[1]);
     }
-    super::print_and_go_on("no member has the id any more\n")?;
+    print_and_go_on("no member has the id any more\n")?;
     let names: BTreeSet<&str> = erasure.members.values().map(Member::name).collect();
     let _ = writeln!(io::stderr(), "confirmed by {}", Vec::from_iter(names).join(", "));
     Ok(())

@@ -1,10 +1,12 @@
 //! The commands that show the members of a cluster and remove some.
 
 use likewise_api::cluster::{ClusterAnswer, LeaveAnswer, MemberAnswer, VoterAnswer};
+use likewise_api::wording::sanitized;
 
 use crate::args::{ForgetArgs, LeaveArgs, MembersArgs};
-use crate::client::{Client, ClientError, encoded};
-use crate::top::wording::sanitized;
+use crate::client::{Client, encoded};
+use crate::error::ClientError;
+use crate::output::print;
 
 /// The columns, which fit into 80 characters with the usual names. `--json` has all that is known.
 const HEADINGS: [&str; 5] = ["NAME", "STATE", "SYNC", "SINCE (UTC)", "ADDRESS"];
@@ -14,12 +16,12 @@ pub(super) fn show(args: &MembersArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let answer = client.get("/v1/cluster")?;
     if args.json {
-        return super::print(format!("{answer}\n"));
+        return print(format!("{answer}\n"));
     }
     let cluster: ClusterAnswer<'_> = answer.read()?;
     // Release 0.1.0 has no verdict.
     let gap = if cluster.verdict.is_empty() { "" } else { "\n\n" };
-    super::print(sanitized(&cluster.verdict) + gap + &listing(&cluster.members) + &voters(&cluster))
+    print(sanitized(&cluster.verdict) + gap + &listing(&cluster.members) + &voters(&cluster))
 }
 
 /// The voters in one line, if there are any.
@@ -80,14 +82,14 @@ pub(super) fn leave(args: &LeaveArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let answer = client.post("/v1/cluster/leave", "application/json", b"")?;
     let LeaveAnswer { leaving: name } = answer.read()?;
-    super::print(format!("{name} is leaving: it replicates its last changes and then stops\n"))
+    print(format!("{name} is leaving: it replicates its last changes and then stops\n"))
 }
 
 /// `likewise forget`
 pub(super) fn forget(args: &ForgetArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     client.delete(&format!("/v1/cluster/members/{}", encoded(&args.name)))?;
-    super::print(format!("removed {} from the cluster\n", args.name))
+    print(format!("removed {} from the cluster\n", args.name))
 }
 
 #[cfg(test)]

@@ -7,17 +7,19 @@ use likewise_api::posts::{HistoryAnswer, LikersAnswer};
 use likewise_api::scopes::{ReceivedAnswer, TopAnswer, TotalAnswer};
 use likewise_api::time::At;
 use likewise_api::users::LikedPostsAnswer;
+use likewise_api::wording::{counted, sanitized};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
-use super::{consistency, parameters, print};
+use super::{consistency, parameters};
 use crate::args::reads::{
     CountArgs, HistoryArgs, LikesArgs, ReceivedArgs, TimeArgs, TopArgs, TotalArgs, UsersArgs,
 };
 use crate::client::answer::Answer;
-use crate::client::{Client, ClientError, counted, encoded};
-use crate::top::wording::sanitized;
+use crate::client::{Client, encoded};
+use crate::error::ClientError;
+use crate::output::print;
 
 /// Posts in one query: the node's limit.
 const QUERY_POSTS_MAX: usize = 1_000;
@@ -143,7 +145,7 @@ pub(super) fn history(args: &HistoryArgs) -> Result<(), ClientError> {
 }
 
 /// Prints the most liked posts once.
-pub(crate) fn top(args: &TopArgs) -> Result<(), ClientError> {
+pub(super) fn top(args: &TopArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let (mut left, mut cursor) = (args.limit.unwrap_or(TOP_POSTS), None);
     loop {

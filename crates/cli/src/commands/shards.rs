@@ -5,15 +5,15 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
-
 use likewise_api::shards::{MoveAnswer, ShardNode, ShardState, ShardsAnswer};
+use likewise_api::wording::{count, counted, sanitized};
 
 use super::members::table;
-use super::{note, print};
 use crate::args::shards::{ChangeArgs, ShardCommand};
 use crate::client::answer::Answer;
-use crate::client::{Client, ClientError, counted, encoded};
-use crate::top::wording::{count, sanitized};
+use crate::client::{Client, encoded};
+use crate::error::ClientError;
+use crate::output::{note, print};
 
 const PATH: &str = "/v1/cluster/shards";
 

@@ -4,14 +4,16 @@ use std::io::{self, BufRead, BufReader, Read, Write};
 use std::time::{Duration, Instant};
 
 use likewise_api::events::{ChangeData, CountData, GapData};
+use likewise_api::wording::{counted, sanitized};
 use serde::Deserialize;
 use serde_json::Value;
 use ureq::BodyReader;
 
 use crate::args::reads::WatchArgs;
 use crate::client::failover::Backoff;
-use crate::client::{Client, ClientError, counted, encoded};
-use crate::top::wording::sanitized;
+use crate::client::{Client, encoded};
+use crate::error::ClientError;
+use crate::output::print;
 
 /// The shortest time between two streams.
 const STREAM_INTERVAL: Duration = Duration::from_secs(1);
@@ -88,7 +90,7 @@ impl Watch {
                 // An empty line completes an event, and only then its id counts.
                 None if line.trim_end().is_empty() => {
                     if !name.is_empty() {
-                        super::print(self.shown(&name, &data))?;
+                        print(self.shown(&name, &data))?;
                     }
                     name.clear();
                     data = Value::Null;

@@ -3,11 +3,11 @@
 use std::sync::mpsc::{self, Receiver};
 use std::thread;
 
-use crate::client::ClientError;
-use crate::consumers::args::{ChangesArgs, Only};
+use crate::args::consumers::{ChangesArgs, Only};
 use crate::consumers::changes::cursor_file::CursorFile;
 use crate::consumers::changes::output::Output;
 use crate::consumers::feed::{Feed, Page, Position};
+use crate::error::ClientError;
 
 mod cursor_file;
 mod output;

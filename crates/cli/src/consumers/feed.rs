@@ -2,16 +2,17 @@
 
 use std::time::{Duration, Instant};
 
+use likewise_api::wording::sanitized;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
+use crate::args::consumers::FeedArgs;
+use crate::client::encoded;
 use crate::client::failover::{Failover, Fetched};
-use crate::client::{ClientError, encoded};
-use crate::commands::note;
-use crate::consumers::args::FeedArgs;
-use crate::consumers::error::ConsumerError;
 use crate::consumers::retries::{RETRY_TIME_MAX, Retries};
-use crate::top::wording::sanitized;
+use crate::error::ClientError;
+use crate::error::consumer::ConsumerError;
+use crate::output::note;
 
 /// The entries of a page. For larger ones, a node takes fresh memory from the kernel each time.
 const PAGE_ENTRIES: u32 = 2_500;

@@ -6,14 +6,10 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use likewise_node::signals;
 use parking_lot::Mutex;
 use tokio::task::JoinHandle;
 
-use crate::client::ClientError;
-use crate::commands::note;
-use crate::consumers::args::MirrorArgs;
-use crate::consumers::error::{ConsumerError, of_saved_cursor};
+use crate::args::consumers::MirrorArgs;
 use crate::consumers::feed::{Feed, Page, Position};
 use crate::consumers::mirror::batch::{Batch, Charset};
 use crate::consumers::mirror::database::Database;
@@ -21,6 +17,10 @@ use crate::consumers::mirror::progress::Progress;
 use crate::consumers::mirror::settings::Settings;
 use crate::consumers::mirror::tables::Tables;
 use crate::consumers::retries::Retries;
+use crate::error::ClientError;
+use crate::error::consumer::{ConsumerError, of_saved_cursor};
+use crate::output::note;
+use crate::signals;
 
 mod settings;
 mod password_file;

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use crate::client::failover::Backoff;
-use crate::commands::note;
+use crate::output::note;
 
 /// How long a command that is meant to end retries without any success. Then it fails.
 pub(super) const RETRY_TIME_MAX: Duration = Duration::from_secs(30);

@@ -6,16 +6,17 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Seek, Write};
-use std::ops::Bound::{Included, Unbounded};
 
 use likewise_api::time::At;
+use likewise_api::wording::{counted, sanitized};
+use likewise_import::like::{LINE_BYTES_MAX, Line};
+use likewise_import::look::Look;
+use likewise_import::source::Source;
 
-use crate::client::{Client, ClientError, counted};
-use crate::commands::{note, print_and_go_on};
-use crate::import::like::{LINE_BYTES_MAX, Line};
-use crate::import::look::Look;
-use crate::import::source::Source;
-use crate::top::wording::sanitized;
+use crate::client::Client;
+use crate::error::ClientError;
+use crate::import::unusable;
+use crate::output::{note, print_and_go_on};
 use crate::transfer::BLOCK_BYTES;
 
 /// The temporary files. A billion likes then take about 2 GB of memory. macOS allows 256 open files by default.
@@ -56,17 +57,20 @@ pub(super) fn run(
     as_json: bool,
 ) -> Result<(), ClientError> {
     let mut parts = Parts::new().map_err(unwritten)?;
-    let unusable = |fault| source.unusable(fault);
-    look.for_each_line(source, unusable, |_, line| parts.add(Side::File, &line))?;
+    look.for_each_line(
+        source,
+        |fault| unusable(source, fault),
+        |_, line| parts.add(Side::File, &line),
+    )?;
     source.bar.finish_and_clear();
     let apart = add_cluster(client, look, &mut parts)?;
-    let rejected = &look.pass.summary.rejected;
+    let rejected = look.rejected();
     let mut tally = Tally { apart, is_file_incomplete: rejected.count > 0, ..Tally::default() };
     for part in parts.0 {
         let bytes = read(part).map_err(unwritten)?;
         print_and_go_on(tally.compare(&bytes, as_json))?;
     }
-    note(&rejected.text(look.layout.unit()));
+    note(&rejected.text(look.unit()));
     if as_json {
         note(&tally.text());
     } else {
@@ -80,17 +84,6 @@ pub(super) fn run(
 
 /// Adds the export of the cluster. Returns how many of its likes can't be from this file.
 fn add_cluster(client: &Client, look: &Look, parts: &mut Parts) -> Result<u64, ClientError> {
-    let (summary, plan) = (&look.pass.summary, &look.plan);
-    let is_compared = |line: &Line<'_>| {
-        let group = line.group();
-        let mut later = summary.kinds.range::<str, _>((Included(group), Unbounded));
-        let has_group = later.next().is_some_and(|(kind, _)| {
-            kind == group || (group != line.kind() && kind.starts_with(group))
-        });
-        plan.post.may_give(&line.post)
-            && plan.user.may_give(&line.user)
-            && (has_group || summary.has_more_kinds || plan.is_export)
-    };
     let mut export = BufReader::with_capacity(BLOCK_BYTES, client.stream("/v1/export")?);
     let (mut bytes, mut apart) = (Vec::new(), 0);
     loop {
@@ -103,7 +96,7 @@ fn add_cluster(client: &Client, look: &Look, parts: &mut Parts) -> Result<u64, C
             let answer = String::from_utf8_lossy(&bytes).into();
             return Err(ClientError::Answer { url: client.url().to_owned(), answer });
         };
-        if is_compared(&line) {
+        if look.may_give(&line) {
             parts.add(Side::Cluster, &line)?;
         } else {
             apart += u64::from(line.liked);

@@ -3,24 +3,19 @@
 use std::sync::mpsc;
 use std::thread;
 
+use likewise_api::wording::counted;
 use likewise_api::writes::BulkAnswer;
+use likewise_import::batch::{Batch, for_each_batch};
+use likewise_import::look::Look;
+use likewise_import::source::Source;
+use likewise_import::summary::Rejected;
 use serde_json::json;
 
 use crate::args::import::ImportArgs;
-use crate::client::{Client, ClientError, counted};
-use crate::commands::{note, print_and_go_on};
-use crate::import::REQUEST_BYTES_MAX;
-use crate::import::like::{LINE_BYTES_MAX, Line};
-use crate::import::look::Look;
-use crate::import::source::Source;
-use crate::import::summary::Rejected;
-
-/// The lines of one request, with their numbers in the file.
-#[derive(Debug, Default)]
-pub(super) struct Batch {
-    pub(super) lines: Vec<u8>,
-    pub(super) numbers: Vec<u64>,
-}
+use crate::client::Client;
+use crate::error::ClientError;
+use crate::import::unusable;
+use crate::output::{note, print_and_go_on};
 
 /// The answers so far.
 #[derive(Debug, Default)]
@@ -42,8 +37,7 @@ pub(super) fn run(
     look: &mut Look,
 ) -> Result<(), ClientError> {
     let path = if args.anew { "/v1/likes?anew=all" } else { "/v1/likes" };
-    let mut imported =
-        Imported { rejected: look.pass.summary.rejected.clone(), ..Imported::default() };
+    let mut imported = Imported { rejected: look.rejected().clone(), ..Imported::default() };
     // The next request is prepared while the node works on this one. One thread sends all, so they stay in order.
     let (sender, batches) = mpsc::sync_channel::<Batch>(0);
     let result = thread::scope(|scope| {
@@ -54,12 +48,15 @@ pub(super) fn run(
             })
         });
         let read =
-            for_each_batch(source, look, args.again, move |batch| sender.send(batch).is_ok());
-        sending.join().expect("a panic aborts the process").and(read)
+            for_each_batch(source, look, args.again, &mut |batch| sender.send(batch).is_ok());
+        // The sending thread ends when the channel is closed.
+        drop(sender);
+        let sent = sending.join().expect("a panic aborts the process");
+        sent.and(read.map_err(|fault| unusable(source, fault)))
     });
     source.bar.finish_and_clear();
     if imported.lines > 0 || args.json {
-        imported.report(look.layout.unit(), args.json)?;
+        imported.report(look.unit(), args.json)?;
     }
     result.map_err(|cause| match imported.lines {
         0 => cause,
@@ -69,37 +66,13 @@ pub(super) fn run(
         },
     })?;
     match imported.rejected.count {
-        0 if imported.void > 0 && imported.void == imported.lines => Err(source.unusable(
+        0 if imported.void > 0 && imported.void == imported.lines => Err(unusable(
+            source,
             "clears or deletions keep all its likes away; to give them again, add --anew".into(),
         )),
         0 => Ok(()),
         lines => Err(ClientError::Rejected { lines }),
     }
-}
-
-/// Passes the requests for a file to `send`, until that returns `false`. Likes are written `again` by omitting their versions.
-pub(super) fn for_each_batch(
-    source: &Source,
-    look: &mut Look,
-    again: bool,
-    mut send: impl FnMut(Batch) -> bool,
-) -> Result<(), ClientError> {
-    let mut batch = Batch::default();
-    // `Err(None)` is the end of the sender, which has its own error.
-    let read = look.for_each_line(source, Some, |number, line| {
-        let line = Line { seen: line.seen.filter(|_| !again), ..line };
-        serde_json::to_writer(&mut batch.lines, &line).expect("likes serialize to JSON");
-        batch.lines.push(b'\n');
-        batch.numbers.push(number);
-        let is_full = batch.lines.len() > REQUEST_BYTES_MAX - LINE_BYTES_MAX;
-        if is_full && !send(std::mem::take(&mut batch)) { Err(None) } else { Ok(()) }
-    });
-    match read {
-        Err(Some(fault)) => return Err(source.unusable(fault)),
-        Ok(()) if !batch.numbers.is_empty() => _ = send(batch),
-        Ok(()) | Err(None) => {}
-    }
-    Ok(())
 }
 
 impl Imported {

@@ -12,9 +12,10 @@ use tokio_rustls::TlsConnector;
 use super::http::{Http, request_with};
 use super::{Measured, run as run_load, run_under_tls};
 use crate::args::BenchArgs;
+use crate::client::Client;
 use crate::client::trust::{Trust, host};
-use crate::client::{Client, ClientError};
-use crate::commands::print;
+use crate::error::ClientError;
+use crate::output::print;
 
 /// The number of posts that one run writes to.
 const POSTS: u64 = 1_000;

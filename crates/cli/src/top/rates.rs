@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::top::metrics_text::{Line, parse};
+use crate::client::metrics_text::{Line, parse};
 
 /// The maximum number of latency buckets. A node has 17; further ones are ignored.
 const BUCKETS_MAX: usize = 100;

@@ -12,7 +12,8 @@ use crate::args::NodeArgs;
 use crate::args::reads::TopArgs;
 use crate::client::answer::Answer;
 use crate::client::trust::Trust;
-use crate::client::{Client, ClientError, encoded};
+use crate::client::{Client, encoded};
+use crate::error::ClientError;
 use crate::top::keys::Action;
 use crate::top::rates::Metrics;
 

@@ -1,5 +1,6 @@
 //! Draws the screen. It depends only on the model.
 
+use likewise_api::wording::{count, sanitized};
 use ratatui::Frame;
 use ratatui::layout::{Alignment, Constraint, Layout, Rect};
 use ratatui::style::Style;
@@ -9,7 +10,7 @@ use ratatui::widgets::{Block, Clear, Paragraph, Wrap};
 use crate::top::keys::HELP;
 use crate::top::model::{Connection, Focus, Model, Prompt};
 use crate::top::theme::Theme;
-use crate::top::wording::{count, sanitized, time};
+use crate::top::wording::time;
 
 mod members;
 mod opened;

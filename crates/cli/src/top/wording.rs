@@ -1,23 +1,11 @@
-//! Formats numbers, times and untrusted text for the terminal.
+//! Formats numbers and times for the terminal.
 
 use std::time::Duration;
 
+use likewise_api::wording::count;
+
 /// Shown instead of an unknown value.
 pub(super) const UNKNOWN: &str = "-";
-
-/// A count with thousands separators.
-#[must_use]
-pub fn count(count: u64) -> String {
-    let digits = count.to_string();
-    let mut text = String::new();
-    for (index, digit) in digits.chars().enumerate() {
-        if index > 0 && (digits.len() - index).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
-}
 
 /// A difference with its sign; empty if there is none.
 pub(super) fn change(change: i64) -> String {
@@ -70,23 +58,12 @@ pub(super) fn time(time: Duration) -> String {
     }
 }
 
-/// Makes untrusted text safe for a terminal: replaces control characters and those that change the text direction.
-/// The joiner U+200D stays, because emoji contain it.
-pub(crate) fn sanitized(text: &str) -> String {
-    let is_hidden = |c: char| {
-        c.is_control()
-            || matches!(c, '\u{200b}' | '\u{200c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-    };
-    text.chars().map(|c| if is_hidden(c) { '\u{fffd}' } else { c }).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn numbers_have_a_readable_precision() {
-        assert_eq!([0, 999, 1_000, 1_234_567].map(count), ["0", "999", "1,000", "1,234,567"]);
         assert_eq!([0, 5, -1_000].map(change), ["", "+5", "-1,000"]);
         assert_eq!([0.0, 0.25, 12_345.6].map(rate), ["0 /s", "0.2 /s", "12,346 /s"]);
         assert_eq!([0.0, 1_536.0, 3e6].map(byte_rate), ["0 B/s", "1.5 KiB/s", "2.9 MiB/s"]);
@@ -95,10 +72,5 @@ mod tests {
             [1_000, 250, 12_400].map(|ms| time(Duration::from_millis(ms))),
             ["1 s", "0.2 s", "12 s"]
         );
-    }
-
-    #[test]
-    fn control_characters_are_replaced() {
-        assert_eq!(sanitized("a\x1b[2Jb\n\u{202e}c\u{e9}"), "a\u{fffd}[2Jb\u{fffd}\u{fffd}c\u{e9}");
     }
 }

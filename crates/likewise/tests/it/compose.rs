@@ -138,7 +138,7 @@ fn compose_creates_the_key_file_that_the_nodes_read() {
     let key = &compose["services"]["key"];
     let line = [vec!["likewise"], words(&key["command"])].concat();
     let line: Vec<String> = line.into_iter().map(str::to_owned).collect();
-    let Client::Keygen(arguments) = client(&line) else { panic!("not `keygen`: {line:?}") };
+    let Command::Keygen(arguments) = parsed(&line) else { panic!("not `keygen`: {line:?}") };
     // A second `up` must neither fail nor replace the key.
     assert!(arguments.keep);
     let file = arguments.file.unwrap();

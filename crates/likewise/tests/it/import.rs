@@ -36,7 +36,7 @@ fn every_sample_gives_the_same_likes_also_when_imported_twice() {
         (sea, "7", "2024-03-03T00:00:00Z"),
         (sea, "josé", "2024-03-02T21:05:00Z"),
     ];
-    let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../cli/tests/imports");
+    let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../import/tests/imports");
     for (name, ignored) in [
         ("array.json", ""),
         ("excel-semicolon-bom.csv", ""),
@@ -143,7 +143,7 @@ fn a_file_of_only_rejected_likes_names_each_of_them() {
 fn a_dry_run_prints_the_plan_of_the_manual_and_needs_no_node() {
     let manual = include_str!("../../../../docs/building/import.md");
     let (plan, _) = manual.split_once("```text\n").unwrap().1.split_once("```").unwrap();
-    let table = include_str!("../../../cli/tests/imports/harder/votes-score.csv");
+    let table = include_str!("../../../import/tests/imports/harder/votes-score.csv");
     let flags = ["import", "-", "--dry-run", "--user", "person_id", "--kind", "score", "--map"];
     let dry_run =
         |more: &[&str]| run_with_input("http://127.0.0.1:1", &[&flags, more].concat(), table);

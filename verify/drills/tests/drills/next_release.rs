@@ -7,7 +7,7 @@ use std::time::Instant;
 use likewise::args::{Args, Command};
 use likewise::banner::Banner;
 use likewise::{Config, Server, logging};
-use likewise_node::signals;
+use likewise_cli::signals;
 
 use super::print;
 

@@ -10,12 +10,13 @@ use likewise_backup::writer::Writer;
 
 use super::{Follower, is_invalid, log};
 use crate::args::backup::FollowArgs;
-use crate::backup::error::TargetError;
 use crate::backup::piece::{Piece, id_of};
 use crate::backup::restore::for_each_part;
 use crate::backup::series::{Series, SeriesName};
+use crate::client::encoded;
 use crate::client::failover::{Failover, Fetched};
-use crate::client::{ClientError, encoded};
+use crate::error::ClientError;
+use crate::error::target::TargetError;
 
 /// The entries that a request asks for, which is the most that a node allows.
 const PAGE_ENTRIES: usize = 10_000;

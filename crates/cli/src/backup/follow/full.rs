@@ -7,10 +7,10 @@ use jiff::Timestamp;
 
 use super::appender::Appender;
 use super::{Failures, Follower, log, sample};
-use crate::backup::error::TargetError;
 use crate::backup::series::{Series, SeriesName};
-use crate::client::ClientError;
 use crate::client::failover::Failover;
+use crate::error::ClientError;
+use crate::error::target::TargetError;
 
 /// The longest time between two looks at whether a full backup is due.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);

@@ -18,7 +18,7 @@ use tokio::sync::Semaphore;
 use super::log;
 use crate::backup::piece::Piece;
 use crate::backup::series::Series;
-use crate::client::ClientError;
+use crate::error::ClientError;
 
 /// Open connections. Further ones wait.
 const CONNECTIONS_MAX: usize = 16;

@@ -12,10 +12,11 @@ use serde_json::json;
 
 use super::Follower;
 use crate::args::NodeArgs;
-use crate::backup::error::TargetError;
 use crate::backup::series::{Series, SeriesName};
+use crate::client::Client;
 use crate::client::failover::Failover;
-use crate::client::{Client, ClientError};
+use crate::error::ClientError;
+use crate::error::target::TargetError;
 
 /// How many pieces are read, spread evenly over the series.
 const PIECES_MAX: usize = 16;

@@ -5,7 +5,7 @@ use std::io::{self, BufReader, Read, Seek, SeekFrom};
 use object_store::{MultipartUpload, ObjectStoreExt};
 
 use super::S3;
-use crate::client::ClientError;
+use crate::error::ClientError;
 
 /// The bytes of a part, which is held in memory. S3 accepts 10,000 parts, and so a backup of 156 GiB.
 const PART_BYTES: usize = 16 << 20;

@@ -12,8 +12,8 @@ use object_store::client::{
 use ureq::http::{Method, Request};
 use ureq::{Agent, AsSendBody};
 
-use crate::client::ClientError;
 use crate::client::trust::Trust;
+use crate::error::ClientError;
 
 /// How long opening a connection may take.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);

@@ -4,8 +4,8 @@ use std::fs::{File, TryLockError};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
-use crate::client::ClientError;
-use crate::consumers::error::{ConsumerError, of_saved_cursor};
+use crate::error::ClientError;
+use crate::error::consumer::{ConsumerError, of_saved_cursor};
 use crate::transfer::sync_folder;
 
 /// The longest cursor file, in bytes. A longer cursor would not fit into a request.

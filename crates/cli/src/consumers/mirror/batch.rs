@@ -5,8 +5,8 @@ use std::borrow::Cow;
 use likewise_api::changes::Change;
 use serde_json::Value;
 
-use crate::client::ClientError;
 use crate::consumers::feed::Page;
+use crate::error::ClientError;
 
 /// The beginning of an id that is stored as the hexadecimal digits of its UTF-8.
 pub(super) const HEX_PREFIX: &str = "likewise-hex:";

@@ -4,13 +4,13 @@ use std::error::Error as _;
 use std::io;
 use std::time::Duration;
 
+use likewise_api::wording::sanitized;
 use tokio_postgres::{Client, Config, Error};
 use tokio_postgres_rustls::MakeRustlsConnect;
 
-use crate::consumers::error::ConsumerError;
 use crate::consumers::mirror::settings::Settings;
 use crate::consumers::mirror::tls;
-use crate::top::wording::sanitized;
+use crate::error::consumer::ConsumerError;
 
 /// The settings of each session.
 ///

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use likewise_access::reload;
 
-use crate::commands::note;
+use crate::output::note;
 
 /// The password for a host, port, database and user. Like libpq, it ignores a file that it must not or can't read.
 pub(super) fn load(file: &Path, login: [&str; 4]) -> Option<String> {

@@ -2,8 +2,9 @@
 
 use std::time::{Duration, Instant};
 
+use likewise_api::wording::count;
+
 use crate::consumers::feed::Page;
-use crate::top::wording::count;
 
 /// The time between two lines. An idle mirror writes none.
 const INTERVAL: Duration = Duration::from_secs(10);

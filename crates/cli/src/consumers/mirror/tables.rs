@@ -6,12 +6,12 @@ use ring::digest::{SHA256, digest};
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Error, Transaction};
 
-use crate::commands::note;
-use crate::consumers::args::MirrorArgs;
-use crate::consumers::error::ConsumerError;
+use crate::args::consumers::MirrorArgs;
 use crate::consumers::feed::Page;
 use crate::consumers::mirror::batch::{Batch, Charset, Columns, HEX_PREFIX};
 use crate::consumers::mirror::database::Database;
+use crate::error::consumer::ConsumerError;
+use crate::output::note;
 
 /// How often a second mirror tries to take the lock. A statement that waits for it would hold back vacuum.
 const LOCK_INTERVAL: Duration = Duration::from_millis(500);

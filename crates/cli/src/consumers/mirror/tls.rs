@@ -4,7 +4,6 @@ use std::path::Path;
 use std::sync::Arc;
 
 use likewise_access::reload;
-use likewise_server::tls::certificates_of;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
 use rustls::crypto::{self, WebPkiSupportedAlgorithms, ring};
@@ -150,7 +149,7 @@ impl ServerCertVerifier for Verifier {
 }
 
 fn certificates(setting: &str, file: &str) -> Result<Vec<CertificateDer<'static>>, String> {
-    let found: Result<Vec<_>, _> = certificates_of(&read(setting, file)?).collect();
+    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&read(setting, file)?).collect();
     let found = found.ok().filter(|certificates| !certificates.is_empty());
     found.ok_or_else(|| format!("{setting} {file} has no certificate; use a file in PEM format"))
 }

@@ -1,5 +1,6 @@
 //! The table of members.
 
+use likewise_api::wording::{count, sanitized};
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Rect};
 use ratatui::widgets::{Cell, Row, Table, TableState};
@@ -8,7 +9,7 @@ use crate::top::model::{Focus, Model};
 use crate::top::sample::Member;
 use crate::top::screen::{current, framed};
 use crate::top::theme::Theme;
-use crate::top::wording::{UNKNOWN, count, sanitized};
+use crate::top::wording::UNKNOWN;
 
 /// The width below which names need the room of other columns.
 const NARROW: u16 = 60;

@@ -1,15 +1,14 @@
 //! The open post: its count, and who liked it last.
 
+use likewise_api::wording::{counted, sanitized};
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Rect};
 use ratatui::text::Line;
 use ratatui::widgets::{Clear, Paragraph};
 
-use crate::client::counted;
 use crate::top::model::Model;
 use crate::top::screen::framed;
 use crate::top::theme::Theme;
-use crate::top::wording::sanitized;
 
 /// The largest size, in columns and rows.
 const SIZE_MAX: (u16, u16) = (72, 24);

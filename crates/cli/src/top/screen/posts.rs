@@ -1,5 +1,6 @@
 //! The table of the most liked posts.
 
+use likewise_api::wording::{count, sanitized};
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Rect};
 use ratatui::widgets::{Cell, Row, Table, TableState};
@@ -7,7 +8,7 @@ use ratatui::widgets::{Cell, Row, Table, TableState};
 use crate::top::model::{Focus, Model};
 use crate::top::screen::{current, framed};
 use crate::top::theme::Theme;
-use crate::top::wording::{change, count, sanitized};
+use crate::top::wording::change;
 
 /// Draws the table.
 pub(super) fn draw(

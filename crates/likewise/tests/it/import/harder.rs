@@ -29,7 +29,7 @@ fn has_result(result: &Value, case: &Value, ended: &Ended, likes: &[Value]) -> b
 
 #[test]
 fn every_file_is_imported_rightly_or_refused() {
-    let files = Path::new(env!("CARGO_MANIFEST_DIR")).join("../cli/tests/imports/harder");
+    let files = Path::new(env!("CARGO_MANIFEST_DIR")).join("../import/tests/imports/harder");
     let cases: Value =
         serde_json::from_slice(&std::fs::read(files.join("expected.json")).unwrap()).unwrap();
     let mut only_refused = Vec::new();

@@ -1,0 +1,47 @@
+//! How the commands show the counts and the ids of responses and files to people.
+
+/// A count with its noun: "1 like", "2 likes".
+#[must_use]
+pub fn counted(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// A count with thousands separators.
+#[must_use]
+pub fn count(count: u64) -> String {
+    let digits = count.to_string();
+    let mut text = String::new();
+    for (index, digit) in digits.chars().enumerate() {
+        if index > 0 && (digits.len() - index).is_multiple_of(3) {
+            text.push(',');
+        }
+        text.push(digit);
+    }
+    text
+}
+
+/// Makes untrusted text safe for a terminal: replaces control characters and those that change the text direction.
+/// The joiner U+200D stays, because emoji contain it.
+#[must_use]
+pub fn sanitized(text: &str) -> String {
+    let is_hidden = |c: char| {
+        c.is_control()
+            || matches!(c, '\u{200b}' | '\u{200c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+    };
+    text.chars().map(|c| if is_hidden(c) { '\u{fffd}' } else { c }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn thousands_are_separated() {
+        assert_eq!([0, 999, 1_000, 1_234_567].map(count), ["0", "999", "1,000", "1,234,567"]);
+    }
+
+    #[test]
+    fn control_characters_are_replaced() {
+        assert_eq!(sanitized("a\x1b[2Jb\n\u{202e}c\u{e9}"), "a\u{fffd}[2Jb\u{fffd}\u{fffd}c\u{e9}");
+    }
+}

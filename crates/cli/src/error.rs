@@ -1,0 +1,207 @@
+//! The errors of commands, each with its remedy and its exit code.
+
+use std::io;
+use std::path::PathBuf;
+
+use likewise_api::wording::counted;
+use likewise_backup::error::BackupError;
+use thiserror::Error;
+use ureq::http::StatusCode;
+
+use crate::error::consumer::ConsumerError;
+use crate::error::target::TargetError;
+use crate::error::token::TokenError;
+
+pub mod consumer;
+pub mod target;
+pub mod token;
+
+/// Why a command failed.
+#[derive(Debug, Error)]
+pub enum ClientError {
+    /// The URL can't be that of a node.
+    #[error("invalid URL {url:?}: {remedy}")]
+    Url {
+        /// The URL.
+        url: String,
+        /// What to use instead.
+        remedy: &'static str,
+    },
+    /// The client token is missing or invalid.
+    #[error(transparent)]
+    Token(TokenError),
+    /// A consumer of the change feed failed.
+    #[error(transparent)]
+    Consumer(#[from] ConsumerError),
+    /// The connection could not be opened, or was lost.
+    #[error("can't reach {url}: {source}; {}", connection_remedy(url))]
+    Unreachable {
+        /// The URL of the node.
+        url: String,
+        /// What happened.
+        source: ureq::Error,
+    },
+    /// The node refused the request.
+    #[error("{detail} (status {}){}", status.as_u16(), token_remedy(*status))]
+    Refused {
+        /// The status.
+        status: StatusCode,
+        /// The reason that the node gave.
+        detail: String,
+    },
+    /// The answer is not one that a node gives.
+    #[error(
+        "unexpected answer from {url}: {:?}; check that --url is a Likewise node",
+        excerpt(answer)
+    )]
+    Answer {
+        /// The URL.
+        url: String,
+        /// The answer.
+        answer: String,
+    },
+    /// A file can't be read or written.
+    #[error("can't {what}: {source}")]
+    File {
+        /// What was tried, and on which file.
+        what: String,
+        /// The system's error.
+        source: io::Error,
+    },
+    /// An import or a restore stopped before its end.
+    #[error("{cause}; {after}, and it is safe to start again")]
+    Interrupted {
+        /// The progress until then.
+        after: String,
+        /// What stopped it.
+        #[source]
+        cause: Box<Self>,
+    },
+    /// A post does not have the expected number of likes.
+    #[error(
+        "expected {} of {post:?} at {url}, found {found}; run `likewise members` to see whether all nodes are in sync",
+        counted(*expected, "like")
+    )]
+    Unexpected {
+        /// The URL of the node.
+        url: String,
+        /// The post.
+        post: String,
+        /// The expected number of likes.
+        expected: u64,
+        /// The actual number.
+        found: u64,
+    },
+    /// A shard that is to be removed is still needed.
+    #[error(
+        "shard {0} still holds slots; run `likewise shard close {0} --wait` before you remove its nodes"
+    )]
+    ShardInUse(String),
+    /// It is unknown what a member holds.
+    #[error(
+        "{0} does not answer, and may have likes to hand over; start it, or run `likewise forget {0}` if it will not return"
+    )]
+    MemberSilent(String),
+    /// Some lines of an import were rejected.
+    #[error("rejected {}; any others are imported, so remove the cause and import the file again", counted(*lines, "line"))]
+    Rejected {
+        /// How many.
+        lines: u64,
+    },
+    /// A file and the cluster don't have the same likes.
+    #[error(
+        "found {} and {}; while users write, compare a fresh file and look at what stays",
+        counted(*differences, "difference"),
+        counted(*rejected, "rejected line")
+    )]
+    Different {
+        /// The likes that only one of them has.
+        differences: u64,
+        /// The lines of the file that are no likes.
+        rejected: u64,
+    },
+    /// A file has nothing to import, or not in a form that can be read.
+    #[error("can't import {file}: {problem}")]
+    Unusable {
+        /// The file.
+        file: String,
+        /// What is wrong with it, and what to do.
+        problem: String,
+    },
+    /// A restore with `--anew` can't do what was asked for.
+    #[error("nothing was restored: {0}")]
+    NotRestored(String),
+    /// A backup would overwrite a file.
+    #[error("{} already exists; choose another name, or overwrite it with --force", file.display())]
+    Exists {
+        /// The file.
+        file: PathBuf,
+    },
+    /// The backup that a node sent is incomplete or damaged.
+    #[error("invalid backup from {url}: {error}; try again")]
+    Incomplete {
+        /// The URL of the node.
+        url: String,
+        /// What is wrong with it.
+        #[source]
+        error: BackupError,
+    },
+    /// A file is not a backup, or a damaged one.
+    #[error("invalid backup {file}: {error}; use another copy of it or another backup")]
+    Damaged {
+        /// The file.
+        file: String,
+        /// What is wrong with it.
+        #[source]
+        error: BackupError,
+    },
+    /// A bucket or the target of a continuous backup can't be used.
+    #[error(transparent)]
+    Target(#[from] TargetError),
+    /// Standard input can't be restored: it can be read only once, and a backup is verified first.
+    #[error(
+        "can't restore from standard input, because a backup is verified before it is restored; use a file"
+    )]
+    Unchecked,
+}
+
+impl ClientError {
+    /// The exit code of the process.
+    #[must_use]
+    pub fn exit_code(&self) -> u8 {
+        match self {
+            Self::Interrupted { cause, .. } => cause.exit_code(),
+            Self::Consumer(error) => error.exit_code(),
+            Self::Url { .. } | Self::Token(_) | Self::Unchecked => 2,
+            Self::Target(TargetError::Usage(_)) => 2,
+            Self::Unreachable { .. } => 3,
+            _ => 1,
+        }
+    }
+
+    /// Adds to a system error what was tried, as in "read FILE".
+    pub fn file(what: impl Into<String>) -> impl FnOnce(io::Error) -> Self {
+        |source| Self::File { what: what.into(), source }
+    }
+}
+
+fn connection_remedy(url: &str) -> &'static str {
+    match url.starts_with("https://") {
+        true => "check --url, and --ca-file if the node has a certificate of a private CA",
+        false => "start a node with `likewise serve`, or set its URL with --url",
+    }
+}
+
+fn token_remedy(status: StatusCode) -> &'static str {
+    match status {
+        StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {
+            "; set a client token with --token-file or LIKEWISE_TOKEN"
+        }
+        _ => "",
+    }
+}
+
+/// The beginning of an answer, for an error message.
+pub(crate) fn excerpt(answer: &str) -> String {
+    answer.trim().chars().take(200).collect()
+}

@@ -1,0 +1,116 @@
+//! The versions of likes in a file that does not have them.
+//!
+//! A like counts as the first one of its user: it raises the version from 0 to 1, and so changes nothing if the user has
+//! removed the like since. If the file itself removes a like, gives it again or switches a vote, its rows count on from there.
+//! So the last row wins, and importing the file again changes nothing.
+//!
+//! Only likes that have several rows take memory. The first pass finds them with a Bloom filter.
+
+use std::collections::HashMap;
+use std::hash::{BuildHasher, RandomState};
+
+use likewise_state::value::Time;
+
+use crate::Fault;
+use crate::like::Line;
+use crate::plan::Plan;
+
+/// The largest filter. With 100 million rows, it takes 3 in 100 for repeated, which costs only their memory.
+const FILTER_BYTES_MAX: u64 = 64 << 20;
+
+/// The likes that can have several rows. Each takes about 50 bytes.
+const REPEATED_MAX: usize = 14_000_000;
+
+/// The likes that may have several rows.
+#[derive(Debug)]
+pub(crate) struct History {
+    hasher: RandomState,
+    /// Empty until the first row needs it.
+    filter: Vec<u64>,
+    filter_words: usize,
+    /// By a hash of post, group and user: what the rows so far have made of the like.
+    repeated: HashMap<u64, Entry>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Entry {
+    version: u32,
+    /// A hash of the kind.
+    choice: u32,
+    at: Option<Time>,
+}
+
+impl History {
+    /// For a file of this size.
+    pub(crate) fn new(bytes: u64) -> Self {
+        let filter_words = (bytes.clamp(64, FILTER_BYTES_MAX) / 8) as usize;
+        Self {
+            hasher: RandomState::new(),
+            filter: Vec::new(),
+            filter_words,
+            repeated: HashMap::new(),
+        }
+    }
+
+    /// Notes a row in the first pass.
+    pub(crate) fn note(&mut self, line: &Line<'_>, plan: &Plan) -> Result<(), Fault> {
+        if line.seen.is_some() || !(plan.has_unlikes || !line.liked || line.group() != line.kind())
+        {
+            return Ok(());
+        }
+        if self.filter.is_empty() {
+            self.filter = vec![0; self.filter_words];
+        }
+        let hash = self.hash(line);
+        let bits = (0..4).fold(0, |bits, index| bits | 1 << (hash >> (6 * index) & 63));
+        let word = &mut self.filter[(hash >> 24) as usize % self.filter_words];
+        if *word & bits == bits {
+            self.repeated.insert(hash, Entry::default());
+        }
+        *word |= bits;
+        if self.repeated.len() > REPEATED_MAX {
+            return Err(Fault(format!(
+                "more than {REPEATED_MAX} of its likes may have several rows; divide the file by posts"
+            )));
+        }
+        Ok(())
+    }
+
+    /// Gives a line its version in the second pass. `None` if the line must not be sent.
+    pub(crate) fn place<'a>(&mut self, mut line: Line<'a>, plan: &'a Plan) -> Option<Line<'a>> {
+        if line.seen.is_some() {
+            return Some(line);
+        }
+        let hash = (!self.repeated.is_empty()).then(|| self.hash(&line));
+        let mut only = Entry::default();
+        let entry = hash.and_then(|hash| self.repeated.get_mut(&hash)).unwrap_or(&mut only);
+        let at = line.at.map(|at| at.0);
+        // In a file that has its newest rows first, this row is obsolete.
+        if at.is_some() && at < entry.at {
+            return None;
+        }
+        entry.at = at.or(entry.at);
+        let hash_of = |kind: &str| self.hasher.hash_one(kind) as u32;
+        if line.is_abstention() {
+            let mut kinds = plan.map.iter().map(|(_, kind)| kind.as_str());
+            line.kind = Some(kinds.find(|kind| hash_of(kind) == entry.choice)?.into());
+        }
+        let choice = if line.group() == line.kind() { 0 } else { hash_of(line.kind()) };
+        let (is_liked, is_other) = (entry.version % 2 == 1, entry.choice != choice);
+        let seen = match line.liked {
+            true if is_liked && is_other => entry.version + 1,
+            // A repeated row is sent like the first one.
+            true => entry.version - u32::from(is_liked),
+            false if entry.version == 0 && plan.removes_likes => 1,
+            false if entry.version == 0 || is_other => return None,
+            false => entry.version,
+        };
+        entry.version = seen + u32::from((seen % 2 == 1) != line.liked);
+        entry.choice = choice;
+        Some(Line { seen: Some(seen.into()), ..line })
+    }
+
+    fn hash(&self, line: &Line<'_>) -> u64 {
+        self.hasher.hash_one([&line.post, line.group(), &line.user])
+    }
+}

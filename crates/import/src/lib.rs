@@ -1,0 +1,57 @@
+//! Reads likes from files, as databases and people export them. This crate knows nothing of nodes or HTTP.
+//!
+//! ```text
+//!                                 ┌─ look:  survey of the columns ──> plan, or doubts ──> preview
+//! file ──> source ──> rows ───────┤                                     │
+//!          UTF-8      table, json └─ then:  like ──> history ──> batch
+//! ```
+//!
+//! The first pass reads the whole file before the second pass gives any like. Each pass streams, so memory does not grow
+//! with the file. The crate is a part of the `likewise` binary, and its Rust names can change with every release.
+
+use std::io;
+
+pub mod reading;
+// From bytes to rows.
+pub mod source;
+mod layout;
+mod row;
+mod rows;
+mod table;
+mod json;
+// From cells to values.
+mod words;
+mod id;
+mod date;
+// From rows to a plan.
+pub mod look;
+mod survey;
+mod names;
+mod template;
+mod plan;
+mod doubt;
+pub mod summary;
+pub mod preview;
+// From rows to likes.
+pub mod like;
+mod history;
+pub mod batch;
+
+/// What is wrong with a whole file, and what to do.
+#[derive(Debug)]
+pub struct Fault(pub String);
+
+impl From<&str> for Fault {
+    fn from(problem: &str) -> Self {
+        Self(problem.to_owned())
+    }
+}
+
+impl From<io::Error> for Fault {
+    fn from(error: io::Error) -> Self {
+        Self(format!("it can't be read to its end: {error}"))
+    }
+}
+
+#[cfg(test)]
+mod tests;

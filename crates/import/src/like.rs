@@ -1,0 +1,177 @@
+//! Turns a row into a line of `POST /v1/likes`, as a plan says.
+
+use std::borrow::Cow;
+
+use jiff::Timestamp;
+use likewise_api::time::At;
+use likewise_state::id::{Kind, Like};
+use likewise_state::value::Time;
+use serde::{Deserialize, Serialize};
+
+use crate::doubt::excerpt;
+use crate::plan::{Plan, Test};
+use crate::row::{Cell, Form, Row};
+use crate::{date, id, words};
+
+/// More than the longest line, in bytes: valid ids and a kind of which every character is escaped.
+pub const LINE_BYTES_MAX: usize = 16 << 10;
+
+/// A line of `POST /v1/likes`, and of an export.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Line<'a> {
+    /// The post.
+    #[serde(borrow)]
+    pub post: Cow<'a, str>,
+    /// The user.
+    #[serde(borrow)]
+    pub user: Cow<'a, str>,
+    /// `None` is the default kind.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<Cow<'a, str>>,
+    /// Whether the user likes the post.
+    pub liked: bool,
+    /// The version that the line builds on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub seen: Option<u64>,
+    /// The time of the like.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub at: Option<At>,
+}
+
+impl Line<'_> {
+    /// The name of the kind.
+    #[must_use]
+    pub fn kind(&self) -> &str {
+        self.kind.as_deref().unwrap_or("like")
+    }
+
+    /// Whether the line says that the user has no choice in a group. No node takes such a line.
+    pub(crate) fn is_abstention(&self) -> bool {
+        self.kind.as_deref().is_some_and(|kind| Kind::new_or_group(kind).is_ok_and(Kind::is_group))
+    }
+
+    /// The group of a choice, and else the kind: a user has one entry for it.
+    #[must_use]
+    pub fn group(&self) -> &str {
+        let kind = self.kind.as_deref().and_then(|kind| Kind::new_or_group(kind).ok());
+        kind.and_then(Kind::group).map_or_else(|| self.kind(), Kind::as_str)
+    }
+}
+
+impl Plan {
+    /// The line for a row; `None` if the plan leaves the row out. A time after `now` is an error.
+    pub(crate) fn read<'a>(
+        &'a self,
+        row: &'a Row,
+        now: Timestamp,
+    ) -> Result<Option<Line<'a>>, String> {
+        if let Some(problem) = &row.problem {
+            return Err(problem.clone());
+        }
+        if self.deleted.iter().any(|test| test.marks_removal(row)) {
+            return Ok(None);
+        }
+        let post = self.post.fill(row, |column, cell| self.styles[column].read("post", cell))?;
+        let user = self.user.fill(row, |column, cell| self.styles[column].read("user", cell))?;
+        let kind = self.kind_of(row)?;
+        if !self.map.is_empty() && kind.as_deref() == Some("") {
+            // In a log of votes, such a row takes back the user's vote.
+            let at = self.time_of(row, now).unwrap_or_default();
+            let none = |group: &'a str| Line {
+                post,
+                user,
+                kind: Some(group.into()),
+                liked: false,
+                seen: None,
+                at,
+            };
+            return Ok(self.mapped_group().map(none));
+        }
+        let liked = self.liked.as_ref().map_or(Ok(true), |test| test.says_liked(row))?;
+        let seen =
+            self.seen.and_then(|column| row.cell(column).value()).map(str::parse).transpose();
+        let seen = seen.map_err(|_| "its `seen` is not a version, an integer from 0")?;
+        let line = Line { post, user, kind, liked, seen, at: self.time_of(row, now)? };
+        Like::new(&line.post, line.kind(), &line.user).map_err(|error| error.to_string())?;
+        Ok(Some(line))
+    }
+
+    fn kind_of<'a>(&'a self, row: &'a Row) -> Result<Option<Cow<'a, str>>, String> {
+        let Some(template) = &self.kind else { return Ok(None) };
+        // `Err(None)` is a cell without a value.
+        let text = template.fill(row, |_, cell| match cell.form {
+            Form::Broken => Err(Some(id::broken("kind", cell.text))),
+            Form::List => Err(Some("its kind is a list".to_owned())),
+            Form::Quoted | Form::Bare if self.is_export => Ok(cell.text.into()),
+            Form::Quoted if self.map.is_empty() && !matches!(cell.text, "" | "NULL") => {
+                Ok(cell.text.into())
+            }
+            _ => cell.value().map(Cow::Borrowed).ok_or(None),
+        });
+        let text = text.map(Some).or_else(|problem| problem.map_or(Ok(None), Err))?;
+        if self.map.is_empty() {
+            return Ok(text.map(|it| if self.lowers { it.to_ascii_lowercase().into() } else { it }));
+        }
+        let value = text.as_deref().unwrap_or_default();
+        let found = self.map.iter().find(|(known, _)| known == value);
+        let (_, kind) = found.ok_or_else(|| format!("--map has no kind for {}", excerpt(value)))?;
+        Ok(Some(kind.as_str().into()))
+    }
+
+    fn time_of(&self, row: &Row, now: Timestamp) -> Result<Option<At>, String> {
+        let value = |_, cell| Cell::value(cell).map(Cow::Borrowed).ok_or(());
+        let Some(Ok(text)) = self.at.as_ref().map(|at| at.fill(row, value)) else {
+            return Ok(None);
+        };
+        if id::is_rounded(&text) {
+            return Err(id::rounded("time", &text));
+        }
+        let Some(written) = date::read(&text, self.order)? else { return Ok(None) };
+        let time = u32::try_from(written.time.as_second()).ok().and_then(Time::new);
+        match time.filter(|_| self.is_export || !written.is_future(now)) {
+            Some(time) => Ok(Some(At(time))),
+            None => {
+                Err(format!("its time {} is in the future; correct or remove it", excerpt(&text)))
+            }
+        }
+    }
+}
+
+impl Test {
+    fn has_value(values: &[String], cell: Cell<'_>) -> bool {
+        values.iter().any(|value| value == cell.value().unwrap_or_default())
+    }
+
+    fn marks_removal(&self, row: &Row) -> bool {
+        let cell = row.cell(self.column);
+        match &self.values {
+            Some(values) => Self::has_value(values, cell),
+            None => cell.value().is_some_and(|value| is_removal(value) != Some(false)),
+        }
+    }
+
+    fn says_liked(&self, row: &Row) -> Result<bool, String> {
+        let cell = row.cell(self.column);
+        match (&self.values, cell.value()) {
+            (Some(values), _) => Ok(Self::has_value(values, cell)),
+            (None, _) if cell.form == Form::Absent => Ok(true),
+            (None, None) => Err("it does not say whether the user likes the post".to_owned()),
+            (None, Some(value)) => words::flag(value).ok_or_else(|| {
+                format!("{} is neither true nor false; name the values of likes with --liked COLUMN=VALUE", excerpt(value))
+            }),
+        }
+    }
+}
+
+/// Whether a value marks a row as removed: a flag, or a time that is no placeholder. `None` if it is neither.
+pub(crate) fn is_removal(value: &str) -> Option<bool> {
+    words::flag(value).or_else(|| {
+        let written = date::read_in_any_order(value).ok()?;
+        // Unique indexes need a value for "never": the first second that a column can hold, or one in the future.
+        Some(
+            written.is_some_and(|it| {
+                !value.starts_with("1970-01-01") && !it.is_future(Timestamp::now())
+            }),
+        )
+    })
+}

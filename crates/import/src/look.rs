@@ -1,0 +1,149 @@
+//! The first pass: it reads the whole file, makes the plan, and tries it on every row. Nothing is written.
+//!
+//! The first rows suggest a plan, which is tried while all rows are surveyed. If the whole survey gives another plan, the
+//! pass is repeated with that one.
+
+use std::ops::Bound::{Included, Unbounded};
+
+use jiff::Timestamp;
+
+use crate::Fault;
+use crate::doubt::refusal;
+use crate::history::History;
+use crate::layout::Layout;
+use crate::like::Line;
+use crate::plan::Plan;
+use crate::reading::Reading;
+use crate::rows::Rows;
+use crate::source::Source;
+use crate::summary::{Rejected, Summary};
+use crate::survey::Survey;
+
+/// The rows that suggest the first plan.
+const FIRST_ROWS: u64 = 10_000;
+
+/// All that is known about a file before it is written.
+pub struct Look {
+    pub(crate) layout: Layout,
+    pub(crate) plan: Plan,
+    pub(crate) pass: Pass,
+    /// All passes judge times by the same clock.
+    now: Timestamp,
+}
+
+/// The result of reading rows.
+pub(crate) struct Pass {
+    pub(crate) names: Vec<String>,
+    pub(crate) survey: Survey,
+    pub(crate) summary: Summary,
+    history: History,
+}
+
+impl Look {
+    /// Looks at a file. A refusal repeats the user's `command` with the flags that are missing.
+    ///
+    /// # Errors
+    /// If the file can't be read, has no likes, or leaves a doubt.
+    pub fn at(source: &Source, reading: &Reading, command: &[String]) -> Result<Self, Fault> {
+        let (layout, now) = (Layout::of(source, reading)?, Timestamp::now());
+        let plan_for = |pass: &Pass| Plan::of(&layout, &pass.names, &pass.survey, reading);
+        let first = Pass::over(source, &layout, None, FIRST_ROWS)?;
+        let tried = (first.survey.rows > 0).then(|| plan_for(&first).ok()).flatten();
+        let mut pass = Pass::over(source, &layout, tried.as_ref().map(|it| (it, now)), u64::MAX)?;
+        if pass.survey.rows == 0 {
+            return Err(pass.summary.without_likes(layout.unit()));
+        }
+        let plan = plan_for(&pass).map_err(|doubts| refusal(&doubts, command))?;
+        if tried.as_ref() != Some(&plan) {
+            drop(pass);
+            pass = Pass::over(source, &layout, Some((&plan, now)), u64::MAX)?;
+        }
+        if pass.summary.likes == 0 && !(plan.removes_likes && pass.summary.unlikes > 0) {
+            return Err(pass.summary.without_likes(layout.unit()));
+        }
+        Ok(Self { layout, plan, pass, now })
+    }
+
+    /// The rows that the first pass has rejected.
+    #[must_use]
+    pub const fn rejected(&self) -> &Rejected {
+        &self.pass.summary.rejected
+    }
+
+    /// What messages call a row of this file.
+    #[must_use]
+    pub const fn unit(&self) -> &'static str {
+        self.layout.unit()
+    }
+
+    /// Whether a like could come from this file: its ids fit the templates, and the file has its kind or its group.
+    #[must_use]
+    pub fn may_give(&self, line: &Line<'_>) -> bool {
+        let (summary, plan) = (&self.pass.summary, &self.plan);
+        let group = line.group();
+        let mut later = summary.kinds.range::<str, _>((Included(group), Unbounded));
+        let has_group = later.next().is_some_and(|(kind, _)| {
+            kind == group || (group != line.kind() && kind.starts_with(group))
+        });
+        plan.post.may_give(&line.post)
+            && plan.user.may_give(&line.user)
+            && (has_group || summary.has_more_kinds || plan.is_export)
+    }
+
+    /// The second pass: calls `take` with the number of each row that is to be written, and its line.
+    ///
+    /// # Errors
+    /// If the file can't be read to its end, or `take` fails.
+    pub fn for_each_line<E>(
+        &mut self,
+        source: &Source,
+        fault: impl Fn(Fault) -> E,
+        mut take: impl FnMut(u64, Line<'_>) -> Result<(), E>,
+    ) -> Result<(), E> {
+        let mut rows = Rows::new(source, &self.layout).map_err(&fault)?;
+        while let Some(row) = rows.next().map_err(&fault)? {
+            // The first pass has reported the rows that can't be read.
+            if let Ok(Some(line)) = self.plan.read(row, self.now)
+                && let Some(line) = self.pass.history.place(line, &self.plan)
+            {
+                take(row.number, line)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Pass {
+    /// Surveys up to `limit` rows, and tries a plan on them.
+    fn over(
+        source: &Source,
+        layout: &Layout,
+        plan: Option<(&Plan, Timestamp)>,
+        limit: u64,
+    ) -> Result<Self, Fault> {
+        let (mut survey, mut summary) = (Survey::default(), Summary::default());
+        let mut history = History::new(source.bytes);
+        let mut rows = Rows::new(source, layout)?;
+        while survey.rows < limit
+            && let Some(row) = rows.next()?
+        {
+            if let Some(problem) = &row.problem {
+                summary.rejected.add(row.number, problem.clone());
+                continue;
+            }
+            survey.add(row);
+            let Some((plan, now)) = plan else { continue };
+            match plan.read(row, now) {
+                Ok(Some(line)) => {
+                    history.note(&line, plan)?;
+                    summary.add(&line);
+                }
+                Ok(None) => summary.left_out += 1,
+                Err(problem) => summary.rejected.add(row.number, problem),
+            }
+        }
+        let names = rows.names().to_vec();
+        survey.columns.resize_with(names.len(), Default::default);
+        Ok(Self { names, survey, summary, history })
+    }
+}

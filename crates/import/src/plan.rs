@@ -1,0 +1,267 @@
+//! The plan of an import: what each column means. Flags decide first, then the usual names, then names with values.
+
+use likewise_state::id::Kind;
+
+use crate::doubt::Doubt;
+use crate::id::Style;
+use crate::json::JQ;
+use crate::layout::Layout;
+use crate::like::is_removal;
+use crate::names::{AT, Names};
+use crate::plan::vocabulary::{DELETED, LIKED, REACTION, TIME};
+use crate::reading::{DateOrder, Ids, Reading};
+use crate::survey::{Profile, Survey};
+use crate::template::{Column, Template};
+use crate::words::{flag, is_any, is_digits};
+
+mod vocabulary;
+mod suspects;
+
+/// The columns of `likewise export`. It always writes the first four.
+const EXPORTED: [&str; 6] = ["post", "user", "liked", "seen", "kind", "at"];
+
+/// How rows become likes.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Plan {
+    pub(crate) post: Template,
+    pub(crate) user: Template,
+    /// How each column is read as a part of an id.
+    pub(crate) styles: Vec<Style>,
+    pub(crate) at: Option<Template>,
+    pub(crate) order: DateOrder,
+    pub(crate) kind: Option<Template>,
+    /// The kind for each value, unless values are kinds. An empty kind leaves the row out.
+    pub(crate) map: Vec<(String, String)>,
+    /// Whether kinds are written in lower case, because the column has `LIKE`.
+    pub(crate) lowers: bool,
+    pub(crate) liked: Option<Test>,
+    /// Whether any row fails that test.
+    pub(crate) has_unlikes: bool,
+    /// Whether such a row removes a like that only the cluster has. That is what the column `liked` of a bulk write does.
+    pub(crate) removes_likes: bool,
+    pub(crate) deleted: Vec<Test>,
+    pub(crate) seen: Option<usize>,
+    /// Whether the file comes from `likewise export`, so that every value is what it says.
+    pub(crate) is_export: bool,
+    pub(crate) ignored: Vec<usize>,
+}
+
+/// A question to a column: whether it is true, or whether it has one of some values.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Test {
+    pub(crate) column: usize,
+    pub(crate) values: Option<Vec<String>>,
+}
+
+/// A plan that is being made.
+struct Planner<'a> {
+    plan: Plan,
+    names: Names<'a>,
+    survey: &'a Survey,
+    doubts: Vec<Doubt>,
+}
+
+impl Plan {
+    /// The plan for the rows in a survey, or why there is none.
+    pub(crate) fn of(
+        layout: &Layout,
+        names: &[String],
+        survey: &Survey,
+        reading: &Reading,
+    ) -> Result<Self, Vec<Doubt>> {
+        let mut planner = Planner::new(names, survey, reading).map_err(|problem| {
+            let has_list = survey.columns.iter().any(|column| column.has_list);
+            let needs_hint = has_list && !problem.ends_with(JQ);
+            vec![Doubt::new(if needs_hint { format!("{problem}; {JQ}") } else { problem })]
+        })?;
+        planner.find_state();
+        planner.find_kind();
+        planner.find_time().map_err(|problem| vec![Doubt::new(problem)])?;
+        planner.find_suspects(reading);
+        planner.read_values(layout, reading);
+        let Planner { mut plan, names, doubts, .. } = planner;
+        plan.ignored = names.free();
+        if doubts.is_empty() { Ok(plan) } else { Err(doubts) }
+    }
+
+    /// The group of all kinds in `--map`, if they have one.
+    pub(crate) fn mapped_group(&self) -> Option<&str> {
+        let kinds = self.map.iter().filter_map(|(_, kind)| Kind::new(kind).ok());
+        let mut groups = kinds.map(Kind::group);
+        let first = groups.next()?;
+        first.filter(|_| groups.all(|group| group == first)).map(Kind::as_str)
+    }
+
+    /// The columns whose text is part of a like.
+    fn text_columns(&self) -> impl Iterator<Item = usize> {
+        [&self.post, &self.user].into_iter().chain(&self.kind).flat_map(Template::indexes)
+    }
+}
+
+impl<'a> Planner<'a> {
+    /// Begins with what the flags say.
+    fn new(all: &'a [String], survey: &'a Survey, reading: &Reading) -> Result<Self, String> {
+        let mut names = Names::new(all);
+        let [post, user] = names.find_ids(reading, &|columns| survey.are_apart(columns))?;
+        let has = |name: &&str| all.iter().any(|found| found == name);
+        let is_export =
+            EXPORTED[..4].iter().all(has) && all.iter().all(|it| EXPORTED.contains(&&**it));
+        let plan = Plan {
+            post,
+            user,
+            styles: vec![Style::default(); all.len()],
+            at: reading.at.as_ref().map(|text| names.template(text)).transpose()?,
+            order: DateOrder::DayFirst,
+            kind: reading.kind.as_ref().map(|text| names.template(text)).transpose()?,
+            map: reading.map.clone(),
+            lowers: false,
+            liked: reading.liked.as_ref().map(|text| Test::given(text, &mut names)).transpose()?,
+            has_unlikes: false,
+            removes_likes: false,
+            deleted: reading
+                .deleted
+                .iter()
+                .map(|it| Test::given(it, &mut names))
+                .collect::<Result<_, _>>()?,
+            seen: None,
+            is_export,
+            ignored: Vec::new(),
+        };
+        Ok(Self { plan, names, survey, doubts: Vec::new() })
+    }
+
+    /// The first free column whose simplified name and values pass a test. It is taken.
+    fn take_if(&mut self, test: impl Fn(&str, &Profile) -> bool) -> Option<usize> {
+        let passes =
+            |&column: &usize| test(&self.names.plain[column], &self.survey.columns[column]);
+        let column = self.names.free().into_iter().find(passes)?;
+        Some(self.names.take(column))
+    }
+
+    /// Finds the columns that say whether a row is a like: `liked`, `seen`, and the marks of removal.
+    fn find_state(&mut self) {
+        let has_liked = !self.names.called(&["liked"]).is_empty();
+        let is_bulk = has_liked || self.names.plain.iter().all(|name| EXPORTED.contains(&&**name));
+        // In the table of an application, `seen` is a flag or the time of a notification.
+        self.plan.seen = self.take_if(|name, it| {
+            let is_other = it.has(|value| flag(value).is_some() && !is_digits(value));
+            name == "seen" && is_bulk && !is_other && !it.holds_times()
+        });
+        if self.plan.liked.is_none() {
+            let named =
+                self.take_if(|name, it| name == "liked" && !it.has_negative && !it.holds_times());
+            self.plan.removes_likes = named.is_some();
+            let is_action = |value: &str| is_any(value, &["like", "liked", "unlike", "unliked"]);
+            let is_flag = |value: &str| flag(value).is_some();
+            let column = named.or_else(|| {
+                self.take_if(|name, it| {
+                    (LIKED.has(name) && it.has_only(is_flag))
+                        || (it.has_only(is_action) && it.has(|value| flag(value) == Some(false)))
+                })
+            });
+            self.plan.liked = column.map(|column| Test { column, values: None });
+        }
+        self.plan.has_unlikes = self.plan.liked.as_ref().is_some_and(|test| {
+            let values = &self.survey.columns[test.column];
+            test.values.is_some() || !values.has_only(|value| flag(value) == Some(true))
+        });
+        while let Some(column) = self.take_if(|name, it| {
+            let is_mark =
+                it.may_hold_times() || it.values.iter().all(|value| is_removal(value).is_some());
+            name == "deletedat" || (DELETED.has(name) && is_mark)
+        }) {
+            self.plan.deleted.push(Test { column, values: None });
+        }
+    }
+
+    fn find_kind(&mut self) {
+        let all = self.names.all;
+        // In `{"kind":"commit","commit":{…}}`, the kind is that of the object.
+        let is_key =
+            |value: &str| all.iter().filter_map(|it| it.split_once('.')).any(|it| it.0 == value);
+        let is_kind = |name: &str, it: &Profile| name == "kind" && !it.has_only(is_key);
+        let is_reaction = |name: &str, it: &Profile| {
+            let is_name = |value: &str| value.parse::<f64>().is_err() && flag(value) != Some(false);
+            let is_prose = it.has_list || it.has(|value| value.contains(' '));
+            REACTION.has(name) && !name.ends_with("id") && it.has(is_name) && !is_prose
+        };
+        if self.plan.kind.is_none() {
+            let column = self.take_if(is_kind).or_else(|| self.take_if(is_reaction));
+            self.plan.kind = column.map(|column| Column(vec![column]).into());
+        }
+        let has_capitals = |column: usize| {
+            self.survey.columns[column]
+                .has(|value| value != "like" && value.eq_ignore_ascii_case("like"))
+        };
+        let mut columns = self.plan.kind.iter().flat_map(Template::indexes);
+        self.plan.lowers =
+            self.plan.map.is_empty() && !self.plan.is_export && columns.any(has_capitals);
+        if self.plan.kind.is_none() && !self.plan.map.is_empty() {
+            self.doubts
+                .push(Doubt::new("--map needs a column; name it with --kind COLUMN".to_owned()));
+        }
+    }
+
+    /// Finds the time: by a usual name, or else the only column of times whose name fits.
+    fn find_time(&mut self) -> Result<(), String> {
+        if self.plan.at.is_some() {
+            return Ok(());
+        }
+        let survey = self.survey;
+        let has_values = |&column: &usize| survey.columns[column].filled > 0;
+        let all = AT.concat();
+        let is_mixed = survey.are_apart(&self.names.called(&all));
+        let groups = if is_mixed { vec![&all[..]] } else { AT.to_vec() };
+        for group in groups {
+            if self.names.called(group).iter().any(has_values) {
+                let column = self.names.known("time", "at", group, &|it| survey.are_apart(it));
+                let column =
+                    column.map_err(|it| it + ", or join them, as in --at '{date} {time}'")?;
+                self.plan.at = column.map(Template::from);
+                return Ok(());
+            }
+        }
+        let fits = |&column: &usize| {
+            let name = &self.names.plain[column];
+            TIME.has(name) && survey.columns[column].may_hold_times()
+        };
+        if let [only] = Vec::from_iter(self.names.free().into_iter().filter(fits))[..] {
+            self.plan.at = Some(Column(vec![self.names.take(only)]).into());
+        }
+        Ok(())
+    }
+
+    /// Decides how ids and dates are written.
+    fn read_values(&mut self, layout: &Layout, reading: &Reading) {
+        let Self { plan, names, survey, doubts } = self;
+        let table = if let Layout::Table(table) = layout { Some(table) } else { None };
+        let is_used = |column: usize| plan.text_columns().any(|used| used == column);
+        let unclear = table.iter().flat_map(|table| &table.doubts).filter(|it| is_used(it.0));
+        doubts.extend(unclear.map(|(_, doubt)| doubt.clone()));
+        let is_padded = table.is_some_and(|table| table.is_padded);
+        let given = if plan.is_export { Some(Ids::Exact) } else { reading.ids };
+        for column in plan.post.indexes().chain(plan.user.indexes()) {
+            match survey.columns[column].ids.style(&names.typed(column), is_padded, given) {
+                Ok(style) => plan.styles[column] = style,
+                Err(doubt) => doubts.push(doubt),
+            }
+        }
+        let first = plan.at.iter().flat_map(Template::indexes).next();
+        let order = first.map(|column| survey.columns[column].dates.order(layout.unit()));
+        match reading.dates.map(Ok).or(order) {
+            Some(Ok(order)) => plan.order = order,
+            Some(Err(doubt)) => doubts.push(doubt),
+            None => {}
+        }
+    }
+}
+
+impl Test {
+    /// Parses `COLUMN` or `COLUMN=VALUE,VALUE`, and takes the column.
+    fn given(text: &str, names: &mut Names<'_>) -> Result<Self, String> {
+        let is_name = names.all.iter().any(|name| name == text);
+        let (name, values) = text.split_once('=').filter(|_| !is_name).unzip();
+        let values = values.map(|list| list.split(',').map(|it| it.trim().to_owned()).collect());
+        Ok(Self { column: names.given(name.unwrap_or(text))?, values })
+    }
+}

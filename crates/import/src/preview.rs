@@ -1,0 +1,144 @@
+//! Shows the plan of an import, and what it makes of the file.
+
+use likewise_api::time::At;
+use likewise_api::wording::{counted, sanitized};
+use serde_json::{Map, Value, json};
+
+use crate::Fault;
+use crate::layout::Layout;
+use crate::look::Look;
+use crate::names::listed;
+use crate::plan::Test;
+use crate::source::Source;
+use crate::summary::Summary;
+use crate::template::Template;
+
+/// The kinds that the text lists.
+const KINDS_SHOWN_MAX: usize = 20;
+
+/// The plan as lines of text.
+///
+/// # Errors
+/// If the file can't be read.
+pub fn text(look: &Look, source: &Source) -> Result<String, Fault> {
+    let summary = &look.pass.summary;
+    let mut lines = vec![(source.name.as_str(), form(look, source)?)];
+    lines.extend(columns(look));
+    lines.extend(summary.examples.iter().map(|like| ("for example", example(like))));
+    lines.push(("kinds", kinds(summary)));
+    lines.extend(
+        summary.times.map(|(first, last)| ("times", format!("{} to {}", At(first), At(last)))),
+    );
+    lines.push(("rows", rows(summary)));
+    let line = |(index, (label, text)): (usize, &(&str, String))| {
+        format!("{}{}\n", if index > 0 { "  " } else { "" }, sanitized(&format!("{label}: {text}")))
+    };
+    Ok(lines.iter().enumerate().map(line).collect())
+}
+
+/// The plan as JSON.
+///
+/// # Errors
+/// If the file can't be read.
+pub fn json(look: &Look, source: &Source) -> Result<Value, Fault> {
+    let summary = &look.pass.summary;
+    let columns =
+        columns(look).into_iter().map(|(label, text)| (label.replace(" columns", ""), text.into()));
+    Ok(json!({
+        "form": form(look, source)?,
+        "columns": Map::from_iter(columns),
+        "examples": summary.examples,
+        "kinds": summary.kinds,
+        "earliest": summary.times.map(|(first, _)| At(first)),
+        "latest": summary.times.map(|(_, last)| At(last)),
+        "likes": summary.likes,
+        "undated": summary.undated,
+        "unlikes": summary.unlikes,
+        "left_out": summary.left_out,
+        "rejected": summary.rejected.count,
+        "errors": summary.rejected.json(),
+    }))
+}
+
+fn form(look: &Look, source: &Source) -> Result<String, Fault> {
+    let layout = match &look.layout {
+        Layout::Table(table) if table.header_lines == 0 => {
+            format!("a table without a header, with {}", table.dialect)
+        }
+        Layout::Table(table) => format!("a table with {}", table.dialect),
+        _ if look.plan.is_export => "an export of Likewise".to_owned(),
+        Layout::Lines => "lines of JSON".to_owned(),
+        Layout::Values => "objects of JSON".to_owned(),
+    };
+    let text = source.text()?;
+    Ok(format!(
+        "{layout}, in {}{}",
+        text.encoding.name(),
+        if text.is_compressed { ", gzip" } else { "" }
+    ))
+}
+
+/// The use of each column.
+fn columns(look: &Look) -> Vec<(&'static str, String)> {
+    let Look { plan, pass, .. } = look;
+    let names = |columns: &[usize]| listed(columns.iter().map(|&column| &pass.names[column]));
+    let typed = |template: &Template| template.typed(|column| names(&column.0));
+    let id = |template: &Template| {
+        let notes =
+            template.indexes().filter_map(|it| pass.survey.columns[it].ids.note(plan.styles[it]));
+        notes.fold(typed(template), |text, note| format!("{text}, where {note}"))
+    };
+    let kind = |template: &Template| match &plan.map[..] {
+        [] if plan.lowers => format!("{}, in lower case", typed(template)),
+        [] => typed(template),
+        map => map
+            .iter()
+            .fold(typed(template), |text, (value, kind)| format!("{text}, {value}={kind}")),
+    };
+    let test = |Test { column, values }: &Test| match values {
+        Some(values) => format!("{}={}", pass.names[*column], values.join(",")),
+        None => pass.names[*column].clone(),
+    };
+    let uses = [
+        ("post", Some(id(&plan.post))),
+        ("user", Some(id(&plan.user))),
+        ("kind", plan.kind.as_ref().map(kind)),
+        ("at", plan.at.as_ref().map(typed)),
+        ("liked", plan.liked.as_ref().map(test)),
+        ("seen", plan.seen.map(|column| names(&[column]))),
+        ("deleted", Some(Vec::from_iter(plan.deleted.iter().map(test)).join("; "))),
+        ("ignored columns", Some(names(&plan.ignored))),
+    ];
+    uses.into_iter()
+        .filter_map(|(label, text)| Some((label, text.filter(|it| !it.is_empty())?)))
+        .collect()
+}
+
+fn example(like: &Value) -> String {
+    let at = like["at"].as_str().map_or_else(|| "today".to_owned(), |at| format!("at {at}"));
+    format!(
+        "{} of post {} by user {} {at}",
+        like["kind"].as_str().unwrap_or_default(),
+        like["post"],
+        like["user"]
+    )
+}
+
+fn kinds(summary: &Summary) -> String {
+    let mut kinds = Vec::from_iter(&summary.kinds);
+    kinds.sort_by_key(|&(_, &likes)| std::cmp::Reverse(likes));
+    let shown = kinds.iter().take(KINDS_SHOWN_MAX).map(|(kind, likes)| format!("{kind} ({likes})"));
+    let more = if kinds.len() > KINDS_SHOWN_MAX { " and more" } else { "" };
+    format!("{}{more}", Vec::from_iter(shown).join(", "))
+}
+
+fn rows(summary: &Summary) -> String {
+    let Summary { likes, undated, unlikes, left_out, .. } = *summary;
+    let unlikes =
+        if unlikes > 0 { format!(", {}", counted(unlikes, "unlike")) } else { String::new() };
+    format!(
+        "{} ({undated} with today's time){unlikes}, {left_out} left out, {} rejected",
+        counted(likes, "like"),
+        summary.rejected.count
+    )
+}

@@ -1,0 +1,187 @@
+//! Tables: CSV, and the same with tabs, semicolons or vertical bars. This file tells their data from their other lines.
+
+use crate::Fault;
+use crate::doubt::Doubt;
+use crate::reading::{Ids, Reading};
+use crate::row::{Cell, Form, Row};
+use crate::source::{Source, Text};
+use crate::table::fields::{Dialect, End};
+use crate::words::{is_any, is_digits};
+
+mod fields;
+mod header;
+mod quoting;
+
+/// What reports write in the first field of their last row, and in a row below the header.
+const TOTALS: &[&str] = &["total", "totals", "subtotal", "grand total", "sum", "count"];
+const TYPES: &[&str] =
+    &["int", "integer", "bigint", "text", "varchar", "string", "uuid", "timestamp", "datetime"];
+
+/// The form of a table.
+#[derive(Debug)]
+pub(crate) struct Table {
+    pub(crate) dialect: Dialect,
+    /// Without a header, columns are named by their numbers.
+    pub(crate) names: Vec<String>,
+    /// The lines up to the end of the header; 0 if there is none.
+    pub(crate) header_lines: u64,
+    /// Whether the header has spaces around its names, so that those around values mean nothing either.
+    pub(crate) is_padded: bool,
+    has_quoted_header: bool,
+    /// Whether the user says that no row is a comment or a total.
+    has_only_data: bool,
+    /// The columns that can be read in two ways. That only matters for those that are used.
+    pub(crate) doubts: Vec<(usize, Doubt)>,
+}
+
+impl Table {
+    /// Judges a whole text.
+    pub(crate) fn of(source: &Source, reading: &Reading) -> Result<Self, Fault> {
+        let mut table = header::find(source, reading)?;
+        table.has_only_data = reading.ids == Some(Ids::Exact);
+        quoting::decide(&mut table, source, reading.quoting)?;
+        Ok(table)
+    }
+
+    fn without_header(dialect: Dialect, columns: usize) -> Self {
+        Self {
+            dialect,
+            names: (1..=columns).map(|number| number.to_string()).collect(),
+            header_lines: 0,
+            is_padded: false,
+            has_quoted_header: false,
+            has_only_data: false,
+            doubts: Vec::new(),
+        }
+    }
+
+    fn with_header(dialect: Dialect, header: &Row, header_lines: u64) -> Self {
+        let is_padded = |cell: Cell<'_>| cell.form == Form::Bare && cell.text != name(cell);
+        Self {
+            names: header.cells().map(|cell| name(cell).to_owned()).collect(),
+            header_lines,
+            is_padded: header.cells().any(is_padded),
+            has_quoted_header: header.cells().any(|cell| cell.form == Form::Quoted),
+            ..Self::without_header(dialect, 0)
+        }
+    }
+
+    /// Reads the next row of data. Returns `false` at the end of the text.
+    pub(crate) fn read(&self, text: &mut Text, row: &mut Row) -> Result<bool, Fault> {
+        while let Some(end) = self.read_fields(text, row)? {
+            // Joined exports repeat their header.
+            let is_header = || self.header_lines > 0 && row.cells().map(name).eq(&self.names);
+            if is_filler(row) || is_header() {
+                continue;
+            }
+            row.problem = self.problem(row, end, text)?;
+            for column in row.len()..self.names.len() {
+                row.finish(column, Form::Null);
+            }
+            return Ok(true);
+        }
+        Ok(false)
+    }
+
+    /// Reads the next row after the header, whatever it holds.
+    fn read_fields(&self, text: &mut Text, row: &mut Row) -> Result<Option<End>, Fault> {
+        while text.number < self.header_lines && text.line()?.is_some() {}
+        let end = self.dialect.read(text, row)?;
+        if text.number > row.number && self.has_swallowed_rows(row) {
+            return Err(Fault(format!(
+                "a quote in line {} is not closed before line {}, and takes the rows in between; close or remove it",
+                row.number, text.number
+            )));
+        }
+        Ok(end)
+    }
+
+    /// Whether a row of several lines is really several rows, of which the first one has a stray quote.
+    fn has_swallowed_rows(&self, row: &Row) -> bool {
+        let columns = self.names.len();
+        let shape = |text: &str| {
+            (is_digits(text), text.contains(' '), text.contains(|it: char| it.is_ascii_digit()))
+        };
+        let looks_like_rows = |(column, cell): (usize, Cell<'_>)| {
+            let Some((first, rest)) = cell.text.split_once('\n') else { return false };
+            let (second, is_last) = rest.split_once('\n').map_or((rest, true), |it| (it.0, false));
+            let texts = || row.cells().map(|cell| cell.text);
+            let fields = |line| str::split(line, self.dialect.separator).take(columns + 1);
+            let first = Vec::from_iter(texts().take(column).chain(fields(first)));
+            let after = texts().skip(column + 1).filter(|_| is_last);
+            let second = Vec::from_iter(fields(second).chain(after));
+            let is_alike = |at: usize| at == column || shape(first[at]) == shape(second[at]);
+            let have_all_fields = [first.len(), second.len()] == [columns; 2];
+            cell.form == Form::Broken || (have_all_fields && (0..columns).all(is_alike))
+        };
+        row.len() > columns || row.cells().enumerate().any(looks_like_rows)
+    }
+
+    /// Why a row is no like.
+    fn problem(&self, row: &Row, end: End, text: &mut Text) -> Result<Option<String>, Fault> {
+        let (fields, columns) = (row.len(), self.names.len());
+        let other = if self.header_lines > 0 { "header" } else { "first line" };
+        // Spreadsheets add empty fields, but never with vertical bars.
+        let is_extra = |cell: Cell<'_>| self.dialect.separator == "|" || !name(cell).is_empty();
+        if row.cells().skip(columns).any(is_extra) {
+            return Ok(Some(format!(
+                "it has {fields} fields, and the {other} {columns}; put fields with a separator inside into quotes"
+            )));
+        }
+        let is_named = |name: &String| !name.is_empty();
+        if end == End::File && self.names.iter().skip(fields).any(is_named) {
+            return Ok(Some(format!(
+                "it has {fields} of {columns} fields and no line end, so the file is cut off; export it again"
+            )));
+        }
+        // Names that are numbers can be ids too.
+        if has_only(row, |text| !is_digits(text) && self.names.iter().any(|name| name == text)) {
+            return Err(Fault(format!(
+                "line {} is another header, so the columns change there; import each part by itself",
+                row.number
+            )));
+        }
+        let remark = if self.has_only_data { None } else { remark(row, text)? };
+        Ok(remark.map(|what| format!("it {what}; if it is a like, add --ids exact")))
+    }
+}
+
+/// What a row is that reports add to their data.
+fn remark(row: &Row, text: &mut Text) -> Result<Option<&'static str>, Fault> {
+    let first = texts(row).next().unwrap_or_default();
+    Ok(if has_only(row, |text| is_any(text, TYPES)) {
+        Some("has the types of the columns")
+    } else if first.starts_with("# ") && row.cell(0).form == Form::Bare {
+        Some("is a comment")
+    } else if is_any(first.trim_end_matches(':'), TOTALS) && text.has_ended()? {
+        Some("is a total")
+    } else {
+        None
+    })
+}
+
+/// The fields that are not empty.
+fn texts(row: &Row) -> impl Iterator<Item = &str> {
+    row.cells().map(name).filter(|text| !text.is_empty())
+}
+
+/// Whether a row has several fields that are not empty, and all pass a test.
+fn has_only(row: &Row, test: impl Fn(&str) -> bool) -> bool {
+    texts(row).all(test) && texts(row).count() > 1
+}
+
+/// A cell as the name of a column.
+fn name(cell: Cell<'_>) -> &str {
+    cell.text.trim_start_matches('\u{feff}').trim_ascii()
+}
+
+/// Whether a row has no values, or is one of those with which psql and mysql draw a table.
+fn is_filler(row: &Row) -> bool {
+    let text = row.text().trim_ascii();
+    let is_line = |byte| matches!(byte, b'-' | b'+' | b':' | b' ');
+    let count = text.strip_prefix('(');
+    let count = count.and_then(|it| it.strip_suffix(" rows)").or_else(|| it.strip_suffix(" row)")));
+    text.is_empty()
+        || (text.bytes().all(is_line) && text.contains("---"))
+        || count.is_some_and(is_digits)
+}

@@ -1,0 +1,75 @@
+//! Files in all forms, and what an import makes of them.
+
+use clap::Parser;
+use serde_json::Value;
+
+use crate::Fault;
+use crate::batch::for_each_batch;
+use crate::look::Look;
+use crate::reading::Reading;
+use crate::source::Source;
+
+mod forms;
+mod ids;
+mod meaning;
+mod order;
+
+#[derive(Parser)]
+struct Flags {
+    #[command(flatten)]
+    reading: Reading,
+}
+
+/// The lines that an import would send and then the rejected rows, or why it refuses the file. Flags have no spaces.
+fn lines(file: &[u8], flags: &str) -> Result<Vec<String>, String> {
+    let command =
+        Vec::from_iter(["import"].into_iter().chain(flags.split_whitespace()).map(str::to_owned));
+    let Flags { reading } = Flags::parse_from(&command);
+    let source = Source::of_bytes(file, reading.encoding);
+    let mut look = Look::at(&source, &reading, &command).map_err(|Fault(problem)| problem)?;
+    let mut found = Vec::new();
+    let written = for_each_batch(&source, &mut look, false, &mut |batch| {
+        found.extend(String::from_utf8_lossy(&batch.lines).lines().map(str::to_owned));
+        true
+    });
+    written.unwrap();
+    found.extend(look.pass.summary.rejected.text("line").lines().map(str::to_owned));
+    Ok(found)
+}
+
+/// The same in short: `POST<USER`, then the kind, `unliked`, the version and the day unless they are the usual ones.
+fn likes(file: impl AsRef<[u8]>, flags: &str) -> Vec<String> {
+    let short = |line: String| {
+        let Ok(like) = serde_json::from_str::<Value>(&line) else { return line };
+        let text = |field: &str| like[field].as_str().map(str::to_owned);
+        let parts = [
+            Some(format!("{}<{}", text("post").unwrap(), text("user").unwrap())),
+            text("kind"),
+            (like["liked"] == false).then(|| "unliked".to_owned()),
+            (like["seen"] != 0).then(|| format!("seen {}", like["seen"])),
+            text("at").map(|at| at[..10].to_owned()),
+        ];
+        Vec::from_iter(parts.into_iter().flatten()).join(" ")
+    };
+    let file = file.as_ref();
+    let found =
+        lines(file, flags).unwrap_or_else(|it| panic!("{}\n{it}", String::from_utf8_lossy(file)));
+    found.into_iter().map(short).collect()
+}
+
+/// Checks that a file is refused with this cause, and returns the message.
+#[track_caller]
+fn refused(file: impl AsRef<[u8]>, flags: &str, cause: &str) -> String {
+    let file = file.as_ref();
+    let found = lines(file, flags);
+    let message = found.clone().err().filter(|message| message.contains(cause));
+    message.unwrap_or_else(|| panic!("{:.500}\n{found:?}", String::from_utf8_lossy(file)))
+}
+
+/// Checks that a file is refused with this cause, and returns the likes that the printed command gives.
+#[track_caller]
+fn as_advised(file: &str, flags: &str, cause: &str) -> Vec<String> {
+    let message = refused(file, flags, cause);
+    let (_, flags) = message.rsplit_once("\n  import").unwrap_or_else(|| panic!("{message}"));
+    likes(file, &flags.replace('\'', ""))
+}

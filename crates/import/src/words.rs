@@ -1,0 +1,58 @@
+//! The words that databases and programs use in values and in the names of columns.
+
+/// Whether this is how some program writes a missing value.
+pub(crate) fn is_null(text: &str) -> bool {
+    const WORDS: &[&str] = &[
+        "",
+        "NULL",
+        "null",
+        "Null",
+        "(null)",
+        "<null>",
+        "[NULL]",
+        "\\N",
+        "None",
+        "nil",
+        "NA",
+        "N/A",
+        "n/a",
+        "#N/A",
+        "<NA>",
+        "NaN",
+        "nan",
+        "NaT",
+        "undefined",
+    ];
+    !text.starts_with(|it: char| it.is_ascii_digit()) && WORDS.contains(&text)
+}
+
+/// The meaning of a word for true or false.
+pub(crate) fn flag(text: &str) -> Option<bool> {
+    // MySQL writes a column of the type BIT as a byte.
+    const TRUE: &[&str] = &["1", "t", "true", "y", "yes", "on", "like", "liked", "\u{1}"];
+    const FALSE: &[&str] = &["0", "f", "false", "n", "no", "off", "unlike", "unliked", "\0", "\\0"];
+    [(TRUE, true), (FALSE, false)].iter().find(|(all, _)| is_any(text, all)).map(|(_, flag)| *flag)
+}
+
+/// Whether a text is one of these words, in any case.
+pub(crate) fn is_any(text: &str, words: &[&str]) -> bool {
+    words.iter().any(|word| word.eq_ignore_ascii_case(text))
+}
+
+pub(crate) fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+pub(crate) fn is_integer(text: &str) -> bool {
+    is_digits(text.strip_prefix('-').unwrap_or(text))
+}
+
+/// Whether a text begins like a number below zero.
+pub(crate) fn is_negative(text: &str) -> bool {
+    matches!(text.as_bytes(), [b'-', b'0'..=b'9', ..])
+}
+
+/// A name in lower case, without spaces and punctuation: `Post ID`, `postId` and `post_id` are the same.
+pub(crate) fn simplified(name: &str) -> String {
+    name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+}

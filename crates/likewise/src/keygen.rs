@@ -1,0 +1,44 @@
+//! `likewise keygen`: creates the key of a cluster.
+
+use std::fs::OpenOptions;
+use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::Path;
+
+use likewise_cli::error::ClientError;
+use likewise_cli::output::print;
+use likewise_node::cluster::key_file::{KeyFile, generate};
+
+use crate::args::KeygenArgs;
+
+/// Creates a key file. It never overwrites one, because nodes without the old key could be locked out permanently.
+///
+/// # Errors
+/// If the file can't be created, or an existing file that is to be kept has no valid key.
+pub fn run(args: &KeygenArgs) -> Result<(), ClientError> {
+    if let Some(path) = args.file.as_ref().filter(|path| args.keep && path.exists()) {
+        return check(path);
+    }
+    let text = generate()
+        .map_err(|error| ClientError::file("get random numbers")(io::Error::other(error)))?;
+    let Some(path) = &args.file else { return print(text) };
+    let failed = |error: io::Error| match error.kind() {
+        io::ErrorKind::AlreadyExists => {
+            let remedy = "it already exists; choose another name, or remove it if no node uses it";
+            io::Error::new(error.kind(), remedy)
+        }
+        _ => error,
+    };
+    let created = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
+    created
+        .and_then(|mut file| file.write_all(text.as_bytes()).and_then(|()| file.sync_all()))
+        .map_err(|error| ClientError::file(format!("create {}", path.display()))(failed(error)))
+}
+
+/// Checks that an existing file has a valid key. After a crash it may be truncated, which is easier to fix here than on
+/// every node.
+fn check(path: &Path) -> Result<(), ClientError> {
+    KeyFile::read(path).map(drop).map_err(|error| {
+        ClientError::file(format!("keep {}", path.display()))(io::Error::other(error))
+    })
+}
