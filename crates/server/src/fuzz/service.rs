@@ -28,6 +28,8 @@ pub struct Service {
 impl Service {
     /// An empty node.
     #[must_use]
+    // Inline, so that only its callers compile a journal on a disk in memory.
+    #[inline]
     pub fn new() -> Self {
         let name = "fuzz".to_owned();
         let state = Arc::new(State::new(Keys::for_tests()));
@@ -95,6 +97,7 @@ impl Service {
 }
 
 impl Default for Service {
+    #[inline]
     fn default() -> Self {
         Self::new()
     }

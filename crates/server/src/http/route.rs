@@ -1,8 +1,12 @@
 //! A route: its path, its methods, and the permission that each requires. A method can't be added without one.
 
+use std::pin::Pin;
+
+use axum::extract::Request;
 use axum::handler::Handler;
 use axum::http::{Method, Uri};
 use axum::middleware::{from_fn_with_state, map_request};
+use axum::response::Response;
 use axum::routing::{MethodFilter, MethodRouter, on};
 use likewise_access::permission::RequiredPermission;
 
@@ -32,13 +36,30 @@ pub(crate) struct RouteMethod {
     handler: MethodRouter<Api>,
 }
 
+/// A handler at work. axum boxes the future of every handler in this way.
+type Answering = Pin<Box<dyn Future<Output = Response> + Send>>;
+
+/// One type for all handlers, so that axum's services around a handler are compiled once and not for each route.
+#[derive(Clone)]
+struct AnyHandler(fn(Request, Api) -> Answering);
+
+impl Handler<(), Api> for AnyHandler {
+    type Future = Answering;
+
+    fn call(self, request: Request, api: Api) -> Answering {
+        self.0(request, api)
+    }
+}
+
 /// Defines `routes()` for the router, and `Operations` for the OpenAPI description.
 macro_rules! routes {
     ($($template:literal, $shedding:ident: $($method:ident $required:ident => $file:ident::$handler:ident),+;)+) => {
         pub(crate) fn routes() -> Vec<Route> {
             vec![$(
                 Route { template: $template, shedding: Shedding::$shedding, methods: Vec::new() }
-                    $(.with(axum::http::Method::$method, RequiredPermission::$required, $file::$handler))+
+                    $(.with(axum::http::Method::$method, RequiredPermission::$required, |request, api| {
+                        axum::handler::Handler::call($file::$handler, request, api)
+                    }))+
             ),+]
         }
 
@@ -51,14 +72,14 @@ pub(crate) use routes;
 
 impl Route {
     /// Accepts a method. GET includes HEAD.
-    pub(crate) fn with<T: 'static>(
+    pub(crate) fn with(
         mut self,
         method: Method,
         required: RequiredPermission,
-        handler: impl Handler<T, Api>,
+        handler: fn(Request, Api) -> Answering,
     ) -> Self {
         let filter = MethodFilter::try_from(method.clone()).expect("the method is a standard one");
-        let mut handler = on(filter, handler);
+        let mut handler = on(filter, AnyHandler(handler));
         if audit::is_audited(required) {
             handler = handler.route_layer(map_request(audit::log_request));
         }
