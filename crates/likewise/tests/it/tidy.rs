@@ -201,7 +201,7 @@ fn only_the_http_server_uses_its_modules() {
 }
 
 /// The crates whose parts import in one direction. Their `lib.rs` lists the parts in that order, the lowest first.
-const LAYERED_CRATES: [&str; 2] = ["state", "replica"];
+const LAYERED_CRATES: [&str; 3] = ["state", "replica", "cli"];
 
 /// The name at the start of a path of modules or files.
 fn first_name(path: &str) -> &str {
@@ -223,7 +223,13 @@ fn the_parts_of_a_crate_import_in_one_direction() {
             let shipped = text.lines().take_while(|line| *line != "#[cfg(test)]");
             for line in shipped.filter(|line| !line.trim_start().starts_with("//")) {
                 // `$crate` in a macro names what the user of the macro imports.
-                let mut imports = line.split("crate::").skip(1);
+                let mut imports = line.split("crate::").skip(1).flat_map(|path| {
+                    // `crate::{a, b}` imports several parts.
+                    match path.strip_prefix('{') {
+                        Some(list) => list.split(", ").collect(),
+                        None => vec![path],
+                    }
+                });
                 if !line.contains("$crate")
                     && imports.any(|import| rank(import).is_none_or(|it| it > own))
                 {
