@@ -15,7 +15,8 @@ build_ahead() {
     case $1 in
         smoke | examples | clients | clusters | mirror | imports | drills | s3) use_optimized_binary ;;
         pages) use_optimized_binary && .ci/lab ;;
-        update | kubernetes) .ci/previous-release ;;
+        update) .ci/previous-release && .ci/previous-release 0.2.0 ;;
+        kubernetes) .ci/previous-release ;;
     esac
 }
 
@@ -109,8 +110,9 @@ stage_update() {
     install_for_nodes
     use_release_binary
     LIKEWISE_PREVIOUS_BINARY=$(.ci/previous-release)
-    export LIKEWISE_PREVIOUS_BINARY
-    test_workspace --features likewise-drills/update --test processes mixed::update:: -- --test-threads 3
+    LIKEWISE_0_2_BINARY=$(.ci/previous-release 0.2.0)
+    export LIKEWISE_PREVIOUS_BINARY LIKEWISE_0_2_BINARY
+    test_workspace --features likewise-drills/update --test processes mixed::update -- --test-threads 3
 }
 
 stage_pages() {

@@ -21,6 +21,8 @@ mod consumer;
 mod deletions;
 #[cfg(feature = "update")]
 mod update;
+#[cfg(feature = "update")]
+mod update_from_0_2;
 
 use likewise_harness::binary;
 

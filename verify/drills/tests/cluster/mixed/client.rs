@@ -257,7 +257,7 @@ pub(super) fn bulk_line(like: &Like, at: Option<Time>) -> Value {
     }
 }
 
-fn encoded(id: &str) -> String {
+pub(super) fn encoded(id: &str) -> String {
     utf8_percent_encode(id, NON_ALPHANUMERIC).to_string()
 }
 

@@ -19,9 +19,6 @@ pub(super) struct Consumer {
 
 /// Catches up, and compares the tables with the model.
 pub(super) fn catch_up(world: &mut World, client: &Client, _: &Like) {
-    if world.has_older {
-        return;
-    }
     let World { consumer, model, .. } = world;
     wait_until("the consumer has caught up", TIMEOUT, || {
         let after = consumer.cursor.as_deref().unwrap_or("start");

@@ -8,7 +8,7 @@ use likewise_harness::node::Node;
 
 use super::client::{Client, bulk_line, like_path, likes_path, now, path, time};
 use super::model::{Like, Model, Scope};
-use super::nodes::Shape;
+use super::nodes::{Nodes, Shape};
 use super::reads::assert_closed;
 use super::world::{DAY, World};
 
@@ -45,19 +45,28 @@ pub(super) fn lose_disk(world: &mut World) {
 
 /// Stops or starts a node. Until the cluster has formed again, a client of each other node likes and deletes.
 pub(super) fn under_load(world: &mut World, number: usize, change: impl FnOnce(&mut Node) + Send) {
-    let World { nodes, readers, model, step, .. } = world;
-    let name = &nodes.all[number].setup.name;
-    readers.avoid(name);
-    let mut clients = nodes.clients.clone();
-    clients.retain(|client| client.name != *name);
+    let name = &world.nodes.all[number].setup.name;
+    world.readers.avoid(name);
+    let mut others = world.nodes.clients.clone();
+    others.retain(|client| client.name != *name);
+    while_writing(world, &others, |nodes| {
+        change(&mut nodes.all[number]);
+        nodes.wait_until_linked();
+    });
+}
+
+/// Changes the cluster while each of these clients likes and deletes.
+pub(super) fn while_writing(
+    world: &mut World,
+    clients: &[Client],
+    change: impl FnOnce(&mut Nodes) + Send,
+) {
+    let World { nodes, model, step, .. } = world;
     // With shards, a reopening may be forwarded to a node that has not received the deletion.
     let reopens = nodes.shape != Shape::Shards;
     let model = Mutex::new(model);
     std::thread::scope(|scope| {
-        let operator = scope.spawn(|| {
-            change(&mut nodes.all[number]);
-            nodes.wait_until_linked();
-        });
+        let operator = scope.spawn(|| change(nodes));
         let write = |client: &Client| {
             for number in (0..POSTS_MAX).take_while(|_| !operator.is_finished()) {
                 let id = format!("{}.{step}.{number}.load", client.name);
@@ -67,7 +76,7 @@ pub(super) fn under_load(world: &mut World, number: usize, change: impl FnOnce(&
             }
         };
         std::thread::scope(|writers| {
-            for client in &clients {
+            for client in clients {
                 writers.spawn(|| write(client));
             }
         });

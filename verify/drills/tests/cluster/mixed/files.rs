@@ -54,7 +54,7 @@ pub(super) fn import(world: &mut World) {
         assert_eq!(status.code(), Some(1), "some lines are of deleted posts or users");
     } else if likes.keys().any(|like| model.is_untouched(like)) {
         assert!(status.success());
-    } else if likes.keys().all(is_cleared) && !world.has_older {
+    } else if likes.keys().all(is_cleared) {
         assert_eq!(status.code(), Some(1), "the import has added nothing");
     }
     for (like, at) in likes {

@@ -11,7 +11,7 @@ use super::client::{bulk_line, like_path, likes_path, path, time};
 use super::model::{Like, Scope};
 use super::world::World;
 use super::{faults, files};
-use Needs::{Peers, ThisRelease};
+use Needs::{AllRunning, Peers};
 
 /// A name, how often the operation runs in a round, what it needs, and the function.
 pub(super) type Operation = (&'static str, usize, &'static [Needs], fn(&mut World));
@@ -29,23 +29,23 @@ pub(super) const OPERATIONS: &[Operation] = &[
     ("forbidden requests of a visitor", 3, &[], forbidden),
     ("stream", 4, &[], stream),
     ("import", 6, &[], files::import),
-    ("import anew", 3, &[ThisRelease], files::import_anew),
-    ("restore anew", 4, &[ThisRelease], files::restore_anew),
+    ("import anew", 3, &[], files::import_anew),
+    ("restore anew", 4, &[], files::restore_anew),
     ("back up", 4, &[], files::back_up),
     ("restore an old backup", 4, &[], files::restore),
     ("restore into a new node", 1, &[], files::restore_elsewhere),
     ("export into a new node", 1, &[], files::export_elsewhere),
-    ("restart", 2, &[ThisRelease], faults::restart),
-    ("lose a disk", 1, &[Peers, ThisRelease], faults::lose_disk),
-    ("partition", 8, &[Peers, ThisRelease], faults::partition),
-    ("partition and crash", 1, &[Peers, ThisRelease], faults::partition_and_crash),
+    ("restart", 2, &[AllRunning], faults::restart),
+    ("lose a disk", 1, &[Peers, AllRunning], faults::lose_disk),
+    ("partition", 8, &[Peers, AllRunning], faults::partition),
+    ("partition and crash", 1, &[Peers, AllRunning], faults::partition_and_crash),
 ];
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Needs {
     Peers,
-    /// The operation is left out before and during an update.
-    ThisRelease,
+    /// The operation is left out while a node is stopped for its update.
+    AllRunning,
 }
 
 pub(super) const LEVELS: &[&str] = &["quorum", "linearizable"];
@@ -85,9 +85,7 @@ fn version(world: &mut World, like: &Like) -> u64 {
 /// A click that `is_late` changes nothing, and its response has the present state.
 fn send_click(world: &mut World, click: Click, is_late: bool) {
     let like = &click.like;
-    // The voters of 0.2.0 don't answer a request that ends at or below a clear.
-    let may_be_void = is_late || !click.liked;
-    let level = if may_be_void && world.has_older { String::new() } else { world.level(LEVELS) };
+    let level = world.level(LEVELS);
     let seen = click.seen.map(|seen| format!("&seen={seen}")).unwrap_or_default();
     let method = if click.liked { "PUT" } else { "DELETE" };
     let version_before = version(world, like);

@@ -1,39 +1,49 @@
-//! Updates from the real binary of the previous release, which `LIKEWISE_PREVIOUS_BINARY` names.
+//! Rolling updates from the real binary of the previous release, which `LIKEWISE_PREVIOUS_BINARY` names.
 
 use std::path::PathBuf;
 
 use likewise_harness::binary;
-use likewise_harness::node::{Node, Setup};
-use likewise_harness::wait::{TIMEOUT, check, wait_until};
+use likewise_harness::node::Node;
+use serde_json::{Value, json};
 
-use super::client::{like_path, likes_path, path};
-use super::faults::under_load;
-use super::model::{Like, Model};
-use super::nodes::{Nodes, Shape, linked_peers};
-use super::reads::{assert_closed, assert_everything, assert_likes};
-use super::world::World;
+use super::client::{Client, encoded, like_path, now, rfc3339};
+use super::faults::{under_load, while_writing};
+use super::model::Like;
+use super::nodes::{Nodes, Shape};
+use super::reads::assert_everything;
+use super::world::{DAY, World};
 
 /// The number of steps while a node is down, and again after its start.
-const STEPS: usize = 60;
+const STEPS: usize = 40;
 
-fn previous() -> PathBuf {
-    let path = std::env::var_os("LIKEWISE_PREVIOUS_BINARY");
-    path.expect("set LIKEWISE_PREVIOUS_BINARY, or use `.ci/run update`").into()
+/// How often the nodes of one release are asked for each operation, at most.
+const REPEATS_MAX: usize = 3;
+
+/// The binary that an environment variable names.
+pub(super) fn binary_in(variable: &str) -> PathBuf {
+    let Some(path) = std::env::var_os(variable) else {
+        panic!("set {variable}, or use `.ci/run update`");
+    };
+    path.into()
 }
 
-fn stop(node: &mut Node) {
+fn previous() -> PathBuf {
+    binary_in("LIKEWISE_PREVIOUS_BINARY")
+}
+
+pub(super) fn stop(node: &mut Node) {
     assert!(node.stop().success());
 }
 
-fn start_updated(node: &mut Node) {
+pub(super) fn start_updated(node: &mut Node) {
     node.setup.binary = binary::path();
     node.restart();
 }
 
 /// Nodes of the previous release that have been through a round.
 fn used(shape: Shape) -> World {
+    assert_ne!(previous(), binary::path(), "an update needs two binaries");
     let mut world = World::new(Nodes::start(shape, &previous()));
-    world.has_older = true;
     world.round();
     world
 }
@@ -46,11 +56,100 @@ fn roll(shape: Shape) {
         world.part_of_round(STEPS);
         world.run("update the node", |world| under_load(world, number, start_updated));
         world.part_of_round(STEPS);
+        let updated = number + 1;
+        // With shards, shard `a` is updated at that point and shard `b` is not, so each forwarded request crosses releases.
+        if updated == 2 {
+            use_both_releases(&mut world);
+        }
+        if shape == Shape::Shards && updated < count {
+            move_slots(&mut world, "close");
+            move_slots(&mut world, "open");
+        }
     }
-    world.has_older = false;
-    world.round();
+    world.part_of_round(STEPS);
     world.finish();
     world.backups.iter().for_each(|backup| backup.assert_complete());
+}
+
+/// Sends each operation and each read to the nodes of one release, and then to those of the other.
+fn use_both_releases(world: &mut World) {
+    for release in [previous(), binary::path()] {
+        world.only_binary = Some(release);
+        world.each_operation(REPEATS_MAX);
+        world.only_binary = None;
+        world.run("ask all nodes the same", assert_same_answers);
+    }
+}
+
+/// Closes or opens shard `b`, so that half of the slots move while clients write.
+fn move_slots(world: &mut World, change: &str) {
+    world.run(&format!("{change} shard b"), |world| {
+        let operator = world.client();
+        let writers = world.nodes.clients.clone();
+        while_writing(world, &writers, |_| operator.run(&["shard", change, "b", "--wait"]));
+        let survey = operator.get("/v1/cluster/shards");
+        assert_eq!(survey["settled"], true, "{survey}");
+        assert_eq!(survey["shards"][1]["slots"] == 0, change == "close", "{survey}");
+    });
+    world.run("ask all nodes the same", assert_same_answers);
+}
+
+/// Asserts that all nodes give the same answers to the reads that the model does not cover, cursors included.
+fn assert_same_answers(world: &mut World) {
+    let like = world.like();
+    let clients = &world.nodes.clients;
+    let assert_same = |request: &str, ask: &dyn Fn(&Client) -> Value| {
+        let expected = ask(&clients[0]);
+        for client in &clients[1..] {
+            assert_eq!(ask(client), expected, "{request} at {} and at a1", client.name);
+        }
+    };
+    for post in world.posts() {
+        let like = Like { post, ..like.clone() };
+        for path in read_paths(&like) {
+            assert_same(&path, &|client| client.get(&path));
+        }
+        let Like { post, user, .. } = &like;
+        for command in [
+            &["SMISMEMBER", post, user, "other"][..],
+            &["ZMSCORE", post, user, "other"],
+            &["ZREVRANK", post, user],
+            &["ZCOUNT", post, "-inf", "+inf"],
+            &["ZREVRANGE", post, "0", "1"],
+            &["EXISTS", post, "other"],
+        ] {
+            assert_same(command[0], &|client| client.redis(command).body);
+        }
+    }
+    let (posts, among) = (world.posts(), world.users());
+    let feed =
+        json!({ "posts": posts, "user": like.user, "among": among, "kind": "*", "newest": 3 });
+    assert_same("a feed", &|client| client.send("POST", "/v1/query", &feed.to_string()).ok());
+}
+
+/// Reads about the post and the user of a like, each for one kind and for all kinds.
+fn read_paths(like: &Like) -> Vec<String> {
+    let (post, user) = (encoded(&like.post), encoded(&like.user));
+    let (since, until) = (rfc3339(now() - 8 * DAY), rfc3339(now() - 2 * DAY));
+    let mut paths = vec![like_path(like), format!("/v1/posts/{post}/reactions")];
+    for kind in [like.kind.as_str(), "*"] {
+        let reads = [
+            format!("posts/{post}?"),
+            format!("posts/{post}/likes?limit=2&"),
+            format!("posts/{post}/likes?limit=2&order=oldest&"),
+            format!("posts/{post}/likes?order=newest&since={since}&until={until}&"),
+            format!("users/{user}/likes?limit=2&"),
+            format!("users/{user}/likes?prefix=photo/&order=oldest&since={since}&"),
+            "likes?limit=3&".to_owned(),
+            format!("likes?prefix=photo/&until={until}&"),
+            "top?limit=3&".to_owned(),
+            "top?prefix=photo/&".to_owned(),
+            "total?".to_owned(),
+            "total?prefix=photo/&".to_owned(),
+        ];
+        paths.extend(reads.map(|read| format!("/v1/{read}kind={kind}")));
+    }
+    paths
 }
 
 #[test]
@@ -64,7 +163,7 @@ fn three_voters_are_updated_under_load() {
 }
 
 #[test]
-fn two_shards_are_updated_under_load() {
+fn two_shards_are_updated_under_load_and_move_slots_meanwhile() {
     roll(Shape::Shards);
 }
 
@@ -83,18 +182,15 @@ fn the_folders_of_crashed_nodes_open_whole() {
     }
 }
 
-fn update(nodes: &mut Nodes, number: usize) {
-    stop(&mut nodes.all[number]);
-    start_updated(&mut nodes.all[number]);
-    nodes.wait_until_formed();
-}
-
 #[test]
-fn an_older_member_that_is_down_during_deletions_can_return() {
+fn a_member_of_the_previous_release_that_is_down_during_deletions_can_return() {
     for leave in [stop, Node::kill] {
         let mut nodes = Nodes::start(Shape::Plain, &previous());
-        update(&mut nodes, 0);
-        update(&mut nodes, 1);
+        for number in [0, 1] {
+            stop(&mut nodes.all[number]);
+            start_updated(&mut nodes.all[number]);
+            nodes.wait_until_formed();
+        }
         leave(&mut nodes.all[2]);
         nodes.wait_until_formed();
         let client = &nodes.clients[0];
@@ -107,53 +203,4 @@ fn an_older_member_that_is_down_during_deletions_can_return() {
         assert_eq!(nodes.clients[2].put("/v1/posts/p/likes/ann").status, 410);
         assert_eq!(nodes.clients[2].put("/v1/posts/p/likes/carl").ok()["likes"], 2);
     }
-}
-
-#[test]
-fn the_update_removes_the_likes_that_have_survived_old_deletions() {
-    let mut nodes = Nodes::start(Shape::Plain, &previous());
-    let likes = [Like::new("deleted", "like", "bob"), Like::new("p", "like", "ann@x.example")];
-    let owners = [likes[0].of_post(), likes[1].of_user()];
-    nodes.cut(&[[0, 1], [0, 2]]);
-    for (like, owner) in likes.iter().zip(&owners) {
-        nodes.clients[0].delete(&path(owner, "")).ok();
-        nodes.clients[1].delete(&likes_path(&like.of_kind())).ok();
-        nodes.clients[1].put(&like_path(like)).ok();
-    }
-    nodes.heal();
-    assert_eq!(nodes.clients[0].export().len(), 2, "the previous release keeps both likes");
-    let backup = nodes.file("backup");
-    nodes.clients[0].run(&["backup", &backup]);
-    (0..3).for_each(|number| update(&mut nodes, number));
-    let restored = Nodes::start(Shape::Single, &binary::path());
-    restored.clients[0].run(&["restore", &backup]);
-    for client in nodes.clients.iter().chain(&restored.clients) {
-        wait_until("the likes are removed", TIMEOUT, || {
-            let left = client.export();
-            check(left.is_empty(), || format!("{left:?}"))
-        });
-        owners.iter().for_each(|owner| assert_closed(client, owner));
-    }
-    nodes.assert_forgotten(&likes[1].user);
-    nodes.clients[0].put(&path(&owners[0], "")).ok();
-    assert_likes(&nodes.clients[0], &Model::default());
-}
-
-#[test]
-fn an_older_node_is_refused_after_a_new_deletion() {
-    let nodes = Nodes::start(Shape::Plain, &binary::path());
-    nodes.clients[0].delete("/v1/posts/p").ok();
-    nodes.wait_until_in_sync();
-    let _older = Setup { binary: previous(), ..nodes.setup("a4") }.start();
-    for (node, client) in nodes.all.iter().zip(&nodes.clients) {
-        wait_until("the node refuses the older one", TIMEOUT, || {
-            node.find_log(|line| line.contains("older release")).ok_or_else(|| "no log".to_owned())
-        });
-        wait_until("the link is closed", TIMEOUT, || {
-            let view = client.get("/v1/cluster");
-            check(linked_peers(&view).count() == 2, || view.to_string())
-        });
-    }
-    nodes.clients[0].put("/v1/posts/p").assert_effect("/changed", true);
-    assert_eq!(nodes.clients[0].put("/v1/posts/p/likes/ann").ok()["likes"], 1);
 }

@@ -1,6 +1,9 @@
 //! A run: the nodes, the model, and the random choices.
 
+use std::path::PathBuf;
+
 use likewise_harness::load::Random;
+use likewise_harness::node::Node;
 
 use super::client::{Client, now};
 use super::consumer::Consumer;
@@ -29,8 +32,8 @@ pub(super) struct World {
     /// The requests with `seen` that nodes have accepted.
     pub(super) clicks: Vec<Click>,
     pub(super) backups: Vec<files::Backup>,
-    /// Whether a node runs the previous release.
-    pub(super) has_older: bool,
+    /// If this is set, the operations and their checks ask only nodes that run this binary.
+    pub(super) only_binary: Option<PathBuf>,
     pub(super) step: usize,
     step_started: Time,
     seed: u64,
@@ -47,7 +50,7 @@ impl World {
             random: Random::new(seed),
             clicks: Vec::new(),
             backups: Vec::new(),
-            has_older: false,
+            only_binary: None,
             step: 0,
             step_started: now(),
             seed,
@@ -58,29 +61,43 @@ impl World {
 
     /// Runs each operation as often as its row says.
     pub(super) fn round(&mut self) {
-        self.part_of_round(usize::MAX);
+        self.each_operation(usize::MAX);
     }
 
-    pub(super) fn part_of_round(&mut self, steps_max: usize) {
+    /// Runs each operation as often as its row says, but at most `repeats_max` times.
+    pub(super) fn each_operation(&mut self, repeats_max: usize) {
+        for (name, _, _, operation) in self.shuffled_operations(repeats_max) {
+            self.run(name, operation);
+        }
+    }
+
+    /// Runs the first steps of a round.
+    #[cfg(feature = "update")]
+    pub(super) fn part_of_round(&mut self, steps: usize) {
+        for (name, _, _, operation) in self.shuffled_operations(usize::MAX).into_iter().take(steps)
+        {
+            self.run(name, operation);
+        }
+    }
+
+    fn shuffled_operations(&mut self, repeats_max: usize) -> Vec<&'static Operation> {
         self.reseed();
-        let mut deck: Vec<&Operation> = Vec::new();
+        let mut deck = Vec::new();
         for operation @ (_, count, needs, _) in OPERATIONS {
             if needs.iter().all(|need| self.offers(*need)) {
-                deck.extend(std::iter::repeat_n(operation, *count));
+                deck.extend(std::iter::repeat_n(operation, repeats_max.min(*count)));
             }
         }
         for last in (1..deck.len()).rev() {
             deck.swap(last, self.random.below(last + 1));
         }
-        for (name, _, _, operation) in deck.into_iter().take(steps_max) {
-            self.run(name, operation);
-        }
+        deck
     }
 
     fn offers(&self, need: Needs) -> bool {
         match need {
             Needs::Peers => self.nodes.shape != Shape::Single,
-            Needs::ThisRelease => !self.has_older,
+            Needs::AllRunning => self.nodes.all.iter().all(Node::is_running),
         }
     }
 
@@ -140,7 +157,11 @@ impl World {
     }
 
     pub(super) fn client(&mut self) -> Client {
-        self.pick(&self.nodes.clients.clone())
+        let mut clients = self.nodes.clients.clone();
+        if let Some(binary) = &self.only_binary {
+            clients.retain(|client| client.binary == *binary);
+        }
+        self.pick(&clients)
     }
 
     /// A client that may act for a user: the back end, or sometimes the user as a visitor.
