@@ -6,7 +6,7 @@ use likewise_replica::limits::SEEN_AHEAD_MAX;
 use serde_json::Value;
 
 use crate::client::fetch;
-use crate::record::{Lengths, Record, post_of};
+use crate::record::Record;
 use crate::wait::{TIMEOUT, wait_until};
 
 /// The version of each user's like, by post and user.
@@ -43,15 +43,13 @@ pub fn export(url: &str) -> (Versions, Vec<String>) {
 
 /// The acknowledged likes that are missing in an export, one line each.
 pub fn missing(versions: &Versions, record: &Record) -> Vec<String> {
-    let is_missing =
-        |&(&user, known): &(&usize, &Lengths)| version(versions, user) < known.acknowledged;
-    let of = |(user, known): (&usize, &Lengths)| {
-        format!("user-{user}: {} instead of {}", version(versions, *user), known.acknowledged)
-    };
-    record.likes.iter().filter(is_missing).map(of).collect()
-}
-
-fn version(versions: &Versions, user: usize) -> u32 {
-    let users = versions.get(&format!("post-{}", post_of(user)));
-    users.and_then(|users| users.get(&format!("user-{user}"))).copied().unwrap_or(0)
+    let mut missing = Vec::new();
+    for (&like, known) in &record.likes {
+        let (post, user) = record.ids.of(like);
+        let version = versions.get(&post).and_then(|users| users.get(&user)).copied().unwrap_or(0);
+        if version < known.acknowledged {
+            missing.push(format!("{user}: {version} instead of {}", known.acknowledged));
+        }
+    }
+    missing
 }

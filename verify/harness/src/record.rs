@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::client::get;
 use crate::node::Node;
+use crate::stock::Stock;
 use crate::wait::{TIMEOUT, check, wait_until};
 
 /// The number of posts.
@@ -25,19 +26,63 @@ impl Lengths {
     }
 }
 
-/// The requests and acknowledgements of clients, by the number of the user.
+/// The ids that belong to the number of a like.
+#[derive(Clone, Copy, Debug, Default)]
+pub enum Ids {
+    /// Like `n` is that of `user-n`, at one of [`POSTS`] posts.
+    #[default]
+    Short,
+    /// Each like has a user of its own with an id of 500 bytes, which is close to the limit, at one of a hundred posts.
+    Long,
+    /// The ids of a stock.
+    Stock(Stock),
+}
+
+impl Ids {
+    /// The post and the user of a like.
+    pub fn of(self, like: usize) -> (String, String) {
+        let prefix = self.post_prefix();
+        match self {
+            Self::Short => (format!("{prefix}{}", post_of(like)), format!("user-{like}")),
+            Self::Long => (format!("{prefix}{}", like % 100), format!("ballast-{like:0>492}")),
+            Self::Stock(stock) => stock.ids(like as u64),
+        }
+    }
+
+    /// What the ids of all posts begin with.
+    pub const fn post_prefix(self) -> &'static str {
+        match self {
+            Self::Short | Self::Stock(_) => "post-",
+            Self::Long => "ballast-",
+        }
+    }
+}
+
+/// The requests and acknowledgements of clients.
 #[derive(Clone, Debug, Default)]
 pub struct Record {
-    /// The like of each user.
+    /// The ids of the likes.
+    pub ids: Ids,
+    /// The likes, by their numbers.
     pub likes: BTreeMap<usize, Lengths>,
 }
 
-/// The only post that a user likes.
+/// The only post that a user with a [short id](Ids::Short) likes.
 pub fn post_of(user: usize) -> usize {
     user % POSTS
 }
 
 impl Record {
+    /// An empty record.
+    pub const fn new(ids: Ids) -> Self {
+        Self { ids, likes: BTreeMap::new() }
+    }
+
+    /// The lengths of a like. They are 0 if no client has sent it.
+    pub fn of(&self, like: usize) -> Lengths {
+        self.likes.get(&like).copied().unwrap_or_default()
+    }
+
     /// Records that a client is going to request `length`.
     pub fn attempted(&mut self, user: usize, length: u32) {
         let known = self.likes.entry(user).or_default();

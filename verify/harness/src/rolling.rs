@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use crate::cluster::Cluster;
 use crate::export::{export, missing};
+use crate::load::Load;
 use crate::record::Record;
-use crate::retrying::RetryingClients;
 use crate::wait::{TIMEOUT, check, wait_until};
 
 /// Writes that other nodes acknowledge while the node is down.
@@ -26,7 +26,7 @@ pub struct Step {
 }
 
 /// Stops a node with SIGTERM, starts it again, and waits until it is ready.
-pub fn restart(cluster: &mut Cluster, number: usize, clients: &RetryingClients) -> Step {
+pub fn restart(cluster: &mut Cluster, number: usize, clients: &Load) -> Step {
     let start = Instant::now();
     let status = cluster.nodes[number].stop();
     assert!(status.success(), "node {number} ended with {status}");

@@ -48,6 +48,11 @@ impl Stock {
         self.likes / LIKES_PER_POST
     }
 
+    /// The version of a like before any click: 1 for a like of the stock, and 0 for a further one.
+    pub fn first_version(self, number: u64) -> u32 {
+        u32::from(number < self.likes)
+    }
+
     /// The ids of the post and the user of a like.
     pub fn ids(self, number: u64) -> (String, String) {
         (format!("post-{}", number % self.posts()), format!("user-{}", self.user(number)))

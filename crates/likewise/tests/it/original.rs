@@ -2,8 +2,8 @@
 //! a few hundred likes per second. Its exchange of full states transferred nothing. And a node that missed a broadcast
 //! never got that like.
 
+use likewise_harness::bulk::write_all;
 use likewise_harness::cluster::Cluster;
-use likewise_harness::load::write_all;
 use likewise_harness::node::Setup;
 use likewise_harness::record::Record;
 

@@ -3,8 +3,9 @@
 use std::time::{Duration, Instant};
 
 use likewise_harness::binary::run;
+use likewise_harness::bulk::write_all;
 use likewise_harness::cluster::Cluster;
-use likewise_harness::load::{Load, write_all};
+use likewise_harness::load::Load;
 use likewise_harness::node::Node;
 use likewise_harness::record::Record;
 use likewise_harness::wait::{DETECTION_TIMEOUT, check, wait_until};

@@ -9,16 +9,16 @@ mod operators;
 use std::path::Path;
 
 use likewise_harness::growing::{Growing, shard};
+use likewise_harness::load::{Load, Outcomes};
 use likewise_harness::node::FAULTS;
 use likewise_harness::stock::Stock;
-use likewise_harness::toggling::{Clicks, Toggling};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 /// The likes of a cluster at the start of a test.
 const STOCK: Stock = Stock { likes: 20_000 };
 
 /// The number of acknowledged clicks between two steps.
-const CLICKS: u64 = 200;
+const CLICKS: usize = 200;
 
 /// Writes the stock, and waits until all nodes of each shard have their part.
 fn fill(cluster: &Growing) {
@@ -27,16 +27,15 @@ fn fill(cluster: &Growing) {
 }
 
 /// Fills the cluster, and starts clients at all its nodes.
-fn fill_and_toggle(cluster: &Growing) -> Toggling {
+fn fill_and_toggle(cluster: &Growing) -> Load {
     fill(cluster);
-    let mut users = Toggling::new(STOCK);
-    users.add(cluster.running());
-    users.wait_for_clicks(CLICKS);
+    let users = Load::toggle(STOCK, cluster.running());
+    users.wait_for_writes(CLICKS);
     users
 }
 
 /// Asserts that the first and the last node export every last click, and that only one shard holds each like.
-fn assert_standing(cluster: &Growing, clicks: &Clicks) {
+fn assert_standing(cluster: &Growing, clicks: &Outcomes) {
     let entries = cluster.entries();
     for node in [cluster.running().next(), cluster.running().last()] {
         let export = STOCK.export(&node.unwrap().url);

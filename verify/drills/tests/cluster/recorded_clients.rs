@@ -9,7 +9,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use likewise_harness::client::agent;
-use likewise_harness::load::Random;
+use likewise_harness::random::Random;
 use likewise_harness::wait::{self, check, wait_until};
 use likewise_history::{Call, History, Reply, Verdict};
 use serde_json::Value;

@@ -6,10 +6,11 @@ use std::net::{SocketAddr, TcpStream, UdpSocket};
 use std::path::Path;
 
 use likewise_harness::binary::keygen;
+use likewise_harness::bulk::write_all;
 use likewise_harness::client::metric;
 use likewise_harness::cluster::{Cluster, wait_until_formed};
-use likewise_harness::load::{Random, write_all};
 use likewise_harness::node::{Node, Setup};
+use likewise_harness::random::Random;
 use likewise_harness::record::Record;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use tokio::net::TcpSocket;

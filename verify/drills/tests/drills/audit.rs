@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use likewise_harness::bulk::Ballast;
 use likewise_harness::client::get;
 use likewise_harness::export::{Versions, export, missing};
 use likewise_harness::node::Node;
-use likewise_harness::record::{POSTS, Record, post_of, wait_until_equal};
+use likewise_harness::record::{POSTS, Record, wait_until_equal};
 
 use super::tally::Tally;
 
@@ -15,6 +16,11 @@ impl Tally {
     pub(crate) fn audit(&mut self, url: &str, before: &Record, now: impl FnOnce() -> Record) {
         let held = self.export(url);
         self.compare(url, &held, before, &now());
+    }
+
+    /// Audits the likes of a ballast at a node.
+    pub(crate) fn audit_ballast(&mut self, url: &str, ballast: &Ballast) {
+        self.audit(url, &ballast.record, || ballast.record.clone());
     }
 
     /// Waits until all of `nodes` are equal, then audits each of them and its counts.
@@ -37,15 +43,12 @@ impl Tally {
 
     fn compare(&mut self, url: &str, held: &Versions, before: &Record, now: &Record) {
         self.lost.extend(missing(held, before).into_iter().map(|like| format!("{like}, at {url}")));
-        let by_clients = held.iter().filter(|(post, _)| post.starts_with("post-"));
+        let sent = now.likes.iter().map(|(&like, known)| (now.ids.of(like), known.attempted));
+        let sent = BTreeMap::from_iter(sent);
+        let by_clients = held.iter().filter(|(post, _)| post.starts_with(now.ids.post_prefix()));
         for (post, users) in by_clients {
             for (user, &version) in users {
-                let number = user.strip_prefix("user-").and_then(|number| number.parse().ok());
-                let known = number.and_then(|number: usize| {
-                    let is_own_post = *post == format!("post-{}", post_of(number));
-                    now.likes.get(&number).filter(|_| is_own_post)
-                });
-                let sent = known.map_or(0, |known| known.attempted);
+                let sent = sent.get(&(post.clone(), user.clone())).copied().unwrap_or(0);
                 if version > sent {
                     let like = format!("{user} at {post} at {url}: {version} instead of {sent}");
                     self.doubled.push(like);

@@ -9,15 +9,15 @@ use std::fs;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
+use likewise_harness::bulk::Ballast;
 use likewise_harness::cluster::Cluster;
-use likewise_harness::export::export;
-use likewise_harness::load::{Load, Random};
+use likewise_harness::load::Load;
 use likewise_harness::node::{Node, Setup};
+use likewise_harness::random::Random;
 use likewise_harness::record::Record;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use super::Drill;
-use super::ballast::Ballast;
 use super::tally::Tally;
 
 pub(crate) const FILES: Drill = Drill {
@@ -185,7 +185,7 @@ fn snapshots(tally: &mut Tally) -> Result<(), String> {
     let mut node = Setup::new("damaged", folder.path()).with(&["--durability", "never"]).start();
     let load = Load::start(vec![node.url.clone()], 0);
     load.wait_for_writes(WRITES);
-    let mut ballast = Ballast::new();
+    let mut ballast = Ballast::default();
     for wanted in 1..=2 {
         for _ in 0..SNAPSHOT_GROWTHS {
             ballast.grow(&node.url).unwrap();
@@ -201,7 +201,7 @@ fn snapshots(tally: &mut Tally) -> Result<(), String> {
     node.restart();
     load.wait_for_writes(WRITES);
     let record = tally.stop(load);
-    ballast.count(tally);
+    tally.count_ballast(&ballast);
     node.kill();
     for _ in 0..tally.rounds_wanted.div_ceil(2) {
         let snapshots = files_with_prefix(&node.setup.data, "snapshot-");
@@ -220,7 +220,7 @@ fn snapshots(tally: &mut Tally) -> Result<(), String> {
                 fs::rename(newest, &aside).unwrap();
                 node.try_start().unwrap();
                 tally.audit(&node.url, &record, || record.clone());
-                ballast.audit(tally, &node.url, &export(&node.url).0);
+                tally.audit_ballast(&node.url, &ballast);
                 node.kill();
                 tally.count("recovered from the previous snapshot", 1);
             }
@@ -229,7 +229,7 @@ fn snapshots(tally: &mut Tally) -> Result<(), String> {
     }
     node.try_start().unwrap();
     tally.audit(&node.url, &record, || record.clone());
-    ballast.audit(tally, &node.url, &export(&node.url).0);
+    tally.audit_ballast(&node.url, &ballast);
     Ok(())
 }
 

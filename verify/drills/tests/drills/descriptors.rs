@@ -3,8 +3,8 @@
 use std::net::TcpStream;
 use std::time::Instant;
 
+use likewise_harness::bulk::{Ballast, Refusal};
 use likewise_harness::cluster::wait_until_formed;
-use likewise_harness::export::export;
 use likewise_harness::load::Load;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::record::Record;
@@ -12,7 +12,6 @@ use likewise_harness::wait::{DETECTION_TIMEOUT, check, wait_until};
 use rustix::process::{Resource, Rlimit, getrlimit, prlimit};
 
 use super::Drill;
-use super::ballast::{Ballast, Refusal};
 use super::reader::Reader;
 use super::tally::Tally;
 
@@ -43,7 +42,7 @@ fn exhausted(tally: &mut Tally) -> Result<(), String> {
     let mut node = Setup::new("a", folder.path()).start();
     let mut peer = Setup::new("b", folder.path()).join(&node.address).start();
     wait_until_formed(&[&node, &peer]);
-    let mut ballast = Ballast::new();
+    let mut ballast = Ballast::default();
     let mut all = Record::default();
     for round in 0..tally.rounds_wanted {
         let load = Load::start(vec![node.url.clone()], round * 100_000);
@@ -64,10 +63,10 @@ fn exhausted(tally: &mut Tally) -> Result<(), String> {
         node.wait_until_ready();
         all.merge(&tally.stop(load));
         tally.audit_all(&[&node, &peer], &all);
-        ballast.audit(tally, &node.url, &export(&node.url).0);
+        tally.audit_ballast(&node.url, &ballast);
         tally.rounds += 1;
     }
-    ballast.count(tally);
+    tally.count_ballast(&ballast);
     Ok(())
 }
 

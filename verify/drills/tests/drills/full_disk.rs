@@ -4,12 +4,11 @@ use std::fs::File;
 use std::io::Write;
 use std::time::Instant;
 
+use likewise_harness::bulk::Ballast;
 use likewise_harness::client::agent;
-use likewise_harness::export::export;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use super::Drill;
-use super::ballast::Ballast;
 use super::disks::MountedDisk;
 use super::pair::Pair;
 use super::reader::Reader;
@@ -36,7 +35,7 @@ fn full(tally: &mut Tally) -> Result<(), String> {
         file.write_all(&vec![1; FILLER_BYTES]).unwrap();
         let mut pair = Pair::start(&disk.path());
         pair.load.wait_for_writes(WRITES);
-        let mut ballast = Ballast::new();
+        let mut ballast = Ballast::default();
         let refused = loop {
             if let Err(refused) = ballast.grow(&pair.faulty.url) {
                 break refused;
@@ -60,7 +59,7 @@ fn full(tally: &mut Tally) -> Result<(), String> {
             pair.faulty.restart();
             pair.assert_served(WRITES);
             pair.audit_faulty(tally, &before);
-            ballast.audit(tally, &pair.faulty.url, &export(&pair.faulty.url).0);
+            tally.audit_ballast(&pair.faulty.url, &ballast);
         }
         // Later writes must succeed because of the freed space, so the disk must still be full.
         pair.refused();
@@ -75,9 +74,9 @@ fn full(tally: &mut Tally) -> Result<(), String> {
         }
         let (faulty, other, _folder) = pair.finish(tally);
         for node in [&faulty, &other] {
-            ballast.audit(tally, &node.url, &export(&node.url).0);
+            tally.audit_ballast(&node.url, &ballast);
         }
-        ballast.count(tally);
+        tally.count_ballast(&ballast);
     }
     Ok(())
 }

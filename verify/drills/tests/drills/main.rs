@@ -11,7 +11,6 @@
 mod options;
 mod tally;
 mod audit;
-mod ballast;
 mod reader;
 mod disks;
 mod pair;

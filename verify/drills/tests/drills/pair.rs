@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+use likewise_harness::bulk::Refusal;
 use likewise_harness::client::{agent, fetch};
 use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::load::Load;
@@ -12,7 +13,6 @@ use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::ballast::{Refusal, refusal};
 use super::tally::Tally;
 
 /// The first user of the clients of the healthy node.
@@ -48,7 +48,7 @@ impl Pair {
             let status = answer.status().as_u16();
             let body = answer.body_mut().read_to_string().map_err(|it| it.to_string())?;
             check(status != 200, || body.clone())?;
-            Ok(refusal(status, &body))
+            Ok(Refusal::parse(status, &body))
         })
     }
 

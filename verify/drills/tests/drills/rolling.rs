@@ -9,9 +9,9 @@ use std::path::PathBuf;
 
 use likewise_harness::binary::path;
 use likewise_harness::cluster::Cluster;
+use likewise_harness::load::{Load, Options};
 use likewise_harness::node::Node;
 use likewise_harness::record::Record;
-use likewise_harness::retrying::RetryingClients;
 use likewise_harness::rolling::restart;
 use likewise_node::cluster::handshake::Versions;
 
@@ -49,7 +49,7 @@ fn rolling(tally: &mut Tally) -> Result<(), String> {
         if !releases.is_simulated && round > 0 {
             (cluster, all) = (start(&releases), Record::default());
         }
-        let clients = RetryingClients::start(cluster.urls(), round * USERS_PER_ROUND, true);
+        let clients = Load::start_with(cluster.urls(), Options::retrying(round * USERS_PER_ROUND));
         clients.wait_for_writes(WRITES);
         let is_update = round % 2 == 0 || !releases.is_simulated;
         for number in 0..usize::from(NODES) {
@@ -64,20 +64,15 @@ fn rolling(tally: &mut Tally) -> Result<(), String> {
         releases.assert_negotiated(&cluster, is_update);
         clients.wait_for_writes(WRITES);
         tally.requests += clients.acknowledgements();
-        let (record, outcomes) = clients.stop();
+        let outcomes = clients.finish();
+        let record = &outcomes.record;
         tally.likes += record.likes.values().filter(|known| known.acknowledged > 0).count();
         tally.count("linearizable responses", outcomes.linearizable);
         tally.count("retried at another node", outcomes.retried.values().sum());
         tally.worst("slowest response", outcomes.slowest);
         eprintln!("retried because of {:?}", outcomes.retried);
-        let failed = &outcomes.failed;
-        assert!(
-            failed.is_empty(),
-            "{} requests failed, such as {:#?}",
-            failed.len(),
-            &failed[..failed.len().min(5)]
-        );
-        all.merge(&record);
+        outcomes.assert_undisturbed();
+        all.merge(record);
         tally.audit_all(&cluster.running().collect::<Vec<&Node>>(), &all);
     }
     Ok(())

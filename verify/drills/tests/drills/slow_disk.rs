@@ -4,7 +4,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use likewise_harness::cluster::wait_until_formed;
-use likewise_harness::load::Load;
+use likewise_harness::load::{Load, Options};
 use likewise_harness::node::Setup;
 use likewise_harness::record::Record;
 
@@ -60,7 +60,8 @@ fn slow(tally: &mut Tally) -> Result<(), String> {
     wait_until_formed(&[&node, &other]);
     let mut all = Record::default();
     for round in 0..tally.rounds_wanted.div_ceil(2) {
-        let load = Load::start_with(vec![node.url.clone()], round * 200_000, RESPONSE_TIMEOUT);
+        let patient = Options { timeout: RESPONSE_TIMEOUT, ..Options::shuffled(round * 200_000) };
+        let load = Load::start_with(vec![node.url.clone()], patient);
         let fast = Load::start(vec![other.url.clone()], round * 200_000 + 100_000);
         let reader = Reader::start(&node.url);
         let (began, before) = (std::time::Instant::now(), load.acknowledgements());

@@ -3,7 +3,9 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use likewise_harness::load::{Load, Random};
+use likewise_harness::bulk::Ballast;
+use likewise_harness::load::Load;
+use likewise_harness::random::Random;
 use likewise_harness::record::Record;
 
 /// The options and the results of a drill.
@@ -51,6 +53,14 @@ impl Tally {
         let record = load.stop();
         self.likes += record.likes.values().filter(|known| known.acknowledged > 0).count();
         record
+    }
+
+    /// Counts the likes and the acknowledged writes of a ballast.
+    pub(crate) fn count_ballast(&mut self, ballast: &Ballast) {
+        for known in ballast.record.likes.values() {
+            self.likes += 1;
+            self.requests += known.acknowledged as usize;
+        }
     }
 
     /// Adds a note to the table, unless it is there already.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use likewise_harness::load::Random;
+use likewise_harness::random::Random;
 use serde_json::{Value, json};
 
 use crate::site::{Like, Site, likes};

@@ -6,17 +6,17 @@ use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use likewise_harness::growing::{Growing, Survey};
+use likewise_harness::load::{Load, Outcomes};
 use likewise_harness::mirror::{self, Mirror};
 use likewise_harness::postgres::Postgres;
 use likewise_harness::stock::{Row, Rows, Stock};
-use likewise_harness::toggling::{Clicks, Toggling};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use tempfile::TempDir;
 
 use crate::site::open_folder;
 
 /// The number of acknowledged clicks between two steps.
-const CLICKS: u64 = 300;
+const CLICKS: usize = 300;
 
 /// A click may be acknowledged this long before its entry counts towards the lag of an outbox.
 const LAG_MARGIN: Duration = Duration::from_millis(100);
@@ -29,7 +29,7 @@ struct Drill {
     mirror: Mirror,
     /// Whether the mirror has a row for each like.
     has_rows: bool,
-    users: Option<Toggling>,
+    users: Option<Load>,
     cluster: Growing,
     postgres: Postgres,
     stock: Stock,
@@ -93,9 +93,7 @@ impl Drill {
         let mut command = mirror::command(&urls, folder.path());
         command.args([&postgres.url("postgres"), "--patience", "5s"]);
         let mirror = Mirror::start(command.args(has_rows.then_some("--rows")));
-        let mut users = Toggling::new(stock);
-        users.add(cluster.running());
-        let users = Some(users);
+        let users = Some(Load::toggle(stock, cluster.running()));
         let drill =
             Self { mirror, has_rows, users, cluster, postgres, stock, start, _folder: folder };
         drill.tell(&format!("two nodes have {likes} likes"));
@@ -165,10 +163,10 @@ impl Drill {
     }
 
     /// Stops the clients, and exports the likes when the nodes of each shard agree.
-    fn finish(&mut self) -> (Clicks, Rows) {
-        let clicks = self.users.take().unwrap().stop();
+    fn finish(&mut self) -> (Outcomes, Rows) {
+        let clicks = self.users.take().unwrap().finish();
         let (failures, stale) = (clicks.failures.len(), clicks.stale.len());
-        let (requests, acknowledged) = (clicks.requests, clicks.acknowledged());
+        let (requests, acknowledged) = (clicks.requests, clicks.clicks.len());
         self.tell(&format!(
             "{requests} requests, {acknowledged} acknowledged clicks, {failures} failed, {stale} stale"
         ));
@@ -255,7 +253,7 @@ impl Drill {
     }
 
     fn wait_for_clicks(&self) {
-        self.users.as_ref().unwrap().wait_for_clicks(CLICKS);
+        self.users.as_ref().unwrap().wait_for_writes(CLICKS);
     }
 
     #[expect(clippy::print_stderr, reason = "the times of the drill")]

@@ -4,8 +4,8 @@ use std::fmt::Write;
 
 use likewise_harness::client::get;
 use likewise_harness::follower::Follower;
-use likewise_harness::load::Random;
 use likewise_harness::node::Node;
+use likewise_harness::random::Random;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use super::seaweed::{SECRET, Seaweed};

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, RwLock};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use likewise_harness::load::Random;
+use likewise_harness::random::Random;
 
 use super::client::{Client, likes_path, list, text};
 use super::model::{Like, Model, Scope};

@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use likewise_harness::load::Random;
 use likewise_harness::node::Node;
+use likewise_harness::random::Random;
 
 use super::client::{Client, now};
 use super::consumer::Consumer;

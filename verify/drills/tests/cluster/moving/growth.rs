@@ -1,8 +1,8 @@
 //! Clusters grow and shrink while users toggle at old nodes, new nodes and nodes that hold nothing.
 
 use likewise_harness::growing::Growing;
+use likewise_harness::load::{Load, Outcomes};
 use likewise_harness::node::Node;
-use likewise_harness::toggling::Toggling;
 
 use super::{CLICKS, STOCK, assert_standing, fill, fill_and_toggle};
 
@@ -30,7 +30,7 @@ fn a_cluster_without_shards_grows_and_shrinks_and_no_client_notices() {
         cluster.add(shard, count, &[]);
         users.add(cluster.of(shard));
     }
-    users.wait_for_clicks(CLICKS);
+    users.wait_for_writes(CLICKS);
     let survey = cluster.survey().unwrap();
     assert!(survey.holders().all(|it| it.name.starts_with("0-") || it.entries == 0), "{survey:?}");
     let steps: [(_, _, &[&str]); 4] = [
@@ -45,9 +45,9 @@ fn a_cluster_without_shards_grows_and_shrinks_and_no_client_notices() {
             let is_owner = owners.contains(&shard.name.as_str());
             assert!(shard.nodes.iter().all(|it| (it.entries > 0) == is_owner), "{shard:?}");
         }
-        users.wait_for_clicks(CLICKS);
+        users.wait_for_writes(CLICKS);
     }
-    let clicks = users.stop();
+    let clicks = users.finish();
     clicks.assert_undisturbed();
     assert_standing(&cluster, &clicks);
 }
@@ -64,8 +64,8 @@ fn a_cluster_with_shards_grows_and_its_nodes_restart_with_the_flags_they_had() {
     users.add(cluster.of("c"));
     cluster.shard(&["open", "c"]);
     cluster.wait_until_settled(&["a", "b", "c"]);
-    users.wait_for_clicks(CLICKS);
-    let clicks = users.stop();
+    users.wait_for_writes(CLICKS);
+    let clicks = users.finish();
     clicks.assert_undisturbed();
     restart_all(&mut cluster, &["a", "b", "c"]);
     assert_standing(&cluster, &clicks);
@@ -81,7 +81,7 @@ fn nodes_without_shard_flags_restart_after_a_move() {
     cluster.shard(&["open", "b"]);
     cluster.wait_until_settled(&["0", "b"]);
     restart_all(&mut cluster, &["0", "b"]);
-    assert_standing(&cluster, &Toggling::new(STOCK).stop());
+    assert_standing(&cluster, &Outcomes::default());
 }
 
 #[test]
@@ -92,16 +92,15 @@ fn the_nodes_of_a_closed_shard_can_be_destroyed_when_the_command_ends() {
         cluster.add(shard, 2, &["--shards", "a,b"]);
     }
     fill(&cluster);
-    let mut users = Toggling::new(STOCK);
-    users.add(cluster.of("a"));
-    users.wait_for_clicks(CLICKS);
+    let users = Load::toggle(STOCK, cluster.of("a"));
+    users.wait_for_writes(CLICKS);
     let output = cluster.shard(&["close", "b", "--wait"]);
     assert!(output.starts_with("Shard b is closed.\nFrom b to a: "), "{output}");
     for name in ["b-1", "b-2"] {
         cluster.node_mut(name).wipe();
     }
-    users.wait_for_clicks(CLICKS);
-    let clicks = users.stop();
+    users.wait_for_writes(CLICKS);
+    let clicks = users.finish();
     clicks.assert_undisturbed();
     assert_standing(&cluster, &clicks);
 }

@@ -142,7 +142,7 @@ fn each_like_counts_once_at_any_moment_of_a_move() {
         let erasing = scope.spawn(|| {
             let erase = |(user, node)| {
                 let erasure = erase(node, user);
-                users.wait_for_clicks(CLICKS / 4);
+                users.wait_for_writes(CLICKS / 4);
                 erasure
             };
             Vec::from_iter(turns().take(ERASED_MAX).enumerate().map(erase))
@@ -151,7 +151,7 @@ fn each_like_counts_once_at_any_moment_of_a_move() {
             let save = |(number, node)| {
                 let file = folder.path().join(format!("{number}.backup"));
                 copy("backup", &file, node);
-                users.wait_for_clicks(CLICKS);
+                users.wait_for_writes(CLICKS);
                 file
             };
             Vec::from_iter(turns().enumerate().map(save))
@@ -167,7 +167,7 @@ fn each_like_counts_once_at_any_moment_of_a_move() {
         moved.unwrap();
         (erasing.join().unwrap(), saving.join().unwrap())
     });
-    let clicks = users.stop();
+    let clicks = users.finish();
     clicks.assert_undisturbed();
     clicks.assert_standing(STOCK, &STOCK.export(&cluster.nodes[0].url));
     backups.iter().for_each(|file| assert_restores(file, erasures.len()));

@@ -2,8 +2,8 @@
 
 use likewise_harness::client::{fetch, metric};
 use likewise_harness::growing::Growing;
+use likewise_harness::load::{Load, Outcomes};
 use likewise_harness::node::Node;
-use likewise_harness::toggling::Toggling;
 use serde_json::json;
 
 use super::{
@@ -47,7 +47,7 @@ fn a_dry_run_tells_what_would_move_and_changes_nothing() {
         let survey = cluster.survey().unwrap();
         assert!(survey.settled && survey.owners() == owners, "{survey:?}");
     }
-    assert_standing(&cluster, &Toggling::new(STOCK).stop());
+    assert_standing(&cluster, &Outcomes::default());
 }
 
 #[test]
@@ -76,9 +76,8 @@ fn a_stuck_move_shows_its_reason_and_goes_on_when_that_is_gone() {
     let mut cluster = start_with_faults(folder.path());
     fill(&cluster);
     hold_move(&mut cluster);
-    let mut users = Toggling::new(STOCK);
-    users.add(cluster.of("0"));
-    users.wait_for_clicks(CLICKS);
+    let users = Load::toggle(STOCK, cluster.of("0"));
+    users.wait_for_writes(CLICKS);
     let listing = cluster.shard(&["list"]);
     for node in cluster.of("0") {
         let name = &node.setup.name;
@@ -97,7 +96,7 @@ fn a_stuck_move_shows_its_reason_and_goes_on_when_that_is_gone() {
     }
     let listing = cluster.shard(&["list"]);
     assert!(!listing.contains("stuck") && !listing.contains("does not answer"), "{listing}");
-    let clicks = users.stop();
+    let clicks = users.finish();
     clicks.assert_undisturbed();
     assert_standing(&cluster, &clicks);
 }
@@ -119,13 +118,13 @@ fn a_cluster_with_voters_is_refused_and_grows_after_restarts_without_them() {
         cluster.node_mut(name).setup.more.clear();
         cluster.restart(name);
         cluster.wait_until_formed();
-        users.wait_for_clicks(CLICKS);
+        users.wait_for_writes(CLICKS);
     }
     cluster.add("b", 2, &[]);
     cluster.shard(&["open", "b"]);
     cluster.wait_until_settled(&["0", "b"]);
-    users.wait_for_clicks(CLICKS);
-    let clicks = users.stop();
+    users.wait_for_writes(CLICKS);
+    let clicks = users.finish();
     assert_eq!(clicks.stale, [""; 0]);
     cluster.wait_until_equal();
     for node in cluster.running() {
