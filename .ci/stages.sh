@@ -142,7 +142,7 @@ stage_benchmarks() {
     # PostgreSQL runs under an account of its own, which may have no access to the checkout.
     export LIKEWISE_BENCH_FOLDER=${LIKEWISE_BENCH_FOLDER:-/var/tmp}
     # Compiled like the tests, which have the same dependencies.
-    test_workspace --bench service --bench replication --bench repair --bench convergence --bench visitors -- --quick
+    test_workspace --bench service --bench repair --bench convergence -- --quick
 }
 
 stage_counts() {

@@ -24,7 +24,6 @@ use crate::node::Node;
 use crate::service::{Durability, Service};
 
 mod mirror;
-mod writes;
 
 const LIKES_PER_POST: u32 = 10;
 
@@ -39,7 +38,6 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     if let Some(name) = find_postgres(folder) {
         mirror::run(&name, folder, scale);
     }
-    writes::run(folder, scale);
     memory(folder, scale);
 }
 

@@ -251,7 +251,7 @@ fn median_cell(runs: Vec<Run>, batch: usize) -> Cell {
     if runs.is_empty() {
         return None;
     }
-    let Run { measured, load_was_busy } = median_by(runs, |run| run.measured.rate());
+    let Run { measured, load_was_busy, .. } = median_by(runs, |run| run.measured.rate());
     let rate = measured.rate() * batch as f64;
     let at_least = if load_was_busy { "≥ " } else { "" };
     Some((rate, format!("{at_least}{} ({})", grouped(rate), milliseconds(measured.quantile(0.99)))))

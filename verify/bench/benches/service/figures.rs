@@ -12,6 +12,12 @@ pub(crate) fn median(times: Vec<Duration>) -> Duration {
     median_by(times, Duration::as_secs_f64)
 }
 
+/// A quantile of times that are sorted; 0.5 is the median.
+pub(crate) fn quantile(sorted: &[Duration], share: f64) -> Duration {
+    let at = (sorted.len() as f64 * share) as usize;
+    sorted[at.min(sorted.len() - 1)]
+}
+
 /// Formats a number with commas between groups of three digits.
 pub(crate) fn grouped(number: impl Into<f64>) -> String {
     likewise_cli::with_separators(number.into().round_ties_even() as u64)

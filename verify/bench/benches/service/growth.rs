@@ -1,7 +1,6 @@
-//! Memory, restarts and latencies of a node with very many likes, optionally next to another binary.
+//! Memory, restarts and latencies of a node with very many likes.
 
-use std::path::{Path, PathBuf};
-use std::thread;
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use likewise_cli::load::Measured;
@@ -17,9 +16,6 @@ use crate::load::{Connection, Pool, write_all};
 use crate::node::Node;
 use crate::protocol::{Protocol, Request};
 use crate::service::{Durability, Service};
-
-/// The variable with the path of a binary to compare with.
-const BASELINE: &str = "LIKEWISE_BENCH_BASELINE";
 
 /// Likes per post, or a few less if a user is chosen twice.
 const LIKES_PER_POST: u32 = 10;
@@ -53,36 +49,23 @@ const RATES: [(&str, Ask); 2] = [
     ("likes", |like, to| append(to, &Request::Like(like))),
 ];
 
-/// The name of a row, and its figure for one binary.
+/// The name of a row, and its figure.
 type Figure = (String, String);
 
 pub(crate) fn run(folder: &Path, scale: Scale) {
     let cores = Cores::divide();
     let data = Data { likes: scale.growth_likes };
     let setup = Setup::single(&folder.join("measured"));
-    let mut nodes = vec![cores.start_server(|| Node::start(setup, Durability::Never))];
-    let mut columns = vec!["", "Likewise"];
-    if let Some(binary) = std::env::var_os(BASELINE).map(PathBuf::from) {
-        // Loading takes most of the time and is not timed, so the baseline loads meanwhile, on the other core.
-        let setup = Setup { binary, ..Setup::single(&folder.join("baseline")) };
-        nodes.push(Node::start(setup, Durability::Never));
-        columns.push("baseline");
-    }
-    let mut figures = thread::scope(|scope| {
-        let loads = Vec::from_iter(
-            nodes.iter_mut().map(|node| scope.spawn(move || fill_and_stop(node, data))),
-        );
-        Vec::from_iter(loads.into_iter().map(|load| vec![load.join().expect("the load succeeds")]))
-    });
-    for (mut node, figures) in nodes.into_iter().zip(&mut figures) {
-        figures.extend(restarts(&mut node, data, &cores));
-        figures.extend(QUERIES.map(|(name, ask)| latency(&node, data, scale, name, ask)));
-        figures.extend(RATES.map(|(name, ask)| rate(&node, data, scale, name, ask)));
-    }
+    let mut node = cores.start_server(|| Node::start(setup, Durability::Never));
+    let mut figures = vec![fill_and_stop(&mut node, data)];
+    figures.extend(restarts(&mut node, data, &cores));
+    figures.extend(QUERIES.map(|(name, ask)| latency(&node, data, scale, name, ask)));
+    figures.extend(RATES.map(|(name, ask)| rate(&node, data, scale, name, ask)));
     let [likes, posts, users] = [data.likes, data.posts(), data.users()].map(grouped);
-    print_head(&format!("{likes} likes of {posts} posts by {users} users: {cores}"), &columns);
-    for (row, (name, _)) in figures[0].iter().enumerate() {
-        print_row(name, &Vec::from_iter(figures.iter().map(|column| column[row].1.clone())));
+    let title = format!("{likes} likes of {posts} posts by {users} users: {cores}");
+    print_head(&title, &["", "Likewise"]);
+    for (name, figure) in figures {
+        print_row(&name, &[figure]);
     }
 }
 

@@ -1,11 +1,9 @@
-//! The time and the memory of `likewise import`, next to the binary in `LIKEWISE_BENCH_BASELINE`.
-//!
-//! Both commands write to a node of the tested binary, so only the import differs.
+//! The time and the memory of `likewise import`.
 
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
-use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::path::Path;
+use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use likewise_harness::binary;
@@ -34,30 +32,14 @@ const FORMATS: [(&str, &str, Row); 2] = [
 ];
 
 pub(crate) fn run(folder: &Path, scale: Scale) {
-    let baseline = std::env::var_os("LIKEWISE_BENCH_BASELINE").map(PathBuf::from);
-    let name = if baseline.is_some() { "baseline" } else { "this binary again" };
-    let binaries = [baseline.unwrap_or_else(binary::path), binary::path()];
-    let columns = ["", name, "this binary", "median of the ratios", "memory"];
-    print_head("Imports into an empty node, which shares the cores", &columns);
+    print_head("Imports into an empty node, which shares the cores", &["", "time", "memory"]);
     let file = folder.join("likes");
     for (format, header, row) in FORMATS {
         for rows in [scale.likes, 10 * scale.likes] {
             write(&file, header, row, rows).expect("the folder has room");
-            let runs = Vec::from_iter((0..scale.runs.min(3)).map(|run| {
-                let mut results = [(0.0, 0); 2];
-                for which in [run % 2, 1 - run % 2] {
-                    results[which] = import(&binaries[which], &file, folder);
-                }
-                results
-            }));
-            let [before, now] = median_by(runs, |[before, now]| now.0 / before.0);
-            let [seconds_before, seconds] = [before.0, now.0].map(|it| format!("{it:.1} s"));
-            let cells = [
-                seconds_before,
-                seconds,
-                format!("{:.2}", now.0 / before.0),
-                megabytes(now.1 as f64),
-            ];
+            let runs = Vec::from_iter((0..scale.runs.min(3)).map(|_| import(&file, folder)));
+            let (seconds, bytes) = median_by(runs, |&(seconds, _)| seconds);
+            let cells = [format!("{seconds:.1} s"), megabytes(bytes as f64)];
             print_row(&format!("{format}, {} rows", grouped(rows)), &cells);
         }
     }
@@ -77,9 +59,9 @@ fn write(file: &Path, header: &str, row: Row, rows: u32) -> io::Result<()> {
 }
 
 /// The seconds of an import, and the highest resident memory of the command.
-fn import(binary: &Path, file: &Path, folder: &Path) -> (f64, u64) {
+fn import(file: &Path, folder: &Path) -> (f64, u64) {
     let mut node = Node::start(Setup::single(&folder.join("node")), Durability::Always);
-    let mut command = binary::without_settings(Command::new(binary));
+    let mut command = binary::command();
     command.arg("import").arg(file).args(["--url", &node.child.url]);
     let started = Instant::now();
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("it starts");

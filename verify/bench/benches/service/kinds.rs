@@ -1,5 +1,4 @@
-//! What a feed with several kinds costs, next to a feed with one. Plain likes are also measured at the binary in
-//! `LIKEWISE_BENCH_BASELINE`, if that is set.
+//! What a feed with several kinds costs, next to a feed with one.
 
 use std::path::Path;
 
@@ -9,7 +8,7 @@ use likewise_harness::node::Setup;
 use crate::Scale;
 use crate::cores::Cores;
 use crate::figures::{grouped, median_by, print_head, print_row};
-use crate::http::{bulk, call, line};
+use crate::http::{bulk, line};
 use crate::likes::{END, Random};
 use crate::load::{Pool, in_bulk};
 use crate::node::Node;
@@ -26,9 +25,8 @@ type Ask = fn(u32, &mut Random, &mut Vec<u8>) -> usize;
 
 pub(crate) fn run(folder: &Path, scale: Scale) {
     let (cores, posts) = (Cores::divide(), scale.likes / LIKES_OF_A_KIND / KINDS.len() as u32);
-    let start = |setup| cores.start_server(|| Node::start(setup, Durability::Never));
-    let with_kinds = start(Setup::new("kinds", folder));
-    in_bulk(with_kinds.http(), 0..posts * LIKES_OF_A_KIND * KINDS.len() as u32, move |part, to| {
+    let node = cores.start_server(|| Node::start(Setup::new("kinds", folder), Durability::Never));
+    in_bulk(node.http(), 0..posts * LIKES_OF_A_KIND * KINDS.len() as u32, move |part, to| {
         let mut lines = Vec::new();
         for number in part {
             let (user, kind) = (Random::new(number.into()).below(USERS), number / posts);
@@ -37,32 +35,22 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         }
         bulk(to, &lines)
     });
-    with_kinds.wait_until_idle();
-    let feeds: [(_, _, Ask); 3] = [
-        ("one kind", &with_kinds, |posts, random, to| feed(posts, random, to, r#""like""#)),
-        ("6 kinds", &with_kinds, |posts, random, to| feed(posts, random, to, r#""*""#)),
-        ("6 kinds, with the newest 3 of each", &with_kinds, |posts, random, to| {
+    node.wait_until_idle();
+    let feeds: [(_, Ask); 3] = [
+        ("one kind", |posts, random, to| feed(posts, random, to, r#""like""#)),
+        ("6 kinds", |posts, random, to| feed(posts, random, to, r#""*""#)),
+        ("6 kinds, with the newest 3 of each", |posts, random, to| {
             feed(posts, random, to, r#""*","newest":3"#)
         }),
     ];
-    compare(&format!("A feed of {FEED_POSTS} posts: {cores}"), &feeds, posts, scale);
-    if let Some(binary) = std::env::var_os("LIKEWISE_BENCH_BASELINE") {
-        let baseline = start(Setup { binary: binary.into(), ..Setup::new("baseline", folder) });
-        let tested = start(Setup::new("tested", folder));
-        compare(
-            "Plain likes",
-            &[("baseline", &baseline, like), ("this binary", &tested, like)],
-            posts,
-            scale,
-        );
-    }
+    compare(&format!("A feed of {FEED_POSTS} posts: {cores}"), &node, &feeds, posts, scale);
 }
 
 /// Prints the rate of each row, and its cost relative to the first row. The rows take turns.
-fn compare(title: &str, rows: &[(&str, &Node, Ask)], posts: u32, scale: Scale) {
+fn compare(title: &str, node: &Node, rows: &[(&str, Ask)], posts: u32, scale: Scale) {
     let mut rates = vec![Vec::new(); rows.len()];
     for run in 0..2 * scale.runs as u64 - 1 {
-        for (&(_, node, ask), rates) in rows.iter().zip(&mut rates) {
+        for (&(_, ask), rates) in rows.iter().zip(&mut rates) {
             let ask = move |number, to: &mut Vec<u8>| {
                 ask(posts, &mut Random::new(run << 40 | number), to)
             };
@@ -86,8 +74,4 @@ fn feed(posts: u32, random: &mut Random, to: &mut Vec<u8>, kind: &str) -> usize 
     );
     request(to, "POST", "/v1/query", body.as_bytes());
     1
-}
-
-fn like(posts: u32, random: &mut Random, to: &mut Vec<u8>) -> usize {
-    call(to, "PUT", &format!("/v1/posts/{}/likes/{}", random.below(posts), random.below(USERS)))
 }

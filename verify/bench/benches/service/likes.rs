@@ -33,6 +33,11 @@ pub(crate) fn scattered(number: u32, bound: u32) -> u32 {
     (u64::from(number) * 2_654_435_761 % u64::from(bound)) as u32
 }
 
+/// Hashes a number, because likes with a pattern would compress too well.
+pub(crate) fn hash(number: u64) -> u64 {
+    Random::new(number).next()
+}
+
 /// The generator splitmix64: G. L. Steele, D. Lea and C. H. Flood, "Fast splittable pseudorandom number generators",
 /// OOPSLA 2014.
 pub(crate) struct Random(u64);

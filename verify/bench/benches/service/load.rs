@@ -11,6 +11,7 @@ use likewise_harness::process::own_cpu_seconds;
 use likewise_harness::wait::TIMEOUT;
 use tokio::net::TcpStream;
 
+use crate::http;
 use crate::ids::Ids;
 use crate::likes::Like;
 use crate::protocol::{Endpoint, Protocol, Request};
@@ -32,18 +33,26 @@ pub(crate) struct Run {
     pub(crate) measured: Measured,
     /// Whether the load generator was at its limit, so that the server could do more.
     pub(crate) load_was_busy: bool,
+    /// The responses with the status 503, if the pool [allows them](Pool::allowing_refusals).
+    pub(crate) refused: u64,
 }
 
 /// Connections that stay open between runs, as in the pool of an application.
 pub(crate) struct Pool {
     protocol: Protocol,
     streams: Vec<std::net::TcpStream>,
+    allows_refusals: bool,
 }
 
 impl Pool {
     pub(crate) fn open(endpoint: Endpoint, connections: usize) -> Self {
         let streams = (0..connections).map(|_| endpoint.connect().expect("the server listens"));
-        Self { protocol: endpoint.protocol, streams: streams.collect() }
+        Self { protocol: endpoint.protocol, streams: streams.collect(), allows_refusals: false }
+    }
+
+    /// The same pool, but a 503 is counted and does not end the benchmark. Each request must have one response.
+    pub(crate) fn allowing_refusals(self) -> Self {
+        Self { allows_refusals: true, ..self }
     }
 
     /// Sends requests over all connections at once.
@@ -57,13 +66,14 @@ impl Pool {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.expect("the runtime starts");
         let ask = Arc::new(ask);
-        let asked = Arc::new(AtomicU64::new(0));
+        let counts = Arc::new(Counts::default());
         let client = |stream: &std::net::TcpStream| {
             stream.set_nonblocking(true)?;
             let client = Client {
                 protocol: self.protocol,
                 ask: ask.clone(),
-                asked: asked.clone(),
+                counts: counts.clone(),
+                allows_refusals: self.allows_refusals,
                 missing_answers: 0,
                 answered_bytes: 0,
             };
@@ -74,7 +84,8 @@ impl Pool {
             let before = own_cpu_seconds();
             let measured = load::drive(clients, time).await?;
             let load_was_busy = own_cpu_seconds() - before > BUSY * measured.elapsed.as_secs_f64();
-            Ok::<_, io::Error>(Run { measured, load_was_busy })
+            let refused = counts.refused.load(Ordering::Relaxed);
+            Ok::<_, io::Error>(Run { measured, load_was_busy, refused })
         });
         run.expect("all requests succeed")
     }
@@ -106,7 +117,7 @@ pub(crate) fn write_all(
     });
 }
 
-/// A blocking connection, for single requests.
+/// A blocking connection, for single requests. It uses no async runtime, which would add to the measured latency.
 pub(crate) struct Connection {
     protocol: Protocol,
     stream: std::net::TcpStream,
@@ -123,24 +134,51 @@ impl Connection {
     pub(crate) fn send(&mut self, ask: impl FnOnce(&mut Vec<u8>) -> usize) -> usize {
         let mut request = Vec::new();
         assert_eq!(ask(&mut request), 1, "the request has one response");
-        self.stream.write_all(&request).expect("the server accepts the request");
+        self.exchange(&request).expect("the request succeeds").len()
+    }
+
+    /// The body of the response to a GET, which must succeed.
+    pub(crate) fn get(&mut self, path: &str) -> String {
+        let mut request = Vec::new();
+        http::call(&mut request, "GET", path);
+        let response = self.exchange(&request).expect("the request succeeds");
+        let response = String::from_utf8(response).expect("the response is text");
+        let (_, body) = response.split_once("\r\n\r\n").expect("a response has a head");
+        body.to_owned()
+    }
+
+    /// Sends a request that has one response, and returns that response. If the request fails, the error is the response as
+    /// text.
+    pub(crate) fn exchange(&mut self, request: &[u8]) -> Result<Vec<u8>, String> {
+        self.stream.write_all(request).expect("the server accepts the request");
         let mut received = Vec::new();
         let mut part = [0; 16 << 10];
-        while self.protocol.answer(&received).expect("the request succeeds").is_none() {
+        loop {
+            match self.protocol.answer(&received) {
+                Ok(None) => {}
+                Ok(Some(_)) => return Ok(received),
+                Err(_) => return Err(String::from_utf8_lossy(&received).into_owned()),
+            }
             let bytes = self.stream.read(&mut part).expect("the server responds");
             assert!(bytes > 0, "the server closed the connection");
             received.extend_from_slice(&part[..bytes]);
         }
-        received.len()
     }
+}
+
+/// The counts of all clients of a run.
+#[derive(Default)]
+struct Counts {
+    asked: AtomicU64,
+    refused: AtomicU64,
 }
 
 /// A client that waits for all responses to a request before it sends the next one.
 struct Client<F> {
     protocol: Protocol,
     ask: Arc<F>,
-    /// The number of requests of all clients.
-    asked: Arc<AtomicU64>,
+    counts: Arc<Counts>,
+    allows_refusals: bool,
     missing_answers: usize,
     /// The length of the complete responses to the present request.
     answered_bytes: usize,
@@ -148,7 +186,8 @@ struct Client<F> {
 
 impl<F: Fn(u64, &mut Vec<u8>) -> usize + Send + Sync + 'static> Talk for Client<F> {
     fn ask(&mut self, request: &mut Vec<u8>) -> bool {
-        self.missing_answers = (self.ask)(self.asked.fetch_add(1, Ordering::Relaxed), request);
+        self.missing_answers =
+            (self.ask)(self.counts.asked.fetch_add(1, Ordering::Relaxed), request);
         self.answered_bytes = 0;
         self.missing_answers > 0
     }
@@ -156,7 +195,16 @@ impl<F: Fn(u64, &mut Vec<u8>) -> usize + Send + Sync + 'static> Talk for Client<
     fn answer(&mut self, received: &[u8]) -> Result<Option<usize>, String> {
         while self.missing_answers > 0 {
             let rest = &received[self.answered_bytes..];
-            let Some(bytes) = self.protocol.answer(rest)? else { return Ok(None) };
+            let bytes = match self.protocol.answer(rest) {
+                Ok(Some(bytes)) => bytes,
+                Ok(None) => return Ok(None),
+                // Only a complete response is an error, and it is the only response to its request.
+                Err(_) if self.allows_refusals && rest.starts_with(b"HTTP/1.1 503") => {
+                    self.counts.refused.fetch_add(1, Ordering::Relaxed);
+                    rest.len()
+                }
+                Err(error) => return Err(error),
+            };
             self.answered_bytes += bytes;
             self.missing_answers -= 1;
         }

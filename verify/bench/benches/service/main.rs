@@ -1,17 +1,21 @@
-//! Measures a node under load, and prints Markdown tables.
+//! Measures nodes and clusters under load, and prints Markdown tables.
 //!
 //! `cargo bench -p likewise-bench --bench service -- PART` runs one part:
 //!
 //! - `comparison`: throughput and memory next to Valkey and PostgreSQL. Missing servers are skipped with a message.
 //! - `scaling`: what each request costs at ten times the data.
 //! - `kinds`: what a feed with several kinds costs.
-//! - `growth`: a node with a hundred times the data, next to the binary in `LIKEWISE_BENCH_BASELINE` if that is set.
-//! - `changes`: how fast consumers read the change feed, and what the feed costs writes, next to the same baseline.
-//! - `import`: the time and the memory of `likewise import`, next to the same baseline.
-//! - `moving`: latency and bytes while shards are opened and closed, and a cluster without shards next to the same baseline.
+//! - `growth`: a node with a hundred times the data.
+//! - `changes`: how fast consumers read the change feed.
+//! - `import`: the time and the memory of `likewise import`.
+//! - `moving`: latency and bytes while shards are opened and closed.
+//! - `visitors`: how much one abusive visitor delays other users.
+//! - `visibility`, `rate`, `bootstrap`, `idle`, `consistency`, `shards` and `reserve`: see [`replication`].
+//! - `baseline`: likes and counts next to the binary in `LIKEWISE_BENCH_BASELINE`.
 //!
-//! `LIKEWISE_BENCH_LIKES` is the size of the data, a million by default. `-- --quick` only checks that everything
-//! works. The files need about 15 GB in the target folder, or in the folder that `LIKEWISE_BENCH_FOLDER` names.
+//! `LIKEWISE_BINARY` names another binary to measure. `LIKEWISE_BENCH_LIKES` is the size of the data, a million by
+//! default. `-- --quick` only checks that everything works. The files need about 15 GB in the target folder, or in the
+//! folder that `LIKEWISE_BENCH_FOLDER` names.
 //!
 //! `bench/README.md` explains the method and has the results.
 #![expect(clippy::print_stdout, reason = "the tables are the output of this program")]
@@ -28,6 +32,7 @@ mod sql;
 mod load;
 mod service;
 mod node;
+mod cluster;
 mod valkey;
 mod postgres;
 mod competitors;
@@ -38,6 +43,9 @@ mod growth;
 mod changes;
 mod import;
 mod moving;
+mod visitors;
+mod replication;
+mod baseline;
 
 use std::path::Path;
 use std::time::Duration;
@@ -55,24 +63,37 @@ struct Scale {
     likes: u32,
     /// Likes in `growth`.
     growth_likes: u32,
+    /// The scale of the parts about clusters.
+    cluster: replication::Scale,
 }
 
 impl Scale {
-    const QUICK: Self =
-        Self { runs: 1, time: Duration::from_millis(100), likes: 20_000, growth_likes: 50_000 };
+    const QUICK: Self = Self {
+        runs: 1,
+        time: Duration::from_millis(100),
+        likes: 20_000,
+        growth_likes: 50_000,
+        cluster: replication::QUICK,
+    };
 
     fn full() -> Self {
         let likes = std::env::var("LIKEWISE_BENCH_LIKES")
             .map_or(1_000_000, |text| text.parse().expect("LIKEWISE_BENCH_LIKES is a number"));
         assert!(likes >= 50_000, "LIKEWISE_BENCH_LIKES is too small; use 50000 or more");
-        Self { runs: 5, time: Duration::from_secs(1), likes, growth_likes: likes * 100 }
+        Self {
+            runs: 5,
+            time: Duration::from_secs(1),
+            likes,
+            growth_likes: likes * 100,
+            cluster: replication::FULL,
+        }
     }
 }
 
 /// Measures in a folder, and prints tables.
 type Part = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Part); 7] = [
+const PARTS: [(&str, Part); 16] = [
     ("comparison", comparison::run),
     ("scaling", scaling::run),
     ("kinds", kinds::run),
@@ -80,6 +101,15 @@ const PARTS: [(&str, Part); 7] = [
     ("changes", changes::run),
     ("import", import::run),
     ("moving", moving::run),
+    ("visitors", visitors::run),
+    ("visibility", |folder, scale| replication::visibility::run(folder, scale.cluster)),
+    ("rate", |folder, scale| replication::rate::run(folder, scale.cluster)),
+    ("bootstrap", |folder, scale| replication::bootstrap::run(folder, scale.cluster)),
+    ("idle", |folder, scale| replication::idle::run(folder, scale.cluster)),
+    ("consistency", |folder, scale| replication::consistency::run(folder, scale.cluster)),
+    ("shards", |folder, scale| replication::shards::run(folder, scale.cluster)),
+    ("reserve", |folder, scale| replication::reserve::run(folder, scale.cluster)),
+    ("baseline", baseline::run),
 ];
 
 fn main() {

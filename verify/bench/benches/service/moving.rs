@@ -1,23 +1,20 @@
 //! What a move costs: the latency of likes during it, and the bytes on the links.
 
 mod steady;
-mod unsharded;
 
 use std::path::Path;
 use std::time::Instant;
 
-use likewise_harness::client::fetch;
 use likewise_harness::growing::Growing;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::wait::{check, wait_until};
 
 use crate::Scale;
-use crate::figures::{grouped, milliseconds, print_head, print_row};
+use crate::figures::{grouped, milliseconds, print_head, print_row, quantile};
 use crate::ids::Ids;
 use crate::likes::{Like, Random, arrival};
 use crate::load::write_all;
-use crate::node::address;
-use crate::protocol::{Endpoint, Protocol};
+use crate::node::{http_endpoint, sent_bytes};
 use crate::service::START_TIMEOUT;
 
 use steady::RATE;
@@ -49,7 +46,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     cluster.add("0", COPIES, &QUIET);
     data.write(&cluster.nodes[0], 1);
     cluster.wait_until_equal();
-    let endpoints = Vec::from_iter(cluster.running().map(endpoint));
+    let endpoints = Vec::from_iter(cluster.running().map(http_endpoint));
     let (likes, rate) = (grouped(data.likes), grouped(RATE));
     print_head(
         &format!("Moves among {likes} likes, at {rate} durable likes a second"),
@@ -75,7 +72,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         let (during, all, seconds) = measure(1, &|| _ = cluster.shard(&[change, shard, "--wait"]));
         let moved = all - usual / usual_seconds * seconds;
         let least = growth * least[share as usize - 2];
-        let [before, p99] = [&before, &during].map(|it| it[it.len() * 99 / 100]);
+        let [before, p99] = [&before, &during].map(|it| quantile(it, 0.99));
         let cells = [
             format!("{seconds:.1} s"),
             milliseconds(before),
@@ -88,8 +85,6 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         ];
         print_row(name, &cells);
     }
-    drop(cluster);
-    unsharded::run(scale);
 }
 
 /// The fewest bytes on the link with which an empty node copies a node that has exactly one of `share` posts, without any load.
@@ -110,18 +105,6 @@ fn bytes_to_fill(folder: &Path, data: Data, share: u32) -> f64 {
     (0..FILLS).map(fill).fold(f64::INFINITY, f64::min)
 }
 
-/// The bytes that a node has sent on all its links.
-fn sent_bytes(node: &Node) -> f64 {
-    let (_, metrics) = fetch(&format!("{}/metrics", node.url)).expect("the node has metrics");
-    let name = "likewise_link_bytes_total{direction=\"sent\"} ";
-    let bytes = metrics.lines().find_map(|line| line.strip_prefix(name)?.parse().ok());
-    bytes.expect("the node counts the bytes of its links")
-}
-
-fn endpoint(node: &Node) -> Endpoint {
-    Endpoint { address: address(&node.url), protocol: Protocol::Http }
-}
-
 /// The likes of the cluster, which arrive during a year.
 #[derive(Clone, Copy)]
 struct Data {
@@ -131,7 +114,7 @@ struct Data {
 impl Data {
     /// Writes the likes of one in `share` posts.
     fn write(self, node: &Node, share: u32) {
-        write_all(endpoint(node), Ids::Short, 0..self.likes / share, move |index| {
+        write_all(http_endpoint(node), Ids::Short, 0..self.likes / share, move |index| {
             let post = index / LIKES_PER_POST * share;
             let number = post * LIKES_PER_POST + index % LIKES_PER_POST;
             Like { post, at: arrival(number, self.likes), ..self.random_like(number.into()) }

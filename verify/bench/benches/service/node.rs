@@ -2,11 +2,13 @@
 
 use std::net::SocketAddr;
 
+use likewise_harness::client::metric;
 use likewise_harness::node::{self, ANY_PORT, Setup};
 use likewise_harness::process::Process;
 use likewise_harness::wait::wait_until;
 
 use crate::cpu::CpuClock;
+use crate::load::Connection;
 use crate::protocol::{Endpoint, Protocol};
 use crate::service::{Durability, START_TIMEOUT, Service};
 
@@ -35,12 +37,37 @@ impl Node {
     }
 
     pub(crate) fn http(&self) -> Endpoint {
-        Endpoint { address: address(&self.child.url), protocol: Protocol::Http }
+        http_endpoint(&self.child)
     }
 
     pub(crate) fn redis_port(&self) -> Endpoint {
         let url = self.child.redis.as_ref().expect("the node has a Redis port");
         Endpoint { address: address(url), protocol: Protocol::RedisPort }
+    }
+
+    /// A new connection to the HTTP port.
+    pub(crate) fn connection(&self) -> Connection {
+        Connection::open(self.http())
+    }
+
+    /// The sum of all series of a metric whose labels contain `label`.
+    pub(crate) fn metric(&self, name: &str, label: &str) -> f64 {
+        let metrics = self.connection().get("/metrics");
+        let lines = metrics.lines().filter(|line| {
+            line.strip_prefix(name).is_some_and(|rest| rest.starts_with(['{', ' ']))
+                && line.contains(label)
+        });
+        let value = |line: &str| line.rsplit(' ').next()?.parse::<f64>().ok();
+        lines.map(|line| value(line).expect("the value of a metric is a number")).sum()
+    }
+
+    /// Runs something while the node is down.
+    pub(crate) fn without<T>(&mut self, run: impl FnOnce() -> T) -> T {
+        self.child.kill();
+        let result = run();
+        self.child.restart();
+        self.child.wait_until_ready();
+        result
     }
 
     pub(crate) fn wait_until_idle(&self) {
@@ -67,8 +94,19 @@ impl Service for Node {
     }
 }
 
+/// The HTTP port of a node of the harness.
+pub(crate) fn http_endpoint(node: &node::Node) -> Endpoint {
+    Endpoint { address: address(&node.url), protocol: Protocol::Http }
+}
+
+/// The bytes that a node has sent on all its links.
+pub(crate) fn sent_bytes(node: &node::Node) -> f64 {
+    let bytes = metric(&node.url, "likewise_link_bytes_total{direction=\"sent\"}");
+    bytes.expect("the node counts the bytes of its links")
+}
+
 /// Parses the address in a URL.
-pub(crate) fn address(url: &str) -> SocketAddr {
+fn address(url: &str) -> SocketAddr {
     let address = url.split_once("://").and_then(|(_, address)| address.parse().ok());
     address.expect("a node prints its URL")
 }

@@ -1,28 +1,25 @@
 //! Measures how much one abusive visitor delays the likes of other users, on a node with the default budgets.
 //!
-//! `cargo bench -p likewise-bench --bench visitors` prints Markdown tables after 50 seconds. `-- --quick` only checks
-//! that everything works. Each round has three phases: an idle node, a new visitor whose budgets are full, and the same
-//! visitor afterwards.
+//! Each round has three phases: an idle node, a new visitor whose budgets are full, and the same visitor afterwards.
 //!
 //! The node, the visitor and the other users share the machine, unlike in production.
-#![expect(clippy::print_stdout, reason = "the tables are the output of this program")]
 
 mod abuses;
-#[path = "../replication/connection.rs"]
-mod connection;
 
-use std::net::SocketAddr;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use likewise_cli::load::http::request_with;
-use likewise_harness::benchmark::Arguments;
 use likewise_harness::binary;
 use likewise_harness::jwt::{JWKS, claims, signed};
-use likewise_harness::node::Node;
+use likewise_harness::node::Setup;
 
-use crate::abuses::{Abuser, FRIENDS, Outcomes, POSTS};
-use crate::connection::Connection;
+use crate::Scale;
+use crate::load::Connection;
+use crate::node::Node;
+use crate::service::Durability;
+
+use abuses::{Abuser, FRIENDS, Outcomes, POSTS};
 
 const PHASES: [&str; 3] = ["idle node", "visitor with full budgets", "the same visitor afterwards"];
 
@@ -32,16 +29,12 @@ const LIKE_INTERVAL: Duration = Duration::from_millis(2);
 /// The other users. Each stays within the rate limit.
 const USERS: u32 = 250;
 
-fn main() {
-    let arguments = Arguments::from_command_line(env!("CARGO_TARGET_TMPDIR"));
-    let (rounds, seconds) = if arguments.quick { (1, 1) } else { (5, 3) };
-    let phase = Duration::from_secs(seconds);
-    let folder = arguments.temporary("visitors");
-    let (node, admin) = start(folder.path());
-    let http = address(&node.url);
-    let redis = address(node.redis.as_ref().expect("the Redis port is on"));
-    write_as_admin(http, &admin, POSTS * FRIENDS);
-    let mut users = Users { connection: Connection::open(http), likes: 0 };
+pub(crate) fn run(folder: &Path, scale: Scale) {
+    let (rounds, phase) = (scale.runs, 3 * scale.time);
+    let (node, admin) = start(folder);
+    let (http, redis) = (node.http().address, node.redis_port().address);
+    write_as_admin(&node, &admin, POSTS * FRIENDS);
+    let mut users = Users { connection: node.connection(), likes: 0 };
     users.like_for(phase / 10);
 
     let mut latencies: [Vec<Vec<Duration>>; 3] = Default::default();
@@ -51,13 +44,13 @@ fn main() {
         let abuser = Abuser::start(&format!("visitor-{round}"), http, redis, &outcomes);
         latencies[1].push(users.like_for(phase));
         latencies[2].push(users.like_for(phase));
-        write_as_admin(http, &admin, 1_000);
+        write_as_admin(&node, &admin, 1_000);
         abuser.stop();
         // Closing the visitor's connections must not slow the idle phase.
         users.like_for(phase / 10);
     }
 
-    println!("### Likes of other users: medians of {rounds} rounds, {seconds} s a phase\n");
+    println!("### Likes of other users: medians of {rounds} rounds, {phase:?} a phase\n");
     print_latencies(&latencies);
     outcomes.print();
     let metrics = users.connection.get("/metrics");
@@ -77,12 +70,11 @@ fn start(folder: &Path) -> (Node, String) {
         &file("tokens-file", &token.stderr),
         &file("jwks-file", JWKS.as_bytes()),
         "--jwt-audience=likewise",
-        "--redis=127.0.0.1:0",
         "--rate-limit=50",
         "--trusted-proxies=127.0.0.1",
     ];
     let admin = headers(String::from_utf8_lossy(&token.stdout).trim(), USERS);
-    (Node::start(&folder.join("data"), &flags), admin)
+    (Node::start(Setup::single(&folder.join("data")).with(&flags), Durability::Always), admin)
 }
 
 /// The header lines of a client, with an address of its own for the rate limit.
@@ -90,13 +82,8 @@ fn headers(token: &str, client: u32) -> String {
     format!("authorization: Bearer {token}\r\nx-forwarded-for: 127.0.1.{client}\r\n")
 }
 
-fn address(url: &str) -> SocketAddr {
-    let (_, address) = url.split_once("://").expect("a URL has a scheme");
-    address.parse().expect("the node listens on loopback")
-}
-
 /// Lets friends like the popular posts, all at the same time, which is the most work for a query.
-fn write_as_admin(http: SocketAddr, admin: &str, likes: u32) {
+fn write_as_admin(node: &Node, admin: &str, likes: u32) {
     let line = |number| {
         let (post, user) = (number / FRIENDS, number % FRIENDS);
         format!(
@@ -106,8 +93,7 @@ fn write_as_admin(http: SocketAddr, admin: &str, likes: u32) {
     let body: String = (0..likes).map(line).collect();
     let mut request = Vec::new();
     request_with(admin, &mut request, "POST", "/v1/likes", body.as_bytes());
-    let response = Connection::open(http).exchange(&request);
-    assert_eq!(response.status, 200, "{}", response.body);
+    node.connection().exchange(&request).expect("the admin may write");
 }
 
 /// The other users, who like and unlike the posts that the visitor reads.
@@ -131,9 +117,8 @@ impl Users {
                 std::thread::sleep(pause);
                 sent = Instant::now();
             }
-            let response = self.connection.exchange(&request);
+            self.connection.exchange(&request).expect("the likes of other users succeed");
             latencies.push(sent.elapsed());
-            assert_eq!(response.status, 200, "{}", response.body);
         }
         latencies.sort_unstable();
         latencies

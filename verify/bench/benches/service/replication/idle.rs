@@ -3,8 +3,10 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use crate::Scale;
-use crate::cluster::{self, Node};
+use super::Scale;
+use crate::cluster;
+use crate::node::Node;
+use crate::service::Service;
 
 const NODES: usize = 5;
 
@@ -14,13 +16,13 @@ const SETTLING: Duration = Duration::from_secs(5);
 pub(crate) fn run(folder: &Path, scale: Scale) {
     println!("### Five idle nodes, average per node, {} s\n", scale.idle_time.as_secs());
     println!("| CPU | gossip bytes/s | link bytes/s | memory |\n|---:|---:|---:|---:|");
-    let nodes = cluster::start(folder, NODES);
+    let nodes = cluster::start(folder, NODES, &[]);
     std::thread::sleep(SETTLING.min(scale.idle_time));
     let sum = |of: fn(&Node) -> f64| nodes.iter().map(of).sum::<f64>();
     let metrics: [fn(&Node) -> f64; 3] = [
         |node| node.process().cpu_seconds(),
-        |node| node.counter("likewise_gossip_bytes_total", "direction=\"sent\""),
-        |node| node.counter("likewise_link_bytes_total", "direction=\"sent\""),
+        |node| node.metric("likewise_gossip_bytes_total", "direction=\"sent\""),
+        |node| node.metric("likewise_link_bytes_total", "direction=\"sent\""),
     ];
     let before = metrics.map(sum);
     let started = Instant::now();

@@ -4,17 +4,19 @@
 //! poll the other nodes every 0.3 ms. So a measured time is up to 0.3 ms too long, and more if a request waits for a
 //! core.
 
-use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 use likewise_harness::wait::TIMEOUT;
 
-use crate::cluster::{self, Node};
-use crate::connection::Connection;
-use crate::load::Load;
-use crate::{Scale, quantile};
+use super::Scale;
+use super::paced::Load;
+use crate::cluster;
+use crate::figures::{milliseconds, quantile};
+use crate::http::call;
+use crate::load::Connection;
+use crate::node::Node;
 
 /// The pause between two requests, which limits the load by polling.
 const PAUSE: Duration = Duration::from_micros(200);
@@ -29,11 +31,10 @@ struct Poller {
 }
 
 impl Poller {
-    fn start(address: SocketAddr) -> Self {
+    fn start(mut connection: Connection) -> Self {
         let (likes, paths) = channel::<String>();
         let (results, visible) = channel();
         std::thread::spawn(move || {
-            let mut connection = Connection::open(address);
             for path in paths {
                 let started = Instant::now();
                 while !connection.get(&path).contains("\"liked\":true") {
@@ -56,7 +57,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         "| target, likes/s | measured | samples | acknowledged after, p50 | p99 | then visible after, p50 | p99 | maximum |"
     );
     println!("|---:|---:|---:|---:|---:|---:|---:|---:|");
-    let nodes = cluster::start(folder, 3);
+    let nodes = cluster::start(folder, 3, &[]);
     let mut first = 0;
     for &rate in scale.rates {
         let load = Load::start(&nodes[0], rate, first);
@@ -67,11 +68,11 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         println!(
             "| {rate} | {measured:.0} | {} | {} | {} | {} | {} | {} |",
             visible.len(),
-            quantile(&acknowledged, 0.5),
-            quantile(&acknowledged, 0.99),
-            quantile(&visible, 0.5),
-            quantile(&visible, 0.99),
-            quantile(&visible, 1.0),
+            milliseconds(quantile(&acknowledged, 0.5)),
+            milliseconds(quantile(&acknowledged, 0.99)),
+            milliseconds(quantile(&visible, 0.5)),
+            milliseconds(quantile(&visible, 0.99)),
+            milliseconds(quantile(&visible, 1.0)),
         );
         cluster::wait_until_equal(&nodes);
     }
@@ -80,20 +81,15 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
 
 /// Returns the times until likes were acknowledged, and from then on until they were visible, both sorted.
 fn sample(nodes: &[Node], rate: u32, samples: usize) -> (Vec<Duration>, Vec<Duration>) {
-    let pollers: Vec<Poller> = nodes[1..].iter().map(|node| Poller::start(node.http)).collect();
+    let pollers: Vec<Poller> =
+        nodes[1..].iter().map(|node| Poller::start(node.connection())).collect();
     let mut connection = nodes[0].connection();
     let (mut acknowledged, mut visible) = (Vec::new(), Vec::new());
     for sample in 0..samples {
         let path = format!("/v1/posts/sample-{rate}-{sample}/likes/visitor");
         let started = Instant::now();
-        let response = connection.send("PUT", &path, b"");
+        connection.send(|to| call(to, "PUT", &path));
         let responded = Instant::now();
-        assert!(
-            response.status < 300,
-            "the node refused a like with {}: {}",
-            response.status,
-            response.body
-        );
         for poller in &pollers {
             poller.likes.send(path.clone()).expect("the poller runs");
         }

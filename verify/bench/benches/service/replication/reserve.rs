@@ -5,9 +5,12 @@ use std::path::Path;
 use likewise_harness::client::agent;
 use likewise_harness::wait::TIMEOUT;
 
-use crate::Scale;
-use crate::cluster::{self, Node};
-use crate::load::hash;
+use super::Scale;
+use crate::cluster;
+use crate::http::bulk;
+use crate::likes::hash;
+use crate::node::Node;
+use crate::service::Service;
 
 const REQUEST_LIKES: u64 = 5_000;
 
@@ -35,23 +38,23 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
 }
 
 fn measure(folder: &Path, max: &str, shape: Shape) {
-    let mut nodes = cluster::start_with(folder, 3, &["--memory-max", max]);
+    let mut nodes = cluster::start(folder, 3, &["--memory-max", max]);
     let [first, _, last] = &mut nodes[..] else { unreachable!("there are three") };
-    let gauge = |name| first.counter(&format!("likewise_memory_{name}_bytes"), "");
+    let gauge = |name| first.metric(&format!("likewise_memory_{name}_bytes"), "");
     let mut requests = (0..).map(|request| write(first, request, shape));
     while gauge("used") < 0.9 * gauge("capacity") {
         requests.next();
     }
     last.without(|| requests.take_while(|&is_accepted| is_accepted).count());
     let capacity = gauge("capacity") / MIB;
-    let backup = agent(TIMEOUT).get(format!("http://{}/v1/backup", first.http)).call();
+    let backup = agent(TIMEOUT).get(format!("{}/v1/backup", first.child.url)).call();
     let mut backup = backup.expect("a full node makes backups").into_body().into_reader();
     std::io::copy(&mut backup, &mut std::io::sink()).expect("the backup is complete");
     cluster::wait_until_equal(&nodes);
     let peak = |node: &Node| node.process().peak_anonymous_bytes() >> 20;
     let highest = nodes.iter().map(peak).max().expect("there are three");
     nodes[0].without(|| ());
-    let likes = nodes[0].counter("likewise_likes", "");
+    let likes = nodes[0].metric("likewise_likes", "");
     println!(
         "| {max} | {} | {likes} | {capacity:.0} MiB | {highest} MiB | {} MiB |",
         shape.0,
@@ -65,7 +68,9 @@ fn write(node: &Node, request: u64, (_, like): Shape) -> bool {
     let lines: String = likes
         .map(|(post, user)| format!("{{\"post\":\"{post}\",\"user\":\"user-{user}\"}}\n"))
         .collect();
-    let response = node.connection().send("POST", "/v1/likes", lines.as_bytes());
-    assert!(response.status == 200 || response.body.contains("memory-full"), "{}", response.body);
-    response.status == 200
+    let mut request = Vec::new();
+    bulk(&mut request, lines.as_bytes());
+    let Err(refusal) = node.connection().exchange(&request) else { return true };
+    assert!(refusal.contains("memory-full"), "{refusal}");
+    false
 }

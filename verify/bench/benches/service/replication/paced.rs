@@ -1,16 +1,13 @@
-//! A load of likes at a given rate, sent as bulk requests every few milliseconds, and clients that send one request after
-//! the other.
+//! A load of likes at a given rate, sent as bulk requests every few milliseconds.
 
-use std::fmt::Write;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use likewise_cli::load::{self, Measured, Talk};
-
-use crate::cluster::Node;
-use crate::connection::Connection;
+use crate::http::write_now;
+use crate::likes::hash;
+use crate::node::Node;
 
 /// The time between two requests of a connection.
 const INTERVAL: Duration = Duration::from_millis(10);
@@ -28,7 +25,7 @@ const POSTS: u64 = 100_000;
 const USERS: u64 = 1_000_000;
 
 /// The numbers of a post and a user.
-pub(crate) type Like = (u64, u64);
+type Like = (u64, u64);
 
 /// A running load.
 pub(crate) struct Load {
@@ -72,7 +69,9 @@ impl Load {
                     let due = (started.elapsed().as_secs_f64() * per_second) as u64;
                     let until = due.min(sent + REQUEST_LIKES_MAX);
                     let likes = (sent..until).map(|like| first + like * connections + number);
-                    write(&mut connection, likes.map(like));
+                    if until > sent {
+                        connection.send(|to| write_now(to, likes.map(like)));
+                    }
                     shared.acknowledged.fetch_add(until - sent, Ordering::Relaxed);
                     sent = until;
                 }
@@ -94,65 +93,4 @@ impl Load {
         self.threads.into_iter().for_each(|thread| thread.join().expect("all requests succeeded"));
         acknowledged as f64 / time.as_secs_f64()
     }
-}
-
-/// Writes likes in one request.
-pub(crate) fn write(connection: &mut Connection, likes: impl Iterator<Item = Like>) {
-    let mut body = String::new();
-    for (post, user) in likes {
-        writeln!(body, "{{\"post\":\"post-{post:06}\",\"user\":\"user-{user:06}\"}}")
-            .expect("writing to a string can't fail");
-    }
-    if body.is_empty() {
-        return;
-    }
-    let answer = connection.send("POST", "/v1/likes", body.as_bytes());
-    assert!(answer.status == 200, "the node refused likes with {}: {}", answer.status, answer.body);
-}
-
-/// Runs clients that each wait for a response before they send the next request. `refused` counts the 503s, because a busy
-/// post may not allow a read to finish.
-pub(crate) fn clients(
-    node: &Node,
-    connections: usize,
-    time: Duration,
-    refused: &Arc<AtomicU64>,
-    ask: impl FnMut(&mut Vec<u8>) + Clone + Send + 'static,
-) -> Measured {
-    let clients =
-        (0..connections).map(|_| Client { ask: ask.clone(), refused: refused.clone() }).collect();
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime.expect("the runtime starts");
-    runtime.block_on(load::run(node.http, clients, time)).expect("all requests succeeded")
-}
-
-struct Client<F> {
-    ask: F,
-    refused: Arc<AtomicU64>,
-}
-
-impl<F: FnMut(&mut Vec<u8>) + Send + 'static> Talk for Client<F> {
-    fn ask(&mut self, request: &mut Vec<u8>) -> bool {
-        (self.ask)(request);
-        true
-    }
-
-    fn answer(&mut self, received: &[u8]) -> Result<Option<usize>, String> {
-        let Some((bytes, status)) = crate::connection::complete(received) else { return Ok(None) };
-        match status {
-            200 => {}
-            503 => drop(self.refused.fetch_add(1, Ordering::Relaxed)),
-            _ => return Err(String::from_utf8_lossy(&received[..bytes]).into_owned()),
-        }
-        Ok(Some(bytes))
-    }
-}
-
-/// Hashes a number, because likes with a pattern would compress too well. G. L. Steele, D. Lea and C. H. Flood, "Fast
-/// splittable pseudorandom number generators", OOPSLA 2014.
-pub(crate) const fn hash(number: u64) -> u64 {
-    let z = number.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-    let z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    let z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    z ^ (z >> 31)
 }

@@ -4,9 +4,10 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use crate::Scale;
-use crate::cluster::{self, Node};
-use crate::load::Load;
+use super::Scale;
+use super::paced::Load;
+use crate::cluster;
+use crate::node::Node;
 
 /// The highest replication lag of a node that keeps up.
 const LAG_MAX: Duration = Duration::from_secs(1);
@@ -27,7 +28,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     println!("### The highest rate into one of three nodes that all of them sustain\n");
     println!("| target, likes/s | measured | highest lag | equal after |");
     println!("|---:|---:|---:|---:|");
-    let nodes = cluster::start(folder, 3);
+    let nodes = cluster::start(folder, 3, &[]);
     let (mut rate, mut first, mut highest) = (scale.first_rate, 0, 0.0);
     for _ in 0..STEPS {
         let mut keep_up = (0..ATTEMPTS).map(|_| attempt(&nodes, rate, &mut first, scale));

@@ -10,9 +10,14 @@ use std::time::{Duration, Instant};
 
 use likewise_cli::load::http::request;
 
-use crate::Scale;
-use crate::cluster::{self, Node};
-use crate::load;
+use super::Scale;
+use crate::cluster;
+use crate::figures::{self, median_by};
+use crate::http::{call, write_now};
+use crate::likes::hash;
+use crate::load::Pool;
+use crate::node::Node;
+use crate::service::Service;
 
 /// The clients of the measured node.
 const CONNECTIONS: usize = 32;
@@ -51,19 +56,21 @@ enum Workload {
 }
 
 impl Workload {
-    fn ask(self, posts: &[String], to: &mut Vec<u8>) {
+    /// Appends a request, and returns the number of its responses.
+    fn ask(self, posts: &[String], to: &mut Vec<u8>) -> usize {
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
-        let post = &posts[load::hash(number) as usize % posts.len()];
+        let post = &posts[hash(number) as usize % posts.len()];
         match self {
             Self::Like => {
                 let path = format!("/v1/posts/{post}/likes/guest-{number}?seen=0");
-                request(to, "PUT", &path, b"");
+                call(to, "PUT", &path)
             }
-            Self::Count => request(to, "GET", &format!("/v1/posts/{post}"), b""),
+            Self::Count => call(to, "GET", &format!("/v1/posts/{post}")),
             Self::Feed => {
                 let posts = posts[..FEED_POSTS].join("\",\"");
                 let body = format!("{{\"user\":\"guest-1\",\"posts\":[\"{posts}\"]}}");
                 request(to, "POST", "/v1/query", body.as_bytes());
+                1
             }
         }
     }
@@ -80,9 +87,11 @@ fn hop(folder: &Path, scale: Scale) {
     // While the other shard is down, only the own posts can be read.
     let (own, other): (Vec<String>, Vec<String>) = far[0].without(|| {
         let mut connection = near[0].connection();
-        let mut is_own =
-            |post: &String| connection.send("GET", &format!("/v1/posts/{post}"), b"").status == 200;
-        posts.into_iter().partition(|post| is_own(post))
+        posts.into_iter().partition(|post| {
+            let mut request = Vec::new();
+            call(&mut request, "GET", &format!("/v1/posts/{post}"));
+            connection.exchange(&request).is_ok()
+        })
     });
     assert!(own.len().min(other.len()) >= FEED_POSTS, "the posts are not divided evenly");
     let (own, other): (Arc<[String]>, Arc<[String]>) = (own.into(), other.into());
@@ -110,7 +119,8 @@ fn hop(folder: &Path, scale: Scale) {
 fn pipeline(node: &Node, posts: &[String], scale: Scale) -> Duration {
     let pipeline: String =
         posts[..FEED_POSTS].iter().map(|post| format!("SCARD {post}\r\n")).collect();
-    let mut client = BufReader::new(TcpStream::connect(node.redis()).expect("the port is open"));
+    let mut client =
+        BufReader::new(TcpStream::connect(node.redis_port().address).expect("the port is open"));
     let mut reply = String::new();
     median(scale, || {
         client.get_ref().write_all(pipeline.as_bytes()).expect("the node reads");
@@ -129,9 +139,7 @@ fn median(scale: Scale, mut request: impl FnMut()) -> Duration {
         request();
         began.elapsed()
     };
-    let mut times: Vec<Duration> = (0..SAMPLES.min(scale.samples * 10)).map(time).collect();
-    times.sort_unstable();
-    times[times.len() / 2]
+    figures::median((0..SAMPLES.min(scale.samples * 10)).map(time).collect())
 }
 
 /// The median latency of one client, and the median rate of many.
@@ -143,21 +151,14 @@ fn measure(
 ) -> (Duration, f64) {
     let mut connection = node.connection();
     let latency = median(scale, || {
-        let mut text = Vec::new();
-        workload.ask(posts, &mut text);
-        assert_eq!(connection.exchange(&text).status, 200);
+        connection.send(|to| workload.ask(posts, to));
     });
-    let refused = Arc::default();
-    let mut rates: Vec<f64> = (0..RUNS)
-        .map(|_| {
-            let posts = posts.clone();
-            let ask = move |to: &mut Vec<u8>| workload.ask(&posts, to);
-            load::clients(node, CONNECTIONS, scale.rate_time, &refused, ask).rate()
-        })
-        .collect();
-    rates.sort_by(f64::total_cmp);
-    assert_eq!(refused.load(Ordering::Relaxed), 0, "the other shard did not answer");
-    (latency, rates[RUNS / 2])
+    let rates = (0..RUNS).map(|_| {
+        let posts = posts.clone();
+        let ask = move |_, to: &mut Vec<u8>| workload.ask(&posts, to);
+        Pool::open(node.http(), CONNECTIONS).measure(scale.rate_time, ask).measured.rate()
+    });
+    (latency, median_by(rates.collect(), |&rate| rate))
 }
 
 /// Writes the same likes to four nodes with one, two and four shards.
@@ -174,9 +175,9 @@ fn size(folder: &Path, scale: Scale) {
                 scope.spawn(move || {
                     let mut connection = node.connection();
                     let likes = (number..scale.sharded_likes).step_by(NODES);
-                    let mut likes = likes.map(|like| (load::hash(like) % 100_000, like % 300_000));
+                    let mut likes = likes.map(|like| (hash(like) % 100_000, like % 300_000));
                     for _ in 0..scale.sharded_likes / NODES as u64 / LINES {
-                        load::write(&mut connection, likes.by_ref().take(LINES as usize));
+                        connection.send(|to| write_now(to, likes.by_ref().take(LINES as usize)));
                     }
                 });
             }

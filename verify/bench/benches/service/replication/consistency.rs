@@ -3,16 +3,17 @@
 //! All nodes and the load share one machine, so a round trip consists mostly of the work of the other nodes.
 
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use likewise_cli::load::Measured;
-use likewise_cli::load::http::request;
-
-use crate::cluster::{self, Node};
-use crate::load::{self, Load, hash};
-use crate::{Scale, quantile_of};
+use super::Scale;
+use super::paced::Load;
+use crate::cluster;
+use crate::figures::{median_by, milliseconds};
+use crate::http::call;
+use crate::likes::hash;
+use crate::load::{Pool, Run};
+use crate::node::Node;
 
 /// The number of clients. Each waits for a response before it sends the next request.
 const CONNECTIONS: usize = 32;
@@ -86,27 +87,25 @@ fn row(
 ) {
     let agreements = || {
         std::thread::sleep(METRICS_INTERVAL);
-        let rounds = |label| nodes[0].counter("likewise_votes_agreements_total", label);
+        let rounds = |label| nodes[0].metric("likewise_votes_agreements_total", label);
         (rounds("rounds=\"1\""), rounds(""))
     };
     let (first_before, all_before) = agreements();
     let writer = (workload == Workload::CountsDuringWrites)
         .then(|| Load::start_at_one_post(&nodes[1], WRITE_RATE));
-    let refused = Arc::new(AtomicU64::new(0));
-    let mut runs: Vec<Measured> = (0..RUNS)
-        .map(|_| measure(&nodes[0], workload, is_one_post, level, scale.rate_time, &refused))
-        .collect();
+    let measure = |_| measure(&nodes[0], workload, is_one_post, level, scale.rate_time);
+    let runs = Vec::from_iter((0..RUNS).map(measure));
     let _ = writer.map(Load::stop);
-    runs.sort_by(|a, b| a.rate().total_cmp(&b.rate()));
-    let run = &runs[RUNS / 2];
+    let refused: u64 = runs.iter().map(|run| run.refused).sum();
+    let run = median_by(runs, |run| run.measured.rate()).measured;
     let (first, all) = agreements();
     let in_one = match all > all_before {
         true => format!("{:.1} %", 100.0 * (first - first_before) / (all - all_before)),
         false => "-".to_owned(),
     };
     let posts = if is_one_post { "one" } else { "many" };
-    let (rate, refused) = (run.rate(), refused.load(Ordering::Relaxed));
-    let (p50, p99) = (quantile_of(run, 0.5), quantile_of(run, 0.99));
+    let rate = run.rate();
+    let [p50, p99] = [0.5, 0.99].map(|share| milliseconds(run.quantile(share)));
     let size = nodes.len();
     println!(
         "| {size} | {name} | {posts} | {level} | {rate:.0} | {p50} | {p99} | {in_one} | {refused} |"
@@ -122,21 +121,21 @@ fn measure(
     is_one_post: bool,
     level: &'static str,
     time: Duration,
-    refused: &Arc<AtomicU64>,
-) -> Measured {
-    let ask = move |to: &mut Vec<u8>| {
+) -> Run {
+    let ask = move |_, to: &mut Vec<u8>| {
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
         let post = if is_one_post { POSTS } else { hash(number) % POSTS };
         let seen = if workload == Workload::LikesWithoutSeen { "" } else { "&seen=0" };
         match workload {
             Workload::Likes | Workload::LikesWithoutSeen => {
                 let like = format!("/v1/posts/post-{post:06}/likes/guest-{number}");
-                request(to, "PUT", &format!("{like}?consistency={level}{seen}"), b"");
+                call(to, "PUT", &format!("{like}?consistency={level}{seen}"))
             }
             Workload::Counts | Workload::CountsDuringWrites => {
-                request(to, "GET", &format!("/v1/posts/post-{post:06}?consistency={level}"), b"");
+                call(to, "GET", &format!("/v1/posts/post-{post:06}?consistency={level}"))
             }
         }
     };
-    load::clients(node, CONNECTIONS, time, refused, ask)
+    // A busy post may not allow a read to finish.
+    Pool::open(node.http(), CONNECTIONS).allowing_refusals().measure(time, ask)
 }

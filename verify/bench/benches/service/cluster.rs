@@ -1,0 +1,83 @@
+//! Clusters of nodes on loopback.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use likewise_harness::node::Setup;
+use likewise_harness::view::View;
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
+
+use crate::load::Connection;
+use crate::node::Node;
+use crate::service::Durability;
+
+/// The names of the nodes.
+const NAMES: [&str; 5] = ["a", "b", "c", "d", "e"];
+
+/// How long nodes may take to become equal after a load.
+const EQUAL_TIMEOUT: Duration = Duration::from_secs(600);
+
+/// The status of the cluster, as reported by the connected node.
+pub(crate) fn view(connection: &mut Connection) -> View {
+    let body = connection.get("/v1/cluster");
+    serde_json::from_str(&body).expect("the response is JSON")
+}
+
+/// Starts a cluster whose nodes have these flags, and sync every like before they acknowledge it.
+pub(crate) fn start(folder: &Path, size: usize, flags: &[&str]) -> Vec<Node> {
+    start_each(folder, size, Durability::Always, |_, setup| setup.with(flags))
+}
+
+/// Starts a cluster in which all nodes are voters, and waits until the voters are active.
+pub(crate) fn start_voting(folder: &Path, size: usize) -> Vec<Node> {
+    let nodes = start(folder, size, &["--voters", &NAMES[..size].join(",")]);
+    nodes.iter().for_each(|node| node.child.wait_until_voting());
+    nodes
+}
+
+/// Starts a cluster whose nodes belong to these shards in turn. A single shard means that there is no list of them.
+pub(crate) fn start_sharded(folder: &Path, size: usize, shards: usize) -> Vec<Node> {
+    let list = NAMES[..shards].join(",");
+    start_each(folder, size, Durability::Always, |number, setup| match shards {
+        1 => setup,
+        _ => setup.with(&["--shards", &list, "--shard", NAMES[number % shards]]),
+    })
+}
+
+/// Starts a cluster, and waits until every node is ready and connected with all others. `adapt` receives the number of each
+/// node, and changes its setup.
+pub(crate) fn start_each(
+    folder: &Path,
+    size: usize,
+    durability: Durability,
+    adapt: impl Fn(usize, Setup) -> Setup,
+) -> Vec<Node> {
+    std::fs::create_dir_all(folder).expect("the folder can be created");
+    let mut nodes: Vec<Node> = Vec::new();
+    for (number, name) in NAMES[..size].iter().enumerate() {
+        let mut setup = Setup::new(name, folder);
+        setup.joins.extend(nodes.first().map(|first| first.child.address.clone()));
+        nodes.push(Node::start(adapt(number, setup), durability));
+    }
+    for node in &nodes {
+        node.child.wait_until_ready();
+        wait_until("all nodes are connected", TIMEOUT, || {
+            let view = node.child.view()?;
+            let linked = view.peers().filter(|peer| peer.state == "alive" && peer.linked).count();
+            check(linked == size - 1, || format!("{view:?}"))
+        });
+    }
+    nodes
+}
+
+/// Waits until all nodes have the same digest, and returns the time that it took.
+pub(crate) fn wait_until_equal<'a>(nodes: impl IntoIterator<Item = &'a Node>) -> Duration {
+    let start = Instant::now();
+    let mut connections: Vec<Connection> = nodes.into_iter().map(Node::connection).collect();
+    wait_until("all nodes are equal", EQUAL_TIMEOUT, || {
+        let digests: Vec<String> =
+            connections.iter_mut().map(|connection| view(connection).digest).collect();
+        check(digests.iter().all(|digest| *digest == digests[0]), || format!("{digests:?}"))
+    });
+    start.elapsed()
+}
