@@ -3,6 +3,8 @@
 //! The files are stored without the zeros at their end; `data-sizes.txt` has their real sizes.
 
 use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::Write;
 use std::path::Path;
 
 use likewise_harness::binary;
@@ -16,7 +18,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use super::description::entry;
-use super::version::{CLUSTER, Version, compare, lines};
+use super::version::{CLUSTER, Version, compare, files, lines};
 
 /// Versions by post, kind and user.
 pub(crate) type Likes = BTreeMap<[String; 3], u32>;
@@ -53,14 +55,30 @@ pub(crate) fn describe(node: &Node, likes: &Likes) -> String {
     format!("digest {}\n{likes}", node.view().unwrap().digest)
 }
 
-/// Copies the recorded folder to `to`, and restores the zeros at the end of files.
-pub(crate) fn unpack(version: &Version, to: &Path) {
+/// Records the data folder `from` under `name`, without the zeros at the end of files.
+pub(crate) fn pack(version: &Version, name: &str, from: &Path) {
+    std::fs::create_dir_all(version.file(name)).unwrap();
+    let mut sizes = String::new();
+    for (file, mut bytes) in files(from, "") {
+        if file.ends_with(".tmp") || file == "LOCK" {
+            continue;
+        }
+        sizes.push_str(&format!("{file} {}\n", bytes.len()));
+        let used = bytes.iter().rposition(|&byte| byte != 0).map_or(0, |last| last + 1);
+        bytes.truncate(used);
+        std::fs::write(version.file(&format!("{name}/{file}")), bytes).unwrap();
+    }
+    std::fs::write(version.file(&format!("{name}-sizes.txt")), sizes).unwrap();
+}
+
+/// Copies the recorded folder `name` to `to`, and restores the zeros at the end of files.
+pub(crate) fn unpack(version: &Version, name: &str, to: &Path) {
     std::fs::create_dir_all(to).unwrap();
-    for line in lines(version, "data-sizes.txt") {
-        let (name, size) = line.split_once(' ').unwrap();
-        let mut bytes = version.read(&format!("data/{name}"));
-        bytes.resize(size.parse().unwrap(), 0);
-        std::fs::write(to.join(name), bytes).unwrap();
+    for line in lines(version, &format!("{name}-sizes.txt")) {
+        let (file, size) = line.split_once(' ').unwrap();
+        let mut copy = File::create(to.join(file)).unwrap();
+        copy.write_all(&version.read(&format!("{name}/{file}"))).unwrap();
+        copy.set_len(size.parse().unwrap()).unwrap();
     }
 }
 
@@ -75,7 +93,7 @@ pub(crate) fn member(name: &str, folder: &Path, key_file: &Path) -> Setup {
 pub(crate) fn unpacked(version: &Version) -> (TempDir, Setup) {
     let folder = tempfile::tempdir().unwrap();
     let setup = member(NODE, folder.path(), &version.key_file());
-    unpack(version, &setup.data);
+    unpack(version, "data", &setup.data);
     (folder, setup)
 }
 

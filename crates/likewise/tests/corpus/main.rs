@@ -13,3 +13,5 @@ mod folder;
 mod newer;
 mod tap;
 mod recording;
+mod release;
+mod release_recording;

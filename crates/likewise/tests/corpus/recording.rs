@@ -1,7 +1,6 @@
 //! Records a new version from real nodes of this release, with a tap between two of them. `LIKEWISE_RECORD=v2 cargo
-//! test -p likewise --test corpus recorded_on_request` creates the folder `v2`, which must not exist yet.
+//! test -p likewise --test corpus a_new_version_is_recorded` creates the folder `v2`, which must not exist yet.
 
-use std::collections::BTreeMap;
 use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 
@@ -19,7 +18,7 @@ use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
 use likewise_state::state::{Keys, State};
 
-use super::folder::{Likes, NODE, describe, exported, member};
+use super::folder::{Likes, NODE, describe, exported, member, pack};
 use super::tap::{Link, Tap, Traffic};
 use super::version::Version;
 use super::{gossip, handshake, session};
@@ -50,9 +49,7 @@ fn create_folder(version: &Version) -> Result<(), String> {
     std::fs::create_dir(&version.folder).map_err(|error| {
         format!("{folder}: {error}; recordings are never changed, so choose another name")
     })?;
-    for part in ["links", "data"] {
-        std::fs::create_dir(version.file(part)).unwrap();
-    }
+    std::fs::create_dir(version.file("links")).unwrap();
     Ok(())
 }
 
@@ -235,20 +232,7 @@ impl Recorded {
         let text = describe(&self.nodes[1], &self.likes);
         std::fs::write(version.file("data.txt"), text).unwrap();
         self.nodes[1].kill();
-        let mut sizes = BTreeMap::new();
-        for file in std::fs::read_dir(&data).unwrap() {
-            let name = file.unwrap().file_name().into_string().unwrap();
-            let mut bytes = std::fs::read(data.join(&name)).unwrap();
-            if name.ends_with(".tmp") || name == "LOCK" {
-                continue;
-            }
-            sizes.insert(name.clone(), bytes.len());
-            let used = bytes.iter().rposition(|&byte| byte != 0).map_or(0, |last| last + 1);
-            bytes.truncate(used);
-            std::fs::write(version.file(&format!("data/{name}")), bytes).unwrap();
-        }
-        let sizes: String = sizes.iter().map(|(name, size)| format!("{name} {size}\n")).collect();
-        std::fs::write(version.file("data-sizes.txt"), sizes).unwrap();
+        pack(version, "data", &data);
     }
 }
 

@@ -6,6 +6,7 @@ use likewise_node::cluster::secret::Secret;
 use sha2::{Digest as _, Sha256};
 
 use super::description::hex;
+use super::release::releases;
 
 /// The version that this release writes: its recordings must also be reproduced to the byte. Older ones are only read.
 pub(crate) const WRITTEN: &str = "v3";
@@ -28,6 +29,15 @@ pub(crate) fn corpus() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/corpus")
 }
 
+/// The sorted names of the folders in a folder of the corpus.
+pub(crate) fn folders(within: &str) -> Vec<String> {
+    let entries = std::fs::read_dir(corpus().join(within)).unwrap().map(|entry| entry.unwrap());
+    let folders = entries.filter(|entry| entry.path().is_dir());
+    let mut names = Vec::from_iter(folders.map(|entry| entry.file_name().into_string().unwrap()));
+    names.sort();
+    names
+}
+
 impl Version {
     /// The version with this name.
     pub(crate) fn named(name: &str) -> Self {
@@ -41,11 +51,8 @@ impl Version {
 
     /// All recorded versions.
     pub(crate) fn all() -> Vec<Self> {
-        let entries = std::fs::read_dir(corpus()).unwrap().map(|entry| entry.unwrap());
-        let folders = entries.filter(|entry| entry.path().is_dir());
-        let names = folders.map(|entry| entry.file_name().into_string().unwrap());
-        let mut versions: Vec<Self> = names.map(|name| Self::named(&name)).collect();
-        versions.sort_by(|one, other| one.name.cmp(&other.name));
+        let names = folders("").into_iter().filter(|name| name != "releases");
+        let versions: Vec<Self> = names.map(|name| Self::named(&name)).collect();
         assert!(versions.iter().any(|version| version.name == WRITTEN), "{versions:?}");
         versions
     }
@@ -84,14 +91,15 @@ impl Version {
 
 /// A SHA-256 over the names and contents of all files of each version, in the order of their names. Add a line for
 /// each new version, and never change one.
-const SUMS: [(&str, &str); 3] = [
+const SUMS: [(&str, &str); 4] = [
     ("v1", "34ac9542da7dfbcedd4aa706016f20a1d87ba6d1c5045d18ae2d83d0f3ca96cf"),
     ("v2", "2d5ea8c7c08a304571f0e7e18b4f1e23ce6ff6909eab2794693d9675c731d3c8"),
     ("v3", "d0ba1b1ff909912e0650bc7873d028488477415a2b92c4ea94cea8ad2c4d21a9"),
+    ("releases/0.3.0", "93a6770bd44aec3819308686799ad999196a68633e5263b483cdbe3e8106ab99"),
 ];
 
 /// All files under `folder`, with their relative paths.
-fn files(folder: &Path, within: &str) -> Vec<(String, Vec<u8>)> {
+pub(crate) fn files(folder: &Path, within: &str) -> Vec<(String, Vec<u8>)> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
@@ -107,7 +115,7 @@ fn files(folder: &Path, within: &str) -> Vec<(String, Vec<u8>)> {
 
 #[test]
 fn recordings_are_unchanged() {
-    let versions = Version::all();
+    let versions = [Version::all(), releases()].concat();
     assert_eq!(versions.len(), SUMS.len(), "add a line to SUMS for each version");
     for (version, (name, known)) in versions.iter().zip(SUMS) {
         assert_eq!(version.name, name);

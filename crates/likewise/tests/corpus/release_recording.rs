@@ -1,0 +1,123 @@
+//! Records what the binary of a release stores and hands out. [The README](README.md) has the command.
+
+use std::path::Path;
+
+use likewise_harness::binary;
+use likewise_harness::follower::Follower;
+use likewise_harness::node::Node;
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
+
+use super::folder::pack;
+use super::release::{
+    anonymous_setups, describe_changes, describe_deletions, describe_digests, read_changes, run_at,
+    send, start_cluster,
+};
+use super::version::Version;
+
+/// The posts with a plain like in each round of writes. They are enough for each shard to get some.
+const PLAIN_POSTS: usize = 12;
+
+#[test]
+fn a_release_is_recorded_on_request() {
+    let Ok(name) = std::env::var("LIKEWISE_RECORD_RELEASE") else { return };
+    let printed = String::from_utf8(binary::run(&["--version"]).stdout).unwrap();
+    assert!(printed.contains(&name), "the binary is {printed}; set LIKEWISE_BINARY");
+    let release = Version::named(&format!("releases/{name}"));
+    std::fs::create_dir(&release.folder).expect("a recording is never replaced");
+    binary::keygen(&release.folder, "cluster.key");
+    let scratch = tempfile::tempdir().unwrap();
+    record_cluster(&release, scratch.path());
+    record_tokens(&release, scratch.path());
+}
+
+/// The first round of writes ends up in snapshots. The second round is only in the journals, and follows the cursor.
+fn record_cluster(release: &Version, scratch: &Path) {
+    let path = |name: &str| release.file(name).to_str().unwrap().to_owned();
+    let mut nodes = start_cluster(release, scratch);
+    let node = &nodes[0];
+    write_round(node, 1);
+    run_at(node, &["shard", "open", "c", "--wait"]);
+    // A node that has dropped slots writes a snapshot.
+    for giver in &nodes[..2] {
+        wait_until("the node has a snapshot", TIMEOUT, || {
+            let mut files = std::fs::read_dir(&giver.setup.data).unwrap();
+            let found = files.any(|file| file.unwrap().path().extension() == Some("snap".as_ref()));
+            check(found, || format!("{} has none", giver.setup.name))
+        });
+    }
+
+    let flags = ["--interval", "500ms"];
+    let follower = Follower::start(binary::command(), &path("continuous"), &node.url, &flags);
+    follower.wait_until_saved(&node.url);
+    let replay = read_changes(node, "start");
+    let cursor = replay.last().unwrap()["next"].as_str().unwrap();
+    write_round(node, 2);
+    follower.wait_until_saved(&node.url);
+    assert!(follower.stop().success());
+
+    run_at(node, &["backup", &path("likes.backup")]);
+    run_at(node, &["export", &path("likes.export")]);
+    for (name, text) in [
+        ("cursor.txt", format!("{cursor}\n")),
+        ("changes.txt", describe_changes(&read_changes(node, cursor))),
+        ("deletions.txt", describe_deletions(node)),
+        ("digests.txt", describe_digests(&nodes)),
+    ] {
+        std::fs::write(release.file(name), text).unwrap();
+    }
+    nodes.iter_mut().for_each(Node::kill);
+    for node in &nodes {
+        // The file has the ports of this run, which may belong to other programs when a test starts the node.
+        std::fs::remove_file(node.setup.data.join("peers")).unwrap();
+        pack(release, &node.setup.name, &node.setup.data);
+    }
+}
+
+/// Writes one of each sort of entry. `N` in a path stands for the number of the round.
+fn write_round(node: &Node, round: u32) {
+    let write = |method: &str, path: &str| {
+        let path = format!("/v1/{}", path.replace('N', &round.to_string()));
+        let (status, body) = send(node, method, &path, None);
+        assert_eq!(status, 200, "{method} {path}: {body}");
+    };
+    for number in 0..PLAIN_POSTS {
+        write("PUT", &format!("posts/ann%2F{number}/likes/user-N"));
+    }
+    write("PUT", "posts/hello-N/likes/zo%C3%A9?kind=%F0%9F%91%8D");
+    write("PUT", "posts/hello-N/likes/often?seen=500");
+    write("PUT", "posts/hello-N/likes/unliked");
+    write("DELETE", "posts/hello-N/likes/unliked");
+    write("PUT", "posts/poll-N/likes/bob?kind=vote:up");
+    write("PUT", "posts/poll-N/likes/bob?kind=vote:down");
+    for post in ["cleared-N", "deleted-N", "reopened-N"] {
+        write("PUT", &format!("posts/{post}/likes/removed"));
+    }
+    for user in ["cleared-N", "erased-N", "reopened-N"] {
+        write("PUT", &format!("posts/hello-N/likes/{user}"));
+    }
+    for owners in ["posts", "users"] {
+        write("DELETE", &format!("{owners}/cleared-N/likes"));
+        write("DELETE", &format!("{owners}/reopened-N"));
+        write("PUT", &format!("{owners}/reopened-N"));
+    }
+    write("DELETE", "posts/deleted-N");
+    write("DELETE", "users/erased-N");
+    for id in ["cleared-N", "reopened-N"] {
+        write("PUT", &format!("posts/{id}/likes/afterwards"));
+        write("PUT", &format!("posts/afterwards/likes/{id}"));
+    }
+}
+
+fn record_tokens(release: &Version, scratch: &Path) {
+    let made = binary::run(&["token", "read", "--name", "reader"]);
+    std::fs::write(release.file("reader.token"), made.stdout).unwrap();
+    std::fs::write(release.file("tokens"), made.stderr).unwrap();
+    for (file, setup) in anonymous_setups(release, scratch) {
+        let node = setup.start();
+        node.wait_until_ready();
+        let (status, visitor) = send(&node, "POST", "/v1/visitors", None);
+        assert_eq!(status, 200, "{visitor}");
+        std::fs::write(release.file(file), format!("{visitor}\n")).unwrap();
+    }
+    pack(release, "single", &scratch.join("single"));
+}
