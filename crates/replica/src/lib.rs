@@ -31,8 +31,9 @@
 //! [`SharedBatch`](replication::shared_batch::SharedBatch) of the replica. The node then passes in `Merged` instead of `Write`.
 //!
 //! Meanwhile the change goes into the outbox of each peer, and travels to it within milliseconds. That is one hop: the
-//! node that took the write sends it to all others. If a peer misses changes, because it was down, slow or new,
-//! anti-entropy repair finds them by comparing digests.
+//! node that took the write sends it to all other nodes that hold the post. If a peer misses changes, because it was
+//! down, slow or new, anti-entropy repair finds them by comparing digests. Only while a slot moves do nodes also relay
+//! the changes of other nodes.
 //!
 //! # The parts
 //!

@@ -332,6 +332,7 @@ pub const MOVE_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// That time doubles after each refusal, up to this. A peer refuses offers for as long as another node sends it slots.
 pub const REFUSED_INTERVAL_MAX: Duration = Duration::from_secs(4);
 /// How long requests wait while their slots are handed over. Then the old node answers them, and tries again later.
+/// After a handover, requests avoid the other old nodes for the same time.
 pub const HANDOVER_TIME_MAX: Duration = Duration::from_secs(2);
 /// Entries that one step drops of a slot. It takes a fifth of a millisecond.
 pub const DROP_STEP: usize = 128;

@@ -5,8 +5,9 @@
 //!                        └─────> outbox of each peer ──> its replica, its disk ──> acknowledged
 //! ```
 //!
-//! An entry travels one hop: the node that took it from a client sends it to every peer, and peers don't pass it
-//! on. Anti-entropy repair finds what a peer has missed (see `repair`).
+//! An entry travels one hop: the node that took it from a client sends it to every peer that owns or serves its slot, and
+//! peers don't pass it on. Anti-entropy repair finds what a peer has missed. The only exception is a slot that
+//! [moves](crate::shards::moving): its old nodes *relay* every change to its new nodes.
 //!
 //! | module | subject |
 //! |---|---|
@@ -162,7 +163,8 @@ impl Replication {
         state.begin_search(SWEEP_STEP);
     }
 
-    /// Writes what a client wants, once no write pause covers any of its posts.
+    /// Writes what a client wants, once no write pause covers any of its posts. Only voters make such pauses. A request
+    /// that must wait for the handover of a slot does not get here.
     pub(crate) fn write_or_wait(&mut self, origin: Origin, writes: Writes) {
         assert!(writes.len() <= WRITES_MAX, "a request of {} writes", writes.len());
         let slots = writes.iter().map(|write| self.state.slot_of(write.entry()));
@@ -289,7 +291,8 @@ impl Replication {
         }
     }
 
-    /// Merges entries of another node. They are not sent to peers: the node that took them from a client does that.
+    /// Merges entries of another node. The node that took them from a client sends them to all peers, so this node passes
+    /// them on only to the takers of slots that move.
     pub(crate) fn merge(&mut self, entries: &Delta) {
         let state = self.state.clone();
         for (entry, value) in state.prefetch(entries.entries()) {

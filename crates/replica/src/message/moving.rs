@@ -27,7 +27,7 @@ pub enum MoveMessage {
     Refusal { number: u64 },
 }
 
-/// What a node holds.
+/// What a node tells its peers about all its slots, in [`MoveMessage::Holding`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Held {
     /// The slots that it serves.

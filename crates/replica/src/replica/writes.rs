@@ -21,7 +21,7 @@ use crate::request::write::Writes;
 use crate::shards::forwarding::asking::Finished;
 
 impl Replica {
-    /// Begins the writes of a client.
+    /// Begins writes that the thread of the client could not merge. Most writes arrive at [`Self::merged`] instead.
     pub(super) fn write(&mut self, request: RequestId, writes: Writes) {
         if let Consistency::Majority(level, timeout) = writes.consistency {
             return self.write_by_majority(request, writes, level, timeout);

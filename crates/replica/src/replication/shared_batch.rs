@@ -115,7 +115,8 @@ impl SharedBatch {
         }
     }
 
-    /// Merges the writes to the slots that this node answers for.
+    /// Merges the writes to the slots that this node answers for, and leaves the rest to the replica. A single like for
+    /// another shard takes this way too: nothing is merged, and the like is the rest.
     fn merge_part(&self, writes: &Writes) -> Option<Merged> {
         let (here, slots) = (self.directory.here(), writes.slots(&self.state, &Slots::ALL));
         if here.includes(&slots) {

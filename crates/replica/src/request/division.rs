@@ -35,11 +35,13 @@ pub(crate) struct Part {
     pub(crate) slots: Slots,
 }
 
-/// A request of which the thread of the client has merged a part.
+/// A request that the thread of its client has divided, because other nodes answer for some or all of its posts.
 #[derive(Debug)]
 pub(crate) struct Divided {
     pub(crate) division: Division,
+    /// The writes that the thread has merged. `None` if this node answers for none of the posts.
     pub(crate) merged: Option<Part>,
+    /// The writes for other nodes, which the replica forwards.
     pub(crate) rest: Part,
 }
 

@@ -228,7 +228,8 @@ pub(crate) enum Reply {
     Unavailable,
     /// The node is of an older release and does not know the question, or the answer is too long.
     Unanswerable,
-    /// Nothing was done: the node does not answer for one of the slots at present, and has told so before.
+    /// Nothing was done: the node does not answer for one of the slots at present, or some slot has left it during a
+    /// long read. The node has told its present slots before this reply.
     Moved,
 }
 

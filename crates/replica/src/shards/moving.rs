@@ -17,22 +17,28 @@
 //! *giver* has entries of a slot that the shard of the *taker* owns:
 //!
 //! ```text
+//! giver <── Holding ─────────────> taker    on every link, after each change: my map, and the slots that I serve
 //! giver ── Offer {digests} ──────> taker    from now on the giver relays each change of these slots to the taker
 //! giver <── Equal {slots} ──────── taker    the taker has these slots already
 //! giver ── CoverSlots, entries ──> taker    a repair of the other slots, in one direction: a *cover*
-//! giver ── Covered {served} ─────> taker    the taker has acknowledged it all, and may serve what the giver serves
+//! giver ── Covered {served} ─────> taker    the taker has all offered slots, by a cover or because they were equal
 //! giver <── Confirm ────────────── taker    the entries are synced, and so is the map
 //! ```
 //!
-//! The last two messages are exchanged twice for a slot. The first time, the giver still serves the slot, and `Covered`
-//! lets the taker begin to serve it. Then the giver hands the slot over. The second time, the slot is an orphan at the
-//! giver, and `Confirm` lets the giver drop it.
+//! **Every old node has a gift for every new node**, and hands over and drops by itself. A taker accepts the entries
+//! from one giver at a time, so later givers usually find the slots equal. For a while, nodes of both shards serve a
+//! slot, take writes for it, and replicate those writes to each other. At one giver, a slot goes through these steps:
+//!
+//! 1. The giver sends the slot to each taker. `Covered` lets a taker begin to serve it, if it does not serve it yet.
+//! 2. When the `Holding` of every taker names the slot, the giver hands it over. Requests for the slot wait meanwhile.
+//! 3. The slot is now an orphan, and the giver sends `Covered` for it. If a late entry arrives, it does so again.
+//! 4. With enough replies of `Confirm`, the giver drops the slot.
 //!
 //! | module | what it does |
 //! |---|---|
 //! | [`placement`] | the map and the served slots, in memory and on disk |
 //! | `giving`, `taking` | the two sides of a gift |
-//! | `handover` | the giver stops serving, and no client notices |
+//! | `handover` | the giver stops serving; requests wait for a moment, and none fails |
 //! | `dropping` | the giver forgets a slot |
 //! | `starting` | a node that was away or is new finds out what it may serve |
 //! | [`status`] | what operators see |

@@ -1,7 +1,7 @@
 //! Which node answers for each slot, for the clients of this one.
 //!
-//! The first question for a slot *chooses* a node that serves the slot. This node comes first. Otherwise the choice is a
-//! node of the owning shard, picked by a hash of both ids, which spreads the load.
+//! The first question for a slot *chooses* a node that serves the slot. This node comes first, and then the node
+//! with the best [`Rank`]. Usually that is a node of the owning shard, picked by a hash of both ids to spread the load.
 //!
 //! The choice stays as long as it can, even if this node begins to serve the slot itself. The chosen node may have shown a
 //! like that has not arrived here yet, so a change could make a count go back.
@@ -139,8 +139,10 @@ impl Routes {
 
     /// Learns from `moving` which node serves which slots now. [`Self::drain`] must follow.
     ///
-    /// A handover makes sure only that the nodes of the new owner have the last likes. Other nodes that still serve the
-    /// slots may lack those likes, so the slots are *released*: questions avoid such nodes for a while.
+    /// A handover makes sure only that the nodes of the new owner have the last likes. The other old nodes hand over
+    /// by themselves, so they may still serve the slots, and may lack those likes. Therefore the slots are *released*:
+    /// questions avoid such nodes for as long as one handover may take. By then, this node has heard that the new nodes
+    /// serve the slots, and it prefers them because they are the owners.
     pub(super) fn follow(&mut self, moving: &Moving, now: Duration) {
         let placement = &moving.placement;
         self.own.clone_from(&placement.shard);
