@@ -40,7 +40,7 @@
 //!
 //! Sources: J. Skrzypczak, F. Schintke and T. Schuett, "Linearizable State Machine Replication of State-Based
 //! CRDTs without Logs", PODC 2019; H. Attiya, A. Bar-Noy and D. Dolev, "Sharing memory robustly in
-//! message-passing systems", JACM 1995. `docs/building/consistency.md` has the whole argument, and counter-examples.
+//! message-passing systems", JACM 1995. `docs/internals/proofs.md` has the whole argument, and counter-examples.
 //!
 //! Reading order: `write` and `read` are the coordinator, and `voter` is the other side. `local_voter`, `exchange` and
 //! `copy` show how a voter gets its vote. Other folders have the [list of voters](crate::cluster::voters), their
