@@ -38,4 +38,5 @@ mod promql;
 mod dashboards;
 mod compose;
 mod reference;
+mod links;
 mod tidy;
