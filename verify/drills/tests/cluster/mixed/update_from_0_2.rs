@@ -20,12 +20,15 @@ use super::world::{DAY, KINDS};
 /// 0.2.0 has the time in microseconds instead, which is less than half as much.
 const END_OF_FIRST_LIFE: u64 = (1 << 52) - 2;
 
+/// A way to end a node: a stop or a kill.
+type End = fn(&mut Node);
+
 fn old() -> PathBuf {
     binary_in("LIKEWISE_0_2_BINARY")
 }
 
 /// Ends all nodes, and only then starts them with the binary under test.
-fn update_all(nodes: &mut Nodes, end: fn(&mut Node)) {
+fn update_all(nodes: &mut Nodes, end: End) {
     nodes.all.iter_mut().for_each(end);
     nodes.all.iter_mut().for_each(start_updated);
     nodes.wait_until_formed();
@@ -90,7 +93,7 @@ fn is_converted(client: &Client, owner: &Scope) -> bool {
 
 #[test]
 fn a_stopped_cluster_keeps_its_likes_and_converts_its_deletions() {
-    let cases: [(Shape, fn(&mut Node)); 4] = [
+    let cases: [(Shape, End); 4] = [
         (Shape::Plain, stop),
         (Shape::Voters, Node::kill),
         (Shape::Shards, stop),
