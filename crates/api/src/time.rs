@@ -7,11 +7,14 @@ use likewise_state::value::Time;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// When a user liked a post.
+///
+/// Release builds don't optimize this crate. Parsing and printing are inline, so that their callers optimize them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct At(pub Time);
 
 impl At {
     /// Parses a time with `Z` or any other offset. Fractions of a second are dropped.
+    #[inline]
     pub fn parse(text: &str) -> Result<Self, String> {
         let invalid =
             |why: &str| format!("{text:?} is not a time{why}; write it like 2026-03-01T08:15:00Z");
@@ -22,6 +25,7 @@ impl At {
 }
 
 impl fmt::Display for At {
+    #[inline]
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let time = Timestamp::from_second(self.0.seconds().into());
         time.expect("32 bits of seconds fit").fmt(f)

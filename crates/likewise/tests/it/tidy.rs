@@ -186,6 +186,21 @@ fn the_pure_crates_stay_pure() {
 }
 
 #[test]
+fn the_shipped_binary_optimizes_every_package() {
+    let manifest = std::fs::read_to_string(root().join("Cargo.toml")).unwrap();
+    let manifest: toml::Table = manifest.parse().expect("a manifest is TOML");
+    let packages = |profile: &str| manifest["profile"][profile]["package"].as_table().unwrap();
+    let mut offenders = Vec::new();
+    for (name, settings) in packages("release") {
+        let shipped = packages("dist").get(name).and_then(|it| it.get("opt-level"));
+        if settings.get("opt-level").is_some() && shipped != Some(&3.into()) {
+            offenders.push(name.clone());
+        }
+    }
+    assert_none("set the opt-level of the package to 3 in [profile.dist.package]", &offenders);
+}
+
+#[test]
 fn only_the_http_server_uses_its_modules() {
     let mut offenders = Vec::new();
     for (name, text) in files(".rs") {
