@@ -20,11 +20,11 @@
 //! The log must not undo an erasure: subscribers [`redact`] what they read, and [`Changes::purge`] redacts the log.
 
 use std::collections::VecDeque;
-use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+pub use likewise_replica::shards::query::streams::Cursor;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use likewise_state::floor::{Floor, Floors};
@@ -55,15 +55,8 @@ pub struct Changes {
     recording: AtomicBool,
     log: Mutex<Log>,
     wake: watch::Sender<()>,
-}
-
-/// A position in the log.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Cursor {
-    /// Identifies the log. A node begins a new one at each start, and after a time without recording.
-    pub log: u32,
-    /// The number of changes before this position.
-    pub offset: u64,
+    /// Wakes the watchers that don't care about changes of likes.
+    interruptions: watch::Sender<()>,
 }
 
 /// Changes that became durable together.
@@ -131,6 +124,7 @@ impl Changes {
             recording: AtomicBool::new(false),
             log: Mutex::new(log),
             wake: watch::Sender::new(()),
+            interruptions: watch::Sender::new(()),
         })
     }
 
@@ -177,7 +171,18 @@ impl Changes {
         }
     }
 
-    /// Wakes all watchers, because a batch is durable or because the node is shutting down.
+    /// Wakes all watchers, because slots have moved or because the node is shutting down.
+    pub(crate) fn interrupt(&self) {
+        self.interruptions.send_replace(());
+        self.wake();
+    }
+
+    /// Watches only for the calls of [`Self::interrupt`].
+    pub(crate) fn watch_interruptions(self: &Arc<Self>) -> Watcher {
+        Watcher { changes: self.clone(), woken: self.interruptions.subscribe() }
+    }
+
+    /// Wakes the watchers of changes, because a batch is durable.
     pub fn wake(&self) {
         if self.wake.receiver_count() > 0 {
             self.wake.send_replace(());
@@ -305,6 +310,11 @@ impl Watcher {
         // The sender lives as long as this does.
         let _ = self.woken.changed().await;
     }
+
+    /// Makes [`Self::changed`] wait for a change from now on.
+    pub(crate) fn mark_seen(&mut self) {
+        self.woken.mark_unchanged();
+    }
 }
 
 /// Reads all changes after its cursor.
@@ -364,25 +374,6 @@ impl Unread {
     fn of(batch: Arc<Batch>, from: u64) -> Self {
         let skipped = from.saturating_sub(batch.offset) as usize;
         Self { batch, skipped }
-    }
-}
-
-impl fmt::Display for Cursor {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:08x}-{}", self.log, self.offset)
-    }
-}
-
-impl Cursor {
-    /// Parses the text that `Display` writes.
-    #[must_use]
-    pub fn parse(text: &str) -> Option<Self> {
-        let (log, changes) = text.split_once('-')?;
-        let is_hex =
-            log.len() == 8 && log.bytes().all(|it| matches!(it, b'0'..=b'9' | b'a'..=b'f'));
-        let is_number = !changes.is_empty() && changes.bytes().all(|it| it.is_ascii_digit());
-        let log = u32::from_str_radix(log, 16).ok().filter(|_| is_hex)?;
-        Some(Self { log, offset: changes.parse().ok().filter(|_| is_number)? })
     }
 }
 

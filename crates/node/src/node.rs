@@ -17,7 +17,7 @@
 //!
 //! Without syncs, the request handler does all of this itself if it can: see [`turns`] and [`likewise_journal::writer`].
 //!
-//! Reads skip the queue: [`reads`] goes to the shared [`State`], which locks one of its slots.
+//! Reads of this node's posts skip the queue: [`reads`] goes to the shared [`State`], and [`streams`] also to the change log.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -61,6 +61,7 @@ use crate::memory::MemoryLimit;
 use crate::traces::Traces;
 
 pub(crate) mod clock;
+pub mod compat;
 mod event_loop;
 mod following;
 mod entries;
@@ -82,11 +83,13 @@ pub use likewise_replica::request::error::RequestError;
 use persisting::Persisting;
 use readiness::Readiness;
 pub use readiness::Status;
-pub use reads::ShortAnswer;
+pub use reads::Reading;
+use reads::asking::WaitingPermits;
+use reads::local::Lanes;
 use requests::Reply;
-pub use shards::Asked;
-use streams::Streams;
-pub use streams::{PendingRound, ROUND_WAIT};
+pub use streams::ShardStream;
+pub use streams::round::CHANGES_UNAVAILABLE;
+pub use streams::selection::Selection;
 use turns::{EventSender, Turns};
 
 /// Peer messages in the queue of the event loop. When there are as many, links stop reading, and TCP flow control slows the peers down.
@@ -114,8 +117,8 @@ struct Shared {
     memory: Mutex<Memory>,
     next_link: AtomicU64,
     received: Arc<Semaphore>,
-    long_reads: reads::Lanes,
-    streams: Streams,
+    long_reads: Lanes,
+    waiting_permits: WaitingPermits,
     own_shard: OwnShard,
     directory: Arc<Directory>,
     /// Whether the replica decides when the node is ready even without a peer, because slots may have moved.
@@ -274,8 +277,8 @@ impl Node {
             memory: Mutex::default(),
             next_link: AtomicU64::new(0),
             received: Arc::new(Semaphore::new(RECEIVED_MAX)),
-            long_reads: reads::Lanes::default(),
-            streams: Streams::default(),
+            long_reads: Lanes::default(),
+            waiting_permits: WaitingPermits::default(),
             directory: replica.directory(),
             must_hear_peers: replica.is_starting(),
             own_shard,

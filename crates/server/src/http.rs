@@ -41,7 +41,6 @@ pub async fn serve(
     config: &MiddlewareConfig,
     shutdown: impl Future<Output = ()>,
 ) {
-    handlers::events::serve(&api);
     let middleware = Middleware::new(config, &api);
     let router = router(&api, &middleware);
     tokio::select! {

@@ -3,11 +3,10 @@
 //!
 //! | module | queries |
 //! |---|---|
-//! | [`posts`], [`by_time`], [`users`] | about one post, as a sorted list, and about some of its users |
+//! | [`posts`], [`by_time`], [`users`] | about one kind of a post: its count, its likes as a sorted list, and some of its users |
 //! | [`feed`] | about many posts |
+//! | [`kinds`] | about any kinds of a post |
 //! | [`all`] | that each shard answers for the posts that it holds |
-//! | [`until`] | by time, without likes of the future |
-//! | [`kinds`] | about several kinds, and about scopes |
 //! | [`scans`] | for all users or posts, page by page |
 
 use serde::Serialize;
@@ -43,15 +42,14 @@ pub mod posts;
 pub mod users;
 pub mod by_time;
 pub mod feed;
-pub mod all;
-pub mod until;
 pub mod kinds;
+pub mod all;
 pub mod scans;
 
 /// A question about likes.
 pub trait Query: Serialize {
     /// The answer.
-    type Answer: Serialize + DeserializeOwned + Send + 'static;
+    type Answer: Serialize + DeserializeOwned + Send + Sync + 'static;
 
     /// Whether the answer is about all posts that the state has. Such a query defines [`Self::answer_in`].
     const IS_ABOUT_ALL: bool = false;
@@ -71,13 +69,19 @@ pub trait Query: Serialize {
 }
 
 /// The answer for the posts in some slots. While slots move, a node has posts that another node answers for.
+///
+/// Without such posts, this reads the whole state, because the indexes of the whole state are already built.
 #[inline]
 pub fn answer_within<Q: Query>(query: &Q, state: &State, slots: &Slots) -> Q::Answer {
     if has_others::<Q>(state, slots) {
         return query.answer_in(state, slots);
     }
     let answer = query.answer(state);
-    if has_others::<Q>(state, slots) { query.answer_in(state, slots) } else { answer }
+    // The first posts of another slot may have arrived during the read, and then the answer may include them.
+    if has_others::<Q>(state, slots) {
+        return query.answer_in(state, slots);
+    }
+    answer
 }
 
 /// The work of [`answer_within`]. The indexes of a part are not estimated.
@@ -87,6 +91,7 @@ pub fn work_within<Q: Query>(query: &Q, state: &State, slots: &Slots) -> u64 {
     query.work(state).max(least)
 }
 
+/// Whether the state has posts outside of these slots that would show in the answer.
 fn has_others<Q: Query>(state: &State, slots: &Slots) -> bool {
     Q::IS_ABOUT_ALL && !slots.includes(&state.occupied())
 }

@@ -7,7 +7,7 @@
 //! | [`page`] | what the lists of a post, a user and a scope have in common |
 //! | [`kinds`] | several kinds of a post at once |
 //! | [`scope`] | the posts with a prefix: their total, and their likes |
-//! | [`liked_posts`] | the posts of a user |
+//! | `liked_posts` | the posts of a user |
 //! | [`posts`] | the kinds of a post, and all posts page by page |
 //! | [`top`] | the posts with the most likes |
 //!
@@ -18,6 +18,6 @@ pub mod by_time;
 pub mod page;
 pub mod kinds;
 pub mod scope;
-pub mod liked_posts;
+mod liked_posts;
 pub mod posts;
 pub mod top;

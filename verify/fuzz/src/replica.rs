@@ -175,8 +175,10 @@ impl World {
                 }
                 Output::Answer { request, .. } => assert!(request.0 <= self.requests),
                 Output::Read { request, query, slots } => {
-                    let answer = query::answer(&query, &self.state, &slots, true).ok().flatten();
-                    let answer = answer.expect("the replica has read the query");
+                    let answer = query::answer(&query, &self.state, &slots, true);
+                    // A request to the node gets an empty answer.
+                    let answer =
+                        answer.expect("the replica has read the query").unwrap_or_default();
                     self.replica.handle(Input::Read { request, answer }, self.now);
                 }
                 Output::Applied { contexts, since, .. } => {

@@ -13,7 +13,7 @@ use likewise_replica::request::answer::{Answer, Lookup};
 use likewise_replica::request::id::RequestId;
 use likewise_replica::request::write::Writes;
 use likewise_replica::shards::forwarding::Question;
-use likewise_replica::shards::query::{self, TABLE, entries};
+use likewise_replica::shards::query::{self, entries};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
@@ -89,8 +89,10 @@ impl Node {
             match output {
                 Output::Persist { batch, .. } => self.handle(Input::Persisted { batch }),
                 Output::Read { request, query, slots } => {
-                    let answer = query::answer(&query, &self.state, &slots, true).ok().flatten();
-                    let answer = answer.expect("the replica has read the query");
+                    let answer = query::answer(&query, &self.state, &slots, true);
+                    // A request to the node gets an empty answer.
+                    let answer =
+                        answer.expect("the replica has read the query").unwrap_or_default();
                     self.handle(Input::Read { request, answer });
                 }
                 Output::Send { message, .. } => {
@@ -101,7 +103,7 @@ impl Node {
                 Output::Answer { answer, .. } => {
                     self.answers += 1;
                     if let Answer::Query(Ok(Lookup::Answered(read))) = answer {
-                        for (_, _, is_answer) in TABLE {
+                        for (_, _, is_answer) in query::rows() {
                             is_answer(&read.answer);
                         }
                     }

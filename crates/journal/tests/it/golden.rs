@@ -10,6 +10,8 @@ use likewise_state::delta::Delta;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::page::{Order, Page};
+use likewise_state::scope::Scope;
 use likewise_state::value::{Time, Value};
 
 use crate::{assert_holds_exactly, commit, delta_of, open, state, take_snapshot};
@@ -137,7 +139,7 @@ fn likes_from_a_clock_after_2112_are_kept() {
             for kept in [like("cleared", "carl"), like("after", "ann")] {
                 let length = state.length(kept);
                 assert!(length.liked() && length.allows(length.target(Action::Unlike).unwrap()));
-                assert_eq!(state.liked_posts_count(kept.user, kept.kind), 1);
+                assert_eq!(state.count_of_user(kept.user, Scope::everywhere(kept.kind)), 1);
             }
             assert!(state.floors_of(like("deleted", "bob")).deleted().is_some());
             take_snapshot(&mut journal, &state);
@@ -166,8 +168,9 @@ fn a_large_image_of_version_3_opens_whole() {
         for (like, value) in entries.likes() {
             assert_eq!(state.value(like), value, "{like:?}");
             assert_eq!(state.post(like.post, like.kind), expected.post(like.post, like.kind));
+            let (scope, page) = (Scope::everywhere(like.kind), Page::first(Order::Newest, 100));
             let [posts, expected_posts] =
-                [&state, &expected].map(|it| it.liked_posts(like.user, like.kind, None, 100));
+                [&state, &expected].map(|it| it.likes_of_user(like.user, scope, &page));
             assert_eq!(posts, expected_posts, "{like:?}");
         }
         for user in ["erased", "erased meanwhile"] {

@@ -1,6 +1,7 @@
 //! Reads the entries of posts page by page, from whichever nodes answer for them: for a backup or an export.
 
 use likewise_replica::request::error::RequestError;
+use likewise_replica::shards::forwarding::Question;
 use likewise_replica::shards::query::entries::{Entries, Wanted};
 use likewise_state::delta::Delta;
 use likewise_state::slot::Slots;
@@ -38,7 +39,8 @@ impl EntryPages {
         if self.asked.is_empty() {
             (self.asked, self.page.position) = (self.left, Position::default());
         }
-        let (slots, page) = self.node.send_query(&self.page, self.asked).receive().await?;
+        let question = Question::read(&self.page, self.asked);
+        let (slots, page) = self.node.ask::<Entries>(question).first_answer().await?;
         let is_read = |&slot: &usize| page.next.is_none_or(|next| slot < next.slot());
         self.left -= slots.iter().filter(is_read).collect();
         self.asked = slots & self.left;

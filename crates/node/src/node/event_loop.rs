@@ -221,7 +221,7 @@ impl EventLoop {
         if self.layouts != shared.directory.layouts() {
             // Open event streams check for this when they wake up.
             self.layouts = shared.directory.layouts();
-            shared.changes.wake();
+            shared.changes.interrupt();
         }
         if !self.flushes.is_empty() && self.replica.is_flushed() {
             for done in self.flushes.drain(..) {

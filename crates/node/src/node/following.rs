@@ -12,8 +12,8 @@ use likewise_replica::cluster::directory::Layout;
 use likewise_replica::cluster::member::NodeId;
 use likewise_replica::request::answer::Lookup;
 use likewise_replica::shards::forwarding;
-use likewise_replica::shards::query::changes::Changes;
 use likewise_replica::shards::query::decode_answer;
+use likewise_replica::shards::query::node_request::NodeRequest;
 use likewise_state::slot::Slots;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -27,7 +27,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 /// is tried again after this time.
 const WAIT_STEP: Duration = Duration::from_millis(250);
 
-/// The [work](likewise_replica::shards::query::Query::work) of reading or writing a page: it goes to a blocking thread, in the first lane.
+/// The [work](likewise_state::query::Query::work) of reading or writing a page: it goes to a blocking thread, in the first lane.
 pub const PAGE_WORK: u64 = 30_000;
 
 impl Node {
@@ -60,7 +60,11 @@ impl Node {
                 let question = Question::Wait(progress, time);
                 if followed == node.0.me {
                     node.wait_here(progress, time).await;
-                } else if node.ask(followed, question, slots.unwrap_or_default()).await.is_none() {
+                } else if node
+                    .ask_node(followed, question, slots.unwrap_or_default())
+                    .await
+                    .is_none()
+                {
                     sleep(time).await;
                 }
             });
@@ -93,25 +97,38 @@ impl Node {
         node: Option<Followed>,
         read: Read,
     ) -> Option<Answer> {
-        if let Some(node) = node.filter(|node| node.id != self.0.me.id) {
-            return Answer::decode(&self.ask(node, Question::Read(read), slots).await?);
+        match node {
+            Some(node) if node.id == self.0.me.id => {
+                self.begin_read(slots.iter())?.finish(self.answer_here(read, slots).await)?
+            }
+            Some(node) => Answer::decode(&self.ask_node(node, Question::Read(read), slots).await?),
+            None => timeout(ANSWER_TIMEOUT, self.read_anywhere(slots, read)).await.ok()?,
         }
-        if node.is_some() {
-            let ticket = self.0.directory.ticket();
-            self.0.directory.here().includes(&slots).then_some(())?;
-            return self.answer_here(read, slots).await.filter(|_| self.is_valid(ticket));
-        }
-        let question = forwarding::Question::read(&Changes(&Question::Read(read).encode()), slots);
-        let decode = |bytes: &[u8]| Answer::decode(&decode_answer::<Changes<'_>>(bytes).ok()??);
-        let asked = self.ask_anywhere(question.whole(), || self.answer_here(read, slots), decode);
-        timeout(ANSWER_TIMEOUT, asked).await.ok()?.ok()?
     }
 
-    async fn ask(&self, node: Followed, question: Question, slots: Slots) -> Option<Vec<u8>> {
-        let question = forwarding::Question::read(&Changes(&question.encode()), slots);
-        let read = timeout(ANSWER_TIMEOUT, self.ask_with_permit(question.to(NodeId(node.id))));
-        let Lookup::Answered(read) = read.await.ok()?.ok()? else { return None };
-        decode_answer::<Changes<'_>>(&read.answer).ok()?
+    /// Reads here if this node has the slots, and else asks a node that has them. Starts again if they move meanwhile.
+    async fn read_anywhere(&self, slots: Slots, read: Read) -> Option<Answer> {
+        loop {
+            if let Some(local) = self.begin_read(slots.iter()) {
+                if let Some(answer) = local.finish(self.answer_here(read, slots).await) {
+                    return answer;
+                }
+                continue;
+            }
+            let question = to_forward(&Question::Read(read), slots);
+            if let Lookup::Answered(read) = self.forward_waiting(question).await.ok()? {
+                return Answer::decode(&encoded_page(&read.answer)?);
+            }
+        }
+    }
+
+    /// Asks one other node, and returns its encoded answer.
+    async fn ask_node(&self, node: Followed, question: Question, slots: Slots) -> Option<Vec<u8>> {
+        let question = to_forward(&question, slots).to(NodeId(node.id));
+        match timeout(ANSWER_TIMEOUT, self.forward_waiting(question)).await {
+            Ok(Ok(Lookup::Answered(read))) => encoded_page(&read.answer),
+            _ => None,
+        }
     }
 
     fn is_replaced(&self, followed: Followed) -> bool {
@@ -154,4 +171,13 @@ impl Node {
         };
         let _ = timeout(time, changed).await;
     }
+}
+
+fn to_forward(question: &Question, slots: Slots) -> forwarding::Question {
+    forwarding::Question::request(&NodeRequest::Changes(&question.encode()), slots)
+}
+
+/// The page in the answer of another node, unless that node had none to give.
+fn encoded_page(answer: &[u8]) -> Option<Vec<u8>> {
+    decode_answer(answer).ok()?
 }

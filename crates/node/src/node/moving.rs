@@ -12,8 +12,9 @@ use likewise_replica::request::error::RequestError;
 use likewise_replica::request::memory::Memory;
 use likewise_replica::shards::forwarding::{Question, ShardStatus};
 use likewise_replica::shards::moving::status::MoveStatus;
-use likewise_replica::shards::query::census::{Census, Report};
+use likewise_replica::shards::query::census::Report;
 use likewise_replica::shards::query::decode_answer;
+use likewise_replica::shards::query::node_request::NodeRequest;
 use likewise_state::slot::{SLOTS, Slots};
 use tokio::time::timeout;
 
@@ -59,10 +60,11 @@ impl Node {
 
     /// What another node holds, if it tells.
     pub(crate) async fn report_of(&self, node: NodeId) -> Option<Report> {
-        let pending = self.send_question(Question::read(&Census, Slots::NONE).to(node)).ok()?;
-        let lookup = timeout(REPORT_TIMEOUT, pending).await.ok()?.ok()?.ok()?;
-        let Lookup::Answered(read) = lookup else { return None };
-        decode_answer::<Census>(&read.answer).ok()?
+        let question = Question::request(&NodeRequest::Census, Slots::NONE).to(node);
+        match timeout(REPORT_TIMEOUT, self.forward(question).lookup()).await {
+            Ok(Ok(Lookup::Answered(read))) => decode_answer(&read.answer).ok()?,
+            _ => None,
+        }
     }
 
     /// Merges the map of an operator, and waits until it is on the disk.

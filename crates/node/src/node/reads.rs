@@ -1,96 +1,81 @@
-//! Reads: handlers ask the node, which answers from its own state or asks the shard that holds the posts.
+//! Reads: a handler gives the node a query, and need not know which shard holds the posts.
+//!
+//! | method | for a query about |
+//! |---|---|
+//! | [`Node::read`] | one post, or a few posts that one node holds |
+//! | [`Node::read_at`] | some slots that one node holds |
+//! | [`Node::read_all`] | all posts: each shard answers, and the query combines the answers |
+//! | [`Node::read_feed`] | many posts: each shard gets its own posts |
+//!
+//! Each method first tries the common case: the query is short, and this node holds its posts. The calling thread then
+//! reads the state at once. Any other query is encoded, and [`asking`] takes it to another node or to a blocking thread.
+//! [`local`] has what all reads of this node's state need, and [`serving`] answers other nodes.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::pin::Pin;
+use std::task::{Context, Poll};
 
 use likewise_replica::cluster::shard::Shard;
 use likewise_replica::shards::forwarding::Question;
-use likewise_replica::shards::query::feed::{AMONG_POSTS_MAX, Feed};
-use likewise_replica::shards::query::{self, GlobalQuery, PostQuery, SHORT_WORK_MAX, Tagged};
-use likewise_state::slot::Slots;
-use likewise_state::state::State;
-use tokio::sync::Semaphore;
+use likewise_replica::shards::query::Tagged;
+use likewise_state::query::feed::{AMONG_POSTS_MAX, Feed};
+use likewise_state::query::{GlobalQuery, PostQuery, Query, SHORT_WORK_MAX};
+use likewise_state::slot::{SLOTS, Slots};
+use serde::de::DeserializeOwned;
 
-use super::shards::Asked;
 use super::{Node, RequestError};
 
-/// The most [work](query::Query::work) of the reads in each lane: about 3 ms, 50 ms, and any. A read waits only for those in its lane.
-const LANES: [u64; 3] = [30_000, 500_000, u64::MAX];
+pub(super) mod local;
+pub(super) mod asking;
+mod serving;
 
-/// Long reads in one lane at the same time. Any more wait.
-const LANE_READS_MAX: usize = 4;
+/// A read that has begun. Await it for the answer.
+///
+/// A question to another shard is already on its way. So a caller can begin several reads before it awaits the first one,
+/// and then waits for one round trip.
+#[must_use]
+pub struct Reading<A>(Progress<A>);
 
-/// The permits of long reads.
-pub(super) struct Lanes([Arc<Semaphore>; LANES.len()]);
-
-impl Default for Lanes {
-    fn default() -> Self {
-        Self(LANES.map(|_| Arc::new(Semaphore::new(LANE_READS_MAX))))
-    }
+enum Progress<A> {
+    /// The answer is there. `None` once it was returned.
+    Answered(Option<A>),
+    /// Another node or another thread has yet to answer.
+    Waiting(Pin<Box<dyn Future<Output = Result<A, RequestError>> + Send + Sync>>),
 }
 
-/// The answer to a short query about one post.
-pub enum ShortAnswer<A> {
-    /// This node answers for the post.
-    Here(A),
-    /// Another node does, and was asked.
-    Asked(Asked<A>),
-}
+/// The answer is only moved out, and never pinned.
+impl<A> Unpin for Reading<A> {}
 
-impl<A: Send + 'static> ShortAnswer<A> {
-    /// Waits for the answer if another node was asked.
-    ///
-    /// # Errors
-    /// If the shard does not answer.
-    pub async fn receive(self) -> Result<A, RequestError> {
-        match self {
-            Self::Here(answer) => Ok(answer),
-            Self::Asked(asked) => Ok(asked.receive().await?.1),
+impl<A> Future for Reading<A> {
+    type Output = Result<A, RequestError>;
+
+    #[inline]
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        match &mut self.0 {
+            Progress::Answered(answer) => {
+                Poll::Ready(Ok(answer.take().expect("it is awaited once")))
+            }
+            Progress::Waiting(answer) => answer.as_mut().poll(context),
         }
     }
 }
 
 impl Node {
-    /// Answers a query that is never [long](SHORT_WORK_MAX). If another shard holds the post, the caller can ask more
-    /// before it waits for the answer.
-    pub fn read_short<Q: PostQuery + Tagged>(&self, query: &Q) -> ShortAnswer<Q::Answer> {
-        if let Some(ticket) = self.ticket_for([query.post()]) {
-            let answer = query.answer(self.state());
-            if self.is_valid(ticket) {
-                return ShortAnswer::Here(answer);
-            }
+    /// Answers a query about one post, or about a few that one node holds. It fails if that shard does not answer.
+    #[inline]
+    pub fn read<Q: PostQuery + Tagged>(&self, query: &Q) -> Reading<Q::Answer> {
+        let posts = [query.post()].into_iter().chain(query.other_posts().iter().copied());
+        let slots = posts.map(|post| self.state().slot(post));
+        match self.read_at_once(query, slots.clone()) {
+            Some(answer) => Reading(Progress::Answered(Some(answer))),
+            None => self.read_at(slots.collect(), query),
         }
-        ShortAnswer::Asked(self.send_query(query, self.slots_of([query.post()])))
     }
 
-    /// Answers a query about one post, or about a few that one node holds.
-    ///
-    /// # Errors
-    /// If the shard that holds the post does not answer.
-    pub async fn read<Q: PostQuery + Tagged>(&self, query: &Q) -> Result<Q::Answer, RequestError> {
-        let posts = || [query.post()].into_iter().chain(query.other_posts().iter().copied());
-        if let Some(ticket) = self.ticket_for(posts()) {
-            let answer = self.read_here(query).await;
-            if self.is_valid(ticket) {
-                return Ok(answer);
-            }
-        }
-        self.read_at(self.slots_of(posts()), query).await
-    }
-
-    /// Answers a query from the posts in some slots, which one node must hold.
-    ///
-    /// # Errors
-    /// If no node answers for all of them.
-    pub async fn read_at<Q: Tagged>(
-        &self,
-        slots: Slots,
-        query: &Q,
-    ) -> Result<Q::Answer, RequestError> {
-        match self.send_read::<Q>(Question::read(query, slots).whole()).receive().await? {
-            (answered, answer) if answered == slots => Ok(answer),
-            (answered, _) => Err(RequestError::ShardUnreachable(self.shard_name(slots - answered))),
-        }
+    /// Answers a query from the posts in some slots. It fails unless one node answers for all of these slots.
+    pub fn read_at<Q: Tagged>(&self, slots: Slots, query: &Q) -> Reading<Q::Answer> {
+        let asked = self.ask::<Q>(Question::read(query, slots).whole());
+        Reading(Progress::Waiting(Box::pin(asked.whole_answer())))
     }
 
     /// Answers a query about all posts.
@@ -101,15 +86,15 @@ impl Node {
         &self,
         query: &Q,
     ) -> Result<Q::Answer, RequestError> {
-        if let Some(answer) = self.read_if_all_here(query).await {
+        if let Some(answer) = self.read_at_once(query, 0..SLOTS) {
             return Ok(answer);
         }
-        let layout = self.layout();
-        let sent =
-            Vec::from_iter(layout.shards.iter().map(|(_, slots)| self.send_query(query, slots)));
+        // All questions leave before the first answer is awaited.
+        let ask = |(_, slots)| self.ask::<Q>(Question::read(query, slots));
+        let sent = Vec::from_iter(self.layout().shards.iter().map(ask));
         let mut answers = Vec::new();
         for asked in sent {
-            answers.extend(asked.receive_all().await?.into_iter().map(|(_, answer)| answer));
+            answers.extend(asked.all_answers().await?.into_iter().map(|(_, answer)| answer));
         }
         Ok(query.combine(answers))
     }
@@ -118,73 +103,58 @@ impl Node {
     ///
     /// # Errors
     /// If a shard that holds some of the posts does not answer.
-    pub async fn read_feed<'a, K: Copy, Item: Clone + Default + Send + 'static>(
+    pub async fn read_feed<'a, K: Copy, Item>(
         &self,
         feed: &Feed<'a, K>,
     ) -> Result<Vec<Item>, RequestError>
     where
         Feed<'a, K>: Tagged<Answer = Vec<Item>>,
+        Item: Clone + Default + DeserializeOwned + Send + 'static,
     {
-        if let Some(items) = self.read_if_all_here(feed).await {
+        if let Some(items) = self.read_at_once(feed, 0..SLOTS) {
             return Ok(items);
         }
-        let (layout, slots) =
-            (self.layout(), Vec::from_iter(feed.posts.iter().map(|&it| self.state().slot(it))));
+        let layout = self.layout();
+        let slots = Vec::from_iter(feed.posts.iter().map(|&post| self.state().slot(post)));
         let mut by_shard: BTreeMap<&Shard, Vec<usize>> = BTreeMap::new();
-        for (number, &slot) in slots.iter().enumerate() {
-            by_shard.entry(layout.shards.holder(slot)).or_default().push(number);
+        for (index, &slot) in slots.iter().enumerate() {
+            by_shard.entry(layout.shards.holder(slot)).or_default().push(index);
         }
-        let posts_max = if feed.among.is_some() { AMONG_POSTS_MAX } else { usize::MAX };
-        let parts = by_shard.values().flat_map(|numbers| numbers.chunks(posts_max));
-        let sent = Vec::from_iter(parts.map(|numbers| {
-            let part =
-                Feed { posts: numbers.iter().map(|&it| feed.posts[it]).collect(), ..feed.clone() };
-            (self.send_query(&part, numbers.iter().map(|&it| slots[it]).collect()), numbers)
-        }));
+        // The answer of another node must fit a frame, and the names of friends make it long.
+        let is_limited = feed.among.is_some() && !self.has_all_slots();
+        let posts_max = if is_limited { AMONG_POSTS_MAX } else { usize::MAX };
+        let mut sent = Vec::new();
+        for indexes in by_shard.values().flat_map(|indexes| indexes.chunks(posts_max)) {
+            let posts = indexes.iter().map(|&index| feed.posts[index]).collect();
+            let part_slots = indexes.iter().map(|&index| slots[index]).collect();
+            let question = Question::read(&Feed { posts, ..feed.clone() }, part_slots);
+            sent.push((indexes, self.ask::<Feed<'a, K>>(question)));
+        }
         let mut items = vec![Item::default(); feed.posts.len()];
-        for (asked, numbers) in sent {
-            for (answered, answer) in asked.receive_all().await? {
-                let found = numbers.iter().zip(answer).filter(|it| answered.contains(slots[*it.0]));
-                found.for_each(|(&number, item)| items[number] = item);
+        for (indexes, asked) in sent {
+            // After a move, several nodes answer the same question, and each knows only the posts in its own slots.
+            for (answered, answer) in asked.all_answers().await? {
+                for (&index, item) in indexes.iter().zip(answer) {
+                    if answered.contains(slots[index]) {
+                        items[index] = item;
+                    }
+                }
             }
         }
         Ok(items)
     }
 
-    /// The answer, if this node answers for all slots.
-    async fn read_if_all_here<Q: Tagged>(&self, query: &Q) -> Option<Q::Answer> {
-        let ticket = self.ticket_for_all()?;
-        Some(self.read_here(query).await).filter(|_| self.is_valid(ticket))
-    }
-
-    /// Reads the answer from the state of this node. Queries are short or long: a long one is answered on a blocking
-    /// thread, which gets the query as bytes.
-    async fn read_here<Q: Tagged>(&self, query: &Q) -> Q::Answer {
-        let work = query.work(self.state());
-        if work <= SHORT_WORK_MAX {
-            return query.answer(self.state());
-        }
-        let bytes = query::encode(query);
-        self.scan(work, move |state| Q::answer_encoded(&bytes, state, &Slots::ALL)).await
-    }
-
-    /// Runs a read of this node's state with so much work: at once if it is short, and else on a blocking thread.
-    pub async fn scan<T: Send + 'static>(
+    /// The answer, if the query is short and this node answers for these slots.
+    #[inline]
+    fn read_at_once<Q: Query>(
         &self,
-        work: u64,
-        scan: impl FnOnce(&State) -> T + Send + 'static,
-    ) -> T {
-        if work <= SHORT_WORK_MAX {
-            return scan(self.state());
+        query: &Q,
+        slots: impl Iterator<Item = usize>,
+    ) -> Option<Q::Answer> {
+        let read = self.begin_read(slots)?;
+        if query.work(self.state()) > SHORT_WORK_MAX {
+            return None;
         }
-        let lane = &self.0.long_reads.0[LANES.partition_point(|&work_max| work_max < work)];
-        let permit = lane.clone().acquire_owned().await.expect("it is never closed");
-        let state = self.state().clone();
-        let scanned = tokio::task::spawn_blocking(move || {
-            // The read goes on when the client disconnects, so it must keep the permit.
-            let _permit = permit;
-            scan(&state)
-        });
-        scanned.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
+        read.finish(query.answer(self.state()))
     }
 }

@@ -1,118 +1,148 @@
-//! Event streams across shards: the rounds of a stream come from the nodes that hold its posts.
+//! The events of a stream, one shard at a time. A cluster without shards is one shard.
 //!
-//! The server writes the rounds, also those for clients at nodes of other shards, and gives this node the function for
-//! it. An answer may take seconds, because it waits for events. So these queries don't count as
-//! [long reads](Node::scan), and each shard has a bound of its own for them, below that for all its questions.
+//! ```text
+//! change log ──> stream of changes: at most 10 rounds per second; up to 100 changes or a gap, then the count of each post
+//! state      ──> stream of counts:  at most 10 rounds per second; the counts that changed
+//! ```
+//!
+//! A stream of changes first *catches up*: its rounds follow each other at once and leave nothing out, until one is not full.
+//!
+//! A [`ShardStream`] gets each round from the node that holds its posts. On that node, which may be this one, a [`reader`]
+//! waits for changes, and [`round`] turns them into events. [`selection`] says which posts and kinds a stream has.
 
-use std::collections::BTreeMap;
-use std::pin::Pin;
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use likewise_replica::limits::FORWARDED_MAX;
 use likewise_replica::request::answer::Lookup;
 use likewise_replica::shards::forwarding::Question;
-use likewise_replica::shards::query;
-use likewise_replica::shards::query::streams::{NextRound, Round};
+use likewise_replica::shards::query::node_request::NodeRequest;
+use likewise_replica::shards::query::streams::{NextRound, Position, Round};
 use likewise_state::slot::Slots;
-use parking_lot::Mutex;
-use tokio::sync::Semaphore;
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep_until, timeout};
 
-use super::{Node, RequestError};
+use self::reader::Reader;
+use self::selection::Selection;
+use super::{Node, RequestError, compat};
 
-/// Rounds, and questions of the change feed, that one shard is asked for at the same time. Further streams wait, and other reads are not affected.
-const ROUNDS_MAX: usize = FORWARDED_MAX / 2;
+pub(super) mod selection;
+pub(super) mod round;
+mod reader;
+
+/// The interval between the rounds of a stream. Changes within one interval are sent together.
+const ROUND: Duration = Duration::from_millis(100);
 
 /// How long a node may wait for events before it answers with an empty round.
-pub const ROUND_WAIT: Duration = Duration::from_secs(10);
+const ROUND_WAIT: Duration = Duration::from_secs(10);
 
-/// How long an answer may take in all. Then the shard counts as unreachable.
+/// How long another node may take for a round. Then its shard counts as unreachable.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// A round that is being written.
-pub type PendingRound = Pin<Box<dyn Future<Output = Round> + Send>>;
+/// How long a stream waits before it asks a shard again that did not answer, or whose node is shutting down.
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
-type RoundWriter = dyn Fn(NextRound<'_>, Slots) -> Option<PendingRound> + Send + Sync;
-
-/// What a node needs for streams across shards.
-#[derive(Default)]
-pub(super) struct Streams {
-    writer: OnceLock<Box<RoundWriter>>,
-    /// By the name of each shard that was asked. See [`ROUNDS_MAX`].
-    permits: Mutex<BTreeMap<String, Arc<Semaphore>>>,
+/// The part of a stream that one shard holds.
+pub struct ShardStream {
+    node: Node,
+    selection: Selection,
+    /// The end of the last round that [`Self::next`] has returned.
+    position: Position,
+    /// Whether the client still needs the current counts, or changes from before it connected.
+    is_catching_up: bool,
+    /// The earliest time for the next round.
+    due: Instant,
+    /// Reads from `position` on, while this node holds the posts.
+    reader: Option<Reader>,
 }
 
-impl Node {
-    /// Sets the function that writes the next round of some slots within [`ROUND_WAIT`]. A second call has no effect.
-    pub fn write_rounds_with(
-        &self,
-        writer: impl Fn(NextRound<'_>, Slots) -> Option<PendingRound> + Send + Sync + 'static,
-    ) {
-        let _ = self.0.streams.writer.set(Box::new(writer));
+impl ShardStream {
+    /// The events after this position. One shard must hold all the selected slots.
+    #[must_use]
+    pub fn new(node: Node, selection: Selection, position: Position) -> Self {
+        Self { node, selection, position, is_catching_up: true, due: Instant::now(), reader: None }
     }
 
-    /// Asks the node that has some slots for the next round of a stream.
+    /// Waits for the next round. A round that catches up comes at once, and any round may be empty.
     ///
     /// # Errors
-    /// If no node answers for all of them.
-    pub fn next_round(
-        &self,
-        slots: Slots,
-        query: &NextRound<'_>,
-    ) -> impl Future<Output = Result<Round, RequestError>> + Send + use<> {
-        let (node, question) = (self.clone(), Question::read(query, slots).whole());
-        async move {
-            let unreachable = || RequestError::ShardUnreachable(node.shard_name(slots));
-            let here = || node.write_round(question.query(), slots);
-            let decode = |bytes: &[u8]| query::decode_answer::<NextRound<'_>>(bytes).ok()?;
-            let round = timeout(ANSWER_TIMEOUT, node.ask_anywhere(question.clone(), here, decode));
-            round.await.map_err(|_| unreachable())??.ok_or_else(unreachable)
+    /// If no node answers for all the selected slots. The next call tries again, and its round has the current counts.
+    pub async fn next(&mut self) -> Result<Round, RequestError> {
+        if Instant::now() < self.due {
+            sleep_until(self.due).await;
         }
+        let result = self.read_anywhere().await;
+        let pause = match &result {
+            Ok(round) => {
+                self.position.advance(round);
+                self.is_catching_up = round.has_more;
+                match round {
+                    Round { is_leaving: true, .. } => RETRY_INTERVAL,
+                    Round { has_more: true, .. } => Duration::ZERO,
+                    _ => ROUND,
+                }
+            }
+            Err(_) => {
+                self.is_catching_up = true;
+                if let Position::Counts(sent) = &mut self.position {
+                    sent.clear();
+                }
+                RETRY_INTERVAL
+            }
+        };
+        self.due = Instant::now() + pause;
+        result
     }
 
-    /// Asks a question whose answer may wait for changes. `here` answers it if this node has its slots. `None` if they are at
-    /// several nodes.
-    pub(super) async fn ask_anywhere<T, F: Future<Output = Option<T>>>(
-        &self,
-        question: Question,
-        here: impl Fn() -> F,
-        decode: impl Fn(&[u8]) -> Option<T>,
-    ) -> Result<Option<T>, RequestError> {
-        let (directory, slots) = (&self.0.directory, question.slots());
+    /// The time that this node has spent on reading since the last call. `None` if another node has read the last round.
+    pub fn take_work(&mut self) -> Option<Duration> {
+        self.reader.as_mut().map(Reader::take_work)
+    }
+
+    /// Reads a round here if this node has the slots, and else asks a node that has them.
+    async fn read_anywhere(&mut self) -> Result<Round, RequestError> {
+        let Self { node, selection, position, is_catching_up, .. } = self;
         loop {
-            let ticket = directory.ticket();
-            if directory.here().includes(&slots) {
-                let answer = here().await;
-                if self.is_valid(ticket) {
-                    return Ok(answer);
+            if let Some(read) = node.begin_read(selection.slots().iter()) {
+                let reader = self.reader.get_or_insert_with(|| Reader::new(node, position));
+                let round = reader.next_round(node, selection, position, *is_catching_up).await;
+                if let Some(round) = read.finish(round) {
+                    return Ok(round);
                 }
-            } else if let Lookup::Answered(read) = self.ask_with_permit(question.clone()).await? {
-                return Ok(decode(&read.answer).filter(|_| read.slots == slots));
-            } else if self.is_valid(ticket) {
-                return Ok(None);
+                // Slots have moved, so the round may count posts that are gone. The next reader starts before that round.
+                self.reader = None;
+                continue;
+            }
+            self.reader = None;
+            let next = selection.next_round(position.clone(), *is_catching_up);
+            let slots = selection.slots();
+            let Ok(asked) = timeout(ANSWER_TIMEOUT, node.ask_for_round(next, slots)).await else {
+                return Err(RequestError::ShardUnreachable(node.shard_name(slots)));
+            };
+            if let Some(round) = asked? {
+                return Ok(round);
             }
         }
     }
+}
 
-    /// Asks another node a question whose answer may wait for changes.
-    pub(super) async fn ask_with_permit(&self, question: Question) -> Result<Lookup, RequestError> {
-        let shard = self.shard_name(question.slots());
-        let new = || Arc::new(Semaphore::new(ROUNDS_MAX));
-        let permits = self.0.streams.permits.lock().entry(shard).or_insert_with(new).clone();
-        let permit = permits.acquire_owned().await.expect("it is never closed");
-        let pending = self.send_question(question)?;
-        // The question stays open when the client disconnects, so it must keep the permit.
-        let answer = tokio::spawn(async move {
-            let _permit = permit;
-            pending.await.map_err(|_| RequestError::ShuttingDown)?
-        });
-        answer.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
+impl Node {
+    /// Asks another node for a round. Returns `None` if the slots have come to this node meanwhile.
+    async fn ask_for_round(
+        &self,
+        next: NextRound<'_>,
+        slots: Slots,
+    ) -> Result<Option<Round>, RequestError> {
+        let question = Question::request(&NodeRequest::NextRound(next.clone()), slots);
+        match self.forward_waiting(question).await {
+            Ok(Lookup::Answered(read)) => self.decode_answer(&read.answer, slots).map(Some),
+            Ok(Lookup::ReadHere) => Ok(None),
+            Err(RequestError::Unanswerable(_)) => compat::ask_for_text(self, next, slots).await,
+            Err(error) => Err(error),
+        }
     }
 
-    /// Writes a round from the changes and the state of this node.
-    pub(super) async fn write_round(&self, query: &[u8], slots: Slots) -> Option<Round> {
-        let round = self.0.streams.writer.get()?(query::decode(query).ok()?, slots)?;
-        Some(round.await)
+    /// Reads a round for a stream whose client is at another node.
+    pub(super) async fn answer_round(&self, next: &NextRound<'_>, slots: Slots) -> Round {
+        let selection = Selection::of_request(self.state(), next).within(slots);
+        let mut reader = Reader::new(self, &next.after);
+        reader.next_round(self, &selection, &next.after, next.is_catching_up).await
     }
 }

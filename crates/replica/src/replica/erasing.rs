@@ -6,7 +6,7 @@
 
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kinds, UserId};
-use likewise_state::query::kinds::CountOfUser;
+use likewise_state::query::all::CountOfUser;
 use likewise_state::scope::Scope;
 use likewise_state::slot::Slots;
 
@@ -84,7 +84,7 @@ impl Replica {
             Ok(Lookup::Answered(read)) => {
                 erasure.uncounted -= read.slots;
                 erasure.likes =
-                    match (erasure.likes, query::decode_answer::<CountOfUser<'_>>(&read.answer)) {
+                    match (erasure.likes, query::decode_answer::<(u64, bool)>(&read.answer)) {
                         (Some(likes), Ok((more, _is_erased))) => Some(likes.saturating_add(more)),
                         _ => None,
                     };

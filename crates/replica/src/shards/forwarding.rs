@@ -34,8 +34,7 @@ use crate::message::Message;
 use crate::request::answer::Durable;
 use crate::request::error::RequestError;
 use crate::request::write::{Outcome, Writes};
-use crate::shards::query::changes::Changes;
-use crate::shards::query::streams::NextRound;
+use crate::shards::query::node_request::NodeRequest;
 use crate::shards::query::{self, Tagged};
 
 pub(crate) mod asking;
@@ -88,8 +87,7 @@ pub struct Question {
 impl Question {
     /// Whether it is a request to a shard: neither about one node, nor one whose answer waits for changes.
     pub(crate) fn is_counted(&self) -> bool {
-        let waits = |query| NextRound::is(query) || Changes::is(query);
-        self.is_write() || !waits(self.query()) && self.node.is_none()
+        self.is_write() || !NodeRequest::may_wait(self.query()) && self.node.is_none()
     }
 
     /// Whether it writes.
@@ -100,7 +98,17 @@ impl Question {
     /// A query about the posts in some slots.
     #[must_use]
     pub fn read<Q: Tagged>(query: &Q, slots: Slots) -> Self {
-        let bytes = [&[READ], &*query::encode(query)].concat().into();
+        Self::of_encoded(&query::encode(query), slots)
+    }
+
+    /// A request to a node that serves these slots.
+    #[must_use]
+    pub fn request(request: &NodeRequest<'_>, slots: Slots) -> Self {
+        Self::of_encoded(&request.encode(), slots)
+    }
+
+    fn of_encoded(read: &[u8], slots: Slots) -> Self {
+        let bytes = [&[READ], read].concat().into();
         let slots = Box::new(slots);
         Self { bytes, is_repeatable: true, node: None, slots, names_slots: true, is_whole: false }
     }

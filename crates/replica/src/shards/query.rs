@@ -5,25 +5,30 @@
 //!                        └────> a node of that shard   which answers from its state
 //! ```
 //!
-//! Queries and answers are encoded with `postcard`. [`likewise_state::query`] defines what clients ask; [`entries`] is for
-//! backups and exports, [`streams`] for event streams, [`changes`] for the change feed, and [`census`] for operators.
+//! An encoded query is its tag, followed by its fields as `postcard` writes them. [`likewise_state::query`] defines what
+//! clients ask, and [`entries`] what backups and exports ask. [`compat`] has the queries that only release 0.3.0 sends.
+//!
+//! A state alone can't answer a [`NodeRequest`], so these requests are not queries. They only share the tags and the
+//! way between nodes. [`streams`] and [`census`] have their fields and their answers.
 
-use likewise_state::id::{Kind, Kinds};
-pub use likewise_state::query::*;
+use likewise_state::id::Kind;
+use likewise_state::query::{
+    Query, SHORT_WORK_MAX, all, answer_within, by_time, feed, kinds, posts, scans, users,
+    work_within,
+};
 use likewise_state::scope::Scope;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 use likewise_state::top::Ranking;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
+
+use self::node_request::NodeRequest;
 
 pub mod entries;
+pub mod node_request;
 pub mod streams;
-pub mod changes;
 pub mod census;
-
-/// Added to the tag of a query that [has a new kind](Tagged::has_new_kind). An older node then replies that it does not know the
-/// query. Otherwise it would find the query invalid, and close the link.
-const NEW_KIND: u8 = 0x80;
+pub mod compat;
 
 /// A query that has a row in the table, so that any node can answer it.
 #[diagnostic::on_unimplemented(
@@ -33,33 +38,30 @@ pub trait Tagged: Query {
     /// The first byte of the encoded query.
     const TAG: u8;
 
-    /// Whether releases before 0.3.0 know the query, but not its kind.
-    fn has_new_kind(&self) -> bool {
-        false
-    }
-
-    /// Answers such a query that this node has [encoded](encode), for another thread.
+    /// Answers such a query that this node has [encoded](encode).
     fn answer_encoded(query: &[u8], state: &State, slots: &Slots) -> Self::Answer;
 }
 
-/// Gives each query its tag, and finds the query for a tag. In brackets is the kind that a client can choose.
+/// For tests: a tag, its name in the manual, and a function that tells whether bytes are a valid answer.
+pub type Row = (u8, &'static str, fn(&[u8]) -> bool);
+
+/// Gives each query its tag, and finds the query for a tag.
 macro_rules! table {
-    ($($tag:literal => $query:ty $([$($kind:tt)+])?,)+) => {
+    ($($tag:literal => $query:ty,)+) => {
         $(impl Tagged for $query {
             const TAG: u8 = $tag;
-
-            $(fn has_new_kind(&self) -> bool {
-                Kinds::from(self.$($kind)+).named().is_some_and(|kind| !kind.is_plain())
-            })?
 
             fn answer_encoded(query: &[u8], state: &State, slots: &Slots) -> Self::Answer {
                 answer_within(&decode::<$query>(query).expect("this node has encoded it"), state, slots)
             }
         })+
 
-        /// For tests: the tag and the type of each query, and whether bytes are an answer to it.
-        pub const TABLE: &[(u8, &str, fn(&[u8]) -> bool)] =
-            &[$(($tag, stringify!($query), |bytes| decode_answer::<$query>(bytes).is_ok())),+];
+        /// For tests: the queries, followed by the requests to a node.
+        pub fn rows() -> impl Iterator<Item = Row> {
+            const QUERIES: &[Row] =
+                &[$(($tag, stringify!($query), is_answer::<<$query as Query>::Answer>)),+];
+            QUERIES.iter().chain(NodeRequest::ROWS).copied()
+        }
 
         /// The [work](Query::work) of an encoded query, or 0 if it is invalid.
         #[must_use]
@@ -70,34 +72,38 @@ macro_rules! table {
             }
         }
 
-        /// Answers an encoded query about some slots, unless it is invalid. `None` if that takes long, and `may_take_long` is false.
+        /// Answers an encoded query about some slots.
+        ///
+        /// Returns `None` if the node must take over: for a valid [`NodeRequest`], and for a long query unless
+        /// `may_take_long` is set.
+        ///
+        /// # Errors
+        /// If the tag is unknown, or the fields are invalid.
         #[deny(unreachable_patterns, reason = "two queries have the same tag")]
         pub fn answer(query: &[u8], state: &State, slots: &Slots, may_take_long: bool) -> Answered {
             match tag(query) {
-                $($tag => answer_decoded(&decode::<$query>(query)?, state, slots, may_take_long),)+
-                unknown => Err(QueryError::Unknown(unknown)),
+                $($tag => Ok(answer_decoded(&decode::<$query>(query)?, state, slots, may_take_long)),)+
+                _ => NodeRequest::decode(query).map(|_| None),
             }
         }
     };
 }
 
 // Nodes of different releases ask each other: never change a tag, or the fields of a query or of its answer.
+// Never give a tag a new meaning either. 7, 11 and 30 are retired, and `NodeRequest` has 15, 40, 41 and 43.
 table! {
-    1 => posts::Count<'_> [kind],
-    2 => posts::Summary<'_> [kind],
-    3 => posts::ValueOf<'_> [0.kind],
-    4 => posts::Reactions<'_>,
-    5 => posts::Likers<'_> [kind],
-    6 => posts::NewestLikers<'_> [kind],
-    7 => posts::History<'_> [kind],
-    8 => feed::Feed<'_, Kind<'_>> [kind],
-    9 => all::LikesOfUser<'_> [kind],
-    10 => all::LikedPosts<'_> [kind],
-    11 => all::Top<'_> [kind],
+    1 => posts::Count<'_>,
+    2 => posts::Summary<'_>,
+    3 => posts::ValueOf<'_>,
+    4 => compat::AllReactions<'_>,
+    5 => compat::Likers<'_>,
+    6 => compat::NewestLikers<'_>,
+    8 => feed::Feed<'_, Kind<'_>>,
+    9 => compat::LikesOfUser<'_>,
+    10 => compat::LikedPosts<'_>,
     12 => posts::IsLiked<'_>,
     13 => entries::Entries,
     14 => entries::CountAll,
-    15 => streams::NextRound<'_> [kinds()],
     20 => scans::ScanLikers<'_>,
     21 => scans::ScanPosts,
     22 => scans::LikedPostsTotal,
@@ -107,19 +113,17 @@ table! {
     26 => users::ValuesOfUsers<'_>,
     27 => users::RandomLikers<'_>,
     28 => users::AreLiked<'_>,
-    29 => posts::KindsBefore<'_> [0.kind],
-    30 => until::Until<all::Top<'_>> [query.kind],
-    31 => until::Until<posts::History<'_>> [query.kind],
+    29 => posts::KindsBefore<'_>,
+    31 => compat::History<'_>,
     32 => kinds::SummaryOfKinds<'_>,
     33 => feed::Feed<'_, kinds::FeedKinds<'_>>,
     34 => kinds::PageOfPost<'_>,
     35 => kinds::Steps<'_>,
-    36 => kinds::CountOfUser<'_>,
-    37 => kinds::PageOfScope<'_>,
+    36 => all::CountOfUser<'_>,
+    37 => all::PageOfScope<'_>,
     38 => Scope<'_>,
     39 => Ranking<'_>,
-    40 => changes::Changes<'_>,
-    41 => census::Census,
+    42 => kinds::Reactions<'_>,
 }
 
 type Answered = Result<Option<Vec<u8>>, QueryError>;
@@ -138,35 +142,38 @@ pub enum QueryError {
 /// The query as bytes, for [`answer`].
 #[must_use]
 pub fn encode<Q: Tagged>(query: &Q) -> Vec<u8> {
-    let mut bytes = vec![if query.has_new_kind() { Q::TAG | NEW_KIND } else { Q::TAG }];
-    bytes.extend(postcard::to_allocvec(query).expect("a query fits the memory"));
-    bytes
+    encode_with_tag(Q::TAG, query)
 }
 
-/// The bytes of an answer that a node has found without [`answer`].
+/// The bytes of an answer.
 #[must_use]
-pub fn encode_answer<Q: Query>(answer: &Q::Answer) -> Vec<u8> {
+pub fn encode_answer<A: Serialize>(answer: &A) -> Vec<u8> {
     postcard::to_allocvec(answer).expect("an answer fits the memory")
 }
 
-/// The answer to a query of type `Q`, from the bytes that [`answer`] returned.
+/// Reads the answer that another node has sent.
 ///
 /// # Errors
-/// If it is not one.
-pub fn decode_answer<Q: Query>(bytes: &[u8]) -> Result<Q::Answer, QueryError> {
+/// If the bytes are not an answer of this type.
+pub fn decode_answer<'a, A: Deserialize<'a>>(bytes: &'a [u8]) -> Result<A, QueryError> {
     Ok(postcard::from_bytes(bytes)?)
 }
 
-/// Reads the query of type `Q` that [`encode`] made of it.
-///
-/// # Errors
-/// If it is not one.
-pub fn decode<'a, Q: Deserialize<'a>>(bytes: &'a [u8]) -> Result<Q, QueryError> {
-    Ok(postcard::from_bytes(bytes.get(1..).unwrap_or_default())?)
+fn is_answer<A: for<'a> Deserialize<'a>>(bytes: &[u8]) -> bool {
+    decode_answer::<A>(bytes).is_ok()
+}
+
+fn encode_with_tag(tag: u8, fields: &impl Serialize) -> Vec<u8> {
+    postcard::to_extend(fields, vec![tag]).expect("a query fits the memory")
 }
 
 fn tag(query: &[u8]) -> u8 {
-    query.first().map_or(0, |first| first & !NEW_KIND)
+    query.first().map_or(0, |first| first & !compat::NEW_KIND)
+}
+
+/// Reads the fields after the tag.
+fn decode<'a, Q: Deserialize<'a>>(query: &'a [u8]) -> Result<Q, QueryError> {
+    Ok(postcard::from_bytes(query.get(1..).unwrap_or_default())?)
 }
 
 fn answer_decoded(
@@ -174,9 +181,9 @@ fn answer_decoded(
     state: &State,
     slots: &Slots,
     may_take_long: bool,
-) -> Answered {
+) -> Option<Vec<u8>> {
     if !may_take_long && work_within(query, state, slots) > SHORT_WORK_MAX {
-        return Ok(None);
+        return None;
     }
-    Ok(Some(postcard::to_allocvec(&answer_within(query, state, slots))?))
+    Some(encode_answer(&answer_within(query, state, slots)))
 }

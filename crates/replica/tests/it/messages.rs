@@ -12,7 +12,7 @@ use likewise_replica::message::{GROUP_SLOTS, GROUPS, Message};
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::request::majority::PostKey;
 use likewise_replica::request::trace::TraceContext;
-use likewise_replica::shards::query::TABLE;
+use likewise_replica::shards::query::rows;
 use likewise_state::digest::Digest;
 use likewise_state::id::Kind;
 use likewise_state::slot::SLOTS;
@@ -126,8 +126,7 @@ fn the_manual_lists_every_kind_of_message_and_every_query() {
     let mut kinds: Vec<(u8, String)> =
         all_messages().map(|it| (it.encode()[0], it.name().to_owned())).collect();
     kinds.sort();
-    let queries =
-        TABLE.iter().map(|(tag, name, _)| (*tag, name.replace("<'_>", "").replace("'_, ", "")));
+    let queries = rows().map(|(tag, name, _)| (tag, name.replace("<'_>", "").replace("'_, ", "")));
     let rows = include_str!("../../../../docs/internals/protocol.md").lines().filter_map(|line| {
         let (number, rest) = line.strip_prefix("| ")?.split_once(" | `")?;
         Some((number.parse::<u8>().ok()?, rest.split_once('`')?.0.to_owned()))

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use likewise_replica::shards::query::by_time::{CountBetween, LikersByTime, Page, RankOf, Ranks};
-use likewise_replica::shards::query::scans::{LikedPostsTotal, ScanLikers, ScanPosts};
-use likewise_replica::shards::query::users::{AreLiked, RandomLikers, ValuesOfUsers};
-use likewise_replica::shards::query::{GlobalQuery, Query};
 use likewise_state::by_time::TimedUser;
 use likewise_state::by_time::Times;
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::Action;
 use likewise_state::listing::Combination;
+use likewise_state::query::by_time::{CountBetween, LikersByTime, Page, RankOf, Ranks};
+use likewise_state::query::scans::{LikedPostsTotal, ScanLikers, ScanPosts};
+use likewise_state::query::users::{AreLiked, RandomLikers, ValuesOfUsers};
+use likewise_state::query::{GlobalQuery, Query};
 use likewise_state::state::{Keys, State};
 use likewise_state::value::{Time, Value};
 use proptest::prelude::*;

@@ -1,22 +1,23 @@
 //! Queries between nodes: encoded ones have the same answers, and those of several shards make one.
 
-use likewise_replica::shards::query::all::{LikedPosts, LikesOfUser, Top};
 use likewise_replica::shards::query::entries::{Entries, Wanted};
-use likewise_replica::shards::query::feed::Feed;
-use likewise_replica::shards::query::posts::{
-    Count, History, IsLiked, KindsBefore, Likers, NewestLikers, Reactions, Summary, ValueOf,
-};
-use likewise_replica::shards::query::streams::{self, NextRound};
-use likewise_replica::shards::query::until::Until;
-use likewise_replica::shards::query::{
-    GlobalQuery, Query, QueryError, Tagged, answer, decode_answer, encode,
-};
+use likewise_replica::shards::query::node_request::NodeRequest;
+use likewise_replica::shards::query::streams::{self, Cursor, NextRound};
+use likewise_replica::shards::query::{QueryError, Tagged, answer, compat, decode_answer, encode};
 use likewise_state::delta::Delta;
-use likewise_state::id::{Kind, Like, PostId, UserId};
+use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::page::{Listed, Order, Page};
+use likewise_state::query::all::{CountOfUser, PageOfScope};
+use likewise_state::query::feed::Feed;
+use likewise_state::query::kinds::{PageOfPost, Reactions, Steps};
+use likewise_state::query::posts::{Count, IsLiked, KindsBefore, Summary, ValueOf};
+use likewise_state::query::{GlobalQuery, Query, SHORT_WORK_MAX};
+use likewise_state::scope::Scope;
 use likewise_state::slot::Slots;
 use likewise_state::state::entries::Position;
 use likewise_state::state::{Keys, State};
+use likewise_state::top::Ranking;
 use likewise_state::value::{Time, Value};
 
 /// A state with the posts whose numbers `is_held`. Most likes are of user 0, many at the same time.
@@ -40,18 +41,19 @@ pub(crate) fn check<Q: Tagged<Answer: PartialEq + std::fmt::Debug>>(state: &Stat
     let bytes = encode(query);
     let answered = answer(&bytes, state, &Slots::ALL, true).unwrap().unwrap();
     let here = query.answer(state);
-    assert_eq!(decode_answer::<Q>(&answered).unwrap(), here);
+    assert_eq!(decode_answer::<Q::Answer>(&answered).unwrap(), here);
     assert_eq!(
         answer(&bytes, state, &Slots::ALL, false).unwrap().is_none(),
-        query.work(state) > likewise_replica::shards::query::SHORT_WORK_MAX
+        query.work(state) > SHORT_WORK_MAX
     );
-    // No prefix of a query is another valid one, and a node survives any of them.
+    assert_prefixes_are_invalid(state, &bytes);
+}
+
+/// No prefix of a query is another valid one, and a node survives any of them.
+fn assert_prefixes_are_invalid(state: &State, bytes: &[u8]) {
     for end in 1..bytes.len() {
-        assert!(
-            answer(&bytes[..end], state, &Slots::ALL, true).is_err(),
-            "{end} of {} bytes",
-            bytes.len()
-        );
+        let answered = answer(&bytes[..end], state, &Slots::ALL, true);
+        assert!(answered.is_err(), "{end} of {} bytes", bytes.len());
     }
 }
 
@@ -65,29 +67,86 @@ fn an_encoded_query_has_the_same_answer() {
     check(&state, &Summary { post, kind });
     check(&state, &ValueOf(like));
     check(&state, &IsLiked(like));
-    check(&state, &Reactions(post));
-    check(&state, &Likers { post, kind, after: Some("user-1"), limit: 3 });
-    let after = Some((Time::new(1_004), "user-1"));
-    check(&state, &NewestLikers { post, kind, after, limit: 3 });
-    check(&state, &History { post, kind, since, step: 2, steps: 4 });
+    check(&state, &KindsBefore(Like { kind: Kind::new("new").unwrap(), ..like }));
+    check(&state, &Reactions { post, kinds: Kinds::ALL, after: Some("heart") });
+    let page = Page::first(Order::Newest, 3);
+    check(&state, &PageOfPost { post, kinds: kind.into(), page: page.clone() });
+    check(&state, &Steps { post, kinds: kind.into(), starts: vec![since], end: since });
     let among = Some(vec![user, UserId::new("nobody").unwrap()]);
     check(&state, &Feed { posts: vec![post, post], kind, user: Some(user), among, names_max: 1 });
-    check(&state, &LikesOfUser { user, kind });
-    check(&state, &LikedPosts { user, kind, after: None, limit: 5 });
-    check(&state, &Top { kind, since: None, prefix: "post-1", limit: 5 });
-    check(&state, &KindsBefore(Like { kind: Kind::new("new").unwrap(), ..like }));
-    check(&state, &Until { query: History { post, kind, since, step: 2, steps: 4 }, now: 1_003 });
-    check(
-        &state,
-        &Until { query: Top { kind, since: Some(since), prefix: "", limit: 5 }, now: 1_003 },
-    );
-    let counts = [(("post-0".to_owned(), "like".to_owned()), (3, None))];
-    let log = streams::Position::Log { log: 7, offset: 300 };
-    for after in [log, streams::Position::Counts(counts.into())] {
-        let (posts, user) = (vec![post], Some(user));
-        check(&state, &NextRound { posts, kind: None, user, is_first: true, after });
-    }
+    let scope = Scope::new("post-1", kind);
+    check(&state, &CountOfUser(user, scope));
+    check(&state, &PageOfScope { scope, user: Some(user), page });
+    check(&state, &Ranking::first(scope, 5));
     assert_eq!(answer(&[0, 1], &state, &Slots::ALL, true), Err(QueryError::Unknown(0)));
+}
+
+#[test]
+fn a_request_to_a_node_is_checked_and_left_to_the_node() {
+    let state = state(|_| false);
+    let (posts, user) = (vec![PostId::new("post-0").unwrap()], UserId::new("user-0").ok());
+    let counts = [(("post-0".to_owned(), "like".to_owned()), (3, None))];
+    let log = streams::Position::Log(Cursor { log: 7, offset: 300 });
+    let mut requests = vec![NodeRequest::Changes(&[1, 2]), NodeRequest::Census];
+    for after in [log, streams::Position::Counts(counts.into())] {
+        let next =
+            NextRound { posts: posts.clone(), kind: None, user, is_catching_up: true, after };
+        requests.extend([NodeRequest::NextRound(next.clone()), NodeRequest::TextRound(next)]);
+    }
+    for request in requests {
+        let bytes = request.encode();
+        assert_eq!(answer(&bytes, &state, &Slots::ALL, true), Ok(None));
+        assert_prefixes_are_invalid(&state, &bytes);
+        assert_eq!(NodeRequest::decode(&bytes), Ok(request));
+    }
+}
+
+#[test]
+fn the_queries_of_the_previous_release_have_the_answers_of_the_general_ones() {
+    fn checked<Q>(state: &State, query: Q) -> Q::Answer
+    where
+        Q: Tagged<Answer: PartialEq + std::fmt::Debug>,
+    {
+        check(state, &query);
+        query.answer(state)
+    }
+    let state = &state(|_| true);
+    let (post, kind) = (PostId::new("post-0").unwrap(), Kind::LIKE);
+    let (user, kinds, at) = (UserId::new("user-0").unwrap(), kind.into(), Time::new(1_004));
+    let page = |order, after| Page { after: Some(after), ..Page::first(order, 3) };
+
+    let reactions = Reactions { post, kinds: Kinds::ALL, after: None }.answer(state).counts;
+    assert_eq!((reactions.len(), checked(state, compat::AllReactions(post))), (2, reactions));
+
+    let after = Listed { user: "user-1".to_owned(), at, ..Listed::default() };
+    let likes = |order| PageOfPost { post, kinds, page: page(order, after.clone()) }.answer(state);
+    let users = Vec::from_iter(likes(Order::ById).into_iter().map(|like| like.user));
+    assert_eq!(
+        (users.len(), checked(state, compat::Likers(post, kind, Some("user-1"), 3))),
+        (3, users)
+    );
+    let users = Vec::from_iter(likes(Order::Newest).into_iter().map(|like| (like.user, like.at)));
+    let newest = compat::NewestLikers(post, kind, Some((at, "user-1")), 3);
+    assert_eq!((users.len(), checked(state, newest)), (3, users));
+
+    let scope = Scope::everywhere(kind);
+    let after = Listed { post: "post-2".to_owned(), at, ..Listed::default() };
+    let general = PageOfScope { scope, user: Some(user), page: page(Order::Newest, after) };
+    let timed = |likes: Vec<Listed>| Vec::from_iter(likes.into_iter().map(|it| (it.post, it.at)));
+    let posts = compat::LikedPosts(user, kind, Some((at, "post-2")), 3);
+    assert_eq!(checked(state, posts), timed(general.answer(state)));
+    let count = compat::LikesOfUser(user, kind);
+    assert_eq!(checked(state, count), CountOfUser(user, scope).answer(state));
+    let slot = Slots::one(state.slot(post));
+    assert_eq!(posts.answer_in(state, &slot), timed(general.answer_in(state, &slot)));
+    assert_eq!(count.answer_in(state, &slot), (1, false));
+
+    let [since, second, end] = [1_000, 1_002, 1_003].map(|seconds| Time::new(seconds).unwrap());
+    let steps = Steps { post, kinds, starts: vec![since, second], end }.answer(state);
+    assert!(steps.iter().all(|&likes| likes > 0), "{steps:?}");
+    let history = |steps| compat::History { post, kind, since, step: 2, steps, now: 1_003 };
+    assert_eq!(checked(state, history(1)), steps[..1]);
+    assert_eq!(checked(state, history(3)), [steps[0], steps[1], 0]);
 }
 
 #[test]
@@ -115,13 +174,18 @@ fn the_answers_of_all_shards_make_the_answer_of_one_node() {
     }
     let user = UserId::new("user-0").unwrap();
     for kind in ["like", "heart"].map(|kind| Kind::new(kind).unwrap()) {
-        check(&whole, &shards, &LikesOfUser { user, kind });
+        let scope = Scope::everywhere(kind);
+        check(&whole, &shards, &CountOfUser(user, scope));
+        let like = |at| Listed { post: "post-2".to_owned(), at, ..Listed::default() };
         for limit in [1, 4, 100] {
-            for after in [None, Some((Time::new(1_003), "post-2")), Some((None, "post-2"))] {
-                check(&whole, &shards, &LikedPosts { user, kind, after, limit });
+            for after in [None, Some(like(Time::new(1_003))), Some(like(None))] {
+                let page = Page { after, ..Page::first(Order::Newest, limit) };
+                check(&whole, &shards, &PageOfScope { scope, user: Some(user), page });
             }
             for since in [None, Time::new(1_004)] {
-                check(&whole, &shards, &Top { kind, since, prefix: "post-", limit });
+                let times = since.zip(Time::new(u32::MAX)).map(|(since, until)| since..=until);
+                let first = Ranking::first(Scope::new("post-", kind), limit);
+                check(&whole, &shards, &Ranking { times, ..first });
             }
         }
     }
@@ -161,4 +225,26 @@ fn pages_of_entries_leave_nothing_out() {
     let floors = Entries { wanted: Wanted::Floors, position: Position::default(), instance: 0 };
     let page = floors.answer(&state);
     assert_eq!((Delta::decode(page.delta).unwrap().len(), page.next), (1, None));
+}
+
+/// The replica answers short queries itself, and would stop the protocol for as long as it reads.
+#[test]
+fn reading_all_kinds_of_a_post_with_many_is_a_long_query() {
+    let state = State::new(Keys::for_tests());
+    for number in 0..=SHORT_WORK_MAX {
+        let kind = format!("kind-{number}");
+        let _ =
+            state.raise(Like::new("p", &kind, "ann").unwrap(), |_| Some(CausalLength::LIKED_ONCE));
+    }
+    let is_long = |query: Vec<u8>| answer(&query, &state, &Slots::ALL, false).unwrap().is_none();
+    let like = |post, kind| Like::new(post, kind, "ann").unwrap();
+    for (post, expected) in [("p", true), ("other", false)] {
+        let new = like(post, "new");
+        let reactions = Reactions { post: new.post, kinds: Kinds::ALL, after: None };
+        assert_eq!(is_long(encode(&reactions)), expected, "{post}");
+        assert_eq!(is_long(encode(&compat::AllReactions(new.post))), expected, "{post}");
+        assert_eq!(is_long(encode(&KindsBefore(new))), expected, "{post}");
+    }
+    // The kinds are only counted for a kind that is new to the post.
+    assert!(!is_long(encode(&KindsBefore(like("p", "kind-0")))));
 }

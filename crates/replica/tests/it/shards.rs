@@ -12,12 +12,15 @@ use likewise_replica::request::answer::{Answer, Lookup};
 use likewise_replica::request::error::RequestError::{self, *};
 use likewise_replica::request::write::{Refusal, Writes, Written};
 use likewise_replica::shards::forwarding::Question;
-use likewise_replica::shards::query::feed::{AMONG_POSTS_MAX, Feed};
-use likewise_replica::shards::query::posts::{Count, Likers};
-use likewise_replica::shards::query::{PostQuery, Query, Tagged, decode_answer};
+use likewise_replica::shards::query::{Tagged, decode_answer};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::page::{Listed, Order, Page};
+use likewise_state::query::feed::{AMONG_POSTS_MAX, Feed};
+use likewise_state::query::kinds::PageOfPost;
+use likewise_state::query::posts::Count;
+use likewise_state::query::{PostQuery, Query};
 use likewise_state::slot::Slots;
 use likewise_state::state::{Keys, State};
 use serde::{Deserialize, Serialize};
@@ -119,7 +122,7 @@ impl Sharded {
         let request = self.ask(node, &shard, query);
         let Answer::Query(answer) = self.cluster.answer(node, request) else { panic!("no query") };
         let Lookup::Answered(read) = answer? else { panic!("the slot has moved here") };
-        Ok(decode_answer::<Q>(&read.answer).unwrap())
+        Ok(decode_answer(&read.answer).unwrap())
     }
 
     /// Stops the disk of a node that node 0 asks, and sends it a like with `seen`, which may be done twice, and one
@@ -183,8 +186,10 @@ fn a_long_list_comes_from_another_thread() {
         });
     }
     let id = PostId::new(&post).unwrap();
-    let query = Likers { post: id, kind: Kind::LIKE, after: Some("user-1"), limit: 2 };
-    assert_eq!(it.read(0, &query).unwrap(), ["user-10", "user-100"]);
+    let after = Some(Listed { user: "user-1".to_owned(), ..Listed::default() });
+    let page = Page { after, ..Page::first(Order::ById, 2) };
+    let likes = it.read(0, &PageOfPost { post: id, kinds: Kind::LIKE.into(), page }).unwrap();
+    assert_eq!(Vec::from_iter(likes.iter().map(|like| &like.user)), ["user-10", "user-100"]);
 }
 
 #[test]

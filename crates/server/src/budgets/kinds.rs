@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 
 use likewise_node::node::{Node, RequestError};
-use likewise_replica::shards::query::posts::KindsBefore;
 use likewise_state::id::{Kind, Like, PostId};
+use likewise_state::query::posts::KindsBefore;
 use tokio::sync::MutexGuard;
 
 use crate::budgets::Exceeded;
@@ -37,17 +37,13 @@ impl Visitor {
         let mut asked = Vec::new();
         for (number, &like) in likes.iter().enumerate() {
             if !like.kind.is_like() {
-                asked.push((number, node.read_short(&KindsBefore(like))));
+                asked.push((number, node.read(&KindsBefore(like))));
             }
         }
         let mut added: BTreeMap<PostId<'_>, Vec<Kind<'_>>> = BTreeMap::new();
         for (number, answer) in asked {
-            let before = match answer.receive().await {
-                Ok(Some(before)) => before,
-                // A shard of an older release can't tell. The budget of changes still applies.
-                Ok(None) | Err(RequestError::Unanswerable(_)) => continue,
-                Err(error) => return Err(error),
-            };
+            // A kind that the post already has is open to all users.
+            let Some(before) = answer.await? else { continue };
             let Like { post, kind, .. } = likes[number];
             let added = added.entry(post).or_default();
             if added.contains(&kind) {

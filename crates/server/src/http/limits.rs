@@ -13,17 +13,6 @@ pub(crate) const SUBSCRIBE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Posts that one stream can select. More get a 400; clients can open several streams.
 pub(crate) const STREAM_POSTS_MAX: usize = 100;
 
-/// The interval between the rounds of a stream. Changes within one interval are sent together.
-pub(crate) const ROUND: Duration = Duration::from_millis(100);
-
-/// Changes that one round sends as events of their own. With more changes, a gap and the counts are sent, unless the stream
-/// is catching up.
-pub(crate) const ROUND_CHANGES_MAX: usize = 100;
-
-/// Counts that one round sends, one per post and kind; a long kind takes two. Changes beyond them are reported as a gap;
-/// for named posts, further kinds are not counted.
-pub(crate) const ROUND_POSTS_MAX: usize = 1_000;
-
 /// The interval between comments on an idle stream. They keep the connection open through proxies
 /// and detect clients that have gone.
 pub(crate) const EVENT_HEARTBEAT: Duration = Duration::from_secs(15);

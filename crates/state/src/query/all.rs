@@ -5,140 +5,144 @@ use std::cmp::Reverse;
 
 use serde::{Deserialize, Serialize};
 
-use super::kinds::CountOfUser;
-use super::until::Until;
-use super::{GlobalQuery, Query};
-use crate::algebra::id::{Kind, UserId};
-use crate::algebra::value::Time;
-use crate::reads::liked_posts::TimedPost;
-use crate::reads::scope::Scope;
+use super::{GlobalQuery, Query, SHORT_WORK_MAX};
+use crate::algebra::id::UserId;
+use crate::reads::page::{Listed, Page};
+use crate::reads::scope::{Scope, Total};
+use crate::reads::top::Ranking;
 use crate::state::State;
 use crate::storage::slot::Slots;
 
-/// How many posts a user likes, and whether the user was erased.
+/// How many likes a user has in a scope, and whether the user was erased.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct LikesOfUser<'a> {
-    /// The user.
-    #[serde(borrow)]
-    pub user: UserId<'a>,
-    /// The kind of like.
-    #[serde(borrow)]
-    pub kind: Kind<'a>,
-}
+pub struct CountOfUser<'a>(#[serde(borrow)] pub UserId<'a>, #[serde(borrow)] pub Scope<'a>);
 
-impl Query for LikesOfUser<'_> {
+impl Query for CountOfUser<'_> {
     type Answer = (u64, bool);
 
     const IS_ABOUT_ALL: bool = true;
 
     fn work(&self, state: &State) -> u64 {
-        state.work_of_user(self.user, Scope::everywhere(self.kind))
+        state.work_of_user(self.0, self.1)
     }
 
     fn answer(&self, state: &State) -> (u64, bool) {
-        (state.liked_posts_count(self.user, self.kind), state.is_erased(self.user))
+        (state.count_of_user(self.0, self.1), state.is_erased(self.0))
     }
 
     fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
-        CountOfUser(self.user, Scope::everywhere(self.kind)).answer_in(state, slots)
+        CountOfUser(self.0, self.1.within(slots)).answer(state)
     }
 }
 
-impl GlobalQuery for LikesOfUser<'_> {
+impl GlobalQuery for CountOfUser<'_> {
     fn combine(&self, answers: Vec<(u64, bool)>) -> (u64, bool) {
-        CountOfUser(self.user, Scope::everywhere(self.kind)).combine(answers)
+        let likes = answers.iter().map(|&(likes, _)| likes).sum();
+        (likes, answers.iter().any(|&(_, is_erased)| is_erased))
     }
 }
 
-/// A page of the posts that a user likes, the newest like first.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct LikedPosts<'a> {
+/// A page of the likes in a scope: those of one user, or of all.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct PageOfScope<'a> {
+    /// The scope.
+    #[serde(borrow)]
+    pub scope: Scope<'a>,
     /// The user.
     #[serde(borrow)]
-    pub user: UserId<'a>,
-    /// The kind of like.
-    #[serde(borrow)]
-    pub kind: Kind<'a>,
-    /// The time of the last like of the page before, and its post.
-    pub after: Option<(Option<Time>, &'a str)>,
-    /// How many posts.
-    pub limit: usize,
+    pub user: Option<UserId<'a>>,
+    /// The page.
+    pub page: Page,
 }
 
-impl Query for LikedPosts<'_> {
-    type Answer = Vec<TimedPost>;
+impl Query for PageOfScope<'_> {
+    type Answer = Vec<Listed>;
 
     const IS_ABOUT_ALL: bool = true;
 
     fn work(&self, state: &State) -> u64 {
-        state
-            .work_of_user(self.user, Scope::everywhere(self.kind))
-            .saturating_add(self.limit as u64 / 2)
+        let before = match self.user {
+            Some(user) => state.work_of_user(user, self.scope),
+            // Any post of the scope may have to be sorted.
+            None => state.work_of_scope(self.scope) + SHORT_WORK_MAX + 1,
+        };
+        before.saturating_add(self.page.limit as u64 / 2)
     }
 
-    fn answer(&self, state: &State) -> Vec<TimedPost> {
-        state.liked_posts(self.user, self.kind, self.after, self.limit)
+    fn answer(&self, state: &State) -> Vec<Listed> {
+        match self.user {
+            Some(user) => state.likes_of_user(user, self.scope, &self.page),
+            None => state.likes_of_scope(self.scope, &self.page),
+        }
     }
 
     fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
-        let scope = Scope::everywhere(self.kind).within(slots);
-        state.liked_posts_in(self.user, scope, self.after, self.limit)
+        PageOfScope { scope: self.scope.within(slots), ..self.clone() }.answer(state)
     }
 }
 
-impl GlobalQuery for LikedPosts<'_> {
-    fn combine(&self, answers: Vec<Vec<TimedPost>>) -> Vec<TimedPost> {
-        let mut posts = answers.concat();
-        posts.sort_unstable_by(|(one, at), (other, then)| (then, one).cmp(&(at, other)));
-        posts.truncate(self.limit);
-        posts
+impl GlobalQuery for PageOfScope<'_> {
+    fn combine(&self, answers: Vec<Vec<Listed>>) -> Vec<Listed> {
+        self.page.combine(answers)
     }
 }
 
-/// The posts with the most likes, or with the most since some time.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct Top<'a> {
-    /// The kind of like.
-    #[serde(borrow)]
-    pub kind: Kind<'a>,
-    /// Only likes from then on count.
-    pub since: Option<Time>,
-    /// Only posts whose ids begin with this.
-    pub prefix: &'a str,
-    /// How many posts.
-    pub limit: usize,
+impl Query for Scope<'_> {
+    type Answer = Total;
+
+    const IS_ABOUT_ALL: bool = true;
+
+    fn work(&self, state: &State) -> u64 {
+        state.work_of_scope(*self)
+    }
+
+    fn answer(&self, state: &State) -> Total {
+        state.total(*self)
+    }
+
+    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
+        state.total(self.within(slots))
+    }
 }
 
-impl Query for Top<'_> {
+impl GlobalQuery for Scope<'_> {
+    fn combine(&self, answers: Vec<Total>) -> Total {
+        let mut sum = Total::default();
+        for Total { posts, kinds } in answers {
+            sum.posts += posts;
+            for (kind, likes) in kinds {
+                *sum.kinds.entry(kind).or_default() += likes;
+            }
+        }
+        sum
+    }
+}
+
+impl Query for Ranking<'_> {
     type Answer = Vec<(String, u64)>;
 
     const IS_ABOUT_ALL: bool = true;
 
     fn work(&self, state: &State) -> u64 {
-        Until { query: *self, now: u32::MAX }.work(state)
+        state.work_of_top(self)
     }
 
-    fn answer(&self, state: &State) -> Vec<(String, u64)> {
-        Until { query: *self, now: u32::MAX }.answer(state)
+    fn answer(&self, state: &State) -> Self::Answer {
+        state.top(self)
     }
 
     fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
-        Until { query: *self, now: u32::MAX }.answer_in(state, slots)
+        state.top(&Ranking { scope: self.scope.within(slots), ..self.clone() })
     }
 }
 
-impl GlobalQuery for Top<'_> {
-    fn combine(&self, answers: Vec<Vec<(String, u64)>>) -> Vec<(String, u64)> {
-        best_of(answers, self.limit)
+impl GlobalQuery for Ranking<'_> {
+    fn combine(&self, answers: Vec<Self::Answer>) -> Self::Answer {
+        let mut posts = answers.concat();
+        posts.sort_unstable_by(|(one, likes), (other, more)| {
+            (Reverse(likes), one).cmp(&(Reverse(more), other))
+        });
+        posts.truncate(self.limit);
+        posts
     }
-}
-
-/// The first posts of several rankings.
-pub(super) fn best_of(rankings: Vec<Vec<(String, u64)>>, limit: usize) -> Vec<(String, u64)> {
-    let mut posts = rankings.concat();
-    posts.sort_unstable_by(|(one, likes), (other, more)| {
-        (Reverse(likes), one).cmp(&(Reverse(more), other))
-    });
-    posts.truncate(limit);
-    posts
 }

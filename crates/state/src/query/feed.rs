@@ -17,6 +17,9 @@ pub(super) const LOOKUPS: u64 = 30;
 pub const AMONG_POSTS_MAX: usize = 500;
 
 /// The likes of many posts, as a feed needs them.
+///
+/// The feed of one [`Kind`] is cheaper than that of [`FeedKinds`](super::kinds::FeedKinds): it prefetches the posts, and
+/// allocates nothing for a post.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(bound(deserialize = "K: Deserialize<'de>"))]
 pub struct Feed<'a, K = Kind<'a>> {

@@ -1,23 +1,21 @@
-//! Queries that can be about several kinds, or about a scope. Nodes of releases before 0.3.0 don't know them.
+//! Queries about the posts that a client names. Each query selects one kind, a group, or all kinds.
 
 use serde::{Deserialize, Serialize};
 
-use super::all::best_of;
 use super::feed::{Feed, LOOKUPS};
-use super::posts::TIMES;
-use super::{GlobalQuery, Query, SHORT_WORK_MAX};
-use crate::algebra::id::{Kind, Kinds, PostId, UserId};
+use super::{Query, SHORT_WORK_MAX};
+use crate::algebra::id::{Kind, Kinds, PostId};
 use crate::algebra::value::Time;
 use crate::encoding::digest::Digest;
 use crate::reads::kinds::{KindLikes, PostKinds};
 use crate::reads::listing::LikedBy;
 use crate::reads::page::{Listed, Order, Page};
-use crate::reads::scope::{Scope, Total};
-use crate::reads::top::Ranking;
 use crate::state::State;
-use crate::storage::slot::Slots;
 
-/// About the most bytes in the answer to a feed of [`FeedKinds`], so that it fits a frame.
+/// Reading so many times is the work of reading one like.
+const TIMES: u64 = 16;
+
+/// About the most bytes in a feed of [`FeedKinds`] or a page of [`Reactions`], so that the answer fits a frame.
 pub const FEED_BYTES_MAX: usize = 3 << 20;
 
 /// The bytes of a kind or a user in an answer, besides the name.
@@ -31,7 +29,7 @@ impl Query for SummaryOfKinds<'_> {
     type Answer = (PostKinds, Digest);
 
     fn work(&self, state: &State) -> u64 {
-        state.work_of_kinds(self.0, self.1, Order::Newest, 0)
+        state.work_to_select(self.0, self.1)
     }
 
     fn answer(&self, state: &State) -> Self::Answer {
@@ -42,6 +40,55 @@ impl Query for SummaryOfKinds<'_> {
 }
 
 post_query!(SummaryOfKinds<'_>, 0);
+
+/// A page of the kinds of a post that have likes, sorted by name, with their counts.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Reactions<'a> {
+    /// The post.
+    #[serde(borrow)]
+    pub post: PostId<'a>,
+    /// The kinds.
+    #[serde(borrow)]
+    pub kinds: Kinds<'a>,
+    /// The last kind of the page before.
+    pub after: Option<&'a str>,
+}
+
+/// The answer to [`Reactions`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReactionsPage {
+    /// Each kind with its count.
+    pub counts: Vec<(String, u64)>,
+    /// Whether the post has kinds that did not fit this page.
+    pub has_more: bool,
+}
+
+impl Query for Reactions<'_> {
+    type Answer = ReactionsPage;
+
+    fn work(&self, state: &State) -> u64 {
+        state.work_to_select(self.post, self.kinds)
+    }
+
+    fn answer(&self, state: &State) -> ReactionsPage {
+        let mut page = ReactionsPage { counts: Vec::new(), has_more: false };
+        let mut bytes = 0;
+        for (kind, likes) in state.reactions(self.post, self.kinds) {
+            if self.after.is_some_and(|after| kind.as_str() <= after) {
+                continue;
+            }
+            bytes += kind.len() + ITEM_BYTES;
+            if bytes > FEED_BYTES_MAX {
+                page.has_more = true;
+                break;
+            }
+            page.counts.push((kind, likes));
+        }
+        page
+    }
+}
+
+post_query!(Reactions<'_>, post);
 
 /// The kinds in a [`Feed`] that has an item for each.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -147,7 +194,7 @@ impl Query for Steps<'_> {
 
     fn work(&self, state: &State) -> u64 {
         let likes = state.kinds_of(self.post, self.kinds, None).likes;
-        state.work_of_kinds(self.post, self.kinds, Order::Newest, 0) + likes / TIMES
+        state.work_to_select(self.post, self.kinds) + likes / TIMES
     }
 
     fn answer(&self, state: &State) -> Vec<u64> {
@@ -156,132 +203,3 @@ impl Query for Steps<'_> {
 }
 
 post_query!(Steps<'_>, post);
-
-/// How many likes a user has in a scope, and whether the user was erased.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct CountOfUser<'a>(#[serde(borrow)] pub UserId<'a>, #[serde(borrow)] pub Scope<'a>);
-
-impl Query for CountOfUser<'_> {
-    type Answer = (u64, bool);
-
-    const IS_ABOUT_ALL: bool = true;
-
-    fn work(&self, state: &State) -> u64 {
-        state.work_of_user(self.0, self.1)
-    }
-
-    fn answer(&self, state: &State) -> (u64, bool) {
-        (state.count_of_user(self.0, self.1), state.is_erased(self.0))
-    }
-
-    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
-        CountOfUser(self.0, self.1.within(slots)).answer(state)
-    }
-}
-
-impl GlobalQuery for CountOfUser<'_> {
-    fn combine(&self, answers: Vec<(u64, bool)>) -> (u64, bool) {
-        let likes = answers.iter().map(|&(likes, _)| likes).sum();
-        (likes, answers.iter().any(|&(_, is_erased)| is_erased))
-    }
-}
-
-/// A page of the likes in a scope: those of one user, or of all.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct PageOfScope<'a> {
-    /// The scope.
-    #[serde(borrow)]
-    pub scope: Scope<'a>,
-    /// The user.
-    #[serde(borrow)]
-    pub user: Option<UserId<'a>>,
-    /// The page.
-    pub page: Page,
-}
-
-impl Query for PageOfScope<'_> {
-    type Answer = Vec<Listed>;
-
-    const IS_ABOUT_ALL: bool = true;
-
-    fn work(&self, state: &State) -> u64 {
-        let before = match self.user {
-            Some(user) => state.work_of_user(user, self.scope),
-            // Any post of the scope may have to be sorted.
-            None => state.work_of_scope(self.scope) + SHORT_WORK_MAX + 1,
-        };
-        before.saturating_add(self.page.limit as u64 / 2)
-    }
-
-    fn answer(&self, state: &State) -> Vec<Listed> {
-        match self.user {
-            Some(user) => state.likes_of_user(user, self.scope, &self.page),
-            None => state.likes_of_scope(self.scope, &self.page),
-        }
-    }
-
-    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
-        PageOfScope { scope: self.scope.within(slots), ..self.clone() }.answer(state)
-    }
-}
-
-impl GlobalQuery for PageOfScope<'_> {
-    fn combine(&self, answers: Vec<Vec<Listed>>) -> Vec<Listed> {
-        self.page.combine(answers)
-    }
-}
-
-impl Query for Scope<'_> {
-    type Answer = Total;
-
-    const IS_ABOUT_ALL: bool = true;
-
-    fn work(&self, state: &State) -> u64 {
-        state.work_of_scope(*self)
-    }
-
-    fn answer(&self, state: &State) -> Total {
-        state.total(*self)
-    }
-
-    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
-        state.total(self.within(slots))
-    }
-}
-
-impl GlobalQuery for Scope<'_> {
-    fn combine(&self, answers: Vec<Total>) -> Total {
-        let mut sum = Total::default();
-        for Total { posts, kinds } in answers {
-            sum.posts += posts;
-            kinds
-                .into_iter()
-                .for_each(|(kind, likes)| *sum.kinds.entry(kind).or_default() += likes);
-        }
-        sum
-    }
-}
-
-impl Query for Ranking<'_> {
-    type Answer = Vec<(String, u64)>;
-
-    const IS_ABOUT_ALL: bool = true;
-
-    fn work(&self, state: &State) -> u64 {
-        state.work_of_top(self)
-    }
-
-    fn answer(&self, state: &State) -> Self::Answer {
-        state.top(self)
-    }
-
-    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
-        state.top(&Ranking { scope: self.scope.within(slots), ..self.clone() })
-    }
-}
-
-impl GlobalQuery for Ranking<'_> {
-    fn combine(&self, answers: Vec<Self::Answer>) -> Self::Answer {
-        best_of(answers, self.limit)
-    }
-}

@@ -9,7 +9,7 @@ use crate::algebra::id::{Kind, Kinds, PostId, UserId};
 use crate::algebra::value::Time;
 use crate::indexes::sorted::{List, Sorted};
 use crate::reads::listing::Listing;
-use crate::reads::page::Page;
+use crate::reads::page::{Listed, Order, Page};
 use crate::state::State;
 use crate::storage::likers::{Liker, Likers};
 use crate::storage::listed::OpenList;
@@ -46,7 +46,9 @@ impl UsersByTime {
 
 fn likes_by(likers: Likers<'_>, by: By) -> Vec<Liker> {
     let mut likes = likers.timed();
-    likes.iter_mut().filter(|_| by == By::Id).for_each(|(at, _)| *at = None);
+    if by == By::Id {
+        likes.iter_mut().for_each(|(at, _)| *at = None);
+    }
     likes
 }
 
@@ -54,13 +56,11 @@ impl State {
     /// The work before the likes of a post can be read by time. O(1).
     #[must_use]
     pub fn work_by_time(&self, post: PostId<'_>, kind: Kind<'_>) -> u64 {
-        self.work_of_order(post, kind, By::Time)
-    }
-
-    /// The work before they can be read by id. O(1).
-    #[must_use]
-    pub fn work_by_id(&self, post: PostId<'_>, kind: Kind<'_>) -> u64 {
-        self.work_of_order(post, kind, By::Id)
+        let slot = self.slot(post);
+        self.store.read(post, kind, |Found { number, likers, .. }, _| {
+            let Some(number) = number else { return 0 };
+            self.work_to_sort(PostRef::new(slot, number), likers, By::Time)
+        })
     }
 
     /// The work before a [page](Self::page) of a listing can be read. O(1).
@@ -170,10 +170,9 @@ impl State {
         after: Option<&str>,
         limit: usize,
     ) -> Vec<String> {
-        let page =
-            |sorted: &Sorted<'_, u32>| Vec::from_iter(users_after(sorted, after).take(limit));
-        let (page, _open) = self.sorted(post, kind, By::Id, page);
-        page.into_iter().filter_map(|user| self.store.ids.with_text(user, str::to_owned)).collect()
+        let after = after.map(|user| Listed { user: user.to_owned(), ..Listed::default() });
+        let page = Page { after, ..Page::first(Order::ById, limit) };
+        self.likes_of_post(post, kind.into(), &page).into_iter().map(|like| like.user).collect()
     }
 
     /// The same for the users of a listing, whatever has changed since.
@@ -227,13 +226,6 @@ impl State {
             Some(next.take(limit).chain(&listing.users - current).collect())
         };
         orders.read((key, &order), load, |_| true, id_of, read)
-    }
-
-    fn work_of_order(&self, post: PostId<'_>, kind: Kind<'_>, by: By) -> u64 {
-        let slot = self.slot(post);
-        self.store.read(post, kind, |Found { number, likers, .. }, _| {
-            number.map_or(0, |number| self.work_to_sort(PostRef::new(slot, number), likers, by))
-        })
     }
 
     pub(super) fn work_to_sort(&self, post: PostRef, likers: Likers<'_>, by: By) -> u64 {

@@ -9,11 +9,10 @@ use crate::algebra::floor::Floors;
 use crate::algebra::id::{Kind, Kinds, Like, PostId, UserId};
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
-use crate::reads::by_time::TimedUser;
+use crate::reads::by_time::{TimedUser, Times};
 use crate::reads::page::{Listed, Merger, Order, Page};
 use crate::state::State;
 use crate::storage::kinds::Selected;
-use crate::storage::posts::Posts;
 use crate::storage::slot::PostRef;
 use crate::store::By;
 
@@ -101,6 +100,17 @@ impl State {
         })
     }
 
+    /// The work to find the selected kinds of a post.
+    #[must_use]
+    pub fn work_to_select(&self, post: PostId<'_>, kinds: Kinds<'_>) -> u64 {
+        if kinds.one().is_some() {
+            return 1;
+        }
+        self.store.read(post, Kind::LIKE, |found, posts| {
+            found.post.map_or(0, |post| 1 + posts.other_kinds(post).count() as u64)
+        })
+    }
+
     /// The work to find the selected kinds of a post, and to read `limit` likes of each in an order.
     #[must_use]
     pub fn work_of_kinds(
@@ -111,10 +121,7 @@ impl State {
         limit: usize,
     ) -> u64 {
         if limit == 0 {
-            let others = |post, posts: &Posts| posts.other_kinds(post).count() as u64;
-            return self
-                .store
-                .read(post, Kind::LIKE, |it, posts| it.post.map_or(0, |it| 1 + others(it, posts)));
+            return self.work_to_select(post, kinds);
         }
         let (slot, by) = (self.slot(post), By::of(order));
         let work = |Selected { number, likers, .. }: Selected<'_>| {
@@ -125,15 +132,22 @@ impl State {
     }
 
     /// A page of the likes of a post. O(kinds of the post), plus the page.
+    ///
+    /// The list of one kind by id has no times: looking them up would cost several times as much as the list.
     #[must_use]
     pub fn likes_of_post(&self, post: PostId<'_>, kinds: Kinds<'_>, page: &Page) -> Vec<Listed> {
         let mut merger = Merger::new(page);
+        if let Some(kind) = kinds.one() {
+            // The likes of one kind are in order already.
+            return self.likes_of_kind((post, ""), (kind, ""), page, &merger.times());
+        }
         self.merge_likes(&mut merger, page, (post, ""), kinds);
         let mut likes = merger.finish();
-        for like in likes.iter_mut().filter(|_| page.order == Order::ById) {
-            let kind = kinds.one().unwrap_or_else(|| Kind::stored(&like.kind));
-            let user = UserId::new(&like.user).expect("only valid ids are stored");
-            like.at = self.value(Like { post, kind, user }).at();
+        if page.order == Order::ById {
+            for like in &mut likes {
+                let user = UserId::new(&like.user).expect("only valid ids are stored");
+                like.at = self.value(Like { post, kind: Kind::stored(&like.kind), user }).at();
+            }
         }
         likes
     }
@@ -146,7 +160,6 @@ impl State {
         (post, name): (PostId<'_>, &str),
         kinds: Kinds<'_>,
     ) {
-        let by = By::of(page.order);
         let liked: Vec<(String, _)> = self.store.select(post, kinds, |all| {
             let liked = all.filter(|it| it.likers.count() > 0);
             liked.map(|it| (it.kind.as_str().to_owned(), it.likers.times())).collect()
@@ -156,25 +169,42 @@ impl State {
                 continue;
             }
             let kind_name = if kinds.one().is_some() { "" } else { kind };
-            let after = page.after.as_ref().map(|last| {
-                let is_passed = move |user: &[u8]| {
-                    (name, user, kind_name) <= (&last.post, last.user.as_bytes(), &last.kind)
-                };
-                (last.at.filter(|_| by == By::Time), is_passed)
-            });
-            let (likes, _open) = self.sorted(post, Kind::stored(kind), by, |sorted| {
-                sorted.page(page.order == Order::Newest, &merger.times(), after, page.limit)
-            });
-            for (at, user) in likes {
-                let Some(user) = self.store.ids.with_text(user, str::to_owned) else { continue };
-                merger.offer(Listed {
-                    post: name.to_owned(),
-                    user,
-                    kind: kind_name.to_owned(),
-                    at,
-                });
+            let kind = (Kind::stored(kind), kind_name);
+            for like in self.likes_of_kind((post, name), kind, page, &merger.times()) {
+                merger.offer(like);
             }
         }
+    }
+
+    /// A page of the likes that one kind of a post got at these times. The names stand for the post and the kind in the list.
+    fn likes_of_kind(
+        &self,
+        (post, post_name): (PostId<'_>, &str),
+        (kind, kind_name): (Kind<'_>, &str),
+        page: &Page,
+        times: &Times,
+    ) -> Vec<Listed> {
+        if times.is_empty() {
+            return Vec::new();
+        }
+        let by = By::of(page.order);
+        let after = page.after.as_ref().map(|last| {
+            let is_passed = move |user: &[u8]| {
+                (post_name, user, kind_name) <= (&last.post, last.user.as_bytes(), &last.kind)
+            };
+            (if by == By::Time { last.at } else { None }, is_passed)
+        });
+        let (found, _open) = self.sorted(post, kind, by, |sorted| {
+            sorted.page(page.order == Order::Newest, times, after, page.limit)
+        });
+        let mut likes = Vec::with_capacity(found.len());
+        for (at, user) in found {
+            self.store.ids.with_text(user, |user| {
+                let [post, user, kind] = [post_name, user, kind_name].map(str::to_owned);
+                likes.push(Listed { post, user, kind, at });
+            });
+        }
+        likes
     }
 }
 

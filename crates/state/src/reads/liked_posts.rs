@@ -4,7 +4,6 @@
 //! O(log likes), plus what it returns.
 
 use crate::algebra::id::{Kind, UserId};
-use crate::algebra::value::Time;
 use crate::indexes::orders::OrderKey;
 use crate::indexes::sorted::{List, Sorted, Timed};
 use crate::reads::page::{Listed, Order, Page};
@@ -13,9 +12,6 @@ use crate::state::State;
 use crate::storage::posts::Posts;
 use crate::storage::prefetch::GROUP_LEN;
 use crate::storage::slot::PostRef;
-
-/// A post that a user likes, and since when, if that is known.
-pub type TimedPost = (String, Option<Time>);
 
 impl State {
     /// The work before the likes of a user can be read. O(1).
@@ -33,39 +29,6 @@ impl State {
     #[must_use]
     pub fn count_of_user(&self, user: UserId<'_>, scope: Scope<'_>) -> u64 {
         self.sorted_posts(user, scope, |sorted| sorted.len() as u64)
-    }
-
-    /// The same for one kind of all posts.
-    #[must_use]
-    pub fn liked_posts_count(&self, user: UserId<'_>, kind: Kind<'_>) -> u64 {
-        self.count_of_user(user, Scope::everywhere(kind))
-    }
-
-    /// The first `limit` posts after `after` that a user likes, in the order [`Order::Newest`].
-    #[must_use]
-    pub fn liked_posts(
-        &self,
-        user: UserId<'_>,
-        kind: Kind<'_>,
-        after: Option<(Option<Time>, &str)>,
-        limit: usize,
-    ) -> Vec<TimedPost> {
-        self.liked_posts_in(user, Scope::everywhere(kind), after, limit)
-    }
-
-    /// The same for a scope of one kind.
-    pub(crate) fn liked_posts_in(
-        &self,
-        user: UserId<'_>,
-        scope: Scope<'_>,
-        after: Option<(Option<Time>, &str)>,
-        limit: usize,
-    ) -> Vec<TimedPost> {
-        let after =
-            after.map(|(at, post)| Listed { post: post.to_owned(), at, ..Listed::default() });
-        let page = Page { after, ..Page::first(Order::Newest, limit) };
-        let likes = self.likes_of_user(user, scope, &page);
-        likes.into_iter().map(|like| (like.post, like.at)).collect()
     }
 
     /// A page of the likes that a user has in a scope, by time.

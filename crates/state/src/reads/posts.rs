@@ -51,40 +51,52 @@ impl State {
         (found, None)
     }
 
-    /// The kinds of reactions to a post, by name, with their counts. O(kinds of the post).
+    /// The selected kinds of a post that have likes, by name, with their counts. O(kinds of the post).
     #[must_use]
-    pub fn reactions(&self, post: PostId<'_>) -> Vec<(String, u64)> {
+    pub fn reactions(&self, post: PostId<'_>, kinds: Kinds<'_>) -> Vec<(String, u64)> {
         let with_likes = |kind: Kind<'_>, likers: Likers<'_>| {
             (likers.count() > 0).then(|| (kind.as_str().to_owned(), likers.count()))
         };
-        let mut kinds = self.map_kinds(post, with_likes);
-        kinds.sort_unstable();
-        kinds
+        let mut counts = self.map_kinds(post, kinds, with_likes);
+        counts.sort_unstable();
+        counts
     }
 
     /// How many kinds the user has used on the post, if the kind of this like is new to the post. Unliked kinds count, because
     /// they stay in memory. O(1) if it is not new, else O(kinds of the post).
     #[must_use]
     pub fn kinds_before(&self, like: Like<'_>) -> Option<usize> {
-        if self.store.read(like.post, like.kind, |found, _| found.number.is_some()) {
+        if self.has_kind(like.post, like.kind) {
             return None;
         }
         let user = self.store.ids.find_user(like.user);
-        Some(self.map_kinds(like.post, |_, likers| likers.length(user?.number)).len())
+        Some(self.map_kinds(like.post, Kinds::ALL, |_, likers| likers.length(user?.number)).len())
+    }
+
+    /// The work of [`Self::kinds_before`].
+    pub(crate) fn work_of_kinds_before(&self, like: Like<'_>) -> u64 {
+        if self.has_kind(like.post, like.kind) {
+            return 0;
+        }
+        self.work_to_select(like.post, Kinds::ALL)
+    }
+
+    fn has_kind(&self, post: PostId<'_>, kind: Kind<'_>) -> bool {
+        self.store.read(post, kind, |found, _| found.number.is_some())
     }
 
     /// The kinds of reactions that a post has, or had until [a moment ago](Self::forget_kinds). O(kinds of the post).
     #[must_use]
     pub fn kinds(&self, post: PostId<'_>) -> Vec<String> {
-        self.map_kinds(post, |kind, _| Some(kind.as_str().to_owned()))
+        self.map_kinds(post, Kinds::ALL, |kind, _| Some(kind.as_str().to_owned()))
     }
 
     fn map_kinds<T>(
         &self,
         post: PostId<'_>,
+        kinds: Kinds<'_>,
         map: impl Fn(Kind<'_>, Likers<'_>) -> Option<T>,
     ) -> Vec<T> {
-        self.store
-            .select(post, Kinds::ALL, |all| all.filter_map(|it| map(it.kind, it.likers)).collect())
+        self.store.select(post, kinds, |all| all.filter_map(|it| map(it.kind, it.likers)).collect())
     }
 }

@@ -5,9 +5,8 @@ use likewise_state::digest::Digest;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
-use likewise_state::page::{Order, Page};
-use likewise_state::query::all::{LikedPosts, LikesOfUser, Top};
-use likewise_state::query::kinds::{CountOfUser, PageOfScope};
+use likewise_state::page::{Listed, Order, Page};
+use likewise_state::query::all::{CountOfUser, PageOfScope};
 use likewise_state::query::scans::LikedPostsTotal;
 use likewise_state::query::{Query, answer_within};
 use likewise_state::scope::Scope;
@@ -84,12 +83,12 @@ fn queries_about_some_slots_have_the_answers_of_a_node_with_only_those() {
     }
     let states = &[state(Slots::ALL), state(odd_slots())];
     let (user, kind) = (UserId::new("user-3").unwrap(), Kind::LIKE);
-    check(states, LikesOfUser { user, kind });
-    check(states, LikedPosts { user, kind, after: Some((Time::new(9), "0")), limit: 30 });
+    let after = Some(Listed { post: "0".to_owned(), at: Time::new(9), ..Listed::default() });
+    let (scope, page) = (Scope::everywhere(kind), Page { after, ..Page::first(Order::Newest, 30) });
+    check(states, PageOfScope { scope, user: Some(user), page });
     check(states, LikedPostsTotal);
-    for since in [None, Time::new(15)] {
-        check(states, Top { kind, since, prefix: "", limit: 10 });
-    }
+    let times = Time::new(15).zip(Time::new(u32::MAX)).map(|(since, until)| since..=until);
+    check(states, Ranking { times, ..Ranking::first(scope, 10) });
     for (prefix, kinds) in [("", "like"), ("", "*"), ("1/", "like"), ("1/", "*")] {
         let scope = Scope::new(prefix, Kinds::new(kinds).unwrap());
         check(states, scope);

@@ -8,6 +8,7 @@ use likewise_state::entry::Entry;
 use likewise_state::floor::{Deleted, Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::Action;
+use likewise_state::scope::Scope;
 use likewise_state::slot::{SLOTS, Slots};
 use likewise_state::slot_reader::SlotReader;
 use likewise_state::state::entry_ref::EntryRef;
@@ -267,7 +268,7 @@ pub(crate) fn check(state: &State, model: &Model) {
         let name = user_name(user);
         let id = UserId::new(&name).unwrap();
         let liked = model.likes.iter().filter(|((_, of), length)| *of == user && *length % 2 == 1);
-        assert_eq!(state.liked_posts_count(id, Kind::LIKE), liked.count() as u64);
+        assert_eq!(state.count_of_user(id, Scope::everywhere(Kind::LIKE)), liked.count() as u64);
         assert_eq!(state.is_erased(id), model.users[user] % 4 == 2);
     }
 }

@@ -90,7 +90,7 @@ fn check(state: &State, entries: &[Entry]) {
         }
     }
     assert_eq!(state.count(post(), group()), counts.values().sum::<u64>());
-    assert_eq!(state.reactions(post()), Vec::from_iter(counts));
+    assert_eq!(state.reactions(post(), Kinds::ALL), Vec::from_iter(counts));
     assert!(state.entries_in(state.slot(post())) <= USERS.len() + 1, "a loser is left");
 }
 
@@ -164,6 +164,6 @@ fn a_switch_reports_the_unlike_of_the_old_choice_and_then_the_new_one() {
 fn switching_between_ever_new_choices_leaves_few_kinds() {
     let state = State::new(Keys::for_tests());
     (0..1_000).for_each(|number| _ = write(&state, &format!("vote:{number}"), Action::Like));
-    assert_eq!(state.reactions(post()), [("vote:999".to_owned(), 1)]);
+    assert_eq!(state.reactions(post(), Kinds::ALL), [("vote:999".to_owned(), 1)]);
     assert!(state.kinds(post()).len() <= 10, "{:?}", state.kinds(post()));
 }

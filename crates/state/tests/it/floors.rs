@@ -7,6 +7,7 @@ use likewise_state::delta::Delta;
 use likewise_state::floor::{Deleted, Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::scope::Scope;
 use likewise_state::slot::SLOTS;
 use likewise_state::state::{Keys, Raised, State};
 
@@ -82,7 +83,10 @@ fn a_deleted_post_stays_empty_whatever_brings_its_likes_again() {
             assert_eq!(counts(state), [0, 0], "{users} users");
             assert_eq!(state.totals().likes, 0);
             assert_eq!(state.totals().posts, 0);
-            assert_eq!(state.liked_posts_count(UserId::new("user-0").unwrap(), Kind::LIKE), 0);
+            assert_eq!(
+                state.count_of_user(UserId::new("user-0").unwrap(), Scope::everywhere(Kind::LIKE)),
+                0
+            );
             let refused = write(state, "wow", "ann", Action::Like);
             assert_eq!((refused.deleted, refused.changed()), (Some(Deleted::Post), false));
         }

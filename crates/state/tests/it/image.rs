@@ -7,6 +7,7 @@ use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::image::{ImageLoader, table_key};
 use likewise_state::length::CausalLength;
+use likewise_state::scope::Scope;
 use likewise_state::state::{Keys, State};
 use likewise_state::table_key::TableKey;
 use proptest::prelude::*;
@@ -48,7 +49,7 @@ fn check_consistency(state: &State) {
             state.length(Like::new(&post, "like", &user).unwrap()).liked()
         });
         let user = UserId::new(&user).unwrap();
-        assert_eq!(state.liked_posts_count(user, Kind::LIKE), liked.count() as u64);
+        assert_eq!(state.count_of_user(user, Scope::everywhere(Kind::LIKE)), liked.count() as u64);
     }
 }
 

@@ -150,8 +150,8 @@ fn check_post(state: &State, scan: &Scan<'_>, post: PostId<'_>, kind: Kind<'_>) 
 fn check_user(state: &State, scan: &Scan<'_>, user: UserId<'_>, kind: Kind<'_>) {
     let likes = scan.iter().filter(|like| like.1 == user.as_str());
     let likes = Vec::from_iter(likes.map(|&(post, _, at)| (post.to_owned(), at)));
-    assert_eq!(state.liked_posts_count(user, kind), likes.len() as u64);
-    check_newest(likes, |after, limit| state.liked_posts(user, kind, after, limit));
+    assert_eq!(state.count_of_user(user, Scope::everywhere(kind)), likes.len() as u64);
+    check_newest(likes, |after, limit| crate::lists::liked_posts(state, user, kind, after, limit));
 }
 
 fn check_top(state: &State, scan: &Scan<'_>, kind: Kind<'_>) {

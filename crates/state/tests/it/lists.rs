@@ -5,11 +5,29 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use likewise_state::by_time::TimedUser;
 use likewise_state::id::{Kind, PostId, UserId};
-use likewise_state::liked_posts::TimedPost;
+use likewise_state::page::{Listed, Order, Page};
+use likewise_state::scope::Scope;
 use likewise_state::state::State;
 use likewise_state::value::{Time, Value};
 
 use crate::reference::{KINDS, Reference};
+
+/// A post that a user likes, and since when, if that is known.
+type TimedPost = (String, Option<Time>);
+
+/// The first `limit` posts after `after` that a user likes, the newest like first.
+pub(crate) fn liked_posts(
+    state: &State,
+    user: UserId<'_>,
+    kind: Kind<'_>,
+    after: Option<(Option<Time>, &str)>,
+    limit: usize,
+) -> Vec<TimedPost> {
+    let after = after.map(|(at, post)| Listed { post: post.to_owned(), at, ..Listed::default() });
+    let page = Page { after, ..Page::first(Order::Newest, limit) };
+    let likes = state.likes_of_user(user, Scope::everywhere(kind), &page);
+    likes.into_iter().map(|like| (like.post, like.at)).collect()
+}
 
 pub(crate) fn check_liked_posts(state: &State, reference: &Reference, user: &str) {
     for kind in KINDS {
@@ -21,12 +39,12 @@ pub(crate) fn check_liked_posts(state: &State, reference: &Reference, user: &str
         let mut expected: Vec<TimedPost> = liked.collect();
         expected.sort_by(|(one, at), (other, then)| then.cmp(at).then_with(|| one.cmp(other)));
         let (user, kind) = (UserId::new(user).unwrap(), Kind::new(kind).unwrap());
-        assert_eq!(state.liked_posts_count(user, kind), expected.len() as u64);
+        assert_eq!(state.count_of_user(user, Scope::everywhere(kind)), expected.len() as u64);
         for limit in [1 + expected.len() / 3, 1_000] {
             let mut read: Vec<TimedPost> = Vec::new();
             loop {
                 let after = read.last().map(|(post, at)| (*at, post.as_str()));
-                let page = state.liked_posts(user, kind, after, limit);
+                let page = liked_posts(state, user, kind, after, limit);
                 if page.is_empty() {
                     break;
                 }

@@ -9,7 +9,7 @@ use std::hash::Hasher;
 use likewise_state::chunk::ChunkLoader;
 use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
-use likewise_state::id::{Kind, Like, PostId};
+use likewise_state::id::{Kind, Kinds, Like, PostId};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::scope::Scope;
 use likewise_state::slot::SLOTS;
@@ -277,7 +277,7 @@ pub(crate) fn check(state: &State, reference: &Reference) {
             reactions.push((kind.clone(), Reference::liked(users).len() as u64));
         }
         reactions.retain(|&(_, count)| count > 0);
-        assert_eq!(state.reactions(id), reactions);
+        assert_eq!(state.reactions(id, Kinds::ALL), reactions);
     }
     for (slot, &[lengths, values]) in slots.iter().enumerate() {
         assert_eq!(state.slot_digest_without_times(slot), lengths, "slot {slot}");
@@ -374,7 +374,7 @@ fn a_post_can_have_a_thousand_kinds_of_reactions() {
         }
     }
     let expected: Vec<(String, u64)> = kinds.into_iter().map(|kind| (kind, 1)).collect();
-    assert_eq!(state.reactions(PostId::new("post-1").unwrap()), expected);
+    assert_eq!(state.reactions(PostId::new("post-1").unwrap(), Kinds::ALL), expected);
     assert_eq!(state.count(PostId::new("post-1").unwrap(), Kind::LIKE), 0);
 }
 

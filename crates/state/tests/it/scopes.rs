@@ -45,7 +45,12 @@ pub(crate) fn check(state: &State, likes: &[Listed], posts: [&str; 2], users: [&
                 ..it.clone()
             }));
             assert_eq!(state.kinds_of(post, scope.kinds, None).likes, own.len() as u64);
-            check_pages(own, &ORDERS, |page| state.likes_of_post(post, scope.kinds, page));
+            let read = |page: &Page| state.likes_of_post(post, scope.kinds, page);
+            check_pages(own.clone(), &ORDERS[..2], read);
+            // The list of one kind by id has no times.
+            let at = |like: &Listed| if scope.kinds.one().is_some() { None } else { like.at };
+            let by_id = own.into_iter().map(|like| Listed { at: at(&like), ..like });
+            check_pages(by_id.collect(), &[Order::ById], read);
         }
     }
 }

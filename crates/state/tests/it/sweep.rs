@@ -4,6 +4,7 @@ use likewise_state::chunk::ChunkLoader;
 use likewise_state::floor::{Floor, FloorChange, Rule};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::scope::Scope;
 use likewise_state::state::sweep::{Due, Erased};
 use likewise_state::state::{Keys, Raised, State, Totals};
 
@@ -79,7 +80,7 @@ fn likes_that_come_while_a_user_is_cleared_stay() {
     }
     state.settle();
     assert_eq!(state.totals(), Totals { posts: 100, likes: 100, users: 1 });
-    assert_eq!(state.liked_posts_count(ann(), Kind::LIKE), 100);
+    assert_eq!(state.count_of_user(ann(), Scope::everywhere(Kind::LIKE)), 100);
 }
 
 #[test]
@@ -105,11 +106,11 @@ fn a_popular_post_is_gone_at_once_and_its_users_follow() {
     (0..3_000)
         .for_each(|n| _ = like(&state, "hot", ["like", "heart"][n % 2], &format!("user-{n}")));
     like(&state, "hot", "like", "ann");
-    assert_eq!(state.liked_posts_count(ann(), Kind::LIKE), 2_001);
+    assert_eq!(state.count_of_user(ann(), Scope::everywhere(Kind::LIKE)), 2_001);
     begin(&state, Floor::Post(post("hot")), FloorChange::Close);
     // The deletion has unlinked 256 of 3,001 users, and Ann, who is among them, has other likes.
     assert_eq!(state.totals(), Totals { posts: 2_000, likes: 2_000, users: 2_746 });
-    assert_eq!(state.liked_posts_count(ann(), Kind::LIKE), 2_000);
+    assert_eq!(state.count_of_user(ann(), Scope::everywhere(Kind::LIKE)), 2_000);
     let digest = state.root_digest();
     state.settle();
     assert_eq!((state.totals().users, state.root_digest()), (1, digest));
@@ -134,7 +135,10 @@ fn a_transfer_keeps_the_users_that_it_may_refer_to_again() {
     }
     assert_eq!((to.totals().users, to.sweep_due()), (1, Due::Later));
     chunks.for_each(|chunk| _ = loader.load(&to, &chunk).unwrap());
-    assert!(deleted < 400 && to.liked_posts_count(ann(), Kind::LIKE) == 400 - deleted as u64);
+    assert!(
+        deleted < 400
+            && to.count_of_user(ann(), Scope::everywhere(Kind::LIKE)) == 400 - deleted as u64
+    );
 }
 
 #[test]
@@ -151,7 +155,10 @@ fn a_like_above_the_floor_outlives_the_deletion_of_many() {
     state.settle();
     assert_eq!(state.totals(), Totals { posts: 1, likes: 1, users: 1 });
     assert_eq!(
-        (state.length(later).value(), state.liked_posts_count(later.user, Kind::LIKE)),
+        (
+            state.length(later).value(),
+            state.count_of_user(later.user, Scope::everywhere(Kind::LIKE))
+        ),
         (101, 1)
     );
 }

@@ -92,8 +92,12 @@ fn of_user(likes: u32) {
         (state(likes, |number| (number, 0)), UserId::new("user-0").expect("it is an id"));
     rounds(|round| {
         like(&state, &format!("new-{round}"), "like", user.as_str(), NOW + round);
-        assert_eq!(state.liked_posts_count(user, Kind::LIKE), u64::from(likes + round + 1));
-        assert_eq!(state.liked_posts(user, Kind::LIKE, None, 50).len(), 50);
+        assert_eq!(
+            state.count_of_user(user, Scope::everywhere(Kind::LIKE)),
+            u64::from(likes + round + 1)
+        );
+        let page = Page::first(Order::Newest, 50);
+        assert_eq!(state.likes_of_user(user, Scope::everywhere(Kind::LIKE), &page).len(), 50);
     });
 }
 

@@ -12,6 +12,7 @@ use likewise_replica::request::write::{Writes, Written};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::scope::Scope;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
@@ -243,7 +244,10 @@ impl World {
         }
         for user in USERS.map(user).into_iter().filter(|&user| state.is_erased(user)) {
             // The last condition is behind `on_disk`.
-            if KINDS.map(kind).iter().any(|&kind| state.liked_posts_count(user, kind) > 0)
+            if KINDS
+                .map(kind)
+                .iter()
+                .any(|&kind| state.count_of_user(user, Scope::everywhere(kind)) > 0)
                 || state.clean_snapshot_of(user) == u64::MAX
             {
                 self.fail("an erased user has no likes and no id", format!("n{machine}: {user:?}"));

@@ -15,7 +15,7 @@ use likewise_journal::journal::Durability;
 use likewise_replica::cluster::member::NodeId;
 use likewise_replica::input::Input;
 use likewise_replica::shards::forwarding;
-use likewise_replica::shards::query::changes::Changes;
+use likewise_replica::shards::query::node_request::NodeRequest;
 use likewise_state::id::PostId;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
@@ -163,8 +163,10 @@ impl World {
             true => return self.changes_answered(asked, None),
             false => {}
         }
-        let question =
-            forwarding::Question::read(&Changes(&Question::Read(read).encode()), asked.slots);
+        let question = forwarding::Question::request(
+            &NodeRequest::Changes(&Question::Read(read).encode()),
+            asked.slots,
+        );
         let question =
             asked.node.iter().fold(question.whole(), |question, it| question.to(NodeId(it.id)));
         let request = node.next_request();

@@ -9,7 +9,7 @@ use likewise_replica::request::answer::{Answer, Lookup};
 use likewise_replica::request::error::RequestError;
 use likewise_replica::request::id::RequestId;
 use likewise_replica::request::write::Writes;
-use likewise_replica::shards::query::{self, changes};
+use likewise_replica::shards::query;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
@@ -39,10 +39,9 @@ impl World {
         &mut self,
         machine: usize,
         request: RequestId,
-        query: &[u8],
+        question: &[u8],
         slots: Slots,
     ) {
-        let changes::Changes(question) = query::decode(query).expect("the replica has read it");
         let Some(Question::Read(read)) = Question::decode(question) else {
             unreachable!("the consumer does not wait")
         };
@@ -101,7 +100,7 @@ impl World {
             (Waiting::Answer(asked), Answer::Query(Ok(Lookup::Answered(read))))
                 if read.slots == asked.slots =>
             {
-                let answer = query::decode_answer::<changes::Changes<'_>>(&read.answer);
+                let answer = query::decode_answer::<Option<Vec<u8>>>(&read.answer);
                 let decode = |bytes: Vec<u8>| Changes::decode(&bytes).expect("it is valid");
                 self.changes_answered(asked, answer.expect("it is valid").map(decode));
             }
@@ -151,8 +150,7 @@ impl World {
         match asker {
             Asker::Consumer(asked) => self.changes_answered(asked, answer),
             Asker::Node(request) => {
-                let answer =
-                    query::encode_answer::<changes::Changes<'_>>(&answer.map(|it| it.encode()));
+                let answer = query::encode_answer(&answer.map(|it| it.encode()));
                 self.enqueue(machine, Input::Read { request, answer });
             }
         }

@@ -11,11 +11,14 @@ use likewise_replica::request::answer::Lookup;
 use likewise_replica::request::error::RequestError;
 use likewise_replica::request::id::RequestId;
 use likewise_replica::shards::forwarding::{Question, Received};
-use likewise_replica::shards::query::posts::ValueOf;
-use likewise_replica::shards::query::{self, all};
+use likewise_replica::shards::query;
 use likewise_state::id::Kind;
 use likewise_state::length::CausalLength;
+use likewise_state::query::posts::ValueOf;
+use likewise_state::scope::Scope;
 use likewise_state::slot::Slots;
+use likewise_state::top::Ranking;
+use likewise_state::value::Value;
 
 use super::{Event, World};
 use crate::model::{KIND, Key};
@@ -127,7 +130,7 @@ impl World {
         }
         let (question, about) = if self.read_rng.chance(0.1) {
             let kind = Kind::new(KIND).expect("it is a kind");
-            let top = all::Top { kind, since: None, prefix: "", limit: 3 };
+            let top = Ranking::first(Scope::everywhere(kind), 3);
             (Question::read(&top, Slots::one(slot)), None)
         } else {
             (Question::read(&ValueOf(self.model.like(key)), Slots::one(slot)), Some((key, least)))
@@ -150,7 +153,7 @@ impl World {
         let is_same = node.shards.choices == choices;
         match (result, about.filter(|_| is_same)) {
             (Ok(Lookup::Answered(read)), Some(about)) => {
-                let value = query::decode_answer::<ValueOf<'_>>(&read.answer);
+                let value = query::decode_answer::<Value>(&read.answer);
                 self.has_read(
                     machine,
                     about,

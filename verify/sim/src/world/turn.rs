@@ -9,7 +9,7 @@ use likewise_replica::message::Message;
 use likewise_replica::output::Output;
 use likewise_replica::replication::peers::PeerStatus;
 use likewise_replica::shards::query;
-use likewise_replica::shards::query::changes::Changes;
+use likewise_replica::shards::query::node_request::NodeRequest;
 
 use super::deletions::USERS;
 use super::{Event, Waiting, World};
@@ -160,10 +160,10 @@ impl World {
                 });
             }
             Output::Answer { request, answer } => self.answer(machine, request, answer),
-            Output::Read { request, query, slots } if Changes::is(&query) => {
-                self.read_for_feed(machine, request, &query, *slots);
-            }
             Output::Read { request, query, slots } => {
+                if let Ok(NodeRequest::Changes(question)) = NodeRequest::decode(&query) {
+                    return self.read_for_feed(machine, request, question, *slots);
+                }
                 let answer = query::answer(&query, &node.state, &slots, true).ok().flatten();
                 let answer = answer.expect("the replica has read the query");
                 self.enqueue(machine, Input::Read { request, answer });

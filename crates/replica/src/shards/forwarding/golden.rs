@@ -8,9 +8,11 @@ use likewise_state::kinds::{KindLikes, PostKinds};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::listing::Combination;
 use likewise_state::page::{self, Listed, Order};
+use likewise_state::query::by_time::{self, Page, Ranks};
+use likewise_state::query::{all, feed, kinds, posts, scans, users};
 use likewise_state::scope::{Scope, Total};
 use likewise_state::slot::Slots;
-use likewise_state::state::Totals;
+use likewise_state::state::{Keys, State, Totals};
 use likewise_state::top::Ranking;
 use likewise_state::value::{Time, Value};
 
@@ -23,15 +25,15 @@ use crate::request::condition::{Condition, Replaces};
 use crate::request::trace::TraceContext;
 use crate::request::write::{Anew, Refusal, Writes, Written};
 use crate::shards::moving::status::{MoveStatus, Obstacle};
-use crate::shards::query::by_time::{Page, Ranks};
-use crate::shards::query::census::{Census, Report};
+use crate::shards::query::census::Report;
 use crate::shards::query::entries::Wanted;
-use crate::shards::query::streams::Position;
-use crate::shards::query::{
-    TABLE, Tagged, all, by_time, changes, entries, feed, kinds, posts, scans, streams, until, users,
-};
+use crate::shards::query::node_request::NodeRequest;
+use crate::shards::query::streams::{Cursor, Event, EventData, NextRound, Position, Round};
+use crate::shards::query::{self, QueryError, Tagged, compat, entries};
 
 const GOLDEN: &str = include_str!("../../../tests/it/golden/payloads.txt");
+
+const CURSOR: Cursor = Cursor { log: 7, offset: 300 };
 
 fn like() -> Like<'static> {
     Like::new("post", "heart", "ann").unwrap()
@@ -61,13 +63,16 @@ fn check(line: &str) {
 }
 
 fn query<Q: Tagged>(query: Q, answer: Q::Answer) {
-    let reply = Reply::Read(postcard::to_allocvec(&answer).unwrap()).encode();
-    check(&format!(
-        "query-{} {} {}",
-        Q::TAG,
-        hex(&Question::read(&query, Slots::ALL).bytes),
-        hex(&reply)
-    ));
+    read(&Question::read(&query, Slots::ALL), &answer);
+}
+
+fn request(request: NodeRequest<'_>, answer: impl serde::Serialize) {
+    read(&Question::request(&request, Slots::ALL), &answer);
+}
+
+fn read(question: &Question, answer: &impl serde::Serialize) {
+    let (tag, reply) = (question.query()[0], Reply::Read(query::encode_answer(answer)).encode());
+    check(&format!("query-{tag} {} {}", hex(&question.bytes), hex(&reply)));
 }
 
 fn write(name: &str, push: impl FnOnce(&mut Writes)) {
@@ -85,7 +90,7 @@ fn reply(name: &str, reply: Reply) {
 
 #[test]
 fn every_query_has_golden_bytes() {
-    for (tag, name, _) in TABLE {
+    for (tag, name, _) in query::rows() {
         assert!(GOLDEN.contains(&format!("query-{tag} ")), "add {name} to the tests of this file");
     }
 }
@@ -98,14 +103,7 @@ fn queries_about_one_post_keep_their_bytes() {
     query(posts::Summary { post, kind }, (300, Digest::from_bytes(*b"0123456789abcdef")));
     query(posts::ValueOf(like()), value());
     query(posts::IsLiked(like()), true);
-    query(posts::Reactions(post), vec![("heart".into(), 300)]);
     query(posts::KindsBefore(like()), Some(3));
-    query(posts::Likers { post, kind, after: Some("al"), limit: 2 }, vec!["bob".into()]);
-    let after = Some((at, "al"));
-    query(posts::NewestLikers { post, kind, after, limit: 2 }, vec![("bob".into(), at)]);
-    let history = posts::History { post, kind, since: time(), step: 60, steps: 2 };
-    query(history, vec![0, 300]);
-    query(until::Until { query: history, now: 1_772_353_000 }, vec![0, 300]);
     query(by_time::CountBetween { post, kind, times: None..=at }, 300);
     query(by_time::RankOf(like()), Some(([1, 300], at)));
     for page in [
@@ -124,17 +122,11 @@ fn queries_about_one_post_keep_their_bytes() {
 #[test]
 fn queries_about_many_posts_keep_their_bytes() {
     let Like { post, kind, user } = like();
-    let at = Some(time());
     let among = Some((2, vec!["bob".into()]));
     let items = vec![feed::FeedItem { likes: 300, length: Some(length(3)), among }];
     let among = Some(vec![user]);
     query(feed::Feed { posts: vec![post], kind, user: Some(user), among, names_max: 2 }, items);
     query(users::AreLiked { posts: vec![post], kind, users: vec![user], is_all: true }, vec![true]);
-    query(all::LikesOfUser { user, kind }, (300, true));
-    query(all::LikedPosts { user, kind, after: Some((at, "p")), limit: 2 }, vec![("q".into(), at)]);
-    let top = all::Top { kind, since: at, prefix: "p", limit: 2 };
-    query(top, vec![("post".into(), 300)]);
-    query(until::Until { query: top, now: 1_772_353_000 }, vec![("post".into(), 300)]);
     for combination in [Combination::Intersection, Combination::Union, Combination::Difference] {
         let scan = scans::ScanLikers { posts: vec![post], kind, combination, cursor: 0, limit: 3 };
         query(scan, Some((vec!["bob".into()], 300)));
@@ -148,14 +140,58 @@ fn queries_about_many_posts_keep_their_bytes() {
         let page = entries::EntriesPage { delta: vec![2], next: Some(position), instance: 8 };
         query(entries::Entries { wanted, position, instance: 7 }, page);
     }
+}
+
+#[test]
+fn what_only_the_previous_release_sends_keeps_its_bytes() {
+    let (Like { post, kind, user }, at) = (like(), Some(time()));
+    query(compat::AllReactions(post), vec![("heart".into(), 300)]);
+    query(compat::Likers(post, kind, Some("al"), 2), vec!["bob".into()]);
+    query(compat::NewestLikers(post, kind, Some((at, "al")), 2), vec![("bob".into(), at)]);
+    query(compat::LikesOfUser(user, kind), (300, true));
+    query(compat::LikedPosts(user, kind, Some((at, "p")), 2), vec![("q".into(), at)]);
+    let now = 1_772_353_000;
+    query(compat::History { post, kind, since: time(), step: 60, steps: 2, now }, vec![0, 300]);
+    for next in next_rounds() {
+        let position = next.after.clone();
+        let round = compat::TextRound { text: ":\n".into(), position, is_leaving: true };
+        request(NodeRequest::TextRound(next), Some(round));
+    }
+}
+
+/// Release 0.3.0 sets the highest bit of some tags. It sends the retired queries only to a node that lacks the newer ones.
+#[test]
+fn a_marked_tag_is_answered_and_a_retired_one_is_unknown() {
+    let state = State::new(Keys::for_tests());
+    let answer = |query: &[u8]| query::answer(query, &state, &Slots::ALL, true);
+    let mut count =
+        query::encode(&posts::Count { post: like().post, kind: Kind::new("👍").unwrap() });
+    count[0] |= 0x80;
+    check(&format!("query-1 00{} 00ac02", hex(&count)));
+    assert_eq!(answer(&count), Ok(Some(vec![0])));
+    for tag in [7, 11, 30] {
+        assert_eq!(answer(&[tag]), Err(QueryError::Unknown(tag)));
+    }
+}
+
+fn next_rounds() -> [NextRound<'static>; 3] {
+    let Like { post, kind, user } = like();
     let counts = [(("post".into(), "heart".into()), (300, Some(length(3))))].into();
-    for after in [Position::Now, Position::Log { log: 7, offset: 300 }, Position::Counts(counts)] {
-        let round =
-            streams::Round { text: ":\n".into(), position: after.clone(), is_leaving: true };
-        let posts = vec![post];
-        let next =
-            streams::NextRound { posts, kind: Some(kind), user: Some(user), is_first: true, after };
-        query(next, Some(round));
+    let positions = [Position::Now, Position::Log(CURSOR), Position::Counts(counts)];
+    let (kind, user) = (Some(kind), Some(user));
+    positions.map(|after| NextRound { posts: vec![post], kind, user, is_catching_up: true, after })
+}
+
+#[test]
+fn rounds_of_streams_keep_their_bytes() {
+    let [post, kind, user] = ["post", "heart", "ann"].map(str::to_owned);
+    let change = EventData::Change { post: post.clone(), kind: kind.clone(), user, value: value() };
+    let count = EventData::Count { post, kind, likes: 300, length: Some(length(3)), changes: 2 };
+    let gap = EventData::Gap { missed: Some(5), reason: "why".into() };
+    for (next, data) in next_rounds().into_iter().zip([change, count, gap]) {
+        let events = vec![Event { data, cursor: Some(CURSOR) }];
+        let round = Round { events, end: Some(CURSOR), has_more: true, is_leaving: false };
+        request(NodeRequest::NextRound(next), round);
     }
 }
 
@@ -173,7 +209,7 @@ fn queries_about_several_kinds_keep_their_bytes() {
     query(feed, vec![Some(votes), None]);
     query(kinds::Steps { post, kinds, starts: vec![time()], end: time() }, vec![300]);
     let scope = Scope::new("ann/", kinds);
-    query(kinds::CountOfUser(user, scope), (300, true));
+    query(all::CountOfUser(user, scope), (300, true));
     query(scope, Total { posts: 1, kinds: [("vote:up".into(), 300)].into() });
     let ranking =
         Ranking { scope, times: Some(time()..=time()), after: Some(("p", 301)), limit: 2 };
@@ -182,15 +218,15 @@ fn queries_about_several_kinds_keep_their_bytes() {
     for order in [Order::Newest, Order::Oldest, Order::ById] {
         let page = page::Page { order, times: None..=at, after: Some(listed.clone()), limit: 2 };
         query(kinds::PageOfPost { post, kinds, page: page.clone() }, vec![listed.clone()]);
-        query(kinds::PageOfScope { scope, user: Some(user), page }, vec![listed.clone()]);
+        query(all::PageOfScope { scope, user: Some(user), page }, vec![listed.clone()]);
     }
-    // Release 0.2.0 does not know this tag.
-    query(posts::Count { post, kind: Kind::new("👍").unwrap() }, 300);
+    let page = kinds::ReactionsPage { counts: vec![("vote:up".into(), 300)], has_more: true };
+    query(kinds::Reactions { post, kinds, after: Some("vote:a") }, page);
 }
 
 #[test]
 fn questions_of_the_change_feed_keep_their_bytes() {
-    query(changes::Changes(&[1, 2]), Some(vec![3]));
+    request(NodeRequest::Changes(&[1, 2]), Some(vec![3_u8]));
 }
 
 #[test]
@@ -207,7 +243,7 @@ fn what_moving_needs_keeps_its_bytes() {
         obstacle,
         ..MoveStatus::default()
     };
-    query(Census, Some(Report { status, entries: vec![300], memory: Some((5, 7)) }));
+    request(NodeRequest::Census, Some(Report { status, entries: vec![300], memory: Some((5, 7)) }));
     let question = Question::read(&entries::CountAll, slots);
     check(&format!("within {}", hex(&question.encode(&slots))));
     let (number, digest) = (300, Digest::from_bytes(*b"0123456789abcdef"));

@@ -5,13 +5,13 @@ use std::ops::ControlFlow;
 use likewise_state::delta::Delta;
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
+use likewise_state::query::{GlobalQuery, Query};
 use likewise_state::slot::Slots;
 use likewise_state::state::entries::{Position, Visit};
 use likewise_state::state::{State, Totals};
 use likewise_state::value::Value;
 use serde::{Deserialize, Serialize};
 
-use super::{GlobalQuery, Query};
 use crate::limits::SEEN_AHEAD_MAX;
 
 /// A page is full when it has so many bytes.

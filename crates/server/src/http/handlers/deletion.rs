@@ -6,8 +6,8 @@ use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::writes::{ClearedAnswer, DeletedAnswer};
 use likewise_replica::request::write::{Writes, Written};
-use likewise_replica::shards::query::posts::Count;
 use likewise_state::floor::{Floor, FloorChange};
+use likewise_state::query::posts::Count;
 
 use crate::api::Api;
 use crate::http::quorum::{QuorumOptions, Retry};

@@ -10,10 +10,7 @@ use jiff::tz::TimeZone;
 use likewise_access::visitors::Disclosure;
 use likewise_api::posts::{HistoryAnswer, HistoryStep};
 use likewise_api::time::At;
-use likewise_node::node::RequestError;
-use likewise_replica::shards::query::kinds::Steps;
-use likewise_replica::shards::query::posts::History;
-use likewise_replica::shards::query::until::Until;
+use likewise_state::query::kinds::Steps;
 use likewise_state::value::Time;
 
 use crate::api::Api;
@@ -69,17 +66,11 @@ pub(crate) async fn read(
     let end = Time::new(now().max(1)).expect("it is not 0");
     let since = parameters.time(&SINCE)?.unwrap_or_else(|| end.seconds().saturating_sub(30 * DAY));
     let starts = starts(since, end.seconds(), step, zone.as_ref())?;
-    let read = async {
-        match kinds.one().filter(|_| zone.is_none()) {
-            Some(kind) => {
-                counts(&api, History { post, kind, since: starts[0], step, steps: starts.len() })
-                    .await
-            }
-            None => Ok(api.node.read(&Steps { post, kinds, starts: starts.clone(), end }).await?),
-        }
-    };
+    let query = Steps { post, kinds, starts, end };
+    let read = async { api.node.read(&query).await.map_err(ApiError::from) };
     let counts = in_turn(visitor.as_ref(), read).await?;
-    let steps = starts.iter().zip(counts).map(|(&at, likes)| HistoryStep { at: At(at), likes });
+    let steps =
+        query.starts.iter().zip(counts).map(|(&at, likes)| HistoryStep { at: At(at), likes });
     let (post, kind) = (post.as_str(), non_default(kinds));
     Ok(json(&HistoryAnswer { post, kind, steps: steps.collect() }))
 }
@@ -126,14 +117,6 @@ fn seconds_of_step(text: &str) -> Result<u32, ApiError> {
     let step = humantime::parse_duration(text).ok().filter(|step| step.subsec_nanos() == 0);
     let step = step.and_then(|step| u32::try_from(step.as_secs()).ok()).filter(|&step| step > 0);
     step.ok_or_else(|| STEP.invalid(text, "a whole number of seconds or more, such as 1h or 1d"))
-}
-
-async fn counts(api: &Api, query: History<'_>) -> Result<Vec<u64>, ApiError> {
-    match api.node.read(&Until { query, now: now() }).await {
-        // The shard runs an older release.
-        Err(RequestError::Unanswerable(_)) => Ok(api.node.read(&query).await?),
-        counts => Ok(counts?),
-    }
 }
 
 #[cfg(test)]

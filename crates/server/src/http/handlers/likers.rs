@@ -10,11 +10,10 @@ use likewise_api::posts::{LikeOfPost, LikersAnswer};
 use likewise_api::problem::ProblemDocument;
 use likewise_api::time::At;
 use likewise_replica::request::majority::Operation;
-use likewise_replica::shards::query::kinds::PageOfPost;
-use likewise_replica::shards::query::posts::{Likers, NewestLikers};
-use likewise_replica::shards::query::work_of_sets;
-use likewise_state::id::{Kind, Kinds, PostId};
+use likewise_state::id::{Kind, PostId};
 use likewise_state::page::{Listed, Order, Page};
+use likewise_state::query::kinds::PageOfPost;
+use likewise_state::query::work_of_sets;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
@@ -59,7 +58,11 @@ pub(crate) async fn list(
     let page = parameters.page(ListOf::Post, kinds)?;
     let has_details = page.order != Order::ById || kinds.one().is_none();
     let mut likes = match (parameters.quorum_timeout(api.consistency)?, kinds.one()) {
-        (None, _) => in_turn(visitor.as_ref(), read(&api, post, kinds, &page)).await?,
+        (None, _) => {
+            let query = PageOfPost { post, kinds, page: page.clone() };
+            let read = async { api.node.read(&query).await.map_err(ApiError::from) };
+            in_turn(visitor.as_ref(), read).await?
+        }
         (Some(timeout), Some(kind)) if !has_details => {
             in_turn(visitor.as_ref(), agree(&api, post, kind, &page, timeout)).await?
         }
@@ -78,28 +81,6 @@ pub(crate) async fn list(
     Ok(json(&LikersAnswer { users, likes, next }))
 }
 
-/// Asks with a query of release 0.2.0 if there is one, because another shard may still run it.
-async fn read(
-    api: &Api,
-    post: PostId<'_>,
-    kinds: Kinds<'_>,
-    page: &Page,
-) -> Result<Vec<Listed>, ApiError> {
-    let (last, limit) = (page.after.as_ref(), page.limit);
-    Ok(match (kinds.one().filter(|_| page.times == Page::ALL_TIMES), page.order) {
-        (Some(kind), Order::ById) => {
-            let after = last.map(|last| last.user.as_str());
-            untimed(api.node.read(&Likers { post, kind, after, limit }).await?)
-        }
-        (Some(kind), Order::Newest) => {
-            let after = last.map(|last| (last.at, last.user.as_str()));
-            let likes = api.node.read(&NewestLikers { post, kind, after, limit }).await?;
-            likes.into_iter().map(|(user, at)| Listed { user, at, ..Listed::default() }).collect()
-        }
-        _ => api.node.read(&PageOfPost { post, kinds, page: page.clone() }).await?,
-    })
-}
-
 /// A page of the list that the voters agree on.
 async fn agree(
     api: &Api,
@@ -112,9 +93,6 @@ async fn agree(
     let listing = agreed.listing.expect("a list operation returns a listing");
     let work = api.node.state().work_of_page(&listing) + work_of_sets(listing.len() as u64);
     let (after, limit) = (page.after.clone().map(|last| last.user), page.limit);
-    Ok(untimed(api.node.scan(work, move |it| it.page(&listing, after.as_deref(), limit)).await))
-}
-
-fn untimed(users: Vec<String>) -> Vec<Listed> {
-    users.into_iter().map(|user| Listed { user, ..Listed::default() }).collect()
+    let users = api.node.scan(work, move |it| it.page(&listing, after.as_deref(), limit)).await;
+    Ok(users.into_iter().map(|user| Listed { user, ..Listed::default() }).collect())
 }

@@ -11,9 +11,11 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri};
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::writes::WrittenAnswer;
-use likewise_replica::shards::query::posts::{Count, Likers};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::Action;
+use likewise_state::page::{Listed, Order, Page};
+use likewise_state::query::kinds::PageOfPost;
+use likewise_state::query::posts::Count;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -133,10 +135,11 @@ async fn first_users(api: &Api, post: PostId<'_>, kind: Kind<'_>) -> Result<Vec<
     let mut users: Vec<String> = Vec::new();
     while users.len() <= DETAIL_USERS_MAX {
         let limit = DETAIL_PAGE.min(DETAIL_USERS_MAX + 1 - users.len());
-        let after = users.last().map(String::as_str);
-        let page = api.node.read(&Likers { post, kind, after, limit }).await?;
-        let is_last = page.len() < limit;
-        users.extend(page);
+        let after = users.last().map(|user| Listed { user: user.clone(), ..Listed::default() });
+        let page = Page { after, ..Page::first(Order::ById, limit) };
+        let likes = api.node.read(&PageOfPost { post, kinds: kind.into(), page }).await?;
+        let is_last = likes.len() < limit;
+        users.extend(likes.into_iter().map(|like| like.user));
         if is_last {
             break;
         }

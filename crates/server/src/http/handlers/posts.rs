@@ -9,10 +9,11 @@ use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::posts::PostAnswer;
 use likewise_api::problem::ProblemDocument;
+use likewise_node::node::compat;
 use likewise_replica::request::majority::Operation;
-use likewise_replica::shards::query::kinds::SummaryOfKinds;
-use likewise_replica::shards::query::posts::{Reactions, Summary};
-use likewise_state::id::{Kind, Kinds};
+use likewise_state::id::{Kinds, PostId};
+use likewise_state::query::kinds::{Reactions, SummaryOfKinds};
+use likewise_state::query::posts::Summary;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
@@ -107,13 +108,27 @@ pub(crate) async fn reactions(
 ) -> Result<Response, ApiError> {
     let parameters = ToCountKinds::parse(&uri)?;
     let post = parameters.post()?;
-    let only = parameters.kinds(&requester, Disclosure::Counts)?;
-    let read = async { api.node.read(&Reactions(post)).await.map_err(ApiError::from) };
-    let mut kinds = in_turn(visitor.as_ref(), read).await?;
-    if parameters.text(&KIND).is_some() {
-        kinds.retain(|(kind, _)| Kind::new(kind).is_ok_and(|kind| only.contains(kind)));
+    let named = parameters.kinds(&requester, Disclosure::Counts)?;
+    let kinds = if parameters.text(&KIND).is_some() { named } else { Kinds::ALL };
+    let kinds = in_turn(visitor.as_ref(), read_reactions(&api, post, kinds)).await?;
+    Ok(json(&ReactionsAnswer { post: post.as_str(), kinds }))
+}
+
+/// Reads page by page, because the kinds of a post can exceed a message between nodes.
+async fn read_reactions(
+    api: &Api,
+    post: PostId<'_>,
+    kinds: Kinds<'_>,
+) -> Result<BTreeMap<String, u64>, ApiError> {
+    let mut counts = BTreeMap::new();
+    loop {
+        let after = counts.keys().next_back().map(String::as_str);
+        let page = compat::read_reactions(&api.node, &Reactions { post, kinds, after }).await?;
+        counts.extend(page.counts);
+        if !page.has_more {
+            return Ok(counts);
+        }
     }
-    Ok(json(&ReactionsAnswer { post: post.as_str(), kinds: kinds.into_iter().collect() }))
 }
 
 /// How many users like a post, by kind.

@@ -9,9 +9,9 @@ use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::scopes::{ReceivedAnswer, ReceivedLike, TotalAnswer};
 use likewise_api::time::At;
-use likewise_replica::shards::query::kinds::PageOfScope;
 use likewise_state::kinds::SHOWN_KINDS_MAX;
 use likewise_state::page::Listed;
+use likewise_state::query::all::PageOfScope;
 use likewise_state::scope::{Scope, Total};
 
 use crate::api::Api;

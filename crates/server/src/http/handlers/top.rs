@@ -5,9 +5,6 @@ use axum::http::Uri;
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::scopes::{TopAnswer, TopPost};
-use likewise_node::node::RequestError;
-use likewise_replica::shards::query::all::Top;
-use likewise_replica::shards::query::until::Until;
 use likewise_state::scope::Scope;
 use likewise_state::top::Ranking;
 use likewise_state::value::Time;
@@ -49,22 +46,8 @@ pub(crate) async fn list(
         // One more shows whether there is a next page.
         limit: limit + 1,
     };
-    let mut top = read(&api, &ranking).await?;
+    let mut top = api.node.read_all(&ranking).await?;
     let next = cursor::cut(&mut top, limit, |(post, likes)| cursor::write(Some(*likes), &[post]));
     let posts = top.into_iter().map(|(post, likes)| TopPost { post, likes }).collect();
     Ok(json(&TopAnswer { kind: non_default(kinds), posts, next }))
-}
-
-/// Falls back to the queries of older releases if a shard runs one.
-async fn read(api: &Api, ranking: &Ranking<'_>) -> Result<Vec<(String, u64)>, RequestError> {
-    let Ranking { scope: Scope { prefix, kinds, .. }, ref times, after, limit } = *ranking;
-    let kind = match (api.node.read_all(ranking).await, kinds.one()) {
-        (Err(RequestError::Unanswerable(_)), Some(kind)) if after.is_none() => kind,
-        (top, _) => return top,
-    };
-    let query = Top { kind, since: times.as_ref().map(|times| *times.start()), prefix, limit };
-    match api.node.read_all(&Until { query, now: now() }).await {
-        Err(RequestError::Unanswerable(_)) => api.node.read_all(&query).await,
-        top => top,
-    }
 }

@@ -6,10 +6,9 @@ use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::time::At;
 use likewise_api::users::{LikedPost, LikedPostsAnswer, UserAnswer};
-use likewise_replica::shards::query::all::{LikedPosts, LikesOfUser};
-use likewise_replica::shards::query::kinds::{CountOfUser, PageOfScope};
-use likewise_state::id::{Kind, UserId};
-use likewise_state::page::{Listed, Order, Page};
+use likewise_state::id::UserId;
+use likewise_state::page::Listed;
+use likewise_state::query::all::{CountOfUser, PageOfScope};
 use likewise_state::scope::Scope;
 
 use crate::api::Api;
@@ -39,12 +38,8 @@ pub(crate) async fn read(
     let parameters = ToCount::parse(&uri)?;
     let user = parameters.user()?;
     let scope = scope(&parameters, &requester, user)?;
-    let read = async {
-        Ok::<_, ApiError>(match plain(scope) {
-            Some(kind) => api.node.read_all(&LikesOfUser { user, kind }).await?,
-            None => api.node.read_all(&CountOfUser(user, scope)).await?,
-        })
-    };
+    let query = CountOfUser(user, scope);
+    let read = async { api.node.read_all(&query).await.map_err(ApiError::from) };
     let (likes, erased) = in_turn(visitor.as_ref(), read).await?;
     // With shards, this node may not have heard of the erasure yet.
     let on_disk = erased.then(|| !api.node.state().is_erased(user) || api.node.has_on_disk(user));
@@ -76,29 +71,13 @@ pub(crate) async fn likes(
     let user = parameters.user()?;
     let scope = scope(&parameters, &requester, user)?;
     let page = parameters.page(ListOf::User, scope.kinds)?;
-    let mut likes = in_turn(visitor.as_ref(), read_likes(&api, user, scope, &page)).await?;
-    let next = page::cut(&mut likes, &page);
+    let query = PageOfScope { scope, user: Some(user), page };
+    let read = async { api.node.read_all(&query).await.map_err(ApiError::from) };
+    let mut likes = in_turn(visitor.as_ref(), read).await?;
+    let next = page::cut(&mut likes, &query.page);
     let like =
         |Listed { post, kind, at, .. }| LikedPost { post, kind: listed_kind(kind), at: at.map(At) };
     Ok(json(&LikedPostsAnswer { likes: likes.into_iter().map(like).collect(), next }))
-}
-
-async fn read_likes(
-    api: &Api,
-    user: UserId<'_>,
-    scope: Scope<'_>,
-    page: &Page,
-) -> Result<Vec<Listed>, ApiError> {
-    let is_plain = page.order == Order::Newest && page.times == Page::ALL_TIMES;
-    let Some(kind) = plain(scope).filter(|_| is_plain) else {
-        return Ok(api
-            .node
-            .read_all(&PageOfScope { scope, user: Some(user), page: page.clone() })
-            .await?);
-    };
-    let after = page.after.as_ref().map(|last| (last.at, last.post.as_str()));
-    let likes = api.node.read_all(&LikedPosts { user, kind, after, limit: page.limit }).await?;
-    Ok(likes.into_iter().map(|(post, at)| Listed { post, at, ..Listed::default() }).collect())
 }
 
 /// What to read of a user, if the requester may.
@@ -110,9 +89,4 @@ fn scope<'a, const N: usize>(
     requester.may_read_user(user)?;
     let kinds = parameters.kinds(requester, Disclosure::User(user.as_str()))?;
     Ok(Scope::new(parameters.text(&PREFIX).unwrap_or_default(), kinds))
-}
-
-/// The kind of a scope that a query of release 0.2.0 can ask for. Other shards may still run that release.
-fn plain(scope: Scope<'_>) -> Option<Kind<'_>> {
-    scope.kinds.one().filter(|_| scope.prefix.is_empty())
 }

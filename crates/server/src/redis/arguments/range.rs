@@ -1,7 +1,7 @@
 //! The arguments of `ZRANGE` and its older forms.
 
-use likewise_replica::shards::query::by_time::Ranks;
 use likewise_state::by_time::Times;
+use likewise_state::query::by_time::Ranks;
 use likewise_state::value::Time;
 
 use crate::redis::arguments::{NOT_AN_INTEGER, SYNTAX_ERROR, score};

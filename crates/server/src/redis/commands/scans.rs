@@ -7,10 +7,10 @@
 use std::collections::BTreeSet;
 
 use likewise_replica::cluster::shard::{Shard, Shards};
-use likewise_replica::shards::query::scans::{LikedPostsTotal, ScanLikers, ScanPosts, ScannedPage};
 use likewise_state::id::{Kind, UserId};
 use likewise_state::listing::Combination;
 use likewise_state::posts::{CURSOR_BITS, SLOT_POSTS_MAX};
+use likewise_state::query::scans::{LikedPostsTotal, ScanLikers, ScanPosts, ScannedPage};
 use likewise_state::slot::{SLOTS, Slots};
 
 use crate::redis::arguments::pattern::matches;

@@ -1,11 +1,12 @@
 //! Commands that read the users who like a post, as members of a set.
 
 use likewise_node::node::RequestError;
-use likewise_replica::shards::query::feed::Feed;
-use likewise_replica::shards::query::posts::Count;
-use likewise_replica::shards::query::users::AreLiked;
-use likewise_replica::shards::query::{PostQuery, Tagged};
+use likewise_replica::shards::query::Tagged;
 use likewise_state::id::{Kind, PostId, UserId};
+use likewise_state::query::PostQuery;
+use likewise_state::query::feed::Feed;
+use likewise_state::query::posts::Count;
+use likewise_state::query::users::AreLiked;
 
 use crate::redis::arguments::{NOT_AN_INTEGER, SYNTAX_ERROR, post, user};
 use crate::redis::limits::ASKED_MAX;

@@ -5,9 +5,9 @@
 use std::collections::VecDeque;
 use std::ops::Range;
 
-use likewise_node::node::{Node, RequestError, ShortAnswer};
-use likewise_replica::shards::query::posts::{Count, IsLiked, ValueOf};
+use likewise_node::node::{Node, Reading, RequestError};
 use likewise_state::id::{Kind, Like};
+use likewise_state::query::posts::{Count, IsLiked, ValueOf};
 use likewise_state::value::Value;
 
 use crate::redis::arguments::{like, post, score};
@@ -43,9 +43,9 @@ impl PendingReads {
             (like.expect("the ids were checked"), run)
         });
         self.begun.extend(node.state().prefetch(likes).map(|(like, run)| match run {
-            Run::Sismember => ShortRead::IsLiked(node.read_short(&IsLiked(like))),
-            Run::Zscore => ShortRead::Score(node.read_short(&ValueOf(like))),
-            _ => ShortRead::Count(node.read_short(&Count { post: like.post, kind: like.kind })),
+            Run::Sismember => ShortRead::IsLiked(node.read(&IsLiked(like))),
+            Run::Zscore => ShortRead::Score(node.read(&ValueOf(like))),
+            _ => ShortRead::Count(node.read(&Count { post: like.post, kind: like.kind })),
         }));
         self.ids.clear();
         self.ids.shrink_to(IDLE_BUFFER_BYTES_MAX);
@@ -54,18 +54,18 @@ impl PendingReads {
 
 /// A read, by the form of its reply.
 enum ShortRead {
-    Count(ShortAnswer<u64>),
-    IsLiked(ShortAnswer<bool>),
-    Score(ShortAnswer<Value>),
+    Count(Reading<u64>),
+    IsLiked(Reading<bool>),
+    Score(Reading<Value>),
 }
 
 impl ShortRead {
     /// Waits for the answer if another shard was asked, and writes the reply.
     async fn reply(self, replies: &mut Replies) -> Result<(), RequestError> {
         match self {
-            Self::Count(count) => replies.count(count.receive().await?),
-            Self::IsLiked(is_liked) => replies.integer(is_liked.receive().await?.into()),
-            Self::Score(value) => score::write(replies, value.receive().await?),
+            Self::Count(count) => replies.count(count.await?),
+            Self::IsLiked(is_liked) => replies.integer(is_liked.await?.into()),
+            Self::Score(value) => score::write(replies, value.await?),
         }
         Ok(())
     }

@@ -1,8 +1,8 @@
 //! Commands that read the users who like a post, as members of a sorted set. The scores are the times of the likes.
 
-use likewise_replica::shards::query::by_time::{CountBetween, RankOf};
-use likewise_replica::shards::query::users::ValuesOfUsers;
 use likewise_state::id::{Kind, PostId, UserId};
+use likewise_state::query::by_time::{CountBetween, RankOf};
+use likewise_state::query::users::ValuesOfUsers;
 use likewise_state::value::Value;
 
 use crate::redis::arguments::range::MemberRange;

@@ -3,9 +3,9 @@
 
 use std::collections::VecDeque;
 
-use likewise_replica::shards::query::scans::ScanLikers;
 use likewise_state::id::{Kind, PostId};
 use likewise_state::listing::Combination;
+use likewise_state::query::scans::ScanLikers;
 
 use crate::redis::limits::{FETCHED_BYTES_MAX, LIST_PIECE};
 use crate::redis::lists::memory::ListMemory;

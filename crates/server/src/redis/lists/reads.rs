@@ -4,12 +4,12 @@
 
 use std::collections::HashSet;
 
-use likewise_replica::shards::query::by_time::{LikersByTime, Page};
-use likewise_replica::shards::query::users::{RandomLikers, pick};
-use likewise_replica::shards::query::{SHORT_WORK_MAX, work_of_sets};
 use likewise_state::by_time::TimedUser;
 use likewise_state::id::{Kind, PostId, UserId};
 use likewise_state::listing::Combination;
+use likewise_state::query::by_time::{LikersByTime, Page};
+use likewise_state::query::users::{RandomLikers, pick};
+use likewise_state::query::work_of_sets;
 use likewise_state::state::State;
 use rand::RngExt;
 
@@ -33,7 +33,9 @@ impl Session {
         let read = move |state: &State, posts: &[PostId<'_>]| {
             state.combined(posts.iter().copied(), Kind::LIKE, combination)
         };
-        if let Some(listing) = self.snapshot(posts, || self.work_of_sets(posts), read).await {
+        if let Some(listing) =
+            self.api.node.snapshot(posts, || self.work_of_sets(posts), read).await
+        {
             return Ok(Members::All(listing));
         }
         // Posts that have the same owner too stay together if they move during the command.
@@ -67,7 +69,7 @@ impl Session {
         let read = move |state: &State, posts: &[PostId<'_>]| {
             state.by_time(posts[0], Kind::LIKE, &times, is_reversed, |len| ranks.within(len))
         };
-        match self.snapshot(&[post], work, read).await {
+        match self.api.node.snapshot(&[post], work, read).await {
             Some(users) => Ok(Members::ByTime { users, with_scores }),
             None => self.fetch_range(post, range).await.map(Members::Fetched),
         }
@@ -90,7 +92,9 @@ impl Session {
             return Err(too_many(many));
         }
         let read = |state: &State, posts: &[PostId<'_>]| state.listing(posts[0], Kind::LIKE);
-        if let Some(listing) = self.snapshot(&[post], || self.work_of_sets(&[post]), read).await {
+        if let Some(listing) =
+            self.api.node.snapshot(&[post], || self.work_of_sets(&[post]), read).await
+        {
             let len = listing.len();
             if len == 0 || is_distinct && many >= len as u64 {
                 return Ok(Members::All(listing));
@@ -133,26 +137,6 @@ impl Session {
 
     fn work_of_sets(&self, posts: &[PostId<'_>]) -> u64 {
         work_of_sets(posts.iter().map(|&post| self.api.node.state().count(post, Kind::LIKE)).sum())
-    }
-
-    /// Reads posts, on a blocking thread if that is much work. `None` unless this node answers for all of them.
-    async fn snapshot<T: Send + 'static>(
-        &self,
-        posts: &[PostId<'_>],
-        work: impl FnOnce() -> u64,
-        read: impl FnOnce(&State, &[PostId<'_>]) -> T + Send + 'static,
-    ) -> Option<T> {
-        let node = &self.api.node;
-        let (ticket, work) = (node.ticket_for(posts.iter().copied())?, work());
-        if work <= SHORT_WORK_MAX {
-            return Some(read(node.state(), posts)).filter(|_| node.is_valid(ticket));
-        }
-        let posts: Vec<String> = posts.iter().map(|post| post.as_str().to_owned()).collect();
-        let snapshot = node.scan(work, move |state| {
-            let posts = posts.iter().map(|post| PostId::new(post).expect("the id was valid"));
-            read(state, &Vec::from_iter(posts))
-        });
-        Some(snapshot.await).filter(|_| node.is_valid(ticket))
     }
 
     /// The users who like any post. Each shard combines its own posts.

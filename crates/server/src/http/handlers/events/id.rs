@@ -25,21 +25,6 @@ impl EventId {
         };
         text.split(SEPARATOR).map(parse).collect::<Option<_>>().map(Self)
     }
-
-    /// Passes on the events of a shard. Their ids have the cursor of that shard, and become ids of all shards.
-    pub(super) fn pass_on(&mut self, shard: usize, events: &str) -> String {
-        let mut passed = String::with_capacity(events.len());
-        for line in events.split_inclusive('\n') {
-            match line.strip_prefix("id: ").and_then(|id| Cursor::parse(id.trim_end())) {
-                Some(cursor) => {
-                    self.0[shard] = Some(cursor);
-                    writeln!(passed, "id: {self}").expect("writing to a string can't fail");
-                }
-                None => passed.push_str(line),
-            }
-        }
-        passed
-    }
 }
 
 impl Display for EventId {
@@ -83,18 +68,5 @@ mod tests {
         let longest = Cursor { log: u32::MAX, offset: u64::MAX };
         let id = EventId(vec![Some(longest); SHARDS_MAX]).to_string();
         assert!(id.len() < URI_BYTES_MAX / 3, "{}", id.len());
-    }
-
-    #[test]
-    fn the_ids_of_a_shard_become_ids_of_all() {
-        let mut id = EventId(vec![None, None]);
-        let events = "event: change\nid: 0000001a-7\ndata: {\"post\":\"id: 0000001a-9\"}\n\n";
-        let passed = id.pass_on(1, events);
-        assert_eq!(passed, events.replacen("id: ", "id: -.", 1));
-        let passed =
-            id.pass_on(0, "event: count\ndata: {}\n\nevent: count\nid: 00000002-3\ndata: {}\n\n");
-        assert!(
-            passed.ends_with("data: {}\n\nevent: count\nid: 00000002-3.0000001a-7\ndata: {}\n\n")
-        );
     }
 }

@@ -2,9 +2,9 @@
 
 use likewise_access::visitors::Disclosure;
 use likewise_api::feed::{FeedKind, FeedPost};
-use likewise_replica::shards::query::feed::Feed;
-use likewise_replica::shards::query::kinds::{FEED_BYTES_MAX, FeedKinds, ITEM_BYTES};
 use likewise_state::id::{ID_BYTES_MAX, Kinds};
+use likewise_state::query::feed::Feed;
+use likewise_state::query::kinds::{FEED_BYTES_MAX, FeedKinds, ITEM_BYTES};
 
 use super::too_large;
 use crate::http::request::requester::Requester;

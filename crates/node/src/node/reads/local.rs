@@ -1,0 +1,102 @@
+//! Reads of this node's own state: the check that their slots stay here, and the threads for long reads.
+
+use std::sync::Arc;
+
+use likewise_replica::cluster::directory::{Directory, Ticket};
+use likewise_state::id::PostId;
+use likewise_state::query::SHORT_WORK_MAX;
+use likewise_state::state::State;
+use tokio::sync::Semaphore;
+
+use crate::node::Node;
+
+/// The most [work](likewise_state::query::Query::work) of the reads in each lane: about 3 ms, 50 ms, and any. A read waits
+/// only for those in its lane.
+const LANES: [u64; 3] = [30_000, 500_000, u64::MAX];
+
+/// Long reads in one lane at the same time. Any more wait.
+const LANE_READS_MAX: usize = 4;
+
+/// The permits of long reads.
+pub(in crate::node) struct Lanes([Arc<Semaphore>; LANES.len()]);
+
+impl Default for Lanes {
+    fn default() -> Self {
+        Self(LANES.map(|_| Arc::new(Semaphore::new(LANE_READS_MAX))))
+    }
+}
+
+/// A read of slots that this node answered for when the read began.
+///
+/// Nothing keeps a slot here during a read. The node may hand it over and drop its posts, and a reader then finds no likes.
+/// So every answer passes through [`Self::finish`] before anybody sees it.
+#[must_use = "the answer only counts if `finish` returns it"]
+pub(in crate::node) struct LocalRead<'a> {
+    directory: &'a Directory,
+    ticket: Ticket,
+}
+
+impl LocalRead<'_> {
+    /// Returns the answer, unless the slots of this node have changed since the read began.
+    #[inline]
+    pub(in crate::node) fn finish<T>(self, answer: T) -> Option<T> {
+        if self.directory.ticket() == self.ticket { Some(answer) } else { None }
+    }
+}
+
+impl Node {
+    /// Begins a read, if this node answers for all these slots. A node that has all slots does not even compute them.
+    #[inline]
+    pub(in crate::node) fn begin_read(
+        &self,
+        mut slots: impl Iterator<Item = usize>,
+    ) -> Option<LocalRead<'_>> {
+        let directory = &*self.0.directory;
+        // The ticket comes first, so that it also covers a slot that leaves during the check.
+        let ticket = directory.ticket();
+        let is_here = ticket.is_for_all() || slots.all(|slot| directory.has(slot));
+        is_here.then_some(LocalRead { directory, ticket })
+    }
+
+    /// Reads something of these posts that can't be sent between nodes, such as a list of this process's user numbers.
+    /// Returns `None` unless this node answers for all the posts. The caller then has to ask a query.
+    pub async fn snapshot<T: Send + 'static>(
+        &self,
+        posts: &[PostId<'_>],
+        work: impl FnOnce() -> u64,
+        read: impl FnOnce(&State, &[PostId<'_>]) -> T + Send + 'static,
+    ) -> Option<T> {
+        let local = self.begin_read(posts.iter().map(|&post| self.state().slot(post)))?;
+        let work = work();
+        if work <= SHORT_WORK_MAX {
+            return local.finish(read(self.state(), posts));
+        }
+        // The blocking thread can outlive the request, so it needs its own copy of the ids.
+        let posts: Vec<String> = posts.iter().map(|post| post.as_str().to_owned()).collect();
+        let snapshot = self.scan(work, move |state| {
+            let posts = posts.iter().map(|post| PostId::new(post).expect("the id was valid"));
+            read(state, &Vec::from_iter(posts))
+        });
+        local.finish(snapshot.await)
+    }
+
+    /// Runs a function with so much work: at once if it is short, and else on a blocking thread.
+    pub async fn scan<T: Send + 'static>(
+        &self,
+        work: u64,
+        scan: impl FnOnce(&State) -> T + Send + 'static,
+    ) -> T {
+        if work <= SHORT_WORK_MAX {
+            return scan(self.state());
+        }
+        let lane = &self.0.long_reads.0[LANES.partition_point(|&work_max| work_max < work)];
+        let permit = lane.clone().acquire_owned().await.expect("it is never closed");
+        let state = self.state().clone();
+        let scanned = tokio::task::spawn_blocking(move || {
+            // The read goes on when the client disconnects, so it must keep the permit.
+            let _permit = permit;
+            scan(&state)
+        });
+        scanned.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
+    }
+}
