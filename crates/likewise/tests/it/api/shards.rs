@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use likewise_harness::cluster::wait_until_formed;
+use likewise_replica::limits::FORWARDED_ANSWER_BYTES_MAX;
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
@@ -149,5 +150,25 @@ fn a_bulk_write_unlikes_what_it_has_liked_before() {
         for post in &posts {
             assert_eq!(clients[0].get(&format!("/v1/posts/{post}")).json()["likes"], 0, "{round}");
         }
+    }
+}
+
+#[test]
+fn every_node_lists_reactions_that_exceed_a_message_between_nodes() {
+    let (nodes, _folder) = sharded::start(&["a1", "b1"], &["--in-memory"]);
+    wait_until_formed(&nodes.iter().collect::<Vec<_>>());
+    let mut writer = Client::connect(sharded::address(&nodes[0]));
+    let kinds = Vec::from_iter((0..15_000).map(|number| format!("{number:k>250}")));
+    assert!(kinds.concat().len() > FORWARDED_ANSWER_BYTES_MAX);
+    for kinds in kinds.chunks(3_000) {
+        let line = |kind| format!("{}\n", json!({"post": "p", "user": "ann", "kind": kind}));
+        let written = writer.post("/v1/likes", &String::from_iter(kinds.iter().map(line)));
+        assert_eq!(written.json()["changed"], kinds.len());
+    }
+    let counts = Value::from_iter(kinds.iter().map(|kind| (kind.clone(), 1)));
+    for node in &nodes {
+        let answer = Client::connect(sharded::address(node)).get("/v1/posts/p/reactions");
+        assert_eq!(answer.status, 200, "{}", answer.text());
+        assert!(answer.json()["kinds"] == counts, "some kinds are missing");
     }
 }

@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use super::client::{Client, Served, TIMEOUT, untimed};
 
 mod erasure;
+mod moving;
 mod shards;
 
 /// An event as it was received.

@@ -182,3 +182,20 @@ fn a_feed_says_who_of_some_friends_likes_each_post() {
     let refused = client.post("/v1/query", &many).problem(400, "invalid-body");
     assert!(refused.contains("names 5001 users; name at most 5000"), "{refused}");
 }
+
+/// No time can be 0, so the first step of a history from 1970 begins a second late. The other steps must not.
+#[test]
+fn a_like_at_the_start_of_a_step_counts_for_that_step_in_a_history_from_1970() {
+    let served = Served::start();
+    let mut client = served.client();
+    // This is 680 times 30 days after the start of 1970.
+    let start = "2025-11-08T00:00:00Z";
+    write_at(&mut client, &[("ann", start)]);
+    for kind in ["like", "*"] {
+        let path = format!("/v1/posts/p/history?since=100y&step=30d&kind={kind}");
+        let history = client.get(&path).json();
+        let steps = history["steps"].as_array().unwrap().iter();
+        let liked = Vec::from_iter(steps.filter(|step| step["likes"] != 0));
+        assert_eq!(liked, [&json!({"at": start, "likes": 1})], "kind={kind}");
+    }
+}
