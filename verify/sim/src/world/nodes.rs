@@ -126,6 +126,18 @@ impl World {
         }
     }
 
+    fn new_replica(&mut self, machine: usize, node: NodeId, found: &Found) -> Replica {
+        let quorum_config =
+            self.quorum_config(machine, found.incarnation, found.identities.as_deref());
+        let replica = Replica::with_bounds(node, found.state.clone(), self.options.bounds);
+        let saved = found.storage.as_ref().and_then(|storage| storage.placement.as_deref());
+        let saved = saved.map(|it| Saved::decode(it, &found.state).expect("a node has written it"));
+        match quorum_config {
+            Some(config) => replica.with_voters(node, config),
+            None => replica.with_shard(node, &self.machines[machine].own, saved),
+        }
+    }
+
     pub(super) fn start(&mut self, machine: usize, epoch: u64) {
         let it = &self.machines[machine];
         if it.epoch != epoch || it.node.is_some() || it.is_gone {
@@ -153,15 +165,7 @@ impl World {
         let me = Peer { node, name, http, incarnation, takes_contexts, shard, can_move };
         let identity = Identity { node, incarnation, address };
         let is_alone = !has_seeds && it.known_addresses.is_empty();
-        let bounds = self.options.bounds;
-        let quorum_config = self.quorum_config(machine, incarnation, found.identities.as_deref());
-        let replica = Replica::with_bounds(node, found.state.clone(), bounds);
-        let saved = found.storage.as_ref().and_then(|storage| storage.placement.as_deref());
-        let saved = saved.map(|it| Saved::decode(it, &found.state).expect("a node has written it"));
-        let replica = match quorum_config {
-            Some(config) => replica.with_voters(node, config),
-            None => replica.with_shard(node, &self.machines[machine].own, saved),
-        };
+        let replica = self.new_replica(machine, node, &found);
         let seed = self.rng.u64();
         let mark = self.model.digest(&found.state);
         let node = Node {

@@ -8,7 +8,7 @@ use likewise_replica::request::answer::Answer;
 use likewise_replica::request::error::RequestError;
 use likewise_replica::request::id::RequestId;
 use likewise_replica::request::trace::TraceContext;
-use likewise_replica::request::write::{Refusal, Writes};
+use likewise_replica::request::write::{Outcome, Refusal, Writes};
 use likewise_state::length::CausalLength;
 
 use super::{Event, World};
@@ -139,10 +139,21 @@ impl World {
                 return self.refuse(client, operation);
             }
         };
+        self.writes_answered(machine, request, RequestRef { client, operation }, &outcomes);
+    }
+
+    /// Checks the outcomes of a client's likes and unlikes, and sends the answer to the client.
+    fn writes_answered(
+        &mut self,
+        machine: usize,
+        request: RequestId,
+        RequestRef { client, operation }: RequestRef,
+        outcomes: &[Outcome],
+    ) {
         let writes = self.clients[client].operations[operation].writes.clone();
         let mut lengths = Vec::with_capacity(writes.len());
         let mut is_whole = true;
-        for (write, outcome) in writes.iter().zip(&outcomes) {
+        for (write, outcome) in writes.iter().zip(outcomes) {
             if matches!(outcome, Err(refusal) if refusal.is_temporary()) {
                 self.check_failure(machine, *outcome == Err(Refusal::ShardUnreachable));
                 is_whole = false;
