@@ -3,6 +3,7 @@
 
 mod growth;
 mod journal;
+mod queries;
 mod redis;
 mod replica;
 mod state;
@@ -19,9 +20,16 @@ pub(crate) struct Scenario {
 
 /// All scenarios.
 pub(crate) fn all() -> impl Iterator<Item = &'static Scenario> {
-    [state::SCENARIOS, growth::SCENARIOS, replica::SCENARIOS, journal::SCENARIOS, redis::SCENARIOS]
-        .into_iter()
-        .flatten()
+    [
+        state::SCENARIOS,
+        queries::SCENARIOS,
+        growth::SCENARIOS,
+        replica::SCENARIOS,
+        journal::SCENARIOS,
+        redis::SCENARIOS,
+    ]
+    .into_iter()
+    .flatten()
 }
 
 /// How often a scenario repeats a short operation, to include the amortised cost of rare work, such as the growth of a

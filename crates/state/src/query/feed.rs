@@ -18,8 +18,8 @@ pub const AMONG_POSTS_MAX: usize = 500;
 
 /// The likes of many posts, as a feed needs them.
 ///
-/// The feed of one [`Kind`] is cheaper than that of [`FeedKinds`](super::kinds::FeedKinds): it prefetches the posts, and
-/// allocates nothing for a post.
+/// The feed of one [`Kind`] prefetches its posts and allocates nothing for a post, unlike that of
+/// [`FeedKinds`](super::kinds::FeedKinds).
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(bound(deserialize = "K: Deserialize<'de>"))]
 pub struct Feed<'a, K = Kind<'a>> {
