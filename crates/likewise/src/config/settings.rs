@@ -304,47 +304,23 @@ pub(crate) const HEADINGS: [(&str, &str); 8] = [
 ];
 
 impl Settings {
-    /// The default values.
+    /// The default values. All other settings are unset.
     #[must_use]
     pub fn defaults() -> Self {
         let visitor = VisitorLimits::default();
         Self {
             name: Some(host_name()),
             http: Some("127.0.0.1:8080".to_owned()),
-            redis: None,
             data: Some(PathBuf::from("./likewise-data")),
             in_memory: Some(false),
             durability: Some("always".to_owned()),
             erase_within: Some("24h".to_owned()),
-            keep_changes: None,
-            memory_max: None,
             cluster_name: Some("likewise".to_owned()),
-            cluster: None,
-            advertise: None,
-            advertise_http: None,
-            join: None,
             expect_nodes: Some(1),
-            cluster_key_file: None,
             insecure: Some(false),
-            shards: None,
-            shard: None,
-            voters: None,
             consistency: Some(Consistency::Local.as_str().to_owned()),
-            tokens_file: None,
-            jwks_file: None,
-            jwks_url: None,
-            jwks_ca_file: None,
-            jwt_issuer: None,
-            jwt_audience: None,
-            jwt_audience_claim: None,
-            jwt_user_claim: None,
-            public: None,
             anonymous: Some(false),
-            anonymous_secret_file: None,
             anonymous_per_day: Some(visitor.anonymous_per_day),
-            visitor_prefixes: None,
-            private_kinds: None,
-            kinds: None,
             visitor_changes_per_day: Some(visitor.changes_per_day),
             visitor_work_per_minute: Some(
                 humantime::format_duration(visitor.work_per_minute).to_string(),
@@ -353,21 +329,13 @@ impl Settings {
             visitor_requests_max: Some(visitor.requests_max),
             visitor_streams_max: Some(visitor.streams_max),
             connections_max: Some(10_000),
-            buffers_max: None,
             idle_timeout: Some("75s".to_owned()),
-            tls_certificate_file: None,
-            tls_key_file: None,
-            cors_origins: None,
-            rate_limit: None,
-            rate_limit_burst: None,
-            trusted_proxies: None,
             access_log: Some(false),
-            connection_age_max: None,
             drain_delay: Some("0s".to_owned()),
             log_format: Some("human".to_owned()),
             log: Some("info".to_owned()),
-            trace_endpoint: None,
             trace_ratio: Some(Ratio::ALL),
+            ..Self::default()
         }
     }
 
