@@ -1,6 +1,7 @@
 //! Validates the settings for TLS and the HTTP middleware: CORS, rate limits, proxies, access log, connections.
 
 use std::net::Ipv6Addr;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use axum::http::HeaderValue;
@@ -17,20 +18,17 @@ use crate::config::settings::Settings;
 /// The highest rate and burst. No node can answer more requests, so a higher limit would have no effect.
 const RATE_MAX: u32 = 1_000_000;
 
-/// The shortest idle timeout. Less would close connections between the requests of a page.
-const IDLE_TIMEOUT_MIN: Duration = Duration::from_secs(1);
-
-/// The longest idle timeout. Connections that were lost unnoticed stay open as long.
-const IDLE_TIMEOUT_MAX: Duration = Duration::from_secs(3_600);
+/// The idle timeouts. Less would close connections between the requests of a page, and connections that were lost
+/// unnoticed stay open as long as the timeout.
+const IDLE_TIMEOUT: RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_hours(1);
 
 /// The longest drain delay. Supervisors kill a node that takes longer to stop.
 const DRAIN_DELAY_MAX: Duration = Duration::from_secs(600);
 
-/// The lowest limit for the age of a connection. With less, each request would need a new one.
-const CONNECTION_AGE_MIN: Duration = Duration::from_millis(100);
-
-/// The highest limit for the age of a connection. No node runs longer than that without an update.
-const CONNECTION_AGE_MAX: Duration = Duration::from_secs(365 * 24 * 3_600);
+/// The limits for the age of a connection. With less, each request would need a new connection, and no node runs
+/// longer without an update.
+const CONNECTION_AGE: RangeInclusive<Duration> =
+    Duration::from_millis(100)..=Duration::from_hours(365 * 24);
 
 /// Validates these settings.
 pub(super) fn edge(settings: &Settings) -> Result<MiddlewareConfig, ConfigError> {
@@ -141,36 +139,33 @@ fn networks(values: &[String]) -> Result<Vec<IpNet>, ConfigError> {
     values.iter().map(network).collect()
 }
 
-fn time(setting: &'static str, value: &str) -> Result<Duration, ConfigError> {
-    let remedy = "use a number and a unit, such as 500ms, 5s or 10m";
-    humantime::parse_duration(value).map_err(|_| invalid(setting, value, remedy))
+/// Parses a time. The `remedy` is for a time that is out of the `range`.
+fn time(
+    setting: &'static str,
+    value: &str,
+    range: RangeInclusive<Duration>,
+    remedy: &str,
+) -> Result<Duration, ConfigError> {
+    match humantime::parse_duration(value) {
+        Ok(time) if range.contains(&time) => Ok(time),
+        Ok(_) => Err(invalid(setting, value, remedy)),
+        Err(_) => Err(invalid(setting, value, "use a number and a unit, such as 500ms, 5s or 10m")),
+    }
 }
 
 fn age(value: &str) -> Result<Duration, ConfigError> {
-    let age = time("connection-age-max", value)?;
-    if (CONNECTION_AGE_MIN..=CONNECTION_AGE_MAX).contains(&age) {
-        return Ok(age);
-    }
     let remedy = "use a time from 100ms to 365days, ideally minutes, such as 10m";
-    Err(invalid("connection-age-max", value, remedy))
+    time("connection-age-max", value, CONNECTION_AGE, remedy)
 }
 
 /// The time after which an idle connection of a client is closed.
 pub(super) fn idle_timeout(value: &str) -> Result<Duration, ConfigError> {
-    let timeout = time("idle-timeout", value)?;
-    if (IDLE_TIMEOUT_MIN..=IDLE_TIMEOUT_MAX).contains(&timeout) {
-        return Ok(timeout);
-    }
     let remedy = "use a time from 1s to 1h, longer than load balancers keep their connections";
-    Err(invalid("idle-timeout", value, remedy))
+    time("idle-timeout", value, IDLE_TIMEOUT, remedy)
 }
 
 fn drain_delay(value: &str) -> Result<Duration, ConfigError> {
-    let delay = time("drain-delay", value)?;
-    if delay <= DRAIN_DELAY_MAX {
-        return Ok(delay);
-    }
     let remedy = "use at most 10m: load balancers react within seconds, and supervisors kill a node that takes \
                   too long to stop";
-    Err(invalid("drain-delay", value, remedy))
+    time("drain-delay", value, Duration::ZERO..=DRAIN_DELAY_MAX, remedy)
 }
