@@ -60,11 +60,11 @@ pub enum Command {
     /// Measure the throughput and latency of a node; writes likes to posts named `bench-…`
     Bench(BenchArgs),
     /// Check whether a node is ready; the exit code is 0 if it is
-    Health(HealthArgs),
+    Health(NodeArgs),
     /// Show the members of a cluster and their states
     Members(MembersArgs),
     /// Make a node leave its cluster cleanly, and stop it
-    Leave(LeaveArgs),
+    Leave(NodeArgs),
     /// Remove a member that is down or has left, and will not come back
     Forget(ForgetArgs),
     /// List, open or close shards, while clients go on
@@ -198,28 +198,12 @@ pub struct BenchArgs {
     pub node: NodeArgs,
 }
 
-/// `likewise health`
-#[derive(Debug, clap::Args)]
-pub struct HealthArgs {
-    /// The node.
-    #[command(flatten)]
-    pub node: NodeArgs,
-}
-
 /// `likewise members`
 #[derive(Debug, clap::Args)]
 pub struct MembersArgs {
     /// Print the node's answer as JSON
     #[arg(long)]
     pub json: bool,
-    /// The node.
-    #[command(flatten)]
-    pub node: NodeArgs,
-}
-
-/// `likewise leave`
-#[derive(Debug, clap::Args)]
-pub struct LeaveArgs {
     /// The node.
     #[command(flatten)]
     pub node: NodeArgs,

@@ -3,7 +3,7 @@
 use likewise_api::wording::counted;
 use likewise_api::writes::{ClearedAnswer, DeletedAnswer, WrittenAnswer};
 
-use crate::args::{Command, ConsistencyArgs, DeleteArgs, HealthArgs, WriteArgs};
+use crate::args::{Command, ConsistencyArgs, DeleteArgs, NodeArgs, WriteArgs};
 use crate::client::answer::Answer;
 use crate::client::trust::{Trust, is_loopback};
 use crate::client::{Client, encoded};
@@ -116,13 +116,13 @@ fn delete(args: &DeleteArgs) -> Result<(), ClientError> {
     print(format!("{post} {}\n", if deleted { "is deleted" } else { "takes likes" }))
 }
 
-fn health(args: &HealthArgs) -> Result<(), ClientError> {
+fn health(node: &NodeArgs) -> Result<(), ClientError> {
     // Health checks need no token. On this machine they accept any certificate, because the node's own one is for the
     // name that its clients use, and nothing secret is sent.
-    let trust = match Trust::of(&args.node) {
-        Trust::PublicCas if is_loopback(&args.node.url) => Trust::Any,
+    let trust = match Trust::of(node) {
+        Trust::PublicCas if is_loopback(&node.url) => Trust::Any,
         trust => trust,
     };
-    let answer = Client::trusting(&args.node.url, &trust)?.once("/readyz")?;
+    let answer = Client::trusting(&node.url, &trust)?.once("/readyz")?;
     print(format!("{}\n", answer.trim_end()))
 }

@@ -3,7 +3,7 @@
 use likewise_api::cluster::{ClusterAnswer, LeaveAnswer, MemberAnswer, VoterAnswer};
 use likewise_api::wording::sanitized;
 
-use crate::args::{ForgetArgs, LeaveArgs, MembersArgs};
+use crate::args::{ForgetArgs, MembersArgs, NodeArgs};
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
 use crate::output::print;
@@ -78,8 +78,8 @@ pub(super) fn table(rows: &[Vec<String>]) -> String {
 }
 
 /// `likewise leave`
-pub(super) fn leave(args: &LeaveArgs) -> Result<(), ClientError> {
-    let client = Client::of(&args.node)?;
+pub(super) fn leave(node: &NodeArgs) -> Result<(), ClientError> {
+    let client = Client::of(node)?;
     let answer = client.post("/v1/cluster/leave", "application/json", b"")?;
     let LeaveAnswer { leaving: name } = answer.read()?;
     print(format!("{name} is leaving: it replicates its last changes and then stops\n"))
