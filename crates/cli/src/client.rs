@@ -167,13 +167,9 @@ impl Client {
     /// # Errors
     /// If the node can't be reached or refuses the request.
     pub fn stream(&self, path: &str) -> Result<impl Read + use<>, ClientError> {
-        let mut response =
+        let response =
             self.retry_unless("/problems/not-ready", || self.agent.get(self.at(path)).call())?;
-        if !response.status().is_success() {
-            let text = self.text(&mut response)?;
-            return Err(refused(response.status(), &text));
-        }
-        Ok(response.into_body().into_reader())
+        Ok(self.accepted(response)?.into_body().into_reader())
     }
 
     /// GET of a stream of events, after the one with this id. It ends after a few minutes, because a client can't
@@ -182,7 +178,7 @@ impl Client {
     /// # Errors
     /// If the node can't be reached or refuses the request.
     pub fn events(&self, path: &str, id: Option<&str>) -> Result<BodyReader<'static>, ClientError> {
-        let mut response = self.with_retries(|| {
+        let response = self.with_retries(|| {
             let request = self.agent.get(self.at(path));
             let request = request.config().timeout_recv_body(Some(STREAM_TIMEOUT)).build();
             match id {
@@ -190,11 +186,7 @@ impl Client {
                 None => request.call(),
             }
         })?;
-        if !response.status().is_success() {
-            let text = self.text(&mut response)?;
-            return Err(refused(response.status(), &text));
-        }
-        Ok(response.into_body().into_reader())
+        Ok(self.accepted(response)?.into_body().into_reader())
     }
 
     /// GET of a text, without retries: the caller wants the current answer, also if that is 503.
@@ -215,13 +207,17 @@ impl Client {
     }
 
     fn whole(&self, sent: Result<Response<Body>, ureq::Error>) -> Result<String, ClientError> {
-        let mut response = sent.map_err(|source| self.unreachable(source))?;
-        let text = self.text(&mut response)?;
+        let response = sent.map_err(|source| self.unreachable(source))?;
+        self.text(&mut self.accepted(response)?)
+    }
+
+    /// Passes on a successful response, and turns any other into the node's refusal.
+    fn accepted(&self, mut response: Response<Body>) -> Result<Response<Body>, ClientError> {
         if response.status().is_success() {
-            Ok(text)
-        } else {
-            Err(refused(response.status(), &text))
+            return Ok(response);
         }
+        let text = self.text(&mut response)?;
+        Err(refused(response.status(), &text))
     }
 
     fn at(&self, path: &str) -> String {
