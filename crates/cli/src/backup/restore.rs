@@ -2,7 +2,7 @@
 //!
 //! Sending a block twice has no effect, so an interrupted restore can simply be started again.
 
-use std::io::{self, Read, Seek, Write};
+use std::io::{self, Read, Seek};
 
 use indicatif::ProgressBar;
 use likewise_api::wording::counted;
@@ -24,7 +24,7 @@ use crate::backup::target::Target;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::error::target::TargetError;
-use crate::output::print;
+use crate::output::{note, print};
 use crate::transfer::{BLOCK_BYTES, is_dash, progress};
 
 /// Bytes of blocks per request, or one block more. Small enough for a smooth progress bar and for
@@ -71,10 +71,9 @@ fn from_file(
     let name = args.file.display().to_string();
     let piece = args.file.file_name().and_then(|name| Piece::parse(name.to_str()?));
     if piece.is_some() && !args.check {
-        let _ = writeln!(
-            io::stderr(),
+        note(&format!(
             "warning: {name} is only a piece of a continuous backup; for all of it, name the target, two levels above"
-        );
+        ));
     }
     if let Some(client) = client.filter(|_| args.anew) {
         return anew::run(args, client, |visit| {
@@ -254,11 +253,10 @@ impl<'a> Sent<'a> {
     ) -> Result<(), ClientError> {
         let Self { entries, changed, void, .. } = *self;
         if void > 0 {
-            let _ = writeln!(
-                io::stderr(),
+            note(&format!(
                 "later clears, deletions or erasures keep {} away; to undo one, add --anew with --post or --user",
                 counted(void, "like")
-            );
+            ));
         }
         if args.json {
             summary["restored"] = json!(entries);

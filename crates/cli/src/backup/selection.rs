@@ -1,6 +1,5 @@
 //! The pieces of a target that a restore needs for the state at some time.
 
-use std::io::{self, Write};
 use std::thread;
 
 use jiff::{SignedDuration, Timestamp};
@@ -15,6 +14,7 @@ use crate::backup::series::{Series, SeriesName};
 use crate::backup::target::Target;
 use crate::error::ClientError;
 use crate::error::target::TargetError;
+use crate::output::note;
 use crate::transfer::progress;
 
 /// How many pieces are fetched at once, and held in memory. Most are so small that the round trip is all their cost.
@@ -56,11 +56,10 @@ impl<'a> Selection<'a> {
             later.pieces.retain(|piece| later.name != state.name || piece.time > end);
         }
         if until.is_some_and(|until| until.duration_since(point) > AGE_EXPECTED_MAX) {
-            let _ = writeln!(
-                io::stderr(),
+            note(&format!(
                 "warning: the last complete state before {end:.3} is that of {point:.3}; the follower was not running or \
                  was behind, or its last pieces are lost"
-            );
+            ));
         }
         Ok(Self { state, point, later })
     }

@@ -1,7 +1,6 @@
 //! `likewise erase`: clears, erases and opens users, and waits until no member has the id on disk.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{self, Write};
 use std::thread::sleep;
 use std::time::Duration;
 
@@ -13,7 +12,7 @@ use serde::Deserialize;
 use crate::args::{EraseArgs, NodeArgs};
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
-use crate::output::print_and_go_on;
+use crate::output::{note, print_and_go_on};
 
 /// The time between two questions to all members grows from the first to the second.
 const INTERVALS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(60)];
@@ -51,7 +50,7 @@ fn wait(client: &Client, node: &NodeArgs, path: &str) -> Result<(), ClientError>
             Err(error) => return Err(error),
         };
         if left != waiting_for {
-            let _ = writeln!(io::stderr(), "waiting for {left}");
+            note(&format!("waiting for {left}"));
             interval = INTERVALS[0];
             waiting_for = left;
         }
@@ -60,7 +59,7 @@ fn wait(client: &Client, node: &NodeArgs, path: &str) -> Result<(), ClientError>
     }
     print_and_go_on("no member has the id any more\n")?;
     let names: BTreeSet<&str> = erasure.members.values().map(Member::name).collect();
-    let _ = writeln!(io::stderr(), "confirmed by {}", Vec::from_iter(names).join(", "));
+    note(&format!("confirmed by {}", Vec::from_iter(names).join(", ")));
     Ok(())
 }
 
@@ -113,7 +112,7 @@ impl Erasure<'_> {
         let user: UserAnswer<'_> = answer.read()?;
         if !user.erased || user.likes != 0 {
             // The node that took the erasure had missed a reopening, which wins.
-            let _ = writeln!(io::stderr(), "the erasure was superseded; erasing the user again");
+            note("the erasure was superseded; erasing the user again");
             self.client.delete(self.path)?;
         }
         let mut asked = BTreeSet::new();

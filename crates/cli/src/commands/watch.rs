@@ -1,6 +1,6 @@
 //! `likewise watch`: prints likes and unlikes as they happen, one per line.
 
-use std::io::{self, BufRead, BufReader, Read, Write};
+use std::io::{BufRead, BufReader, Read};
 use std::time::{Duration, Instant};
 
 use likewise_api::events::{ChangeData, CountData, GapData};
@@ -13,7 +13,7 @@ use crate::args::reads::WatchArgs;
 use crate::client::failover::Backoff;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
-use crate::output::print;
+use crate::output::{note, print};
 
 /// The shortest time between two streams.
 const STREAM_INTERVAL: Duration = Duration::from_secs(1);
@@ -55,8 +55,7 @@ fn reconnect(
         match client.events(path, id) {
             Err(ClientError::Unreachable { source, .. }) => {
                 let (url, wait) = (client.url(), backoff.next_wait());
-                let _ =
-                    writeln!(io::stderr(), "can't reach {url} ({source}); retrying in {wait:?}");
+                note(&format!("can't reach {url} ({source}); retrying in {wait:?}"));
                 std::thread::sleep(wait);
             }
             result => return result,
