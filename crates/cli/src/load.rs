@@ -11,11 +11,9 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use hdrhistogram::Histogram;
-use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
-use tokio_rustls::TlsConnector;
 
 /// How long one answer may take. A slower one ends the measurement with an error.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
@@ -75,24 +73,6 @@ pub async fn run<T: Talk>(
     let mut connected = Vec::with_capacity(talks.len());
     for talk in talks {
         connected.push((connect(address).await?, talk));
-    }
-    drive(connected, time).await
-}
-
-/// Like [`run`], over TLS. The certificate of the node must have this name. Handshakes are not measured.
-///
-/// # Errors
-/// As for [`run`], and if the certificate is not trusted.
-pub async fn run_under_tls<T: Talk>(
-    address: SocketAddr,
-    tls: &TlsConnector,
-    name: &ServerName<'static>,
-    talks: Vec<T>,
-    time: Duration,
-) -> io::Result<Measured> {
-    let mut connected = Vec::with_capacity(talks.len());
-    for talk in talks {
-        connected.push((tls.connect(name.clone(), connect(address).await?).await?, talk));
     }
     drive(connected, time).await
 }

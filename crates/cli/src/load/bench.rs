@@ -10,7 +10,7 @@ use rustls::pki_types::ServerName;
 use tokio_rustls::TlsConnector;
 
 use super::http::{Http, request_with};
-use super::{Measured, run as run_load, run_under_tls};
+use super::{Measured, connect, drive, run as run_load};
 use crate::args::BenchArgs;
 use crate::client::Client;
 use crate::client::trust::{Trust, host};
@@ -115,12 +115,15 @@ async fn measure(
             true
         })
     };
-    let talks = (0..connections).map(talk).collect();
+    let talks: Vec<_> = (0..connections).map(talk).collect();
     let time = Duration::from_secs(seconds.into());
-    match &node.tls {
-        None => run_load(node.address, talks, time).await,
-        Some((tls, name)) => run_under_tls(node.address, tls, name, talks, time).await,
+    let Some((tls, name)) = &node.tls else { return run_load(node.address, talks, time).await };
+    // All connections are opened first, so that the handshakes are not measured.
+    let mut connected = Vec::new();
+    for talk in talks {
+        connected.push((tls.connect(name.clone(), connect(node.address).await?).await?, talk));
     }
+    drive(connected, time).await
 }
 
 /// The TLS connector and the server name, if the URL starts with https.
