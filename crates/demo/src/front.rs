@@ -14,7 +14,6 @@
 
 use std::net::{IpAddr, SocketAddr};
 use std::pin::pin;
-use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
@@ -33,7 +32,6 @@ use likewise_server::http::assets;
 use likewise_server::listener;
 use serde_json::{Value, json};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tower::Service;
 
@@ -97,25 +95,16 @@ impl Front {
     /// Serves until `stop`, which also ends open requests.
     pub(crate) async fn serve(self, playground: Playground, stop: impl Future<Output = ()>) {
         let router = router(App { playground, client: http_client() });
-        let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
         let mut connections = JoinSet::new();
         let mut stop = pin!(stop);
         loop {
-            let accepted = async {
-                let permit =
-                    permits.clone().acquire_owned().await.expect("the semaphore is never closed");
-                (permit, self.listener.accept().await)
-            };
+            let has_room = connections.len() < CONNECTIONS_MAX;
             tokio::select! {
                 () = &mut stop => return,
                 Some(_) = connections.join_next() => {}
-                (permit, accepted) = accepted => match accepted {
+                accepted = self.listener.accept(), if has_room => match accepted {
                     Ok((stream, _)) => {
-                        let router = router.clone();
-                        connections.spawn(async move {
-                            serve_connection(stream, router).await;
-                            drop(permit);
-                        });
+                        connections.spawn(serve_connection(stream, router.clone()));
                     }
                     Err(_) => tokio::time::sleep(ACCEPT_PAUSE).await,
                 },
