@@ -3,9 +3,6 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use axum::body::Body;
-use http_body_util::{BodyExt, Limited};
-use hyper::Request;
 use likewise_api::cluster::{ClusterAnswer, MemberAnswer};
 use likewise_api::posts::{LikersAnswer, PostAnswer};
 use likewise_cli::client::answer::Answer;
@@ -14,23 +11,17 @@ use likewise_cli::client::metrics_text::parse;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
-use tokio::time::timeout;
 
 use crate::node::{Condition, Node};
-use crate::proxy::{HttpClient, http_client};
 
 /// How long a node may take to answer. After that its state is unknown.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// The largest answer, in bytes. The metrics of a node in a cluster of 32 are smaller.
-const ANSWER_BYTES_MAX: usize = 4 << 20;
 
 /// The users of each node who are shown.
 const NEWEST_MAX: usize = 32;
 
 /// Collects the state of the nodes.
 pub(crate) struct Sampler {
-    client: HttpClient,
     repair: Mutex<Repair>,
 }
 
@@ -68,7 +59,7 @@ struct NodeState {
 
 impl Sampler {
     pub(crate) fn new(nodes: usize) -> Self {
-        Self { client: http_client(), repair: Mutex::new(Repair::new(nodes, Instant::now())) }
+        Self { repair: Mutex::new(Repair::new(nodes, Instant::now())) }
     }
 
     /// Resets the cost of repair, before a heal.
@@ -92,8 +83,7 @@ impl Sampler {
         ];
         let mut conditions: Vec<_> =
             nodes.iter().map(|node| (node.condition(), NodeState::default())).collect();
-        let client = &self.client;
-        let ask = |node| state_of(client.clone(), node, paths.clone());
+        let ask = |node| state_of(node, paths.clone());
         for (index, state) in ask_running(nodes, ask).await {
             conditions[index].1 = state;
         }
@@ -117,11 +107,7 @@ impl Sampler {
 
     /// Reads the counters of all running nodes.
     async fn update_cost(&self, nodes: &[Arc<Node>]) {
-        let client = &self.client;
-        let ask = |node: Arc<Node>| {
-            let client = client.clone();
-            async move { ask(&client, &node, "/metrics").await.as_deref().map(read_cost) }
-        };
+        let ask = |node| async move { ask(node, "/metrics").await.as_deref().map(read_cost) };
         for (index, cost) in ask_running(nodes, ask).await {
             if let Some(cost) = cost {
                 self.repair.lock().add(index, cost);
@@ -192,9 +178,9 @@ where
 }
 
 /// The state of a node. The paths are those of the post and of its newest likes.
-async fn state_of(client: HttpClient, node: Arc<Node>, [post, newest]: [String; 2]) -> NodeState {
+async fn state_of(node: Arc<Node>, [post, newest]: [String; 2]) -> NodeState {
     let read = async |path: &str| {
-        let text = ask(&client, &node, path).await?;
+        let text = ask(Arc::clone(&node), path).await?;
         Answer::parse(node.client.url(), text).ok()
     };
     let (post, newest, cluster) = tokio::join!(read(&post), read(&newest), read("/v1/cluster"));
@@ -211,18 +197,10 @@ async fn state_of(client: HttpClient, node: Arc<Node>, [post, newest]: [String; 
 }
 
 /// The text of an answer, if it arrives in time.
-async fn ask(client: &HttpClient, node: &Node, path: &str) -> Option<String> {
-    let uri = format!("http://{}{path}", node.authority());
-    let request = Request::get(uri).body(Body::empty()).ok()?;
-    let answered = async {
-        let answer = client.request(request).await.ok()?;
-        if !answer.status().is_success() {
-            return None;
-        }
-        let body = Limited::new(answer.into_body(), ANSWER_BYTES_MAX).collect().await.ok()?;
-        String::from_utf8(body.to_bytes().to_vec()).ok()
-    };
-    timeout(ANSWER_TIMEOUT, answered).await.ok()?
+async fn ask(node: Arc<Node>, path: &str) -> Option<String> {
+    let path = path.to_owned();
+    let request = move || node.client.within(ANSWER_TIMEOUT, &path).ok();
+    tokio::task::spawn_blocking(request).await.ok()?
 }
 
 fn read_cost(metrics: &str) -> Cost {
