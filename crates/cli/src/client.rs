@@ -61,7 +61,7 @@ impl Client {
     /// # Errors
     /// If the URL is invalid, or the certificates or the token can't be read.
     pub fn of(node: &NodeArgs) -> Result<Self, ClientError> {
-        let token = Token::find(node.token_file.as_deref()).map_err(ClientError::Token)?;
+        let token = Token::find(node.token_file.as_deref())?;
         Self::with(&node.url, &Trust::of(node), token)
     }
 
@@ -79,7 +79,7 @@ impl Client {
     }
 
     fn with(url: &str, trust: &Trust, token: Option<Token>) -> Result<Self, ClientError> {
-        let wrong = |remedy| Err(ClientError::Url { url: url.to_owned(), remedy });
+        let wrong = |remedy| Err(ClientError::url(url, remedy));
         let parts = url.split_once("://").filter(|(scheme, _)| matches!(*scheme, "http" | "https"));
         let Some((scheme, authority)) = parts else {
             return wrong("start it with http:// or https://, as in http://127.0.0.1:8080");

@@ -10,26 +10,16 @@ use ureq::http::StatusCode;
 
 use crate::error::consumer::ConsumerError;
 use crate::error::target::TargetError;
-use crate::error::token::TokenError;
 
 pub mod consumer;
 pub mod target;
-pub mod token;
 
 /// Why a command failed.
 #[derive(Debug, Error)]
 pub enum ClientError {
-    /// The URL can't be that of a node.
-    #[error("invalid URL {url:?}: {remedy}")]
-    Url {
-        /// The URL.
-        url: String,
-        /// What to use instead.
-        remedy: &'static str,
-    },
-    /// The client token is missing or invalid.
-    #[error(transparent)]
-    Token(TokenError),
+    /// An argument, a variable or a file that they name is invalid. The text says what to use instead.
+    #[error("{0}")]
+    Usage(String),
     /// A consumer of the change feed failed.
     #[error(transparent)]
     Consumer(#[from] ConsumerError),
@@ -158,11 +148,6 @@ pub enum ClientError {
     /// A bucket or the target of a continuous backup can't be used.
     #[error(transparent)]
     Target(#[from] TargetError),
-    /// Standard input can't be restored: it can be read only once, and a backup is verified first.
-    #[error(
-        "can't restore from standard input, because a backup is verified before it is restored; use a file"
-    )]
-    Unchecked,
 }
 
 impl ClientError {
@@ -172,11 +157,15 @@ impl ClientError {
         match self {
             Self::Interrupted { cause, .. } => cause.exit_code(),
             Self::Consumer(error) => error.exit_code(),
-            Self::Url { .. } | Self::Token(_) | Self::Unchecked => 2,
-            Self::Target(TargetError::Usage(_)) => 2,
+            Self::Usage(_) => 2,
             Self::Unreachable { .. } => 3,
             _ => 1,
         }
+    }
+
+    /// The error for a URL that can't be that of a node.
+    pub(crate) fn url(url: &str, remedy: &str) -> Self {
+        Self::Usage(format!("invalid URL {url:?}: {remedy}"))
     }
 
     /// Adds to a system error what was tried, as in "read FILE".

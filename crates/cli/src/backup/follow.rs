@@ -21,7 +21,6 @@ use crate::backup::series::Series;
 use crate::backup::target::Target;
 use crate::client::failover::{Backoff, Failover};
 use crate::error::ClientError;
-use crate::error::target::TargetError;
 use crate::signals;
 use crate::transfer::is_dash;
 
@@ -62,7 +61,7 @@ pub(super) fn run(args: &BackupArgs) -> Result<(), ClientError> {
     if is_dash(&args.file) {
         let problem =
             "--follow can't write to standard output; name a folder or s3://bucket/prefix";
-        return Err(TargetError::Usage(problem.to_owned()).into());
+        return Err(ClientError::Usage(problem.to_owned()));
     }
     let mut nodes = Failover::of(&args.node)?;
     let target = Target::create(&args.file)?;

@@ -23,7 +23,6 @@ use crate::backup::take::{check, open, sentence, summary, unread};
 use crate::backup::target::Target;
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::error::target::TargetError;
 use crate::output::{note, print};
 use crate::transfer::{BLOCK_BYTES, is_dash, progress};
 
@@ -39,7 +38,9 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), ClientError> {
     if is_dash(&args.file) {
         refuse_until(args)?;
         if !args.check {
-            return Err(ClientError::Unchecked);
+            // Standard input can be read only once.
+            let problem = "can't restore from standard input, because a backup is verified before it is restored; use a file";
+            return Err(ClientError::Usage(problem.to_owned()));
         }
         let (header, footer) = checked("standard input", &mut io::stdin().lock(), &progress(None))?;
         return report_check(args, &summary(&header, &footer), &sentence(&header, &footer));
@@ -128,10 +129,10 @@ fn from_target(
     sent.report(args, summary, &sentence)
 }
 
-fn refuse_until(args: &RestoreArgs) -> Result<(), TargetError> {
+fn refuse_until(args: &RestoreArgs) -> Result<(), ClientError> {
     match args.until {
         None => Ok(()),
-        Some(_) => Err(TargetError::Usage(format!(
+        Some(_) => Err(ClientError::Usage(format!(
             "{} is a single backup; remove --until, or name the target of `likewise backup --follow`",
             args.file.display()
         ))),

@@ -114,25 +114,25 @@ impl S3 {
 }
 
 /// The bucket and the key in what follows `s3://`.
-fn parse(address: &str) -> Result<(&str, Key), TargetError> {
+fn parse(address: &str) -> Result<(&str, Key), ClientError> {
     let (bucket, key) = address.split_once('/').unwrap_or((address, ""));
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
     if bucket.is_empty() || !bucket.chars().all(is_allowed) {
         // Without the address, because it may be invalid for having a password.
-        return Err(TargetError::Usage(
+        return Err(ClientError::Usage(
             "invalid bucket in the S3 address; use s3://bucket/prefix, and set the server in AWS_ENDPOINT_URL and the \
              credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
                 .to_owned(),
         ));
     }
     let key = Key::parse(key).map_err(|_| {
-        TargetError::Usage(format!("invalid S3 key {key:?}; remove parts that are empty, . or .."))
+        ClientError::Usage(format!("invalid S3 key {key:?}; remove parts that are empty, . or .."))
     })?;
     Ok((bucket, key))
 }
 
 /// Refuses endpoints that the library would panic at, or show with their password.
-fn check_endpoints(builder: &AmazonS3Builder) -> Result<(), TargetError> {
+fn check_endpoints(builder: &AmazonS3Builder) -> Result<(), ClientError> {
     for (variable, key) in [
         ("AWS_ENDPOINT_URL", AmazonS3ConfigKey::Endpoint),
         ("AWS_ENDPOINT_URL_S3", AmazonS3ConfigKey::S3Endpoint),
@@ -141,7 +141,7 @@ fn check_endpoints(builder: &AmazonS3Builder) -> Result<(), TargetError> {
         let is_http =
             url.parse().is_ok_and(|url: Uri| matches!(url.scheme_str(), Some("http" | "https")));
         if !is_http || url.contains('@') {
-            return Err(TargetError::Usage(format!(
+            return Err(ClientError::Usage(format!(
                 "invalid {variable}; use a URL without credentials, such as https://s3.example.org:9000"
             )));
         }

@@ -15,7 +15,6 @@ use crate::backup::s3::S3;
 use crate::backup::s3::transfer::Upload;
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::error::target::TargetError;
 use crate::output::print;
 use crate::transfer::{BLOCK_BYTES, copy, is_dash, progress};
 
@@ -64,7 +63,7 @@ fn to_s3(client: &Client, s3: &S3, replaces: bool) -> Result<(Header, Footer), C
     if s3.is_bucket() {
         let problem =
             format!("{address} names no object; use {address}/likes.backup, or add --follow");
-        return Err(TargetError::Usage(problem).into());
+        return Err(ClientError::Usage(problem));
     }
     if !replaces && s3.size()?.is_some() {
         return Err(ClientError::Exists { file: address.into() });

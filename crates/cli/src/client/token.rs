@@ -11,7 +11,7 @@ use ureq::http::{HeaderValue, Request, Response, header};
 use ureq::middleware::{Middleware, MiddlewareNext};
 use ureq::{Body, SendBody};
 
-use crate::error::token::TokenError;
+use crate::error::ClientError;
 
 /// The variable with the token, for use without a file.
 const VARIABLE: &str = "LIKEWISE_TOKEN";
@@ -27,20 +27,28 @@ impl Token {
     /// The token from `file`, or else from the variable; `None` if neither is given.
     ///
     /// # Errors
-    /// If the file can't be read, or the token is invalid.
-    pub(crate) fn find(file: Option<&Path>) -> Result<Option<Self>, TokenError> {
+    /// If the file can't be read, or the token is invalid. The messages never contain the text that was found.
+    pub(crate) fn find(file: Option<&Path>) -> Result<Option<Self>, ClientError> {
+        let invalid = |rest: String| ClientError::Usage(format!("invalid token in {rest}"));
         if let Some(file) = file {
             let mut text = Vec::new();
             let read = File::open(file)
                 .and_then(|opened| opened.take(FILE_BYTES_MAX + 1).read_to_end(&mut text));
-            let bytes =
-                read.map_err(|source| TokenError::Read { file: file.to_owned(), source })?;
+            let file = file.display();
+            let bytes = read.map_err(|source| {
+                ClientError::Usage(format!(
+                    "can't read the token file {file}: {source}; check --token-file or LIKEWISE_TOKEN_FILE"
+                ))
+            })?;
             let text = String::from_utf8(as_utf8(text)).unwrap_or_default();
             let token = Self::of_text(&text).filter(|_| bytes as u64 <= FILE_BYTES_MAX);
-            return token.map(Some).ok_or_else(|| TokenError::File { file: file.to_owned() });
+            let remedy = "the file must contain a token from `likewise token` and nothing else";
+            return token.map(Some).ok_or_else(|| invalid(format!("{file}: {remedy}")));
         }
         let Some(text) = std::env::var_os(VARIABLE) else { return Ok(None) };
-        text.to_str().and_then(Self::of_text).map(Some).ok_or(TokenError::Variable)
+        let remedy = "set it to a token from `likewise token`, or unset it";
+        let token = text.to_str().and_then(Self::of_text);
+        token.map(Some).ok_or_else(|| invalid(format!("{VARIABLE}; {remedy}")))
     }
 
     fn of_text(text: &str) -> Option<Self> {

@@ -5,9 +5,6 @@ use jiff::Timestamp;
 /// Why a folder or a bucket can't be used for a backup or a restore.
 #[derive(Debug, thiserror::Error)]
 pub enum TargetError {
-    /// An argument or a variable is invalid.
-    #[error("{0}")]
-    Usage(String),
     /// A request to S3 has failed.
     #[error(
         "can't {what}: {source}; check that the bucket exists, and AWS_ENDPOINT_URL, AWS_REGION and the credentials"

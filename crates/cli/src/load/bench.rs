@@ -136,7 +136,7 @@ fn secured(
     }
     let remedy = "use a host name or an IP address";
     let name = ServerName::try_from(host(client.url()).to_owned())
-        .map_err(|_| ClientError::Url { url: client.url().to_owned(), remedy })?;
+        .map_err(|_| ClientError::url(client.url(), remedy))?;
     Ok(Some((TlsConnector::from(Arc::new(trust.client_config()?)), name)))
 }
 
