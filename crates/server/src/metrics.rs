@@ -11,7 +11,6 @@ use axum::http::{Method, StatusCode};
 use likewise_access::denial::Denial;
 use likewise_node::cluster::Cluster;
 use likewise_state::length::Action;
-use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::encoding::text::{encode, encode_registry};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -69,12 +68,12 @@ pub(crate) enum Shed {
 pub(crate) struct Metrics {
     registry: Registry,
     process_registry: Registry,
-    requests: Family<RequestLabels, Counter>,
-    durations: Family<RouteLabels, Histogram, fn() -> Histogram>,
-    operations: Family<OperationLabels, Counter>,
+    requests: Family<Labels<3>, Counter>,
+    durations: Family<Labels<2>, Histogram, fn() -> Histogram>,
+    operations: Family<Labels<2>, Counter>,
     known_operations: [[Counter; 3]; 2],
-    shed: Family<ShedLabels, Counter>,
-    denied: Family<DeniedLabels, Counter>,
+    shed: Family<Labels<1>, Counter>,
+    denied: Family<Labels<1>, Counter>,
     /// Requests in flight.
     pub(crate) requests_in_flight: Gauge,
     /// Open connections.
@@ -93,42 +92,17 @@ pub(crate) struct Metrics {
     pub(crate) redis: RedisMetrics,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct RequestLabels {
-    route: &'static str,
-    method: &'static str,
-    status: &'static str,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct RouteLabels {
-    route: &'static str,
-    method: &'static str,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct OperationLabels {
-    action: &'static str,
-    changed: &'static str,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct ShedLabels {
-    at: &'static str,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct DeniedLabels {
-    reason: &'static str,
-}
+/// The name and the value of each label of a series.
+type Labels<const N: usize> = [(&'static str, &'static str); N];
 
 impl Metrics {
     /// Creates the metrics of a node of `cluster`. `stale` is the number of files that could not be reloaded.
     pub(crate) fn new(cluster: Cluster, stale: Gauge) -> Self {
         let durations: fn() -> Histogram = || Histogram::new(DURATION_BUCKETS);
-        let operations = Family::<OperationLabels, Counter>::default();
-        let known =
-            |action, changed| operations.get_or_create_owned(&OperationLabels { action, changed });
+        let operations = Family::<Labels<2>, Counter>::default();
+        let known = |action, changed| {
+            operations.get_or_create_owned(&[("action", action), ("changed", changed)])
+        };
         let mut registry = Registry::with_prefix("likewise");
         let mut metrics = Self {
             streams: StreamMetrics::new(&mut registry),
@@ -155,7 +129,7 @@ impl Metrics {
             drop(metrics.shed.get_or_create(&at.labels()));
         }
         for reason in Denial::REASONS {
-            drop(metrics.denied.get_or_create(&DeniedLabels { reason }));
+            drop(metrics.denied.get_or_create(&[("reason", reason)]));
         }
         metrics.register();
         metrics.registry.register(
@@ -247,7 +221,7 @@ impl Metrics {
 
     /// Counts a denied request or line.
     pub(crate) fn count_denied(&self, reason: &'static str) {
-        self.denied.get_or_create(&DeniedLabels { reason }).inc();
+        self.denied.get_or_create(&[("reason", reason)]).inc();
     }
 
     /// All metrics in OpenMetrics format.
@@ -261,21 +235,21 @@ impl Metrics {
 }
 
 impl Shed {
-    const fn labels(self) -> ShedLabels {
+    const fn labels(self) -> Labels<1> {
         let at = match self {
             Self::Connections => "connections",
             Self::Requests => "requests",
             Self::Bulk => "bulk",
         };
-        ShedLabels { at }
+        [("at", at)]
     }
 }
 
 /// The metrics of one route. A series exists from its first request on.
 pub(crate) struct RouteMeter {
     route: &'static str,
-    requests: Family<RequestLabels, Counter>,
-    durations: Family<RouteLabels, Histogram, fn() -> Histogram>,
+    requests: Family<Labels<3>, Counter>,
+    durations: Family<Labels<2>, Histogram, fn() -> Histogram>,
     methods: [MethodMeter; METHODS.len()],
 }
 
@@ -291,16 +265,14 @@ impl RouteMeter {
         let other = METHODS.len() - 1;
         let of_method = METHODS.iter().position(|&known| known == method).unwrap_or(other);
         let class = usize::from(status.as_u16() / 100).clamp(2, 5) - 2;
-        let (route, method) = (self.route, METHODS[of_method]);
+        let (route, method) = (("route", self.route), ("method", METHODS[of_method]));
         let meter = &self.methods[of_method];
         let counter = meter.classes[class].get_or_init(|| {
-            let status = CLASSES[class];
-            self.requests.get_or_create_owned(&RequestLabels { route, method, status })
+            self.requests.get_or_create_owned(&[route, method, ("status", CLASSES[class])])
         });
         counter.inc();
-        let duration = meter
-            .duration
-            .get_or_init(|| self.durations.get_or_create_owned(&RouteLabels { route, method }));
+        let duration =
+            meter.duration.get_or_init(|| self.durations.get_or_create_owned(&[route, method]));
         duration.observe(took.as_secs_f64());
     }
 }

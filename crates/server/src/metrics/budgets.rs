@@ -6,13 +6,14 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::{Registry, Unit};
 
 use crate::budgets::Exceeded;
+use crate::metrics::Labels;
 
 /// The metrics of budgets. Clones count together.
 #[derive(Clone, Default)]
 pub(crate) struct BudgetMetrics {
     /// Bytes in leases.
     pub(crate) buffered: Gauge,
-    refusals: Family<[(&'static str, &'static str); 1], Counter>,
+    refusals: Family<Labels<1>, Counter>,
 }
 
 impl BudgetMetrics {

@@ -1,11 +1,11 @@
 //! Metrics of the Redis port.
 
-use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::{Registry, Unit};
 
+use crate::metrics::Labels;
 use crate::redis::{COMMANDS, Command};
 
 /// The metrics of the Redis port. They stay at zero if it is disabled.
@@ -24,14 +24,9 @@ pub(crate) struct RedisMetrics {
     commands: [Counter; COMMANDS.len()],
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct CommandLabels {
-    command: &'static str,
-}
-
 impl RedisMetrics {
     pub(super) fn new(registry: &mut Registry) -> Self {
-        let by_command = Family::<CommandLabels, Counter>::default();
+        let by_command = Family::<Labels<1>, Counter>::default();
         let metrics = Self {
             connections: Gauge::default(),
             rejected: Counter::default(),
@@ -39,7 +34,7 @@ impl RedisMetrics {
             queued: Gauge::default(),
             errors: Counter::default(),
             commands: std::array::from_fn(|at| {
-                by_command.get_or_create_owned(&CommandLabels { command: COMMANDS[at].name })
+                by_command.get_or_create_owned(&[("command", COMMANDS[at].name)])
             }),
         };
         registry.register(

@@ -1,10 +1,11 @@
 //! Metrics of the event streams for likes.
 
-use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
+
+use crate::metrics::Labels;
 
 /// The metrics of event streams.
 pub(crate) struct StreamMetrics {
@@ -20,24 +21,14 @@ pub(crate) struct StreamMetrics {
     pub(crate) gaps: Counter,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct StreamLabels {
-    of: &'static str,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct EventLabels {
-    event: &'static str,
-}
-
 impl StreamMetrics {
     pub(super) fn new(registry: &mut Registry) -> Self {
-        let events = Family::<EventLabels, Counter>::default();
-        let of = |event| events.get_or_create_owned(&EventLabels { event });
-        let open = Family::<StreamLabels, Gauge>::default();
+        let events = Family::<Labels<1>, Counter>::default();
+        let of = |event| events.get_or_create_owned(&[("event", event)]);
+        let open = Family::<Labels<1>, Gauge>::default();
         let metrics = Self {
-            of_changes: open.get_or_create_owned(&StreamLabels { of: "changes" }),
-            of_counts: open.get_or_create_owned(&StreamLabels { of: "counts" }),
+            of_changes: open.get_or_create_owned(&[("of", "changes")]),
+            of_counts: open.get_or_create_owned(&[("of", "counts")]),
             changes: of("change"),
             counts: of("count"),
             gaps: of("gap"),
