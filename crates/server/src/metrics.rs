@@ -17,7 +17,7 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::metrics::info::Info;
-use prometheus_client::registry::{Registry, Unit};
+use prometheus_client::registry::{Metric, Registry, Unit};
 
 use crate::metrics::budgets::BudgetMetrics;
 use crate::metrics::collector::NodeCollector;
@@ -68,12 +68,11 @@ pub(crate) enum Shed {
 pub(crate) struct Metrics {
     registry: Registry,
     process_registry: Registry,
-    requests: Family<Labels<3>, Counter>,
-    durations: Family<Labels<2>, Histogram, fn() -> Histogram>,
-    operations: Family<Labels<2>, Counter>,
+    requests: Counters<3>,
+    durations: Durations,
     known_operations: [[Counter; 3]; 2],
-    shed: Family<Labels<1>, Counter>,
-    denied: Family<Labels<1>, Counter>,
+    shed: Counters<1>,
+    denied: Counters<1>,
     /// Requests in flight.
     pub(crate) requests_in_flight: Gauge,
     /// Open connections.
@@ -95,107 +94,99 @@ pub(crate) struct Metrics {
 /// The name and the value of each label of a series.
 type Labels<const N: usize> = [(&'static str, &'static str); N];
 
+/// A counter for each combination of `N` labels.
+type Counters<const N: usize> = Family<Labels<N>, Counter>;
+
+/// A histogram for each route and method.
+type Durations = Family<Labels<2>, Histogram, fn() -> Histogram>;
+
+/// Creates a metric, and adds it to the registry.
+fn register<M: Metric + Clone + Default>(registry: &mut Registry, name: &str, help: &str) -> M {
+    let metric = M::default();
+    registry.register(name, help, metric.clone());
+    metric
+}
+
+/// Adds the two metrics that never change.
+fn register_version_and_start(registry: &mut Registry) {
+    let version = [("version", env!("CARGO_PKG_VERSION"))];
+    registry.register("build", "The version of Likewise", Info::new(version));
+    let start: Gauge<f64, AtomicU64> = Gauge::default();
+    start.set(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0.0, |t| t.as_secs_f64()));
+    registry.register_with_unit("start_time", "When the server started", Unit::Seconds, start);
+}
+
 impl Metrics {
     /// Creates the metrics of a node of `cluster`. `stale` is the number of files that could not be reloaded.
     pub(crate) fn new(cluster: Cluster, stale: Gauge) -> Self {
-        let durations: fn() -> Histogram = || Histogram::new(DURATION_BUCKETS);
-        let operations = Family::<Labels<2>, Counter>::default();
-        let known = |action, changed| {
-            operations.get_or_create_owned(&[("action", action), ("changed", changed)])
-        };
-        let mut registry = Registry::with_prefix("likewise");
-        let mut metrics = Self {
-            streams: StreamMetrics::new(&mut registry),
-            budgets: BudgetMetrics::new(&mut registry),
-            redis: RedisMetrics::new(&mut registry),
-            registry,
-            process_registry: Registry::default(),
-            requests: Family::default(),
-            durations: Family::new_with_constructor(durations),
-            known_operations: [
-                CHANGES.map(|changed| known("unlike", changed)),
-                CHANGES.map(|changed| known("like", changed)),
-            ],
-            operations,
-            shed: Family::default(),
-            denied: Family::default(),
-            requests_in_flight: Gauge::default(),
-            connections: Gauge::default(),
-            connections_accepted: Counter::default(),
-            tls_handshakes_failed: Counter::default(),
-            rate_limited: Counter::default(),
-        };
-        for at in [Shed::Connections, Shed::Requests, Shed::Bulk] {
-            drop(metrics.shed.get_or_create(&at.labels()));
-        }
-        for reason in Denial::REASONS {
-            drop(metrics.denied.get_or_create(&[("reason", reason)]));
-        }
-        metrics.register();
-        metrics.registry.register(
-            "files_stale",
-            "Certificates, keys and token files that could not be reloaded, so that the previous version is in use",
-            stale,
-        );
-        metrics.registry.register_collector(Box::new(NodeCollector(cluster)));
-        metrics.process_registry.register_collector(Box::new(ProcessCollector));
-        metrics
-    }
+        let mut all = Registry::with_prefix("likewise");
+        let registry = &mut all;
+        let streams = StreamMetrics::new(registry);
+        let budgets = BudgetMetrics::new(registry);
+        let redis = RedisMetrics::new(registry);
+        register_version_and_start(registry);
 
-    fn register(&mut self) {
-        let registry = &mut self.registry;
-        let version = [("version", env!("CARGO_PKG_VERSION"))];
-        registry.register("build", "The version of Likewise", Info::new(version));
-        let start: Gauge<f64, AtomicU64> = Gauge::default();
-        start.set(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0.0, |t| t.as_secs_f64()));
-        registry.register_with_unit("start_time", "When the server started", Unit::Seconds, start);
-        registry.register(
-            "http_requests",
-            "Completed requests, by route, method and class of status",
-            self.requests.clone(),
-        );
+        let help = "Completed requests, by route, method and class of status";
+        let requests = register(registry, "http_requests", help);
+        let histogram: fn() -> Histogram = || Histogram::new(DURATION_BUCKETS);
+        let durations = Durations::new_with_constructor(histogram);
+        let help = "Time from the head of a request to the head of its response";
         registry.register_with_unit(
             "http_request_duration",
-            "Time from the head of a request to the head of its response",
+            help,
             Unit::Seconds,
-            self.durations.clone(),
+            durations.clone(),
         );
-        registry.register(
-            "http_requests_in_flight",
-            "Requests in flight",
-            self.requests_in_flight.clone(),
-        );
-        registry.register("http_connections", "Open connections", self.connections.clone());
-        registry.register(
-            "http_connections_accepted",
-            "Accepted connections, including those rejected at the limit",
-            self.connections_accepted.clone(),
-        );
-        registry.register(
-            "tls_handshakes_failed",
-            "Failed TLS handshakes",
-            self.tls_handshakes_failed.clone(),
-        );
-        registry.register(
-            "rate_limited",
-            "Requests rejected with 429 because their client exceeded its rate limit",
-            self.rate_limited.clone(),
-        );
-        registry.register(
-            "shed",
-            "Connections and requests rejected because of overload, by the limit that was reached",
-            self.shed.clone(),
-        );
-        registry.register(
-            "http_denied",
-            "Requests, and lines of bulk requests, that were denied, by reason",
-            self.denied.clone(),
-        );
-        registry.register(
-            "operations",
-            "Completed likes and unlikes, by whether they changed anything; that is unknown for quorum and linearizable writes",
-            self.operations.clone(),
-        );
+        let help = "Requests in flight";
+        let requests_in_flight = register(registry, "http_requests_in_flight", help);
+        let connections = register(registry, "http_connections", "Open connections");
+        let help = "Accepted connections, including those rejected at the limit";
+        let connections_accepted = register(registry, "http_connections_accepted", help);
+        let help = "Failed TLS handshakes";
+        let tls_handshakes_failed = register(registry, "tls_handshakes_failed", help);
+        let help = "Requests rejected with 429 because their client exceeded its rate limit";
+        let rate_limited = register(registry, "rate_limited", help);
+
+        let help =
+            "Connections and requests rejected because of overload, by the limit that was reached";
+        let shed: Counters<1> = register(registry, "shed", help);
+        for at in [Shed::Connections, Shed::Requests, Shed::Bulk] {
+            drop(shed.get_or_create(&at.labels()));
+        }
+        let help = "Requests, and lines of bulk requests, that were denied, by reason";
+        let denied: Counters<1> = register(registry, "http_denied", help);
+        for reason in Denial::REASONS {
+            drop(denied.get_or_create(&[("reason", reason)]));
+        }
+        let help = "Completed likes and unlikes, by whether they changed anything; that is unknown for quorum and linearizable writes";
+        let operations: Counters<2> = register(registry, "operations", help);
+        let known_operations = ["unlike", "like"].map(|action| {
+            let labels = CHANGES.map(|changed| [("action", action), ("changed", changed)]);
+            labels.map(|labels| operations.get_or_create_owned(&labels))
+        });
+
+        let help = "Certificates, keys and token files that could not be reloaded, so that the previous version is in use";
+        registry.register("files_stale", help, stale);
+        registry.register_collector(Box::new(NodeCollector(cluster)));
+        let mut process_registry = Registry::default();
+        process_registry.register_collector(Box::new(ProcessCollector));
+        Self {
+            registry: all,
+            process_registry,
+            requests,
+            durations,
+            known_operations,
+            shed,
+            denied,
+            requests_in_flight,
+            connections,
+            connections_accepted,
+            tls_handshakes_failed,
+            rate_limited,
+            streams,
+            budgets,
+            redis,
+        }
     }
 
     /// The metrics of the route with this template.
@@ -248,8 +239,8 @@ impl Shed {
 /// The metrics of one route. A series exists from its first request on.
 pub(crate) struct RouteMeter {
     route: &'static str,
-    requests: Family<Labels<3>, Counter>,
-    durations: Family<Labels<2>, Histogram, fn() -> Histogram>,
+    requests: Counters<3>,
+    durations: Durations,
     methods: [MethodMeter; METHODS.len()],
 }
 

@@ -1,11 +1,10 @@
 //! Metrics of the Redis port.
 
 use prometheus_client::metrics::counter::Counter;
-use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::{Registry, Unit};
 
-use crate::metrics::Labels;
+use crate::metrics::{Counters, register};
 use crate::redis::{COMMANDS, Command};
 
 /// The metrics of the Redis port. They stay at zero if it is disabled.
@@ -26,45 +25,23 @@ pub(crate) struct RedisMetrics {
 
 impl RedisMetrics {
     pub(super) fn new(registry: &mut Registry) -> Self {
-        let by_command = Family::<Labels<1>, Counter>::default();
-        let metrics = Self {
-            connections: Gauge::default(),
-            rejected: Counter::default(),
-            stalled: Counter::default(),
-            queued: Gauge::default(),
-            errors: Counter::default(),
-            commands: std::array::from_fn(|at| {
-                by_command.get_or_create_owned(&[("command", COMMANDS[at].name)])
-            }),
-        };
-        registry.register(
-            "redis_connections",
-            "Open connections of Redis clients",
-            metrics.connections.clone(),
-        );
-        registry.register(
-            "redis_connections_turned_away",
-            "Connections of Redis clients rejected at the limit",
-            metrics.rejected.clone(),
-        );
-        registry.register(
-            "redis_connections_stalled",
-            "Connections of Redis clients closed because they took no replies",
-            metrics.stalled.clone(),
-        );
-        registry.register_with_unit(
-            "redis_queued_replies",
-            "Memory of replies that Redis clients have not taken yet, without short queues",
-            Unit::Bytes,
-            metrics.queued.clone(),
-        );
-        registry.register("redis_commands", "Commands of Redis clients, by name", by_command);
-        registry.register(
-            "redis_errors",
-            "Commands of Redis clients that returned an error",
-            metrics.errors.clone(),
-        );
-        metrics
+        let help = "Open connections of Redis clients";
+        let connections = register(registry, "redis_connections", help);
+        let help = "Connections of Redis clients rejected at the limit";
+        let rejected = register(registry, "redis_connections_turned_away", help);
+        let help = "Connections of Redis clients closed because they took no replies";
+        let stalled = register(registry, "redis_connections_stalled", help);
+        let queued: Gauge = Gauge::default();
+        let help = "Memory of replies that Redis clients have not taken yet, without short queues";
+        registry.register_with_unit("redis_queued_replies", help, Unit::Bytes, queued.clone());
+        let help = "Commands of Redis clients, by name";
+        let by_command: Counters<1> = register(registry, "redis_commands", help);
+        let commands = std::array::from_fn(|at| {
+            by_command.get_or_create_owned(&[("command", COMMANDS[at].name)])
+        });
+        let help = "Commands of Redis clients that returned an error";
+        let errors = register(registry, "redis_errors", help);
+        Self { connections, rejected, stalled, queued, errors, commands }
     }
 
     /// Counts a command.
