@@ -53,19 +53,7 @@ const NOTICE: u8 = 0;
 type Connection = Metered<TcpStream>;
 
 /// The two directions of an open link.
-pub(crate) struct LinkStream {
-    reader: FrameReader<ReadHalf<Connection>>,
-    writer: FrameWriter<WriteHalf<Connection>>,
-    /// The negotiated version of the protocol.
-    version: u8,
-}
-
-impl LinkStream {
-    pub(crate) fn new(opened: SecureChannel<Connection>) -> Self {
-        let SecureChannel { reader, writer, version, .. } = opened;
-        Self { reader, writer, version }
-    }
-}
+pub(crate) type LinkStream = SecureChannel<Connection>;
 
 /// Tells the node that the link is closed when it is dropped, also if the task is aborted.
 struct LinkGuard<'a> {
@@ -92,7 +80,7 @@ pub(crate) async fn carry(
     let (notify, notices) = mpsc::channel(NOTICES_MAX);
     // An error means that the gossip task has ended, and it ends only when the node shuts down.
     let _ = commands.send(Command::LinkOpened { peer: peer.clone(), notices: notify }).await;
-    let LinkStream { reader, writer, version } = stream;
+    let SecureChannel { reader, writer, version, .. } = stream;
     tracing::debug!(peer = peer.name, ?direction, version, "link opened");
     let link = node.link_opened(peer, direction, outgoing);
     let guard = LinkGuard { node, link };

@@ -224,7 +224,7 @@ impl Links {
             timeout(HANDSHAKE_TIMEOUT, opening).await.unwrap_or(Err(OpenError::Timeout))?;
         let peer = self.check_hello(&opened.hello)?;
         if peer.node == target.identity.node {
-            Ok((LinkStream::new(opened), peer))
+            Ok((opened, peer))
         } else {
             Err(OpenError::WrongNode(peer.node))
         }
@@ -240,7 +240,7 @@ impl Links {
             // The peer may have dialled a member that had this address before. Then it hangs up after the hellos, and
             // its link to this node must stay. A peer that wants the new link sends a frame at once.
             let is_wanted = opened.reader.has_more().await?;
-            Ok(is_wanted.then(|| (LinkStream::new(opened), peer)))
+            Ok(is_wanted.then(|| (opened, peer)))
         };
         let opened = timeout(HANDSHAKE_TIMEOUT, opening).await.unwrap_or(Err(OpenError::Timeout));
         drop(permit);
