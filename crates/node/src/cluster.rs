@@ -84,7 +84,6 @@ mod handshake_limit;
 pub(crate) mod metadata;
 mod links;
 mod link;
-pub mod metered;
 pub mod metrics;
 pub mod shards;
 pub mod moves;

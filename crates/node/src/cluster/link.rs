@@ -19,12 +19,12 @@ use tokio::io::{ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 use tokio::time::{interval, timeout};
+use tokio_util::io::{InspectReader, InspectWriter};
 
 use crate::cluster::faults::PeerFaults;
 use crate::cluster::gossip::Command;
 use crate::cluster::handshake::SecureChannel;
 use crate::cluster::link_error::LinkError;
-use crate::cluster::metered::Metered;
 use crate::cluster::stream::{FrameReader, FrameWriter};
 use crate::node::Node;
 
@@ -50,7 +50,11 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
 const NOTICE: u8 = 0;
 
-type Connection = Metered<TcpStream>;
+/// A connection whose bytes are counted in both directions.
+pub(crate) type Connection = InspectReader<InspectWriter<TcpStream, CountBytes>, CountBytes>;
+
+/// Adds the length of some bytes to a counter.
+pub(crate) type CountBytes = Box<dyn Fn(&[u8]) + Send + Sync>;
 
 /// The two directions of an open link.
 pub(crate) type LinkStream = SecureChannel<Connection>;

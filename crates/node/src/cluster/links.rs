@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use likewise_replica::cluster::member::{Direction, NodeId, Peer};
@@ -24,16 +24,16 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
+use tokio_util::io::{InspectReader, InspectWriter};
 
 use crate::cluster::faults::PeerFaults;
 use crate::cluster::gossip::Command;
 use crate::cluster::handshake::Versions;
 use crate::cluster::handshake_limit::{HandshakeLimit, HandshakePermit};
 use crate::cluster::hello::{Hello, HelloError};
-use crate::cluster::link::{self, LinkStream};
+use crate::cluster::link::{self, Connection, CountBytes, LinkStream};
 use crate::cluster::link_error::LinkError;
 use crate::cluster::log_limiter::LogLimiter;
-use crate::cluster::metered::Metered;
 use crate::cluster::secret::Secret;
 use crate::cluster::{Shared, handshake};
 
@@ -269,9 +269,16 @@ impl Links {
     }
 
     /// Prepares a new connection: messages leave at once, and its bytes are counted.
-    fn metered(&self, stream: TcpStream) -> io::Result<Metered<TcpStream>> {
+    fn metered(&self, stream: TcpStream) -> io::Result<Connection> {
         stream.set_nodelay(true)?;
-        Ok(Metered::new(stream, self.0.shared.metrics.links.clone()))
+        let count_in = |counter: Arc<AtomicU64>| -> CountBytes {
+            Box::new(move |bytes: &[u8]| {
+                counter.fetch_add(bytes.len() as u64, Ordering::Relaxed);
+            })
+        };
+        let metrics = &self.0.shared.metrics;
+        let stream = InspectWriter::new(stream, count_in(metrics.link_bytes_sent.clone()));
+        Ok(InspectReader::new(stream, count_in(metrics.link_bytes_received.clone())))
     }
 
     /// Carries messages over an open link until it ends.

@@ -6,8 +6,6 @@ use std::sync::atomic::AtomicU64;
 
 use parking_lot::Mutex;
 
-use crate::cluster::metered::Traffic;
-
 /// Counters of gossip and links.
 #[derive(Debug, Default)]
 pub struct ClusterMetrics {
@@ -31,8 +29,10 @@ pub struct ClusterMetrics {
     pub link_attempts: AtomicU64,
     /// Those attempts that failed.
     pub link_failures: AtomicU64,
-    /// Bytes on links.
-    pub links: Arc<Traffic>,
+    /// Bytes sent on links.
+    pub link_bytes_sent: Arc<AtomicU64>,
+    /// Bytes received on links.
+    pub link_bytes_received: Arc<AtomicU64>,
 }
 
 impl ClusterMetrics {

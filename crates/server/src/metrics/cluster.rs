@@ -112,7 +112,7 @@ fn of_links(lines: &mut Lines<'_>, cluster: &Cluster) -> fmt::Result {
     let links = [("outgoing".to_owned(), outgoing), ("incoming".to_owned(), incoming)];
     lines.gauges("links", "Open links, by direction", None, "direction", &links)?;
     let help = "Encrypted bytes on links, without the headers of TCP and IP";
-    let bytes = both(&metrics.links.sent, &metrics.links.received);
+    let bytes = both(&metrics.link_bytes_sent, &metrics.link_bytes_received);
     lines.counters("link", help, Some(Unit::Bytes), "direction", &bytes)?;
     let help = "Attempts to open a link";
     lines.counter("link_attempts", help, read(&metrics.link_attempts))?;
