@@ -4,15 +4,13 @@
 //! piece if that is sent between its looks at the two.
 
 use std::io;
-use std::pin::Pin;
-use std::task::{Context, Poll};
 
-use axum::body::{Body, HttpBody};
+use axum::body::Body;
 use axum::http::HeaderValue;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::Response;
 use bytes::Bytes;
-use hyper::body::Frame;
+use futures_util::stream::{StreamExt, poll_fn};
 use tokio::sync::mpsc;
 
 /// Sends the pieces of a response. If it is dropped before [`Self::finish`], the response breaks off.
@@ -21,14 +19,20 @@ pub(crate) struct Download(mpsc::Sender<Option<Bytes>>);
 /// The client has disconnected.
 pub(crate) struct Disconnected;
 
-/// The body, until it has ended.
-struct Pieces(Option<mpsc::Receiver<Option<Bytes>>>);
-
 impl Download {
     /// A download, and its response.
     pub(crate) fn new(media_type: &'static str) -> (Self, Response) {
-        let (sender, pieces) = mpsc::channel(1);
-        let mut response = Response::new(Body::new(Pieces(Some(pieces))));
+        let (sender, mut queue) = mpsc::channel::<Option<Bytes>>(1);
+        let pieces = poll_fn(move |context| {
+            queue.poll_recv(context).map(|received| match received {
+                Some(Some(piece)) => Some(Ok(piece)),
+                // The sender has finished.
+                Some(None) => None,
+                None => Some(Err(io::Error::other("the response is incomplete"))),
+            })
+        });
+        // Without `fuse`, a poll after the end would find the queue closed, and report an error.
+        let mut response = Response::new(Body::from_stream(pieces.fuse()));
         response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
         (Self(sender), response)
     }
@@ -41,26 +45,6 @@ impl Download {
     /// Ends the response as complete.
     pub(crate) async fn finish(self) {
         let _ = self.0.send(None).await;
-    }
-}
-
-impl HttpBody for Pieces {
-    type Data = Bytes;
-    type Error = io::Error;
-
-    fn poll_frame(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-    ) -> Poll<Option<io::Result<Frame<Bytes>>>> {
-        let Some(pieces) = &mut self.0 else { return Poll::Ready(None) };
-        pieces.poll_recv(context).map(|piece| match piece {
-            Some(Some(piece)) => Some(Ok(Frame::data(piece))),
-            Some(None) => {
-                self.0 = None;
-                None
-            }
-            None => Some(Err(io::Error::other("the response is incomplete"))),
-        })
     }
 }
 

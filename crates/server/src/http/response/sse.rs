@@ -4,17 +4,15 @@
 
 use std::convert::Infallible;
 use std::fmt::{Display, Write};
-use std::pin::Pin;
-use std::task::{Context, Poll};
 use std::time::Duration;
 
-use axum::body::{Body, HttpBody};
+use axum::body::Body;
 use axum::extract::Request;
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER};
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::Response;
 use bytes::Bytes;
-use hyper::body::Frame;
+use futures_util::stream::{StreamExt, poll_fn};
 use likewise_node::node::RequestError;
 use serde::Serialize;
 use tokio::sync::mpsc;
@@ -120,8 +118,9 @@ pub(crate) async fn stream(
     if let Some(visitor) = &visitor {
         visitor.take_work(REQUEST_WORK).await?;
     }
-    let (sender, texts) = mpsc::channel(1);
-    let mut response = Response::new(Body::new(Texts(texts)));
+    let (sender, mut queue) = mpsc::channel::<Bytes>(1);
+    let texts = poll_fn(move |context| queue.poll_recv(context));
+    let mut response = Response::new(Body::from_stream(texts.map(Ok::<Bytes, Infallible>)));
     add_headers(&mut response);
     Ok((EventSender { api: api.clone(), visitor, texts: sender, _slot: slot }, response))
 }
@@ -131,21 +130,6 @@ fn add_headers(response: &mut Response) {
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(EVENT_STREAM));
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     headers.insert(NO_BUFFERING.clone(), HeaderValue::from_static("no"));
-}
-
-/// The body of a stream.
-struct Texts(mpsc::Receiver<Bytes>);
-
-impl HttpBody for Texts {
-    type Data = Bytes;
-    type Error = Infallible;
-
-    fn poll_frame(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
-        self.0.poll_recv(context).map(|text| text.map(|text| Ok(Frame::data(text))))
-    }
 }
 
 /// Appends an event. A client that reconnects sends the last `id` it received.
