@@ -10,7 +10,6 @@ use likewise_api::time::At;
 use likewise_replica::limits::SEEN_AHEAD_MAX;
 use likewise_replica::shards::query::entries::{CountAll, Wanted};
 use likewise_state::id::Like;
-use likewise_state::length::CausalLength;
 use likewise_state::value::Value;
 use serde::Serialize;
 use tokio::runtime::Handle;
@@ -112,9 +111,7 @@ impl<F: FnMut(Bytes) -> bool> Pieces<F> {
     /// A node rejects a `seen` that is too far ahead of its own version. So a high version is
     /// reached in steps, each of which raises the like to its own `seen`.
     fn push(&mut self, like: Like<'_>, value: Value) -> ControlFlow<()> {
-        // A shard of release 0.2.0 sends such a length for a like that has overtaken its clear.
-        let is_far = value.length() > CausalLength::FROZEN;
-        let length = if is_far { value.length().first_alike() } else { value.length() }.value();
+        let length = value.length().value();
         let (post, kind, user) = (like.post.as_str(), non_default(like.kind), like.user.as_str());
         let steps = (1..).map(|step| SEEN_AHEAD_MAX * step).take_while(|&step| step < length);
         for seen in steps.chain([length]) {
@@ -137,7 +134,7 @@ impl<F: FnMut(Bytes) -> bool> Pieces<F> {
 
 #[cfg(test)]
 mod tests {
-    use likewise_state::length::Action;
+    use likewise_state::length::{Action, CausalLength};
 
     use super::*;
     use crate::http::handlers::bulk::lines::WriteLine;
@@ -173,6 +170,5 @@ mod tests {
         for (length, lines) in [(1, 1), (2, 1), (999, 1), (1_000, 1), (1_001, 2), (12_345, 13)] {
             assert_eq!(imported(length), (lines, CausalLength::new(length).unwrap()));
         }
-        assert_eq!(imported((1 << 50) + 1), (1, CausalLength::LIKED_ONCE));
     }
 }
