@@ -5,7 +5,7 @@
 //! an error response, the rest of a short body is read and discarded.
 
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use axum::body::Body;
@@ -16,6 +16,7 @@ use axum::response::Response;
 use bytes::Bytes;
 use http_body_util::BodyExt;
 use hyper::body::{Frame, SizeHint};
+use parking_lot::Mutex;
 use tokio::time::timeout;
 
 use crate::http::limits::{LEFTOVER_BYTES_MAX, LEFTOVER_TIME, REFUSED_BYTES_MAX, REFUSED_TIME};
@@ -51,7 +52,7 @@ impl UnreadBody {
     /// response says so. Otherwise the client would lose its next request.
     pub(crate) async fn discard(self, response: &mut Response) {
         let Some((slot, version)) = self.0 else { return };
-        let Some(body) = lock(&slot).take() else { return };
+        let Some(body) = slot.lock().take() else { return };
         let (bytes_max, time) = match response.status() {
             StatusCode::SERVICE_UNAVAILABLE => (REFUSED_BYTES_MAX, REFUSED_TIME),
             _ => (LEFTOVER_BYTES_MAX, LEFTOVER_TIME),
@@ -76,10 +77,6 @@ async fn read_to_end(mut body: Body, mut left: u64) -> bool {
     true
 }
 
-fn lock(slot: &Mutex<Option<Body>>) -> std::sync::MutexGuard<'_, Option<Body>> {
-    slot.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl hyper::body::Body for TrackedBody {
     type Data = Bytes;
     type Error = axum::Error;
@@ -102,6 +99,6 @@ impl hyper::body::Body for TrackedBody {
 
 impl Drop for TrackedBody {
     fn drop(&mut self) {
-        *lock(&self.returned) = Some(std::mem::take(&mut self.body));
+        *self.returned.lock() = Some(std::mem::take(&mut self.body));
     }
 }
