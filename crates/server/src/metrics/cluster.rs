@@ -28,34 +28,29 @@ pub(super) fn encode(lines: &mut Lines<'_>, cluster: &Cluster) -> fmt::Result {
 fn of_members(lines: &mut Lines<'_>, members: &[MemberView], worst: SyncState) -> fmt::Result {
     let states = MemberState::ALL.map(|state| {
         let of_state = members.iter().filter(|member| member.state == state);
-        (state.name().to_owned(), of_state.count() as u64)
+        (state.name(), of_state.count() as u64)
     });
     let help = "Members by state, this node included";
-    lines.gauges("cluster_members", help, None, "state", &states)?;
-    let states = SyncState::ALL.map(|state| (state.name().to_owned(), u64::from(state == worst)));
+    lines.gauges("cluster_members", help, None, "state", states)?;
+    let states = SyncState::ALL.map(|state| (state.name(), u64::from(state == worst)));
     let help = "1 for the state of the cluster as this node sees it: in sync, or why not";
-    lines.gauges("cluster_sync", help, None, "state", &states)?;
+    lines.gauges("cluster_sync", help, None, "state", states)?;
     let missing = labelled(members, |member| member.missing);
     let help = "About how many changes of this node the peer is missing, also without a link";
-    lines.gauges("cluster_missing_entries", help, None, "peer", &missing)
+    lines.gauges("cluster_missing_entries", help, None, "peer", missing)
 }
 
 fn of_peers(lines: &mut Lines<'_>, members: &[MemberView]) -> fmt::Result {
     let linked = labelled(members, |member| member.link.as_ref());
-    let outboxes: Vec<_> =
-        linked.iter().map(|(peer, link)| (peer.clone(), link.unacknowledged as u64)).collect();
+    let outboxes = linked.iter().map(|(peer, link)| (peer, link.unacknowledged as u64));
     let help = "Entries that the peer has not acknowledged yet";
-    lines.gauges("cluster_outbox_entries", help, None, "peer", &outboxes)?;
-    let lags: Vec<_> =
-        linked.iter().map(|(peer, link)| (peer.clone(), link.lag.as_secs_f64())).collect();
+    lines.gauges("cluster_outbox_entries", help, None, "peer", outboxes)?;
+    let lags = linked.iter().map(|(peer, link)| (peer, link.lag.as_secs_f64()));
     let help = "Age of the oldest entry that the peer has not acknowledged yet";
-    lines.gauges("cluster_lag", help, Some(Unit::Seconds), "peer", &lags)?;
-    let equal: Vec<_> = linked
-        .iter()
-        .filter_map(|(peer, link)| Some((peer.clone(), u64::from(link.equal?))))
-        .collect();
+    lines.gauges("cluster_lag", help, Some(Unit::Seconds), "peer", lags)?;
+    let equal = linked.iter().filter_map(|(peer, link)| Some((peer, u64::from(link.equal?))));
     let help = "1 if the peer last reported the same likes as this node";
-    lines.gauges("cluster_equal", help, None, "peer", &equal)?;
+    lines.gauges("cluster_equal", help, None, "peer", equal)?;
     // Hints at lost UDP packets, for example at a firewall that only passes TCP.
     let linked_but_down = members.iter().filter(|member| {
         !member.state.is_active() && member.link.as_ref().is_some_and(|link| link.incoming)
@@ -88,20 +83,14 @@ fn of_gossip(lines: &mut Lines<'_>, cluster: &Cluster) -> fmt::Result {
     let metrics = cluster.metrics();
     let help = "Gossip packets";
     let packets = both(&metrics.packets_sent, &metrics.packets_received);
-    lines.counters("gossip_packets", help, None, "direction", &packets)?;
+    lines.counters("gossip_packets", help, None, "direction", packets)?;
     let help = "Bytes of gossip packets, without the headers of UDP and IP";
     let bytes = both(&metrics.packet_bytes_sent, &metrics.packet_bytes_received);
-    lines.counters("gossip", help, Some(Unit::Bytes), "direction", &bytes)?;
+    lines.counters("gossip", help, Some(Unit::Bytes), "direction", bytes)?;
     let help = "Gossip packets that the operating system did not accept";
     lines.counter("gossip_dropped", help, read(&metrics.packets_dropped))?;
-    let refused: Vec<_> = metrics.packets_refused.all().into_iter().collect();
-    lines.counters(
-        "gossip_refused",
-        "Received gossip packets that were rejected, by reason",
-        None,
-        "reason",
-        &refused,
-    )
+    let help = "Received gossip packets that were rejected, by reason";
+    lines.counters("gossip_refused", help, None, "reason", metrics.packets_refused.all())
 }
 
 fn of_links(lines: &mut Lines<'_>, cluster: &Cluster) -> fmt::Result {
@@ -109,31 +98,19 @@ fn of_links(lines: &mut Lines<'_>, cluster: &Cluster) -> fmt::Result {
     let view = cluster.node().cluster();
     let outgoing = view.peers.iter().filter(|peer| peer.outgoing).count() as u64;
     let incoming = view.peers.iter().filter(|peer| peer.incoming).count() as u64;
-    let links = [("outgoing".to_owned(), outgoing), ("incoming".to_owned(), incoming)];
-    lines.gauges("links", "Open links, by direction", None, "direction", &links)?;
+    let links = [("outgoing", outgoing), ("incoming", incoming)];
+    lines.gauges("links", "Open links, by direction", None, "direction", links)?;
     let help = "Encrypted bytes on links, without the headers of TCP and IP";
     let bytes = both(&metrics.link_bytes_sent, &metrics.link_bytes_received);
-    lines.counters("link", help, Some(Unit::Bytes), "direction", &bytes)?;
+    lines.counters("link", help, Some(Unit::Bytes), "direction", bytes)?;
     let help = "Attempts to open a link";
     lines.counter("link_attempts", help, read(&metrics.link_attempts))?;
     let help = "Failed attempts to open a link";
     lines.counter("link_failures", help, read(&metrics.link_failures))?;
-    let refused: Vec<_> = metrics.links_refused.all().into_iter().collect();
-    lines.counters(
-        "link_refused",
-        "Links that failed during the handshake, by reason; stranger is the wrong node at an address, and twin a duplicate node id",
-        None,
-        "reason",
-        &refused,
-    )?;
-    let broken: Vec<_> = metrics.links_broken.all().into_iter().collect();
-    lines.counters(
-        "link_broken",
-        "Established links that broke, by reason",
-        None,
-        "reason",
-        &broken,
-    )?;
+    let help = "Links that failed during the handshake, by reason; stranger is the wrong node at an address, and twin a duplicate node id";
+    lines.counters("link_refused", help, None, "reason", metrics.links_refused.all())?;
+    let help = "Established links that broke, by reason";
+    lines.counters("link_broken", help, None, "reason", metrics.links_broken.all())?;
     let help = "Links closed because the peer did not read from them";
     lines.counter("link_overflows", help, view.links_overflowed)
 }
@@ -151,7 +128,7 @@ fn of_repair(lines: &mut Lines<'_>, cluster: &Cluster) -> fmt::Result {
         "Repair rounds started by this node, by result: same, mended (repaired), busy or failed",
         None,
         "result",
-        &rounds,
+        rounds,
     )?;
     let help = "Bytes sent to find differences, without the entries";
     lines.bytes("repair", help, repair.bytes_sent)?;

@@ -54,50 +54,52 @@ impl Lines<'_> {
     }
 
     /// A gauge for each value of a label.
-    pub(super) fn gauges<N: EncodeGaugeValue + Copy>(
+    pub(super) fn gauges<V: AsRef<str>, N: EncodeGaugeValue>(
         &mut self,
         name: &str,
         help: &str,
         unit: Option<Unit>,
         label: &'static str,
-        values: &[(String, N)],
+        values: impl IntoIterator<Item = (V, N)>,
     ) -> fmt::Result {
         let help = format!("{help}.");
         let of_all =
             &mut self.0.encode_descriptor(name, &help, unit.as_ref(), MetricType::Gauge)?;
-        values.iter().try_for_each(|(value, number)| {
-            ConstGauge::new(*number).encode(of_all.encode_family(&[(label, value.as_str())])?)
-        })
+        for (value, number) in values {
+            let value: &str = value.as_ref();
+            ConstGauge::new(number).encode(of_all.encode_family(&[(label, value)])?)?;
+        }
+        Ok(())
     }
 
     /// A counter for each value of a label.
-    pub(super) fn counters(
+    pub(super) fn counters<'v>(
         &mut self,
         name: &str,
         help: &str,
         unit: Option<Unit>,
         label: &'static str,
-        values: &[(&str, u64)],
+        values: impl IntoIterator<Item = (&'v str, u64)>,
     ) -> fmt::Result {
-        let values: Vec<_> =
-            values.iter().map(|&(value, number)| ([(label, value)], number)).collect();
-        self.counters_by(name, help, unit, &values)
+        let values = values.into_iter().map(|(value, number)| ([(label, value)], number));
+        self.counters_by(name, help, unit, values)
     }
 
     /// A counter for each set of labels.
-    pub(super) fn counters_by<const LABELS: usize, N: EncodeCounterValue + Copy>(
+    pub(super) fn counters_by<'v, const LABELS: usize, N: EncodeCounterValue>(
         &mut self,
         name: &str,
         help: &str,
         unit: Option<Unit>,
-        values: &[([(&str, &str); LABELS], N)],
+        values: impl IntoIterator<Item = ([(&'static str, &'v str); LABELS], N)>,
     ) -> fmt::Result {
         let help = format!("{help}.");
         let of_all =
             &mut self.0.encode_descriptor(name, &help, unit.as_ref(), MetricType::Counter)?;
-        values.iter().try_for_each(|(labels, number)| {
-            ConstCounter::new(*number).encode(of_all.encode_family(labels)?)
-        })
+        for (labels, number) in values {
+            ConstCounter::new(number).encode(of_all.encode_family(&labels)?)?;
+        }
+        Ok(())
     }
 
     /// Labels without a number.

@@ -34,10 +34,10 @@ pub(super) fn encode(lines: &mut Lines<'_>, view: &QuorumStatus) -> fmt::Result 
         ("contended", metrics.contended),
     ];
     let help = "Requests that this node coordinated, by outcome";
-    lines.counters("votes_requests", help, None, "outcome", &outcomes)?;
-    let rounds: Vec<_> = ROUNDS.into_iter().zip(metrics.rounds).collect();
+    lines.counters("votes_requests", help, None, "outcome", outcomes)?;
+    let rounds = ROUNDS.into_iter().zip(metrics.rounds);
     let help = "Agreements of a majority on a post, by the number of rounds";
-    lines.counters("votes_agreements", help, None, "rounds", &rounds)?;
+    lines.counters("votes_agreements", help, None, "rounds", rounds)?;
     let help = "Requests to voters that were retried";
     lines.counter("votes_asked_again", help, metrics.retries)?;
     let help = "Bytes of messages between voters";

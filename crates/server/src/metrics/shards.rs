@@ -12,14 +12,13 @@ use crate::metrics::lines::Lines;
 pub(super) fn encode(lines: &mut Lines<'_>, shards: &[ShardView]) -> fmt::Result {
     let Some(own) = shards.iter().find(|shard| shard.forwarded.is_none()) else { return Ok(()) };
     lines.info("shard", "The shard of this node", ("shard", &own.name))?;
-    let reachable = |it: &ShardView| (it.name.clone(), u64::from(it.is_reachable));
-    let reachable: Vec<_> = shards.iter().map(reachable).collect();
+    let reachable = shards.iter().map(|it| (&it.name, u64::from(it.is_reachable)));
     let help = "1 if this node can reach the shard; at 0, its posts can't be read or liked here";
-    lines.gauges("shard_reachable", help, None, "shard", &reachable)?;
+    lines.gauges("shard_reachable", help, None, "shard", reachable)?;
     let others = || shards.iter().filter_map(|it| Some((it.name.as_str(), it.forwarded?)));
-    let waiting: Vec<_> = others().map(|(name, it)| (name.to_owned(), it.waiting as u64)).collect();
+    let waiting = others().map(|(name, it)| (name, it.waiting as u64));
     let help = "Requests that were forwarded to the shard and wait for its answer";
-    lines.gauges("shard_waiting_requests", help, None, "shard", &waiting)?;
+    lines.gauges("shard_waiting_requests", help, None, "shard", waiting)?;
     let outcomes = others().flat_map(|(name, it)| {
         [
             ("answered", it.answered),
@@ -32,23 +31,23 @@ pub(super) fn encode(lines: &mut Lines<'_>, shards: &[ShardView]) -> fmt::Result
         .map(|(outcome, count)| ([("shard", name), ("outcome", outcome)], count))
     });
     let help = "Requests that were forwarded to the shard, by outcome";
-    lines.counters_by("shard_requests", help, None, &outcomes.collect::<Vec<_>>())?;
+    lines.counters_by("shard_requests", help, None, outcomes)?;
     let times = others().map(|(name, it)| ([("shard", name)], it.answer_time.as_secs_f64()));
     let help = "Total time until the shard answered forwarded requests";
-    lines.counters_by("shard_answer", help, Some(Unit::Seconds), &times.collect::<Vec<_>>())
+    lines.counters_by("shard_answer", help, Some(Unit::Seconds), times)
 }
 
 pub(super) fn of_moves(lines: &mut Lines<'_>, moves: &MoveStatus) -> fmt::Result {
     let MoveStatus { held, incoming, outgoing, orphaned, dropped, obstacle, .. } = moves;
     let states =
         [("held", held), ("incoming", incoming), ("outgoing", outgoing), ("orphaned", orphaned)];
-    let states = states.map(|(state, slots)| (state.to_owned(), slots.len() as u64));
+    let states = states.map(|(state, slots)| (state, slots.len() as u64));
     lines.gauges(
         "shard_slots",
         "Slots of this node by state; all but `held` are moving",
         None,
         "state",
-        &states,
+        states,
     )?;
     lines.counter(
         "shard_dropped_slots",
@@ -56,12 +55,12 @@ pub(super) fn of_moves(lines: &mut Lines<'_>, moves: &MoveStatus) -> fmt::Result
         *dropped,
     )?;
     let is_it = |reason| u64::from(obstacle.as_ref().is_some_and(|it| it.reason() == reason));
-    let reasons = Obstacle::REASONS.map(|reason| (reason.to_owned(), is_it(reason)));
+    let reasons = Obstacle::REASONS.map(|reason| (reason, is_it(reason)));
     lines.gauges(
         "shard_move_stuck",
         "1 for the reason why slots can't move at this node",
         None,
         "reason",
-        &reasons,
+        reasons,
     )
 }
