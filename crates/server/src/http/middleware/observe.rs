@@ -11,7 +11,6 @@ use axum::http::{HeaderName, HeaderValue};
 use axum::response::{IntoResponse, Response};
 use likewise_node::traces::{RequestSpan, RootSpan};
 use opentelemetry::context::FutureExt;
-use prometheus_client::metrics::gauge::Gauge;
 use tower::{Layer, Service};
 
 use crate::api::Api;
@@ -20,6 +19,7 @@ use crate::http::middleware::budgets;
 use crate::http::middleware::unread_body::UnreadBody;
 use crate::http::response::error::ApiError;
 use crate::http::response::sse;
+use crate::metrics::open::OpenGuard;
 use crate::metrics::{RouteMeter, Shed};
 
 /// The header with the name of the node, part of every response.
@@ -73,13 +73,13 @@ impl Observe {
     }
 
     /// Checks the limits. The request counts as in flight until the guard is dropped.
-    fn admit(&self, request: &Request) -> Result<InFlight, ApiError> {
-        let in_flight = InFlight::begin(&self.api.metrics.requests_in_flight);
+    fn admit(&self, request: &Request) -> Result<OpenGuard, ApiError> {
+        let in_flight = OpenGuard::new(&self.api.metrics.requests_in_flight);
         let max = self.api.limits.requests_max;
         if self.shedding == Shedding::Sheds && self.api.node.is_joining() {
             return Err(ApiError::NotReady(self.api.node.status().detail));
         }
-        if self.shedding != Shedding::AlwaysServed && in_flight.number > max {
+        if self.shedding != Shedding::AlwaysServed && in_flight.others as usize >= max {
             self.api.metrics.count_shed(Shed::Requests);
             return Err(ApiError::TooMany { what: "requests", max });
         }
@@ -95,25 +95,6 @@ fn is_conditional_write(request: &Request) -> bool {
     let headers = request.headers();
     !request.method().is_safe()
         && [IF_MATCH, IF_UNMODIFIED_SINCE].iter().any(|condition| headers.contains_key(condition))
-}
-
-/// Counts a request as in flight until it is dropped, even if the client disconnects.
-struct InFlight {
-    gauge: Gauge,
-    number: usize,
-}
-
-impl InFlight {
-    fn begin(gauge: &Gauge) -> Self {
-        let before = gauge.inc();
-        Self { gauge: gauge.clone(), number: usize::try_from(before).unwrap_or(0) + 1 }
-    }
-}
-
-impl Drop for InFlight {
-    fn drop(&mut self) {
-        self.gauge.dec();
-    }
 }
 
 impl<S> Layer<S> for Observe {
