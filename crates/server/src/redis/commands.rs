@@ -50,50 +50,19 @@ pub(crate) enum Acl {
     Admin,
 }
 
-/// What a command that reads a post reveals about users.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Reveals {
-    /// Nothing.
-    Counts,
-    /// The likes of the members that follow the key.
-    Members,
-    /// The likes of any user.
-    Likers,
-}
-
 /// A group of commands in the documentation of Redis.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Group {
-    Connection,
-    Generic,
-    Set,
-    SortedSet,
-    Transactions,
-}
-
-impl Group {
+pub(crate) struct Group {
     /// The name for `COMMAND DOCS`.
-    pub(crate) const fn name(self) -> &'static str {
-        match self {
-            Self::Connection => "connection",
-            Self::Generic => "generic",
-            Self::Set => "set",
-            Self::SortedSet => "sorted-set",
-            Self::Transactions => "transactions",
-        }
-    }
-
+    pub(crate) name: &'static str,
     /// The category for `COMMAND`.
-    pub(crate) const fn category(self) -> &'static str {
-        match self {
-            Self::Connection => "@connection",
-            Self::Generic => "@keyspace",
-            Self::Set => "@set",
-            Self::SortedSet => "@sortedset",
-            Self::Transactions => "@transaction",
-        }
-    }
+    pub(crate) category: &'static str,
 }
+
+const CONNECTION: Group = Group { name: "connection", category: "@connection" };
+const GENERIC: Group = Group { name: "generic", category: "@keyspace" };
+const SET: Group = Group { name: "set", category: "@set" };
+const SORTED_SET: Group = Group { name: "sorted-set", category: "@sortedset" };
+const TRANSACTIONS: Group = Group { name: "transactions", category: "@transaction" };
 
 impl Acl {
     /// The equivalent in the table of HTTP routes.
@@ -208,22 +177,12 @@ impl Command {
     /// The group of the command in the documentation of Redis.
     pub(crate) fn group(&self) -> Group {
         match self.run {
-            Run::Scan | Run::Dbsize | Run::Ttl | Run::Pttl => Group::Generic,
-            Run::Multi | Run::Exec | Run::Discard => Group::Transactions,
-            Run::Sintercard => Group::Set,
-            _ if self.keys == NO_KEYS => Group::Connection,
-            _ if self.name.starts_with('z') => Group::SortedSet,
-            _ => Group::Set,
-        }
-    }
-
-    /// What the command reveals. A new command is hidden from visitors, like a list, until it is named here.
-    pub(crate) const fn reveals(&self) -> Reveals {
-        match self.run {
-            Run::Scard | Run::Zcard | Run::Zcount => Reveals::Counts,
-            Run::Type | Run::Exists | Run::Ttl | Run::Pttl => Reveals::Counts,
-            Run::Sismember | Run::Smismember | Run::Zscore | Run::Zmscore => Reveals::Members,
-            _ => Reveals::Likers,
+            Run::Scan | Run::Dbsize | Run::Ttl | Run::Pttl => GENERIC,
+            Run::Multi | Run::Exec | Run::Discard => TRANSACTIONS,
+            Run::Sintercard => SET,
+            _ if self.keys == NO_KEYS => CONNECTION,
+            _ if self.name.starts_with('z') => SORTED_SET,
+            _ => SET,
         }
     }
 

@@ -19,7 +19,7 @@ use crate::permit::Refused;
 use crate::redis::commands::short_reads::PendingReads;
 use crate::redis::commands::transaction::{Queue, Transaction};
 use crate::redis::commands::writes::Pending;
-use crate::redis::commands::{Acl, Command, Reveals, Run, unsupported};
+use crate::redis::commands::{Acl, Command, Run, unsupported};
 use crate::redis::connected::Connected;
 use crate::redis::limits::TOKEN_TIME;
 use crate::redis::lists::List;
@@ -292,12 +292,14 @@ impl Session {
     ) -> Result<(), CommandError> {
         let Some(caller) = self.logged_in_as() else { return Ok(()) };
         let is_member = |user: &&str| arguments.from(2).all(|member| member == user.as_bytes());
-        let disclosure = match command.reveals() {
-            Reveals::Counts => Disclosure::Counts,
-            Reveals::Members => {
+        let disclosure = match command.run {
+            Run::Scard | Run::Zcard | Run::Zcount => Disclosure::Counts,
+            Run::Type | Run::Exists | Run::Ttl | Run::Pttl => Disclosure::Counts,
+            Run::Sismember | Run::Smismember | Run::Zscore | Run::Zmscore => {
                 caller.user().filter(is_member).map_or(Disclosure::Likers, Disclosure::User)
             }
-            Reveals::Likers => Disclosure::Likers,
+            // A new command is hidden from visitors, like a list, until it is named above.
+            _ => Disclosure::Likers,
         };
         let checked = self.api.access.visitors().check_read(caller, Kind::LIKE.into(), disclosure);
         checked.map_err(|denial| self.denied("NOPERM", &denial))

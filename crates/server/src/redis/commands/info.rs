@@ -149,7 +149,7 @@ fn describe(replies: &mut Replies, command: &Command) {
     command.acl.flags().iter().for_each(|flag| replies.word(flag));
     command.keys.iter().for_each(|&key| replies.integer(key));
     replies.set(1);
-    replies.word(command.group().category());
+    replies.word(command.group().category);
     for _ in 0..3 {
         replies.set(0);
     }
@@ -162,5 +162,5 @@ fn document(replies: &mut Replies, command: &Command) {
     replies.text("summary");
     replies.text(command.summary);
     replies.text("group");
-    replies.text(command.group().name());
+    replies.text(command.group().name);
 }
