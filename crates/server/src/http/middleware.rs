@@ -14,7 +14,7 @@ use ipnet::IpNet;
 
 use crate::api::Api;
 use crate::http::middleware::client_address::TrustedProxies;
-use crate::http::middleware::cors::{Cors, CorsOrigins, Preflights};
+use crate::http::middleware::cors::{CorsOrigins, Preflights};
 use crate::http::middleware::observe::{Observe, Shedding};
 use crate::http::middleware::rates::{Rate, Rates};
 use crate::tls::TlsFiles;
@@ -52,7 +52,7 @@ pub struct MiddlewareConfig {
 #[derive(Clone, Default)]
 pub(crate) struct Middleware {
     /// The origins that CORS allows.
-    pub(crate) cors: Option<Cors>,
+    pub(crate) cors: Option<Arc<CorsOrigins>>,
     /// The rate limit of each client.
     pub(crate) rates: Option<Rates>,
     /// The proxies whose `X-Forwarded-For` is trusted. `None` if nothing needs the client's address.
@@ -69,7 +69,7 @@ impl Middleware {
             config.rate.is_some() || config.access_log || api.access.needs_addresses();
         let proxies = || Arc::new(TrustedProxies(config.trusted_proxies.clone()));
         Self {
-            cors: config.cors.clone().map(Cors::new),
+            cors: config.cors.clone().map(Arc::new),
             rates: config.rate.map(Rates::new),
             proxies: needs_address.then(proxies),
             access_log: config.access_log,

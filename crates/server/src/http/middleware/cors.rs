@@ -37,38 +37,27 @@ pub enum CorsOrigins {
     Listed(Vec<HeaderValue>),
 }
 
-/// The allowed origins. Cheap to clone.
-#[derive(Clone, Debug)]
-pub(crate) struct Cors(Arc<CorsOrigins>);
-
-impl Cors {
-    /// Allows these origins.
-    pub(crate) fn new(origins: CorsOrigins) -> Self {
-        Self(Arc::new(origins))
-    }
-
+impl CorsOrigins {
     /// The value of `Access-Control-Allow-Origin` for `origin`, if it is allowed.
     fn allowed(&self, origin: Option<&HeaderValue>) -> Option<HeaderValue> {
-        match (&*self.0, origin) {
-            (CorsOrigins::Any, _) => Some(HeaderValue::from_static("*")),
-            (CorsOrigins::Listed(list), Some(origin)) if list.contains(origin) => {
-                Some(origin.clone())
-            }
-            (CorsOrigins::Listed(_), _) => None,
+        match (self, origin) {
+            (Self::Any, _) => Some(HeaderValue::from_static("*")),
+            (Self::Listed(list), Some(origin)) if list.contains(origin) => Some(origin.clone()),
+            (Self::Listed(_), _) => None,
         }
     }
 }
 
 /// Adds the CORS headers to a response.
 pub(crate) async fn add_headers(
-    State(cors): State<Cors>,
+    State(cors): State<Arc<CorsOrigins>>,
     request: Request,
     next: Next,
 ) -> Response {
     let allowed = cors.allowed(request.headers().get(ORIGIN));
     let mut response = next.run(request).await;
     let headers = response.headers_mut();
-    if matches!(*cors.0, CorsOrigins::Listed(_)) {
+    if matches!(*cors, CorsOrigins::Listed(_)) {
         // Caches must not serve the response for one origin to another.
         headers.append(VARY, HeaderValue::from_static("origin"));
     }
@@ -82,13 +71,13 @@ pub(crate) async fn add_headers(
 /// The preflight response of a route. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Preflights {
-    cors: Cors,
+    cors: Arc<CorsOrigins>,
     methods: HeaderValue,
 }
 
 impl Preflights {
     /// For a route that accepts `methods`.
-    pub(crate) fn new(cors: &Cors, methods: &[Method]) -> Self {
+    pub(crate) fn new(cors: &Arc<CorsOrigins>, methods: &[Method]) -> Self {
         let names: Vec<&str> = methods.iter().map(Method::as_str).collect();
         let methods = HeaderValue::from_str(&names.join(", ")).expect("methods are tokens");
         Self { cors: cors.clone(), methods }

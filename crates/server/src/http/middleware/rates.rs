@@ -50,6 +50,7 @@ type Buckets<C> =
     RateLimiter<ClientKey, HashMapStateStore<ClientKey>, C, StateInformationMiddleware>;
 
 /// The buckets of all clients. Cheap to clone.
+#[derive(Clone)]
 pub(crate) struct Rates<C: Clock = DefaultClock>(Arc<Shared<C>>);
 
 struct Shared<C: Clock> {
@@ -58,12 +59,6 @@ struct Shared<C: Clock> {
     buckets: RwLock<Buckets<C>>,
     policy: HeaderValue,
     clients_max: usize,
-}
-
-impl<C: Clock> Clone for Rates<C> {
-    fn clone(&self) -> Self {
-        Self(self.0.clone())
-    }
 }
 
 /// Whether a request is within the limit.
