@@ -3,9 +3,8 @@
 //! Before the handshake is done, anyone can open a connection. Without the limit for each address, a single machine
 //! that opens connections and stays silent could take all slots, and keep the nodes from connecting to each other.
 
-use std::collections::HashMap;
 use std::net::IpAddr;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -16,23 +15,19 @@ const HANDSHAKES_MAX: usize = 64;
 /// Handshakes from one address. Further connections are closed at once; a node retries after a pause.
 const HANDSHAKES_PER_ADDRESS_MAX: usize = 8;
 
-/// The handshakes in progress. Cheap to clone.
-#[derive(Clone)]
+/// The handshakes in progress.
 pub(crate) struct HandshakeLimit {
     slots: Arc<Semaphore>,
-    by_address: Arc<Mutex<HashMap<IpAddr, usize>>>,
+    /// The address and the permit of each handshake. [`Self::admit`] removes those that have ended.
+    admitted: Mutex<Vec<(IpAddr, Weak<OwnedSemaphorePermit>)>>,
 }
 
 /// Permission for one handshake. Dropping it frees its slot.
-pub(crate) struct HandshakePermit {
-    address: IpAddr,
-    limit: HandshakeLimit,
-    _slot: OwnedSemaphorePermit,
-}
+pub(crate) type HandshakePermit = Arc<OwnedSemaphorePermit>;
 
 impl HandshakeLimit {
     pub(crate) fn new() -> Self {
-        Self { slots: Arc::new(Semaphore::new(HANDSHAKES_MAX)), by_address: Arc::default() }
+        Self { slots: Arc::new(Semaphore::new(HANDSHAKES_MAX)), admitted: Mutex::default() }
     }
 
     /// Waits for a free slot. Call this before accepting the next connection.
@@ -47,27 +42,15 @@ impl HandshakeLimit {
         slot: OwnedSemaphorePermit,
     ) -> Option<HandshakePermit> {
         let address = address.to_canonical();
-        let mut by_address = self.by_address.lock();
-        let count = by_address.entry(address).or_default();
-        if *count >= HANDSHAKES_PER_ADDRESS_MAX {
+        let mut admitted = self.admitted.lock();
+        admitted.retain(|(_, permit)| permit.strong_count() > 0);
+        let from_address = admitted.iter().filter(|(from, _)| *from == address).count();
+        if from_address >= HANDSHAKES_PER_ADDRESS_MAX {
             return None;
         }
-        *count += 1;
-        drop(by_address);
-        Some(HandshakePermit { address, limit: self.clone(), _slot: slot })
-    }
-}
-
-impl Drop for HandshakePermit {
-    fn drop(&mut self) {
-        let by_address = &self.limit.by_address;
-        let mut by_address = by_address.lock();
-        let count =
-            by_address.get_mut(&self.address).expect("a permit is counted until it is dropped");
-        *count -= 1;
-        if *count == 0 {
-            by_address.remove(&self.address);
-        }
+        let permit = Arc::new(slot);
+        admitted.push((address, Arc::downgrade(&permit)));
+        Some(permit)
     }
 }
 
@@ -91,7 +74,8 @@ mod tests {
         permits.pop();
         assert!(limit.admit(one, limit.slot().await).is_some());
         permits.clear();
-        assert!(limit.by_address.lock().is_empty());
+        assert!(limit.admit(other, limit.slot().await).is_some());
+        assert_eq!(limit.admitted.lock().len(), 1, "ended handshakes are forgotten");
         assert_eq!(limit.slots.available_permits(), HANDSHAKES_MAX);
     }
 }
