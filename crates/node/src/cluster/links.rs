@@ -47,11 +47,8 @@ const INCOMING_MAX: usize = 2 * PEERS_MAX;
 /// Pause after a failed `accept`, for example when the process has no file descriptor left.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 
-/// All links of a node. Cheap to clone.
-#[derive(Clone)]
-pub(crate) struct Links(Arc<Inner>);
-
-struct Inner {
+/// All links of a node.
+pub(crate) struct Links {
     shared: Arc<Shared>,
     secret: Arc<Secret>,
     versions: Versions,
@@ -111,8 +108,8 @@ impl Links {
         secret: Arc<Secret>,
         versions: Versions,
         commands: mpsc::Sender<Command>,
-    ) -> Self {
-        Self(Arc::new(Inner {
+    ) -> Arc<Self> {
+        Arc::new(Self {
             shared,
             secret,
             versions,
@@ -121,12 +118,12 @@ impl Links {
             incoming_log: Mutex::default(),
             incoming: Mutex::default(),
             handshakes: HandshakeLimit::new(),
-        }))
+        })
     }
 
     /// Runs until the node has left the cluster.
     pub(crate) async fn run(
-        self,
+        self: Arc<Self>,
         listener: TcpListener,
         mut targets: watch::Receiver<Targets>,
         mut left: watch::Receiver<bool>,
@@ -152,10 +149,10 @@ impl Links {
                     }
                 }
                 (slot, accepted) = async {
-                    (self.0.handshakes.slot().await, listener.accept().await)
+                    (self.handshakes.slot().await, listener.accept().await)
                 } => match accepted {
                     Ok((stream, from)) => {
-                        let Some(permit) = self.0.handshakes.admit(from.ip(), slot) else {
+                        let Some(permit) = self.handshakes.admit(from.ip(), slot) else {
                             self.open_failed(Direction::Incoming, from, &OpenError::TooManyHandshakes);
                             continue;
                         };
@@ -172,8 +169,8 @@ impl Links {
 
     /// Keeps a link to one member: dials, carries messages until the link breaks, and dials again. Ends when the
     /// member is no longer a target.
-    async fn maintain(self, mut target: watch::Receiver<Target>) {
-        let mut backoff = Backoff::new(self.0.shared.me.node, target.borrow().identity.node);
+    async fn maintain(self: Arc<Self>, mut target: watch::Receiver<Target>) {
+        let mut backoff = Backoff::new(self.shared.me.node, target.borrow().identity.node);
         loop {
             let goal = *target.borrow_and_update();
             if !goal.dial {
@@ -182,7 +179,7 @@ impl Links {
                 }
                 continue;
             }
-            let metrics = &self.0.shared.metrics;
+            let metrics = &self.shared.metrics;
             metrics.link_attempts.fetch_add(1, Ordering::Relaxed);
             match self.dial(goal).await {
                 Ok((stream, peer)) => {
@@ -213,12 +210,11 @@ impl Links {
     async fn dial(&self, target: Target) -> Result<(LinkStream, Peer), OpenError> {
         let address = target.identity.address;
         let opening = async {
-            if let Some(faults) = &self.0.shared.faults {
+            if let Some(faults) = &self.shared.faults {
                 faults.restored(address).await;
             }
             let stream = self.metered(TcpStream::connect(address).await?)?;
-            let Inner { secret, versions, .. } = &*self.0;
-            Ok(handshake::open(stream, secret, &self.hello(), *versions).await?)
+            Ok(handshake::open(stream, &self.secret, &self.hello(), self.versions).await?)
         };
         let opened =
             timeout(HANDSHAKE_TIMEOUT, opening).await.unwrap_or(Err(OpenError::Timeout))?;
@@ -231,11 +227,11 @@ impl Links {
     }
 
     /// Does the handshake on a connection from outside, and carries the link until it ends or is replaced.
-    async fn accept(self, stream: TcpStream, from: SocketAddr, permit: HandshakePermit) {
+    async fn accept(self: Arc<Self>, stream: TcpStream, from: SocketAddr, permit: HandshakePermit) {
         let opening = async {
             let stream = self.metered(stream)?;
-            let Inner { secret, versions, .. } = &*self.0;
-            let mut opened = handshake::accept(stream, secret, &self.hello(), *versions).await?;
+            let mut opened =
+                handshake::accept(stream, &self.secret, &self.hello(), self.versions).await?;
             let peer = self.check_hello(&opened.hello)?;
             // The peer may have dialled a member that had this address before. Then it hangs up after the hellos, and
             // its link to this node must stay. A peer that wants the new link sends a frame at once.
@@ -251,7 +247,7 @@ impl Links {
         };
         let (current, replaced) = oneshot::channel();
         {
-            let mut incoming = self.0.incoming.lock();
+            let mut incoming = self.incoming.lock();
             incoming.retain(|_, link| !link.is_closed());
             if incoming.len() >= INCOMING_MAX {
                 return self.open_failed(Direction::Incoming, from, &OpenError::TooManyLinks);
@@ -276,7 +272,7 @@ impl Links {
                 counter.fetch_add(bytes.len() as u64, Ordering::Relaxed);
             })
         };
-        let metrics = &self.0.shared.metrics;
+        let metrics = &self.shared.metrics;
         let stream = InspectWriter::new(stream, count_in(metrics.link_bytes_sent.clone()));
         Ok(InspectReader::new(stream, count_in(metrics.link_bytes_received.clone())))
     }
@@ -288,26 +284,25 @@ impl Links {
         peer: Peer,
         direction: Direction,
     ) -> Result<(), LinkError> {
-        let Inner { shared, commands, .. } = &*self.0;
-        let faults = PeerFaults::new(shared, peer.node);
-        link::carry(&shared.node, commands, (stream, faults), peer, direction).await
+        let faults = PeerFaults::new(&self.shared, peer.node);
+        link::carry(&self.shared.node, &self.commands, (stream, faults), peer, direction).await
     }
 
     /// How this node introduces itself.
     fn hello(&self) -> Vec<u8> {
-        let shared = &self.0.shared;
-        let (key, own) = (self.0.secret.digest_key(), shared.node.own_shard());
+        let shared = &self.shared;
+        let (key, own) = (self.secret.digest_key(), shared.node.own_shard());
         Hello::new(&shared.me(), shared.metadata(), &key, own).encode()
     }
 
     /// Checks how a peer introduces itself, and keeps its metadata.
     fn check_hello(&self, hello: &[u8]) -> Result<Peer, OpenError> {
-        let own = self.0.shared.node.own_shard();
-        let (peer, metadata) = Hello::read(hello, &self.0.secret.digest_key(), own)?;
-        if peer.node == self.0.shared.me.node {
+        let own = self.shared.node.own_shard();
+        let (peer, metadata) = Hello::read(hello, &self.secret.digest_key(), own)?;
+        if peer.node == self.shared.me.node {
             return Err(OpenError::DuplicateId);
         }
-        self.0.shared.keep_metadata(peer.node, metadata);
+        self.shared.keep_metadata(peer.node, metadata);
         Ok(peer)
     }
 
@@ -316,14 +311,14 @@ impl Links {
             Direction::Outgoing => "can't open a link to a member",
             Direction::Incoming => "rejected an incoming link",
         };
-        self.0.shared.metrics.links_refused.count(error.reason());
+        self.shared.metrics.links_refused.count(error.reason());
         self.warn(direction, address, error.reason(), &format!("{what}: {error}"));
     }
 
     fn link_broken(&self, direction: Direction, address: SocketAddr, error: &LinkError) {
-        self.0.shared.metrics.links_broken.count(error.reason());
+        self.shared.metrics.links_broken.count(error.reason());
         // Links break while a node shuts down, its own and those of peers that stop with it. That is expected.
-        if self.0.shared.node.is_draining() {
+        if self.shared.node.is_draining() {
             return;
         }
         self.warn(direction, address, error.reason(), &format!("link broken: {error}"));
@@ -332,8 +327,8 @@ impl Links {
     fn warn(&self, direction: Direction, address: SocketAddr, reason: &'static str, text: &str) {
         let about: IpAddr = address.ip();
         let limiter = match direction {
-            Direction::Outgoing => &self.0.outgoing_log,
-            Direction::Incoming => &self.0.incoming_log,
+            Direction::Outgoing => &self.outgoing_log,
+            Direction::Incoming => &self.incoming_log,
         };
         let mut limiter = limiter.lock();
         if limiter.allows(about, reason, Instant::now()) {

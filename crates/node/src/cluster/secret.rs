@@ -34,7 +34,6 @@ pub struct Secret {
     anonymous: Option<[u8; 32]>,
     first: Keys,
     others: Vec<Keys>,
-    is_secret: bool,
 }
 
 /// The keys that come from one `key` line.
@@ -69,7 +68,6 @@ impl Secret {
             anonymous: Some(anonymous),
             first: Keys::new(cluster_name, &file.first),
             others: file.others.iter().map(|key| Keys::new(cluster_name, key)).collect(),
-            is_secret: true,
         }
     }
 
@@ -82,14 +80,14 @@ impl Secret {
             anonymous: None,
             first: Keys::new(cluster_name, b"no secret"),
             others: Vec::new(),
-            is_secret: false,
         }
     }
 
     /// Whether there is a secret, so that the keys protect the cluster.
     #[must_use]
     pub fn is_secret(&self) -> bool {
-        self.is_secret
+        // Only a key file gives this key.
+        self.anonymous.is_some()
     }
 
     /// The key of state digests, which also assigns posts to slots. It does not change when the other keys are rotated.
@@ -125,7 +123,7 @@ impl fmt::Debug for Secret {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Secret")
             .field("keys", &(1 + self.others.len()))
-            .field("is_secret", &self.is_secret)
+            .field("is_secret", &self.is_secret())
             .finish_non_exhaustive()
     }
 }
