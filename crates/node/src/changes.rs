@@ -178,8 +178,8 @@ impl Changes {
     }
 
     /// Watches only for the calls of [`Self::interrupt`].
-    pub(crate) fn watch_interruptions(self: &Arc<Self>) -> Watcher {
-        Watcher { changes: self.clone(), woken: self.interruptions.subscribe() }
+    pub(crate) fn watch_interruptions(&self) -> watch::Receiver<()> {
+        self.interruptions.subscribe()
     }
 
     /// Wakes the watchers of changes, because a batch is durable.
@@ -200,13 +200,13 @@ impl Changes {
         self.recording.store(true, Ordering::Release);
         let (cursor, gap) = log.cursor(after);
         drop(log);
-        Subscription { watcher, cursor, gap }
+        Subscription { watcher, changes: self.clone(), cursor, gap }
     }
 
     /// Watches for changes without receiving them.
     #[must_use]
-    pub fn watch(self: &Arc<Self>) -> Watcher {
-        Watcher { changes: self.clone(), woken: self.wake.subscribe() }
+    pub fn watch(&self) -> watch::Receiver<()> {
+        self.wake.subscribe()
     }
 
     fn log(&self) -> MutexGuard<'_, Log> {
@@ -298,29 +298,11 @@ pub enum Gap {
     Unknown,
 }
 
-/// Waits for changes.
-pub struct Watcher {
-    changes: Arc<Changes>,
-    woken: watch::Receiver<()>,
-}
-
-impl Watcher {
-    /// Waits until something has changed since the last call.
-    pub async fn changed(&mut self) {
-        // The sender lives as long as this does.
-        let _ = self.woken.changed().await;
-    }
-
-    /// Makes [`Self::changed`] wait for a change from now on.
-    pub(crate) fn mark_seen(&mut self) {
-        self.woken.mark_unchanged();
-    }
-}
-
 /// Reads all changes after its cursor.
 pub struct Subscription {
     /// Waits for changes.
-    pub watcher: Watcher,
+    pub watcher: watch::Receiver<()>,
+    changes: Arc<Changes>,
     cursor: Cursor,
     gap: Option<Gap>,
 }
@@ -334,7 +316,7 @@ impl Subscription {
 
     /// Reads the changes since the last call. Also returns the gap before them, if there is one.
     pub fn read(&mut self) -> (Option<Gap>, Vec<Unread>) {
-        let log = self.watcher.changes.log();
+        let log = self.changes.log();
         let mut gap = self.gap.take();
         let oldest = log.oldest();
         if self.cursor.offset < oldest {
@@ -356,7 +338,7 @@ impl Subscription {
 
 impl Drop for Subscription {
     fn drop(&mut self) {
-        let mut log = self.watcher.changes.log();
+        let mut log = self.changes.log();
         log.subscriptions -= 1;
         log.idle_since = Instant::now();
     }

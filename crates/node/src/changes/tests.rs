@@ -157,7 +157,7 @@ fn a_watcher_wakes_once_for_all_changes_since_it_last_did() {
         assert!(asleep.is_err(), "a change before the watcher existed does not wake it");
         changes.wake();
         changes.wake();
-        watcher.changed().await;
+        watcher.changed().await.unwrap();
         let asleep = tokio::time::timeout(Duration::from_millis(20), watcher.changed()).await;
         assert!(asleep.is_err());
     });

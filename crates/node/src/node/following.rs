@@ -166,7 +166,7 @@ impl Node {
         let mut watcher = self.changes().watch();
         let changed = async {
             while progress.has_reached(self.0.log.end()) && !self.is_draining() {
-                watcher.changed().await;
+                watcher.changed().await.expect("the node keeps the sender");
             }
         };
         let _ = timeout(time, changed).await;

@@ -31,7 +31,7 @@ impl Node {
     pub async fn interrupted(&self, layout: &Arc<Layout>) {
         let mut interruptions = self.changes().watch_interruptions();
         while self.has_layout(layout) && !self.is_draining() {
-            interruptions.changed().await;
+            interruptions.changed().await.expect("the node keeps the sender");
         }
     }
 

@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use likewise_replica::shards::query::streams::{Position, Round};
 use likewise_state::digest::Digest;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::round::RoundBuilder;
 use super::selection::Selection;
 use super::{ROUND, ROUND_WAIT};
-use crate::changes::{Subscription, Watcher};
+use crate::changes::Subscription;
 use crate::node::Node;
 
 /// Reads the rounds of one stream from this node. It does not check that the node holds the posts.
@@ -25,7 +26,7 @@ enum Source {
     Log(Subscription),
     /// The state, for counts only.
     State {
-        watcher: Watcher,
+        watcher: watch::Receiver<()>,
         /// The digest of each slot when it was last read. While the digest is unchanged, so are the counts.
         digests: BTreeMap<usize, Digest>,
     },
@@ -86,7 +87,7 @@ impl Reader {
     ) -> Round {
         let began = Instant::now();
         // This round covers all that has happened so far. Whatever happens from here on wakes the watcher again.
-        self.watcher().mark_seen();
+        self.watcher().mark_unchanged();
         let builder = RoundBuilder::new(node.state(), selection);
         let round = match (&mut self.source, position) {
             (Source::Log(subscription), _) => builder.read_log(subscription, is_catching_up),
@@ -99,7 +100,7 @@ impl Reader {
         Round { is_leaving: node.is_draining(), ..round }
     }
 
-    fn watcher(&mut self) -> &mut Watcher {
+    fn watcher(&mut self) -> &mut watch::Receiver<()> {
         match &mut self.source {
             Source::Log(subscription) => &mut subscription.watcher,
             Source::State { watcher, .. } => watcher,
