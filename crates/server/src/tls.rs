@@ -108,7 +108,7 @@ fn load(files: &TlsFiles) -> Result<ServerConfig, TlsError> {
 fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, TlsError> {
     let setting = "tls-certificate-file";
     let bytes = read(setting, file)?;
-    let found: Result<Vec<_>, _> = certificates_of(&bytes).collect();
+    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&bytes).collect();
     match found {
         Ok(found) if !found.is_empty() => Ok(found),
         Ok(_) => {
@@ -117,13 +117,6 @@ fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, TlsError> {
         }
         Err(source) => Err(TlsError::Pem { setting, file: file.to_owned(), source }),
     }
-}
-
-/// The certificates in a PEM file, in order.
-pub(crate) fn certificates_of(
-    bytes: &[u8],
-) -> impl Iterator<Item = Result<CertificateDer<'static>, pem::Error>> {
-    CertificateDer::pem_slice_iter(bytes)
 }
 
 fn key(file: &Path) -> Result<PrivateKeyDer<'static>, TlsError> {

@@ -4,6 +4,8 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use axum::http::{HeaderMap, HeaderValue, Uri};
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
 
 use crate::consistency::Consistency;
 use crate::http::handlers::bulk::lines::{Lines, WriteLine};
@@ -14,7 +16,6 @@ use crate::http::request::parameter::{
     CONSISTENCY, CURSOR, KIND, LIKER, LIMIT, POST, SEEN, TIMEOUT,
 };
 use crate::http::request::parameters::Parameters;
-use crate::tls::certificates_of;
 
 /// A parsed line of a bulk write.
 #[derive(Debug, PartialEq, Eq)]
@@ -84,7 +85,7 @@ pub fn network_holds(text: &str, address: IpAddr) -> Option<bool> {
 /// # Errors
 /// If it is invalid.
 pub fn certificates(text: &[u8]) -> Result<usize, String> {
-    let found: Result<Vec<_>, _> = certificates_of(text).collect();
+    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text).collect();
     found.map(|found| found.len()).map_err(|error| error.to_string())
 }
 
