@@ -13,6 +13,7 @@ use crate::format::{
 
 /// An incremental reader: [`Self::push`] each piece, then call [`Self::next_part`] until it returns
 /// `None`. Call [`Self::finish`] at the end. Holds one frame and the last piece in memory.
+#[derive(Default)]
 pub struct Reader {
     bytes: Vec<u8>,
     /// How many of them were returned.
@@ -24,9 +25,10 @@ pub struct Reader {
     totals: Footer,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Stage {
     /// Before the header.
+    #[default]
     Start,
     Blocks,
     End,
@@ -61,19 +63,6 @@ impl Part {
         let mut reader = codec::Reader::new(appended);
         let len = reader.varint().ok()?;
         std::str::from_utf8(reader.bytes(len).ok()?).ok()
-    }
-}
-
-impl Default for Reader {
-    fn default() -> Self {
-        Self {
-            bytes: Vec::new(),
-            consumed: 0,
-            offset: 0,
-            stage: Stage::Start,
-            hash: Sha256::new(),
-            totals: Footer::default(),
-        }
     }
 }
 
