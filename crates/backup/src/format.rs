@@ -55,22 +55,14 @@ const NAME_BYTES_MAX: usize = 1 << 10;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FrameKind {
     /// Where and when the backup was started.
-    Header,
+    Header = 1,
     /// Some entries.
-    Block,
+    Block = 2,
     /// The totals.
-    Footer,
+    Footer = 3,
 }
 
 impl FrameKind {
-    const fn number(self) -> u8 {
-        match self {
-            Self::Header => 1,
-            Self::Block => 2,
-            Self::Footer => 3,
-        }
-    }
-
     /// The name, for messages.
     #[must_use]
     pub const fn name(self) -> &'static str {
@@ -143,7 +135,7 @@ pub fn frame(kind: FrameKind, plain: usize, payload: &[u8]) -> Vec<u8> {
     assert!(plain <= BLOCK_PLAIN_BYTES_MAX, "a {} of {plain} bytes", kind.name());
     assert!(payload.len() <= STORED_BYTES_MAX, "{} bytes in a {}", payload.len(), kind.name());
     let mut bytes = Vec::with_capacity(FRAME_HEAD_BYTES + payload.len());
-    bytes.push(kind.number());
+    bytes.push(kind as u8);
     bytes.extend_from_slice(&(plain as u32).to_le_bytes());
     bytes.extend_from_slice(&(payload.len() as u32).to_le_bytes());
     let sum = checksum(&bytes, payload);
