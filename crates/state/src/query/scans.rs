@@ -36,21 +36,11 @@ pub struct ScanLikers<'a> {
     #[serde(borrow)]
     pub kind: Kind<'a>,
     /// Whether to return those who like all posts, any of them, or only the first one.
-    #[serde(with = "EncodedCombination")]
     pub combination: Combination,
     /// The cursor of the page, 0 for the first one.
     pub cursor: u64,
     /// The most users. A page with long ids may have fewer.
     pub limit: usize,
-}
-
-/// How a [`Combination`] is encoded.
-#[derive(Serialize, Deserialize)]
-#[serde(remote = "Combination")]
-enum EncodedCombination {
-    Intersection,
-    Union,
-    Difference,
 }
 
 impl Query for ScanLikers<'_> {

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::ops::Range;
 
 use roaring::RoaringBitmap;
+use serde::{Deserialize, Serialize};
 
 use crate::algebra::id::{Kind, PostId, UserId};
 use crate::encoding::digest::Digest;
@@ -23,8 +24,8 @@ pub struct Listing {
     pub(crate) open: OpenList,
 }
 
-/// How to combine the users who like some posts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// How to combine the users who like some posts. Nodes send it to each other, so add variants only at the end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Combination {
     /// Those who like all posts.
     Intersection,
