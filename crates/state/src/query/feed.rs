@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 use super::Query;
 use crate::algebra::id::{Kind, Like, PostId, UserId};
 use crate::algebra::length::CausalLength;
-use crate::reads::listing::LikedBy;
 use crate::state::State;
 
 /// Looking up so many users in a post is the work of reading one like.
@@ -64,8 +63,7 @@ impl Query for Feed<'_, Kind<'_>> {
         let mut among = |post| {
             let friends = friends.as_ref()?;
             let liked_by = || state.liked_by(post, *kind, friends, *names_max);
-            let LikedBy { likes, users } = known.entry(post).or_insert_with(liked_by).clone();
-            Some((likes, users))
+            Some(known.entry(post).or_insert_with(liked_by).clone())
         };
         let Some(user) = self.user else {
             let item = |&post| FeedItem {

@@ -8,7 +8,6 @@ use crate::algebra::id::{Kind, Kinds, PostId};
 use crate::algebra::value::Time;
 use crate::encoding::digest::Digest;
 use crate::reads::kinds::{KindLikes, PostKinds};
-use crate::reads::listing::LikedBy;
 use crate::reads::page::{Listed, Order, Page};
 use crate::state::State;
 
@@ -128,8 +127,7 @@ impl Query for Feed<'_, FeedKinds<'_>> {
                 if self.kind.newest > 0 {
                     it.newest = state.newest(post, kind, None, self.kind.newest);
                 }
-                let liked_by = friends.as_ref().map(|it| state.liked_by(post, kind, it, names_max));
-                it.among = liked_by.map(|LikedBy { likes, users }| (likes, users));
+                it.among = friends.as_ref().map(|all| state.liked_by(post, kind, all, names_max));
                 bytes += bytes_of(it);
                 if bytes > FEED_BYTES_MAX {
                     return None;

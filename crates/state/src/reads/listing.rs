@@ -38,15 +38,6 @@ pub enum Combination {
 /// Some users, looked up once for many posts.
 pub struct Friends(RoaringBitmap);
 
-/// Who of some users likes a post.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct LikedBy {
-    /// How many of them.
-    pub likes: u64,
-    /// Those of them whose likes are the newest, in the order of [`State::newest`].
-    pub users: Vec<String>,
-}
-
 impl Listing {
     /// The number of users.
     #[must_use]
@@ -130,8 +121,8 @@ impl State {
         Friends(users.filter_map(|user| Some(self.store.ids.find_user(user)?.number)).collect())
     }
 
-    /// Which of these users like a post, and the names of up to `names_max` of them. O(friends), or O(likes of the
-    /// post) if it has fewer.
+    /// How many of these users like a post, and the names of up to `names_max` of them, in the order of
+    /// [`Self::newest`]. O(friends), or O(likes of the post) if it has fewer.
     #[must_use]
     pub fn liked_by(
         &self,
@@ -139,7 +130,7 @@ impl State {
         kind: Kind<'_>,
         friends: &Friends,
         names_max: usize,
-    ) -> LikedBy {
+    ) -> (u64, Vec<String>) {
         let mut likers = self.store.read(post, kind, |found, _| found.likers.among(&friends.0));
         let likes = likers.len() as u64;
         likers.sort_by_key(|&(at, _)| Reverse(at));
@@ -158,6 +149,6 @@ impl State {
                 }
             });
         }
-        LikedBy { likes, users: users.into_iter().map(|(_, user)| user).collect() }
+        (likes, users.into_iter().map(|(_, user)| user).collect())
     }
 }

@@ -67,10 +67,10 @@ pub(crate) fn check_friends(state: &State, reference: &Reference, users: &BTreeS
             .collect();
         liked.sort_by_key(|&(at, user)| (Reverse(at), user));
         for names_max in [0, 1, 2, 50] {
-            let found = state.liked_by(post, kind, &friends, names_max);
+            let (likes, names) = state.liked_by(post, kind, &friends, names_max);
             let named = liked.iter().take(names_max).map(|&(_, user)| user);
-            assert_eq!(found.likes, liked.len() as u64, "{post:?}");
-            assert_eq!(found.users, named.collect::<Vec<_>>(), "{post:?}");
+            assert_eq!(likes, liked.len() as u64, "{post:?}");
+            assert_eq!(names, named.collect::<Vec<_>>(), "{post:?}");
         }
     }
 }
