@@ -88,7 +88,7 @@ impl Query for ScanPosts {
     }
 
     fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
-        let read = |from, limit| state.scan_posts_in(slots, from, limit);
+        let read = |from, limit| state.scan_posts(slots, from, limit);
         Cursors::new(state, CURSOR_BITS).page(self.cursor, self.limit, read)
     }
 }

@@ -15,17 +15,12 @@ pub const SLOT_POSTS_MAX: u64 = NUMBERS_MAX as u64 + 1;
 const _: () = assert!(SLOTS as u64 * SLOT_POSTS_MAX <= 1 << CURSOR_BITS);
 
 impl State {
-    /// The next posts that have likes, and the cursor for the next call, or `None` at the end. The first cursor is 0. A
-    /// post that has likes during the whole scan is returned exactly once, because posts keep their numbers. Cursors
+    /// The next posts in some slots that have likes, and the cursor for the next call, or `None` at the end. The first cursor
+    /// is 0. A post that has likes during the whole scan is returned exactly once, because posts keep their numbers. Cursors
     /// are only valid in this process: see [`Self::instance_id`]. O(`limit`): it reads as many posts, and returns those
     /// of them that have likes.
     #[must_use]
-    pub fn scan_posts(&self, cursor: u64, limit: usize) -> (Vec<String>, Option<u64>) {
-        self.scan_posts_in(&Slots::ALL, cursor, limit)
-    }
-
-    /// The same for the posts in some slots.
-    pub(crate) fn scan_posts_in(
+    pub fn scan_posts(
         &self,
         slots: &Slots,
         cursor: u64,

@@ -85,7 +85,7 @@ pub(crate) fn check_posts(state: &State, reference: &Reference) {
         let (mut found, mut cursor) = (Vec::new(), Some(0));
         while let Some(from) = cursor {
             let page;
-            (page, cursor) = state.scan_posts(from, limit);
+            (page, cursor) = state.scan_posts(&Slots::ALL, from, limit);
             assert!(page.len() <= limit);
             found.extend(page);
         }
