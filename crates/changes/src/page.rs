@@ -56,11 +56,6 @@ pub enum Item<'a> {
 }
 
 impl Page {
-    pub(crate) fn new(cursor: &Cursor) -> Self {
-        let cursor = cursor.clone();
-        Self { cursor, more: false, unavailable: Vec::new(), answers: Vec::new(), sweep: None }
-    }
-
     /// The items, unless the consumer wants [entries](Self::entries).
     pub fn items(&self) -> impl Iterator<Item = Item<'_>> {
         self.answers.iter().flat_map(Answer::items).chain(self.sweep.as_deref().map(Item::Sweep))

@@ -57,11 +57,11 @@ impl Request {
     #[must_use]
     pub fn finish(self, answers: Vec<Option<Answer>>) -> Page {
         let Self { mut cursor, now, .. } = self;
-        let mut page = Page::new(&cursor);
+        let (mut more, mut unavailable, mut answered) = (false, Vec::new(), Vec::new());
         let mut replaying = Vec::new();
         for (shard, (follower, answer)) in cursor.shards.iter_mut().zip(answers).enumerate() {
             let Some(answer @ Answer { head, .. }) = answer else {
-                page.unavailable.push(shard);
+                unavailable.push(shard);
                 follower.iter_mut().for_each(|it| _ = it.unavailable_since.get_or_insert(now));
                 continue;
             };
@@ -74,8 +74,8 @@ impl Request {
                 progress: head.progress,
                 unavailable_since: None,
             });
-            page.more |= head.more;
-            page.answers.push(answer);
+            more |= head.more;
+            answered.push(answer);
         }
         if !replaying.is_empty() {
             if cursor.rows == Rows::Partial {
@@ -85,8 +85,8 @@ impl Request {
             }
             cursor.rows = Rows::Unswept;
         }
-        page.sweep = sweep(&mut cursor);
-        Page { cursor, ..page }
+        let sweep = sweep(&mut cursor);
+        Page { cursor, more, unavailable, answers: answered, sweep }
     }
 
     fn read(&self, shard: usize, start: Start) -> Read {
