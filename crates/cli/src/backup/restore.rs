@@ -19,7 +19,7 @@ use crate::backup::piece::Piece;
 use crate::backup::s3::S3;
 use crate::backup::s3::transfer::Download;
 use crate::backup::selection::Selection;
-use crate::backup::take::{check, open, sentence, summary, unread};
+use crate::backup::take::{open, sentence, summary, unread};
 use crate::backup::target::Target;
 use crate::client::Client;
 use crate::error::ClientError;
@@ -42,7 +42,7 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), ClientError> {
             let problem = "can't restore from standard input, because a backup is verified before it is restored; use a file";
             return Err(ClientError::Usage(problem.to_owned()));
         }
-        let (header, footer) = checked("standard input", &mut io::stdin().lock(), &progress(None))?;
+        let (header, footer) = checked("standard input", io::stdin().lock(), &progress(None))?;
         return report_check(args, &summary(&header, &footer), &sentence(&header, &footer));
     }
     let client = if args.check { None } else { Some(Client::of(&args.node)?) };
@@ -168,14 +168,28 @@ pub(super) fn for_each_part(
     }
 }
 
+/// Checks a whole backup, using little memory, and returns its header and footer.
+pub(super) fn check(name: &str, input: &mut impl Read) -> Result<(Header, Footer), ClientError> {
+    let (mut header, mut footer) = (Header::default(), Footer::default());
+    for_each_part(name, input, |part| {
+        match part.content {
+            Content::Header(found) => header = found,
+            Content::Footer(found) => footer = found,
+            Content::Block(_) => {}
+        }
+        Ok(())
+    })?;
+    Ok((header, footer))
+}
+
 fn checked(
     name: &str,
-    input: &mut impl Read,
+    input: impl Read,
     bar: &ProgressBar,
 ) -> Result<(Header, Footer), ClientError> {
-    let found = check(input, |bytes| bar.inc(bytes as u64));
+    let found = check(name, &mut bar.wrap_read(input));
     bar.finish_and_clear();
-    found.map_err(unread(name))?.map_err(damaged(name))
+    found
 }
 
 fn damaged(name: &str) -> impl Fn(BackupError) -> ClientError + use<> {

@@ -1,7 +1,7 @@
 //! `likewise backup`: downloads a backup, and checks the file before it gets its final name.
 
 use std::fs::File;
-use std::io::{self, Read, Write};
+use std::io::{self, Write};
 
 use likewise_backup::error::BackupError;
 use likewise_backup::format::{Footer, Header};
@@ -11,12 +11,13 @@ use serde_json::{Value, json};
 use crate::args::backup::BackupArgs;
 use crate::backup::follow;
 use crate::backup::keep::PendingFile;
+use crate::backup::restore::check;
 use crate::backup::s3::S3;
 use crate::backup::s3::transfer::Upload;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::output::print;
-use crate::transfer::{BLOCK_BYTES, copy, is_dash, progress};
+use crate::transfer::{copy, is_dash, progress};
 
 /// Runs `likewise backup`.
 ///
@@ -51,8 +52,10 @@ fn to_file(client: &Client, args: &BackupArgs) -> Result<(Header, Footer), Clien
     copy(client, &mut input, &bar, |piece| pending.write(piece))?;
     bar.finish_and_clear();
     let file = args.file.display().to_string();
-    let found = check(&mut pending.written()?, |_| {}).map_err(unread(&file))?;
-    let found = found.map_err(|error| incomplete(client, &error))?;
+    let found = match check(&file, &mut pending.written()?) {
+        Err(ClientError::Damaged { error, .. }) => return Err(incomplete(client, &error)),
+        found => found?,
+    };
     pending.publish()?;
     Ok(found)
 }
@@ -91,7 +94,7 @@ fn download(
     let (bar, mut reader, mut header) = (progress(None), Reader::default(), Header::default());
     let mut wrong = None;
     copy(client, &mut input, &bar, |piece| {
-        wrong = wrong.take().or_else(|| read_on(&mut reader, piece, |found| header = found).err());
+        wrong = wrong.take().or_else(|| read_on(&mut reader, piece, &mut header).err());
         write(piece)
     })?;
     bar.finish_and_clear();
@@ -108,36 +111,11 @@ pub(crate) fn unread(file: &str) -> impl FnOnce(io::Error) -> ClientError + use<
     ClientError::file(format!("read {file}"))
 }
 
-/// Checks a whole backup, using little memory, and returns its header and footer.
-pub(crate) fn check(
-    input: &mut impl Read,
-    mut on_bytes: impl FnMut(usize),
-) -> io::Result<Result<(Header, Footer), BackupError>> {
-    let (mut reader, mut header) = (Reader::default(), Header::default());
-    let mut piece = vec![0; BLOCK_BYTES];
-    loop {
-        let bytes = match input.read(&mut piece) {
-            Ok(0) => return Ok(reader.finish().map(|footer| (header, footer))),
-            Ok(bytes) => bytes,
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
-            Err(error) => return Err(error),
-        };
-        on_bytes(bytes);
-        if let Err(error) = read_on(&mut reader, &piece[..bytes], |found| header = found) {
-            return Ok(Err(error));
-        }
-    }
-}
-
-fn read_on(
-    reader: &mut Reader,
-    piece: &[u8],
-    mut on_header: impl FnMut(Header),
-) -> Result<(), BackupError> {
+fn read_on(reader: &mut Reader, piece: &[u8], header: &mut Header) -> Result<(), BackupError> {
     reader.push(piece);
     while let Some(part) = reader.next_part()? {
-        if let Content::Header(header) = part.content {
-            on_header(header);
+        if let Content::Header(found) = part.content {
+            *header = found;
         }
     }
     Ok(())
