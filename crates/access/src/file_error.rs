@@ -1,18 +1,13 @@
 //! Errors in the files of access control. Messages never quote the file: a mistake may have
 //! put a secret anywhere in it.
 
-use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 
 /// An invalid file of access control.
-#[derive(Debug)]
-pub struct AccessFileError {
-    /// The expected kind of file.
-    kind: FileKind,
-    file: PathBuf,
-    problem: Problem,
-}
+#[derive(Debug, thiserror::Error)]
+#[error(transparent)]
+pub struct AccessFileError(Problem);
 
 /// The files of access control.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,16 +24,21 @@ pub(crate) enum FileKind {
     AnonymousSecret,
 }
 
-#[derive(Debug)]
+/// Each problem begins with the expected kind of file, and its path.
+#[derive(Debug, thiserror::Error)]
 enum Problem {
     /// It can't be read.
-    Read(io::Error),
+    #[error("can't read the {name} {1}: {2}; {remedy}", name = .0.name(), remedy = .0.remedy())]
+    Read(FileKind, PathBuf, #[source] io::Error),
     /// A line or a key is invalid: which one, and what to do.
-    Part(String, String),
+    #[error("{name} {1}: {2} {3}", name = .0.name())]
+    Part(FileKind, PathBuf, String, String),
     /// The file as a whole is invalid: why, and what to do.
-    Whole(String),
+    #[error("{name} {1} {2}", name = .0.name())]
+    Whole(FileKind, PathBuf, String),
     /// It is a JWK Set without a usable key: why none is usable, and what to do.
-    NoUsableKey(String),
+    #[error("{name} {1} {2}", name = .0.name())]
+    NoUsableKey(FileKind, PathBuf, String),
 }
 
 impl FileKind {
@@ -75,7 +75,7 @@ impl FileKind {
 
     /// The error for a file that can't be read.
     pub(crate) fn unreadable(self, file: &Path, source: io::Error) -> AccessFileError {
-        self.error(file, Problem::Read(source))
+        AccessFileError(Problem::Read(self, file.to_owned(), source))
     }
 
     /// The error for a line or a key.
@@ -85,51 +85,23 @@ impl FileKind {
         part: impl Into<String>,
         problem: impl Into<String>,
     ) -> AccessFileError {
-        self.error(file, Problem::Part(part.into(), problem.into()))
+        AccessFileError(Problem::Part(self, file.to_owned(), part.into(), problem.into()))
     }
 
     /// The error for the whole file.
     pub(crate) fn wrong(self, file: &Path, problem: impl Into<String>) -> AccessFileError {
-        self.error(file, Problem::Whole(problem.into()))
+        AccessFileError(Problem::Whole(self, file.to_owned(), problem.into()))
     }
 
     /// The error for a JWK Set without a usable key.
     pub(crate) fn no_usable_key(self, file: &Path, problem: String) -> AccessFileError {
-        self.error(file, Problem::NoUsableKey(problem))
-    }
-
-    fn error(self, file: &Path, problem: Problem) -> AccessFileError {
-        AccessFileError { kind: self, file: file.to_owned(), problem }
+        AccessFileError(Problem::NoUsableKey(self, file.to_owned(), problem))
     }
 }
 
 impl AccessFileError {
     /// Whether the file is a valid JWK Set, and only lacks a usable key.
     pub(crate) const fn lacks_usable_key(&self) -> bool {
-        matches!(self.problem, Problem::NoUsableKey(_))
-    }
-}
-
-impl fmt::Display for AccessFileError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (name, file) = (self.kind.name(), self.file.display());
-        match &self.problem {
-            Problem::Read(source) => {
-                write!(f, "can't read the {name} {file}: {source}; {}", self.kind.remedy())
-            }
-            Problem::Part(part, problem) => write!(f, "{name} {file}: {part} {problem}"),
-            Problem::Whole(problem) | Problem::NoUsableKey(problem) => {
-                write!(f, "{name} {file} {problem}")
-            }
-        }
-    }
-}
-
-impl std::error::Error for AccessFileError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match &self.problem {
-            Problem::Read(source) => Some(source),
-            Problem::Part(..) | Problem::Whole(_) | Problem::NoUsableKey(_) => None,
-        }
+        matches!(self.0, Problem::NoUsableKey(..))
     }
 }
