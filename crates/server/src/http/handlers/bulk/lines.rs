@@ -122,7 +122,7 @@ pub(crate) struct WriteLine<'a> {
     /// The last version that the client has seen.
     #[serde(default)]
     #[schema(value_type = Option<u64>, maximum = 9_007_199_254_740_991i64)]
-    seen: Seen,
+    seen: Option<Seen>,
     /// When the user liked the post, if that is not now. It also corrects the time of an existing like.
     #[serde(default)]
     #[schema(value_type = Option<String>, format = DateTime)]
@@ -142,12 +142,12 @@ const fn kind_by_default() -> Cow<'static, str> {
 }
 
 /// The `seen` of a line.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Seen(Option<CausalLength>);
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Seen(CausalLength);
 
 impl<'de> Deserialize<'de> for Seen {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_option(SeenVisitor)
+        deserializer.deserialize_u64(SeenVisitor)
     }
 }
 
@@ -160,18 +160,10 @@ impl<'de> Visitor<'de> for SeenVisitor {
         write!(f, "an integer from 0 to {} as seen", CausalLength::MAX)
     }
 
-    fn visit_none<E: Error>(self) -> Result<Seen, E> {
-        Ok(Seen(None))
-    }
-
-    fn visit_some<D: Deserializer<'de>>(self, deserializer: D) -> Result<Seen, D::Error> {
-        deserializer.deserialize_u64(self)
-    }
-
     fn visit_u64<E: Error>(self, value: u64) -> Result<Seen, E> {
         let length = CausalLength::new(value);
         let out_of_range = || E::invalid_value(serde::de::Unexpected::Unsigned(value), &self);
-        length.map(|length| Seen(Some(length))).ok_or_else(out_of_range)
+        length.map(Seen).ok_or_else(out_of_range)
     }
 }
 
@@ -198,8 +190,8 @@ impl<'a> WriteLine<'a> {
     }
 
     /// The last version that the client has seen.
-    pub(crate) const fn seen(&self) -> Option<CausalLength> {
-        self.seen.0
+    pub(crate) fn seen(&self) -> Option<CausalLength> {
+        self.seen.map(|Seen(length)| length)
     }
 }
 
