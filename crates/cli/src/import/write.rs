@@ -52,7 +52,7 @@ pub(super) fn run(
         // The sending thread ends when the channel is closed.
         drop(sender);
         let sent = sending.join().expect("a panic aborts the process");
-        sent.and(read.map_err(|fault| unusable(source, fault)))
+        sent.and_then(|_| read.map_err(|fault| unusable(source, fault)))
     });
     source.bar.finish_and_clear();
     if imported.lines > 0 || args.json {

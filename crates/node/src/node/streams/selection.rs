@@ -53,7 +53,7 @@ impl Selection {
     /// The part of the selection that is in these slots.
     #[must_use]
     pub fn within(mut self, slots: Slots) -> Self {
-        self.slots = self.slots & slots;
+        self.slots &= slots;
         if let Some(named) = &mut self.named {
             named.retain(|_, slot| slots.contains(*slot));
         }
