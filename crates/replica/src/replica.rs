@@ -141,7 +141,7 @@ impl Replica {
     /// `None`. Events that are handled before the first such call share a batch.
     pub fn handle(&mut self, input: Input, now: Duration) {
         // Timers go first. So a write whose pause has ended stays ahead of a new write.
-        self.replication.begin_turn(now);
+        self.replication.begin_input(now);
         self.resume_writes();
         if let Some(forwarding) = self.role.forwarding_mut() {
             forwarding.asking.expire(now);

@@ -137,9 +137,9 @@ impl Replication {
     }
 
     /// An input comes in at `now`. Does what has become due since the last one.
-    pub(crate) fn begin_turn(&mut self, now: Duration) {
-        self.peers.begin_turn(now);
-        self.sweeping.begin_turn();
+    pub(crate) fn begin_input(&mut self, now: Duration) {
+        self.peers.begin_input(now);
+        self.sweeping.begin_input();
         if self.forget_ids_at.take_if(|at| *at <= now).is_some() {
             self.state.forget_ids();
         }

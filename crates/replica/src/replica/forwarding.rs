@@ -69,7 +69,7 @@ impl Replica {
                 }
                 Err(_) => return Err(Invalid),
             }
-            // The peer limits its open questions by the same number.
+            // The peer limits its open questions to one shard by the same number.
             if self.serving().open_on(link) > self.replication.bounds().forwarded {
                 return Err(Invalid);
             }

@@ -2,7 +2,7 @@
 //!
 //! | request | steps | module |
 //! |---|---|---|
-//! | posts of this node | merge, and wait for the disk | this one |
+//! | posts of this node | merge, and wait for the disk | [`crate::replication`] |
 //! | posts of several shards | the same in each shard at once | `dividing` |
 //! | a user is cleared or erased in several shards | count the likes; divide; raise the floors that differ | `erasing` |
 //! | a like by majority | ask the voters | `majority` |

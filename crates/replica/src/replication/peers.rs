@@ -162,7 +162,7 @@ impl Peers {
     }
 
     /// An input comes in at `now`.
-    pub(crate) fn begin_turn(&mut self, now: Duration) {
+    pub(crate) fn begin_input(&mut self, now: Duration) {
         self.now = now;
         self.may_work = true;
         self.backlogs.expire(now);

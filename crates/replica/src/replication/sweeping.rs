@@ -24,7 +24,7 @@ pub(crate) struct Sweeping {
 }
 
 impl Sweeping {
-    pub(crate) const fn begin_turn(&mut self) {
+    pub(crate) const fn begin_input(&mut self) {
         self.may_step = true;
     }
 

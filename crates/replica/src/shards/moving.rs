@@ -31,14 +31,15 @@
 //!
 //! 1. The giver sends the slot to each taker. `Covered` lets a taker begin to serve it, if it does not serve it yet.
 //! 2. When the `Holding` of every taker names the slot, the giver hands it over. Requests for the slot wait meanwhile.
-//! 3. The slot is now an orphan, and the giver sends `Covered` for it. If a late entry arrives, it does so again.
+//! 3. The slot is now an orphan, so its content is final, and the giver sends `Covered` again. Only the `Confirm` for an
+//!    orphan counts towards dropping. If a late entry changes the orphan, the giver needs new confirmations.
 //! 4. With enough replies of `Confirm`, the giver drops the slot.
 //!
 //! | module | what it does |
 //! |---|---|
 //! | [`placement`] | the map and the served slots, in memory and on disk |
 //! | `giving`, `taking` | the two sides of a gift |
-//! | `handover` | the giver stops serving; requests wait for a moment, and none fails |
+//! | `handover` | the giver stops serving; requests wait for a moment |
 //! | `dropping` | the giver forgets a slot |
 //! | `starting` | a node that was away or is new finds out what it may serve |
 //! | [`status`] | what operators see |

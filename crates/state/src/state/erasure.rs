@@ -41,7 +41,8 @@ impl State {
         Some(KeptUserFloors { _guard: self.user_floors_change.try_read()? })
     }
 
-    /// Waits until the threads that [keep the floors](Self::keep_user_floors) now have written their likes.
+    /// Waits until the threads that [keep the floors](Self::keep_user_floors) now have written their likes. The handover
+    /// of a slot relies on this too: afterwards, no thread writes to a slot that the node has just stopped answering for.
     pub fn wait_for_writers(&self) {
         drop(self.user_floors_change.write());
     }

@@ -124,7 +124,8 @@ impl Routes {
         }
     }
 
-    /// This node has opened a link.
+    /// This node has opened a link. In a cluster with voters, every peer serves all slots. In any other cluster,
+    /// [`Self::follow`] replaces that assumption before the next input.
     pub(crate) fn opened(&mut self, link: LinkId, peer: &Peer) {
         let route = Route {
             peer: peer.clone(),

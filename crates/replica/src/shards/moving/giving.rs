@@ -139,8 +139,8 @@ impl Gift {
         }
     }
 
-    /// Repair has ended a cover.
-    fn covered(&mut self, cover: Cover, now: Duration) {
+    /// Repair has ended a cover. It has put whole slots into the outbox itself, and has left single entries to this gift.
+    fn cover_ended(&mut self, cover: Cover, now: Duration) {
         let (whole, sketched) = (cover.whole & self.slots, cover.sketched & self.slots);
         // A sketched slot counts as sent if a later offer finds it equal. If the taker has more than this node, that never
         // happens. Then a second sketch, with another salt, settles it: both sketches won't miss the same entry.
@@ -209,7 +209,7 @@ impl Moving {
             if let Some(gift) =
                 gifts.find(|it| it.link == cover.link && matches!(it.stage, Stage::Covering))
             {
-                gift.covered(cover, replication.now());
+                gift.cover_ended(cover, replication.now());
             }
         }
         // A request names its map, and a map may be named only once it is saved.
