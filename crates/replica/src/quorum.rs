@@ -50,17 +50,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use likewise_state::delta::Delta;
-
 use crate::cluster::identities::{PersistedIdentities, VoterIdentities, VoterIdentity};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::cluster::voters::Voters;
-use crate::message::Message;
-use crate::message::voter::{RoundId, VoterReply};
+use crate::message::voter::RoundId;
 use crate::output::BatchId;
 use crate::replication::Replication;
 use crate::request::id::RequestId;
-use crate::request::majority::{Operation, PostKey, ReplyStatus, Target};
+use crate::request::majority::{PostKey, ReplyStatus};
 
 mod write;
 mod read;
@@ -104,28 +101,6 @@ pub(crate) struct Quorum {
     /// No operation has anything due before.
     next_check: Duration,
     metrics: QuorumMetrics,
-}
-
-/// Something that has happened, as far as it matters to voters and coordinators.
-pub(crate) enum Input {
-    /// A client wants something done that a majority stands behind.
-    Begin { request: RequestId, operation: Operation, timeout: Duration },
-    /// There is a new link.
-    LinkOpened(LinkId),
-    /// A link is gone.
-    LinkClosed(LinkId),
-    /// A [quorum message](Message::is_quorum) has come in.
-    Received(LinkId, Message),
-    /// The journal has confirmed all batches up to this one.
-    Persisted(BatchId),
-    /// What this reply promises is durable. It goes over the link, or to this node itself.
-    Durable(Option<LinkId>, VoterReply),
-    /// A write of this node as coordinator goes on after a write pause.
-    TargetResumed(Target),
-    /// The request of a coordinator to merge entries goes on after a write pause.
-    MergeResumed { from: Option<LinkId>, round: RoundId, entries: Delta },
-    /// Time has passed.
-    Tick,
 }
 
 /// How a node takes part in quorums, from its start on.
@@ -180,35 +155,17 @@ impl Quorum {
         quorum
     }
 
-    pub(crate) fn handle(&mut self, input: Input, replication: &mut Replication) {
-        match input {
-            Input::Begin { request, operation, timeout } => {
-                self.begin(request, operation, timeout, replication);
-            }
-            Input::LinkOpened(link) => self.send_identities(link, replication),
-            Input::LinkClosed(link) => {
-                self.remote.remove(&link);
-                self.outgoing.remove(&link);
-                self.copies.remove(&link);
-            }
-            Input::Received(link, message) => {
-                if let Err(reason) = self.received(link, message, replication) {
-                    replication.peers.close(link, reason);
-                }
-            }
-            Input::Persisted(batch) => self.persisted(batch, replication),
-            Input::Durable(link, reply) => self.reply(link, reply, replication),
-            Input::TargetResumed(target) => self.write(target, replication),
-            Input::MergeResumed { from, round, entries } => {
-                if self.is_active() {
-                    self.merge(from, round, &entries, replication);
-                }
-            }
-            Input::Tick => {
-                self.check_operations(replication);
-                self.advance_voter(replication);
-            }
-        }
+    /// Forgets what was said on a link that is gone, and what was to be sent on it.
+    pub(crate) fn link_closed(&mut self, link: LinkId) {
+        self.remote.remove(&link);
+        self.outgoing.remove(&link);
+        self.copies.remove(&link);
+    }
+
+    /// Does everything that is due.
+    pub(crate) fn tick(&mut self, replication: &mut Replication) {
+        self.check_operations(replication);
+        self.advance_voter(replication);
     }
 
     /// Sends the messages of this turn.

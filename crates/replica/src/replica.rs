@@ -36,7 +36,7 @@ use crate::input::Input;
 use crate::limits::Bounds;
 use crate::message::Message;
 use crate::output::{BatchId, Output};
-use crate::quorum::{self, Quorum, QuorumConfig};
+use crate::quorum::{Quorum, QuorumConfig};
 use crate::replication::group_commit::{Journal, Waiter};
 use crate::replication::recent::RecentChanges;
 use crate::replication::shared_batch::SharedBatch;
@@ -170,7 +170,7 @@ impl Replica {
         }
         // Work in the background goes last, because the input may have made some of it possible.
         self.replication.repeat_old_deletions();
-        self.route_to_quorum(quorum::Input::Tick);
+        self.with_quorum(Quorum::tick);
         self.advance_moving();
     }
 
@@ -185,9 +185,7 @@ impl Replica {
         }
         // 2. Collect the changes of this turn: from peers, from voters, and from the threads of clients.
         self.replication.merge_frames();
-        if let Some(quorum) = self.role.quorum_mut() {
-            quorum.poll(&mut self.replication);
-        }
+        self.with_quorum(Quorum::poll);
         if !mistake!("changes of clients are taken after the batch was closed") {
             self.replication.send_merged();
         }
@@ -232,13 +230,11 @@ impl Replica {
         (batch, delta, self.replication.state.take_removals())
     }
 
-    /// Hands an input to the quorum, if there are voters.
-    ///
-    /// Inlined, because an input is large, and most nodes have no voters.
+    /// Lets the quorum do something, if there are voters.
     #[inline]
-    fn route_to_quorum(&mut self, input: quorum::Input) {
+    fn with_quorum(&mut self, step: impl FnOnce(&mut Quorum, &mut Replication)) {
         if let Some(quorum) = self.role.quorum_mut() {
-            quorum.handle(input, &mut self.replication);
+            step(quorum, &mut self.replication);
         }
     }
 
@@ -250,11 +246,9 @@ impl Replica {
         for paused in self.replication.pauses.take_resumed(self.replication.now()) {
             match paused {
                 Paused::Client(origin, writes) => self.replication.write(origin, &writes),
-                Paused::Target(target) => {
-                    self.route_to_quorum(quorum::Input::TargetResumed(target))
-                }
+                Paused::Target(target) => self.with_quorum(|quorum, it| quorum.write(target, it)),
                 Paused::Merge { from, round, entries } => {
-                    self.route_to_quorum(quorum::Input::MergeResumed { from, round, entries });
+                    self.with_quorum(|quorum, it| quorum.merge(from, round, &entries, it));
                 }
             }
         }
@@ -269,12 +263,12 @@ impl Replica {
         }
         // The replication goes before the quorum and moving, because they look the link up there.
         self.replication.peers.opened(link, peer, direction);
-        self.route_to_quorum(quorum::Input::LinkOpened(link));
+        self.with_quorum(|quorum, it| quorum.send_identities(link, it));
         self.with_moving(|moving, it| moving.link_opened(link, it));
     }
 
     fn link_closed(&mut self, link: LinkId) {
-        self.route_to_quorum(quorum::Input::LinkClosed(link));
+        self.with_quorum(|quorum, _| quorum.link_closed(link));
         self.replication.link_closed(link);
         if let Some(forwarding) = self.role.forwarding_mut() {
             forwarding.asking.closed(link, self.replication.now());
@@ -320,7 +314,11 @@ impl Replica {
     fn quorum_message(&mut self, link: LinkId, message: Message) {
         match self.replication.peers.links.get(&link) {
             Some(known) if message.may_come_in(known.direction) => {
-                self.route_to_quorum(quorum::Input::Received(link, message));
+                self.with_quorum(|quorum, it| {
+                    if let Err(reason) = quorum.received(link, message, it) {
+                        it.peers.close(link, reason);
+                    }
+                });
             }
             Some(_) => {
                 let reason = format!("{} in the wrong direction", message.name());
@@ -356,11 +354,11 @@ impl Replica {
                 }
                 Waiter::Peer(link, frame) => self.replication.peers.acknowledge(link, frame),
                 Waiter::Coordinator(link, reply) => {
-                    self.route_to_quorum(quorum::Input::Durable(link, reply));
+                    self.with_quorum(|quorum, it| quorum.reply(link, reply, it));
                 }
             }
         }
-        self.route_to_quorum(quorum::Input::Persisted(batch));
+        self.with_quorum(|quorum, it| quorum.persisted(batch, it));
         self.replication.journal_resumed();
         self.with_moving(|moving, it| moving.persisted(batch, it));
     }

@@ -34,7 +34,7 @@ pub(super) struct Outgoing {
 
 impl Quorum {
     /// A quorum message has come in. `Err` says why the link has to be closed.
-    pub(super) fn received(
+    pub(crate) fn received(
         &mut self,
         link: LinkId,
         message: Message,
@@ -136,7 +136,7 @@ impl Quorum {
     }
 
     /// Tells the other end of a link the voter identities that this node knows.
-    pub(super) fn send_identities(&mut self, link: LinkId, replication: &mut Replication) {
+    pub(crate) fn send_identities(&mut self, link: LinkId, replication: &mut Replication) {
         let Some((known, local)) = replication.peers.links.get(&link).zip(self.local.as_ref())
         else {
             return;
@@ -154,7 +154,7 @@ impl Quorum {
     }
 
     /// A batch is durable. The identities that were saved with it can be told.
-    pub(super) fn persisted(&mut self, batch: BatchId, replication: &mut Replication) {
+    pub(crate) fn persisted(&mut self, batch: BatchId, replication: &mut Replication) {
         if self.local.as_mut().is_some_and(|local| local.saved(batch)) {
             self.send_identities_to_all(replication);
             self.advance_voter(replication);

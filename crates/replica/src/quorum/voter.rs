@@ -89,14 +89,15 @@ impl Quorum {
         }
     }
 
-    pub(super) fn merge(
+    /// Merges entries and confirms them, unless this node has stopped being an active voter during a write pause.
+    pub(crate) fn merge(
         &mut self,
         from: Option<LinkId>,
         round: RoundId,
         entries: &Delta,
         replication: &mut Replication,
     ) {
-        if !replication.takes_entries() {
+        if !self.is_active() || !replication.takes_entries() {
             return;
         }
         replication.merge(entries);
@@ -137,7 +138,7 @@ impl Quorum {
     }
 
     /// Replies, unless this node is no active voter any more.
-    pub(super) fn reply(
+    pub(crate) fn reply(
         &mut self,
         to: Option<LinkId>,
         reply: VoterReply,

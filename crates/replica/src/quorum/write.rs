@@ -68,7 +68,7 @@ impl QuorumWrite {
 
 impl Quorum {
     /// Begins what a client wants done.
-    pub(super) fn begin(
+    pub(crate) fn begin(
         &mut self,
         request: RequestId,
         operation: Operation,
@@ -151,7 +151,7 @@ impl Quorum {
     ///
     /// It is written here like any other write too, so that replication takes it to all nodes. The floors of the like go
     /// along. If they make the target void, the voters confirm what this node holds instead.
-    pub(super) fn write(&mut self, target: Target, replication: &mut Replication) {
+    pub(crate) fn write(&mut self, target: Target, replication: &mut Replication) {
         let Target { request, length, is_change, .. } = target;
         // The request may have timed out during a write pause.
         let Some(&PendingOperation { seen, now, trace, .. }) = self.operations.get(&request) else {

@@ -11,7 +11,6 @@ use std::time::Duration;
 use likewise_state::entry::Entry;
 use likewise_state::id::{Kind, PostId};
 
-use crate::quorum;
 use crate::replica::Replica;
 use crate::request::answer::{Answer, Durable};
 use crate::request::error::RequestError;
@@ -40,7 +39,7 @@ impl Replica {
             let answer = Answer::Quorum(Err(RequestError::NoVoters));
             return self.replication.answer(Origin::Client(request), answer);
         }
-        self.route_to_quorum(quorum::Input::Begin { request, operation, timeout });
+        self.with_quorum(|quorum, it| quorum.begin(request, operation, timeout, it));
     }
 
     /// Begins the only write of a request.
