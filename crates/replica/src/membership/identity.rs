@@ -5,7 +5,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use bytes::{Buf, BufMut};
+use bytes::{Buf, BufMut, TryGetError};
 use foca::{Codec, Header, Member, Message, State};
 use likewise_state::mistake;
 
@@ -77,6 +77,12 @@ pub enum GossipError {
     TrailingBytes,
 }
 
+impl From<TryGetError> for GossipError {
+    fn from(_: TryGetError) -> Self {
+        Self::Truncated
+    }
+}
+
 /// The bytes of gossip, version 1. All numbers are little-endian.
 pub(super) struct Bytes;
 
@@ -99,7 +105,7 @@ impl Codec<Identity> for Bytes {
 
     fn decode_header(&mut self, mut buf: impl Buf) -> Result<Header<Identity>, GossipError> {
         let src = member(identity(&mut buf)?)?;
-        let src_incarnation = u16_of(&mut buf)?;
+        let src_incarnation = buf.try_get_u16_le()?;
         let dst = identity(&mut buf)?;
         let message = message(&mut buf)?;
         Ok(Header { src, src_incarnation, dst, message })
@@ -131,7 +137,7 @@ pub(super) fn check_packet(packet: &[u8]) -> Result<(), GossipError> {
     let has_members = !matches!(header.message, Message::Announce | Message::Broadcast);
     if has_members && !buf.is_empty() {
         // Written by foca, and so big-endian.
-        let members = array(&mut buf).map(u16::from_be_bytes)?;
+        let members = buf.try_get_u16()?;
         for _ in 0..members {
             read_member(&mut buf)?;
         }
@@ -153,8 +159,8 @@ pub(super) fn put_member(bytes: &mut Vec<u8>, member: &Member<Identity>) {
 /// Reads what [`put_member`] appended.
 pub(super) fn read_member(mut buf: impl Buf) -> Result<Member<Identity>, GossipError> {
     let id = member(identity(&mut buf)?)?;
-    let incarnation = u16_of(&mut buf)?;
-    let state = match u8_of(&mut buf)? {
+    let incarnation = buf.try_get_u16_le()?;
+    let state = match buf.try_get_u8()? {
         0 => State::Alive,
         1 => State::Suspect,
         2 => State::Down,
@@ -209,8 +215,8 @@ fn put_message(bytes: &mut Vec<u8>, message: &Message<Identity>) {
 }
 
 fn message(buf: &mut impl Buf) -> Result<Message<Identity>, GossipError> {
-    let tag = u8_of(buf)?;
-    let number = if (1..=6).contains(&tag) { u8_of(buf)? } else { 0 };
+    let tag = buf.try_get_u8()?;
+    let number = if (1..=6).contains(&tag) { buf.try_get_u8()? } else { 0 };
     let other = if (3..=6).contains(&tag) { Some(member(identity(buf)?)?) } else { None };
     Ok(match (tag, other) {
         (1, _) => Message::Ping(number),
@@ -229,34 +235,16 @@ fn message(buf: &mut impl Buf) -> Result<Message<Identity>, GossipError> {
 }
 
 fn identity(buf: &mut impl Buf) -> Result<Identity, GossipError> {
-    let (node, incarnation) = (NodeId(u64_of(buf)?), u64_of(buf)?);
-    let ip = match u8_of(buf)? {
-        4 => IpAddr::from(array::<4>(buf)?),
-        6 => IpAddr::from(array::<16>(buf)?),
+    let (node, incarnation) = (NodeId(buf.try_get_u64_le()?), buf.try_get_u64_le()?);
+    let ip = match buf.try_get_u8()? {
+        4 => IpAddr::V4(buf.try_get_u32()?.into()),
+        6 => IpAddr::V6(buf.try_get_u128()?.into()),
         tag => return Err(GossipError::UnknownTag(tag)),
     };
-    Ok(Identity { node, incarnation, address: SocketAddr::new(ip, u16_of(buf)?) })
+    Ok(Identity { node, incarnation, address: SocketAddr::new(ip, buf.try_get_u16_le()?) })
 }
 
 /// Refuses [`ANYONE`] as a member: it would be equal to every node.
 fn member(identity: Identity) -> Result<Identity, GossipError> {
     if identity.node == ANYONE { Err(GossipError::MissingId) } else { Ok(identity) }
-}
-
-fn array<const N: usize>(buf: &mut impl Buf) -> Result<[u8; N], GossipError> {
-    let mut bytes = [0; N];
-    buf.try_copy_to_slice(&mut bytes).map_err(|_| GossipError::Truncated)?;
-    Ok(bytes)
-}
-
-fn u8_of(buf: &mut impl Buf) -> Result<u8, GossipError> {
-    array::<1>(buf).map(|[byte]| byte)
-}
-
-fn u16_of(buf: &mut impl Buf) -> Result<u16, GossipError> {
-    array(buf).map(u16::from_le_bytes)
-}
-
-fn u64_of(buf: &mut impl Buf) -> Result<u64, GossipError> {
-    array(buf).map(u64::from_le_bytes)
 }

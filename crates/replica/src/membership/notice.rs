@@ -54,29 +54,25 @@ impl Notice {
 
     /// Reads what [`Self::encode`] made. Ignores members after the first [`MEMBERS_MAX`].
     pub(super) fn decode(mut bytes: &[u8]) -> Result<Self, GossipError> {
-        match byte(&mut bytes)? {
+        match bytes.try_get_u8()? {
             VERSION => {}
             version => return Err(GossipError::UnknownTag(version)),
         }
-        Ok(match byte(&mut bytes)? {
+        Ok(match bytes.try_get_u8()? {
             1 => {
                 let mut members = Vec::new();
                 while !bytes.is_empty() && members.len() < MEMBERS_MAX {
                     let member = read_member(&mut bytes)?;
-                    members.push((member, byte(&mut bytes)? != 0));
+                    members.push((member, bytes.try_get_u8()? != 0));
                 }
                 Self::Members(members)
             }
             2 => Self::Leaving(*read_member(&mut bytes)?.id()),
             3 => {
-                let mut number = || bytes.try_get_u64_le().map_err(|_| GossipError::Truncated);
-                Self::Forget { node: NodeId(number()?), incarnation: number()? }
+                let node = NodeId(bytes.try_get_u64_le()?);
+                Self::Forget { node, incarnation: bytes.try_get_u64_le()? }
             }
             tag => return Err(GossipError::UnknownTag(tag)),
         })
     }
-}
-
-fn byte(bytes: &mut &[u8]) -> Result<u8, GossipError> {
-    bytes.try_get_u8().map_err(|_| GossipError::Truncated)
 }
