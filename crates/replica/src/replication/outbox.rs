@@ -20,6 +20,7 @@ use crate::message::Message;
 use crate::request::trace::{TraceContext, WaitingContexts};
 
 /// The outbox of one open link.
+#[derive(Default)]
 pub(crate) struct Outbox {
     bounds: Bounds,
     entries: VecDeque<EntryRef>,
@@ -68,20 +69,9 @@ impl Outbox {
         Self {
             bounds,
             backlog: backlog.len(),
-            backlog_frame: 0,
             waiting_since: (!backlog.is_empty()).then_some(now),
             entries: backlog.into(),
-            contexts: WaitingContexts::default(),
-            after_contexts: None,
-            slots: VecDeque::new(),
-            stream: None,
-            chunks_sent: 0,
-            in_flight: VecDeque::new(),
-            in_flight_bytes: 0,
-            last_frame: 0,
-            due: Duration::ZERO,
-            taken: 0,
-            chunk_due: None,
+            ..Self::default()
         }
     }
 
