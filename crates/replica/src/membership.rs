@@ -442,15 +442,8 @@ impl Membership {
         // take them for alive forever.
         let _ = self.foca.apply_many(std::iter::empty(), false, &mut self.runtime);
         self.next_seek = self.now;
-        let member = self.myself();
+        let member = Member::new(*self.me(), MemberState::Alive, self.now);
         self.outputs.push_back(Output::Event(Event { kind: EventKind::Renewed, member }));
-    }
-
-    /// This node as a member.
-    fn myself(&self) -> Member {
-        let (name, http, leaving) = (None, None, None);
-        let (identity, state) = (*self.me(), MemberState::Alive);
-        Member { identity, state, since: self.now, name, http, leaving, was_seen: true }
     }
 
     fn compare(&mut self) {

@@ -60,16 +60,12 @@ impl Layout {
 impl Default for Directory {
     /// That of a node that answers for all slots.
     fn default() -> Self {
-        let layout = Layout {
-            shards: Shards::default(),
-            labels: vec![crate::cluster::shard::ONLY_SHARD.into()],
-        };
         let here = SharedSlots::default();
         here.set(&Slots::ALL);
         Self {
             here,
             ticket: AtomicU64::new(1),
-            layout: Mutex::new(Arc::new(layout)),
+            layout: Mutex::new(Arc::new(Layout::new(Shards::default()))),
             layouts: AtomicU64::new(0),
         }
     }

@@ -64,6 +64,14 @@ pub struct Member {
     pub(super) was_seen: bool,
 }
 
+impl Member {
+    /// A member that has not introduced itself on a link.
+    pub(super) const fn new(identity: Identity, state: MemberState, since: Duration) -> Self {
+        let was_seen = state.is_active();
+        Self { identity, state, since, name: None, http: None, leaving: None, was_seen }
+    }
+}
+
 /// The members by id.
 #[derive(Default)]
 pub(super) struct Roster(BTreeMap<NodeId, Member>);
@@ -82,10 +90,7 @@ impl Roster {
     }
 
     pub(super) fn insert(&mut self, identity: Identity, state: MemberState, now: Duration) {
-        let (name, http, leaving) = (None, None, None);
-        let was_seen = state.is_active();
-        let member = Member { identity, state, since: now, name, http, leaving, was_seen };
-        self.0.insert(identity.node, member);
+        self.0.insert(identity.node, Member::new(identity, state, now));
     }
 
     /// The members that this node has ever seen active.
