@@ -58,8 +58,6 @@ pub(super) struct LocalVoter {
     copied: BTreeMap<usize, (VoterIdentity, bool)>,
     /// The voters that were asked for a copy, and when.
     requested: BTreeMap<usize, (VoterIdentity, Duration)>,
-    /// When a resuming voter trusts its data.
-    trusts_data_at: Duration,
     claims: u32,
     claims_since: Duration,
     /// Whether another node has taken over as this voter while this one was active.
@@ -91,7 +89,6 @@ impl LocalVoter {
             saving: VecDeque::new(),
             copied: BTreeMap::new(),
             requested: BTreeMap::new(),
-            trusts_data_at: RESUME_TIMEOUT,
             claims: 0,
             claims_since: Duration::ZERO,
             is_replaced: false,
@@ -237,7 +234,7 @@ impl LocalVoter {
         let has_all = self.copied.len() + 1 == known.len();
         match self.status {
             VoterStatus::Resuming => {
-                let trusts_data = now >= self.trusts_data_at && self.copied.len() + 1 >= majority;
+                let trusts_data = now >= RESUME_TIMEOUT && self.copied.len() + 1 >= majority;
                 if has_all || self.copied.len() >= majority || trusts_data {
                     self.status = VoterStatus::Active;
                 }
@@ -278,7 +275,7 @@ impl LocalVoter {
     pub(super) fn next_deadline(&self, known: &VoterIdentities, now: Duration) -> Option<Duration> {
         let is_displaced = known.of(self.number) != self.identity;
         let claim = is_displaced.then_some(self.claims_since + CLAIM_INTERVAL);
-        let trust = (self.status == VoterStatus::Resuming).then_some(self.trusts_data_at);
+        let trust = (self.status == VoterStatus::Resuming).then_some(RESUME_TIMEOUT);
         let is_done = |from: &usize| self.copied.get(from).is_some_and(|(_, is_active)| *is_active);
         let requested = self.requested.iter().filter(|(from, _)| !is_done(from));
         let retries = requested.map(|(_, &(_, at))| at + COPY_RETRY_INTERVAL);
