@@ -1,4 +1,6 @@
-//! The data of the events in a stream of posts.
+//! The text of Server-Sent Events, and the data of those in a stream of posts.
+
+use std::fmt::{Display, Write};
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -56,4 +58,16 @@ pub struct GapData<'a> {
     pub missed: Option<u64>,
     /// The reason, and what to do.
     pub reason: &'a str,
+}
+
+/// Appends an event. A client that reconnects sends the last `id` it received.
+pub fn append_event(
+    text: &mut String,
+    name: impl Display,
+    data: &impl Serialize,
+    id: Option<&dyn Display>,
+) {
+    let data = serde_json::to_string(data).expect("events serialize to JSON");
+    let id = id.map_or_else(String::new, |id| format!("id: {id}\n"));
+    write!(text, "event: {name}\n{id}data: {data}\n\n").expect("writing to a string can't fail");
 }

@@ -90,6 +90,7 @@ use requests::Reply;
 pub use streams::ShardStream;
 pub use streams::round::CHANGES_UNAVAILABLE;
 pub use streams::selection::Selection;
+pub use streams::text::write_event;
 use turns::{EventSender, Turns};
 
 /// Peer messages in the queue of the event loop. When there are as many, links stop reading, and TCP flow control slows the peers down.

@@ -5,9 +5,9 @@
 //! It also sends and expects the rounds of streams as text. The text is converted here, so that everything else, including
 //! the check of private kinds, sees only events.
 
-use std::fmt::Write;
-use std::time::{Duration, UNIX_EPOCH};
+use std::fmt::Display;
 
+use likewise_api::events::{ChangeData, CountData, GapData};
 use likewise_replica::request::answer::Lookup;
 use likewise_replica::shards::forwarding::Question;
 use likewise_replica::shards::query::compat::{AllReactions, TextRound};
@@ -19,11 +19,11 @@ use likewise_state::id::Kind;
 use likewise_state::length::CausalLength;
 use likewise_state::query::kinds::{Reactions, ReactionsPage};
 use likewise_state::slot::Slots;
-use likewise_state::value::{Time, Value};
-use serde::{Deserialize, Serialize};
+use likewise_state::value::Value;
+use serde::Deserialize;
 
 use super::streams::round::ROUND_CHANGES_MAX;
-use super::{Node, RequestError};
+use super::{Node, RequestError, write_event};
 
 /// Like [`Node::read`], but a shard of release 0.3.0 answers too. It sends all kinds as one page.
 ///
@@ -59,67 +59,14 @@ pub(super) async fn ask_for_text(
     }
 }
 
-/// The JSON of a `change` or a `count` event, with the fields in the order of release 0.3.0.
-#[derive(Default, Serialize, Deserialize)]
-struct Fields {
-    post: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    kind: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    user: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    likes: Option<u64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    changes: Option<u64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    liked: Option<bool>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    version: Option<CausalLength>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    at: Option<String>,
-}
-
-/// The JSON of a `gap` event.
-#[derive(Serialize, Deserialize)]
-struct GapFields {
-    missed: Option<u64>,
-    reason: String,
-}
-
-impl Fields {
-    fn new(post: String, kind: String, version: Option<CausalLength>) -> Self {
-        let kind = (kind != Kind::LIKE.as_str()).then_some(kind);
-        Self { post, kind, liked: version.map(CausalLength::liked), version, ..Self::default() }
-    }
-}
-
 /// The round that was read at a position, as release 0.3.0 expects it.
 ///
 /// That release passes the text on to its client. It finds the changes of private kinds by their first line, which must be
 /// exactly `event: change`.
 pub(super) fn to_text(round: &Round, mut position: Position) -> TextRound {
     let mut text = String::new();
-    for Event { data, cursor } in round.events.iter().cloned() {
-        let (name, json) = match data {
-            EventData::Change { post, kind, user, value } => {
-                let fields = Fields::new(post, kind, Some(value.length()));
-                let fields = Fields { user: Some(user), at: value.at().map(write_time), ..fields };
-                ("change", serde_json::to_string(&fields))
-            }
-            EventData::Count { post, kind, likes, length, changes } => {
-                let changes = (changes > 0).then_some(changes);
-                let fields =
-                    Fields { likes: Some(likes), changes, ..Fields::new(post, kind, length) };
-                ("count", serde_json::to_string(&fields))
-            }
-            EventData::Gap { missed, reason } => {
-                ("gap", serde_json::to_string(&GapFields { missed, reason }))
-            }
-        };
-        let json = json.expect("events serialize to JSON");
-        let id = cursor.map(|cursor| format!("id: {cursor}\n")).unwrap_or_default();
-        write!(text, "event: {name}\n{id}data: {json}\n\n")
-            .expect("writing to a string can't fail");
+    for Event { data, cursor } in &round.events {
+        write_event(&mut text, data, cursor.as_ref().map(|cursor| cursor as &dyn Display));
     }
     position.advance(round);
     TextRound { text, position, is_leaving: round.is_leaving }
@@ -140,37 +87,34 @@ fn from_text(round: &TextRound, is_catching_up: bool) -> Option<Round> {
 
 fn parse_event(text: &str) -> Option<Event> {
     let field = |name| text.lines().find_map(|line| line.strip_prefix(name));
-    let (name, json) = (field("event: ")?, field("data: ")?);
-    let cursor = field("id: ").and_then(Cursor::parse);
-    if name == "gap" {
-        let GapFields { missed, reason } = serde_json::from_str(json).ok()?;
-        return Some(Event { data: EventData::Gap { missed, reason }, cursor });
-    }
-    let Fields { post, kind, user, likes, changes, version, at, .. } =
-        serde_json::from_str(json).ok()?;
-    let kind = kind.unwrap_or_else(|| Kind::LIKE.as_str().to_owned());
-    let data = match name {
+    // The data borrows its strings, and so it needs them without the escapes of JSON.
+    let json: serde_json::Value = serde_json::from_str(field("data: ")?).ok()?;
+    let kind_or_default = |kind: Option<&str>| kind.unwrap_or(Kind::LIKE.as_str()).to_owned();
+    let data = match field("event: ")? {
         "change" => {
-            let value = Value::new(version?, at.as_deref().and_then(parse_time));
-            EventData::Change { post, kind, user: user?, value }
+            let ChangeData { post, kind, user, version, at, .. } =
+                ChangeData::deserialize(&json).ok()?;
+            let (post, kind, user) = (post.to_owned(), kind_or_default(kind), user.to_owned());
+            let value = Value::new(CausalLength::new(version)?, at.map(|at| at.0));
+            EventData::Change { post, kind, user, value }
         }
         "count" => {
-            let changes = changes.unwrap_or(0);
-            EventData::Count { post, kind, likes: likes?, length: version, changes }
+            let CountData { post, kind, likes, changes, version, .. } =
+                CountData::deserialize(&json).ok()?;
+            let (post, kind) = (post.to_owned(), kind_or_default(kind));
+            let length = match version {
+                Some(version) => Some(CausalLength::new(version)?),
+                None => None,
+            };
+            EventData::Count { post, kind, likes, length, changes: changes.unwrap_or(0) }
+        }
+        "gap" => {
+            let GapData { missed, reason } = GapData::deserialize(&json).ok()?;
+            EventData::Gap { missed, reason: reason.to_owned() }
         }
         _ => return None,
     };
-    Some(Event { data, cursor })
-}
-
-fn write_time(time: Time) -> String {
-    let time = UNIX_EPOCH + Duration::from_secs(time.seconds().into());
-    humantime::format_rfc3339_seconds(time).to_string()
-}
-
-fn parse_time(text: &str) -> Option<Time> {
-    let since = humantime::parse_rfc3339(text).ok()?.duration_since(UNIX_EPOCH).ok()?;
-    Time::new(since.as_secs().try_into().ok()?)
+    Some(Event { data, cursor: field("id: ").and_then(Cursor::parse) })
 }
 
 #[cfg(test)]
@@ -178,6 +122,7 @@ mod tests {
     use likewise_replica::limits::{FORWARDED_ANSWER_BYTES_MAX, FORWARDED_MESSAGE_BYTES};
     use likewise_replica::shards::query::encode_answer;
     use likewise_state::id::{ID_BYTES_MAX, KIND_BYTES_MAX};
+    use likewise_state::value::Time;
 
     use super::super::streams::round::{ROUND_POSTS_MAX, SHORT_KIND_BYTES_MAX};
     use super::*;

@@ -25,6 +25,7 @@ use super::{Node, RequestError, compat};
 
 pub(super) mod selection;
 pub(super) mod round;
+pub(super) mod text;
 mod reader;
 
 /// The interval between the rounds of a stream. Changes within one interval are sent together.

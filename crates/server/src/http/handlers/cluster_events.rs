@@ -5,6 +5,7 @@ use std::time::Duration;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
+use likewise_api::events::append_event;
 use likewise_node::cluster::MemberEvent;
 use serde::Serialize;
 use tokio::sync::broadcast::Receiver;
@@ -91,6 +92,6 @@ fn text(event: MemberEvent) -> String {
         at: humantime::format_rfc3339_millis(at).to_string(),
     };
     let mut text = String::new();
-    sse::event(&mut text, what, &data, None);
+    append_event(&mut text, what, &data, None);
     text
 }

@@ -3,7 +3,6 @@
 //! The format: <https://html.spec.whatwg.org/multipage/server-sent-events.html>.
 
 use std::convert::Infallible;
-use std::fmt::{Display, Write};
 use std::time::Duration;
 
 use axum::body::Body;
@@ -14,7 +13,6 @@ use axum::response::Response;
 use bytes::Bytes;
 use futures_util::stream::{StreamExt, poll_fn};
 use likewise_node::node::RequestError;
-use serde::Serialize;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
 
@@ -130,16 +128,4 @@ fn add_headers(response: &mut Response) {
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(EVENT_STREAM));
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     headers.insert(NO_BUFFERING.clone(), HeaderValue::from_static("no"));
-}
-
-/// Appends an event. A client that reconnects sends the last `id` it received.
-pub(crate) fn event(
-    text: &mut String,
-    name: impl Display,
-    data: &impl Serialize,
-    id: Option<&dyn Display>,
-) {
-    let data = serde_json::to_string(data).expect("events serialize to JSON");
-    let id = id.map_or_else(String::new, |id| format!("id: {id}\n"));
-    write!(text, "event: {name}\n{id}data: {data}\n\n").expect("writing to a string can't fail");
 }

@@ -14,13 +14,9 @@ use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_api::events::{ChangeData, CountData, GapData};
-use likewise_api::time::At;
-use likewise_node::node::{CHANGES_UNAVAILABLE, RequestError, ShardStream};
+use likewise_node::node::{CHANGES_UNAVAILABLE, RequestError, ShardStream, write_event};
 use likewise_replica::cluster::directory::Layout;
 use likewise_replica::shards::query::streams::{Cursor, Event, EventData, Position, Round};
-use likewise_state::id::Kind;
-use likewise_state::length::CausalLength;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
@@ -254,38 +250,13 @@ impl Stream {
 
     /// Appends an event to the text, with the present id if the client can resume after the event.
     fn write_event(&mut self, event: &EventData, has_id: bool) {
-        let (text, metrics) = (&mut self.text, &self.api.metrics.streams);
-        let id = has_id.then_some(&self.id as &dyn Display);
-        match *event {
-            EventData::Change { ref post, ref kind, ref user, value } => {
-                let data = ChangeData {
-                    post,
-                    kind: unless_default(kind),
-                    user,
-                    liked: value.liked(),
-                    version: value.length().value(),
-                    at: value.at().map(At),
-                };
-                metrics.changes.inc();
-                sse::event(text, "change", &data, id);
-            }
-            EventData::Count { ref post, ref kind, likes, length, changes } => {
-                let data = CountData {
-                    post,
-                    kind: unless_default(kind),
-                    likes,
-                    changes: (changes > 0).then_some(changes),
-                    liked: length.map(CausalLength::liked),
-                    version: length.map(CausalLength::value),
-                };
-                metrics.counts.inc();
-                sse::event(text, "count", &data, id);
-            }
-            EventData::Gap { missed, ref reason } => {
-                metrics.gaps.inc();
-                sse::event(text, "gap", &GapData { missed, reason }, id);
-            }
-        }
+        let metrics = &self.api.metrics.streams;
+        match event {
+            EventData::Change { .. } => metrics.changes.inc(),
+            EventData::Count { .. } => metrics.counts.inc(),
+            EventData::Gap { .. } => metrics.gaps.inc(),
+        };
+        write_event(&mut self.text, event, has_id.then_some(&self.id as &dyn Display));
     }
 
     /// A comment that keeps the connection alive. In a stream of changes it has an id, so that a client that reconnects
@@ -297,9 +268,4 @@ impl Stream {
             self.text += &format!(": live\nid: {}\n\n", self.id);
         }
     }
-}
-
-/// Events omit the default kind.
-fn unless_default(kind: &str) -> Option<&str> {
-    (kind != Kind::LIKE.as_str()).then_some(kind)
 }
