@@ -192,20 +192,12 @@ enum Event {
     Ask { question: Question, reply: Reply<Lookup> },
     Input(Input),
     Journal(writer::Event),
-    LinkOpened(OpenedLink),
+    LinkOpened { link: LinkId, peer: Peer, direction: Direction, outgoing: mpsc::Sender<Vec<u8>> },
     Received { link: LinkId, message: Vec<u8>, _permit: OwnedSemaphorePermit },
     LinkClosed { link: LinkId },
     Barrier { reply: Reply<Durable> },
     Flush { done: oneshot::Sender<()> },
     Stop,
-}
-
-/// A new link, and the queue of messages for it.
-struct OpenedLink {
-    link: LinkId,
-    peer: Peer,
-    direction: Direction,
-    outgoing: mpsc::Sender<Vec<u8>>,
 }
 
 /// Counters and gauges of the node.
@@ -366,8 +358,7 @@ impl Node {
         outgoing: mpsc::Sender<Vec<u8>>,
     ) -> LinkId {
         let link = LinkId(self.0.next_link.fetch_add(1, Ordering::Relaxed));
-        let opened = OpenedLink { link, peer, direction, outgoing };
-        self.0.turns.events.send(Event::LinkOpened(opened));
+        self.0.turns.events.send(Event::LinkOpened { link, peer, direction, outgoing });
         link
     }
 

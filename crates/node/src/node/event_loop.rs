@@ -45,7 +45,7 @@ use tokio::sync::{mpsc, oneshot};
 use super::moving::log_moves;
 use super::requests::Reply;
 use super::turns::{Loop, Next};
-use super::{ClusterView, Event, Node, OpenedLink, RequestError};
+use super::{ClusterView, Event, Node, RequestError};
 use crate::memory;
 use crate::memory::release::{Look, Releases};
 
@@ -294,7 +294,7 @@ impl EventLoop {
             }
             Event::Input(input) => self.handle(input),
             Event::Journal(event) => self.handle_journal_event(event),
-            Event::LinkOpened(OpenedLink { link, peer, direction, outgoing }) => {
+            Event::LinkOpened { link, peer, direction, outgoing } => {
                 self.links.insert(link, outgoing);
                 self.handle(Input::LinkOpened { link, peer, direction });
                 self.node
