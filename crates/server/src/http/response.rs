@@ -34,9 +34,15 @@ pub(crate) fn written_json(mut bytes: Vec<u8>) -> Response {
         // The budget of bytes counts the length.
         bytes.shrink_to_fit();
     }
-    let mut response = Response::new(Body::from(bytes));
+    uncached("application/json", bytes.into())
+}
+
+/// A 200 response that no cache may store.
+#[inline]
+fn uncached(media_type: &'static str, body: Body) -> Response {
+    let mut response = Response::new(body);
     let headers = response.headers_mut();
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     response
 }
@@ -70,11 +76,7 @@ fn list_has_tag(list: &HeaderValue, tag: &str) -> bool {
 
 /// A 200 response with plain text. No cache may store it.
 pub(crate) fn text(text: String) -> Response {
-    let mut response = Response::new(Body::from(text));
-    let headers = response.headers_mut();
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/plain; charset=utf-8"));
-    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    response
+    uncached("text/plain; charset=utf-8", text.into())
 }
 
 /// Whether the `Accept` header names this media type, and `other` with no higher quality. Ranges such as `*/*` don't

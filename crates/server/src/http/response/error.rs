@@ -1,7 +1,6 @@
 //! Errors of the HTTP API, and the responses that report them.
 
-use axum::body::Body;
-use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
+use axum::http::header::{RETRY_AFTER, WWW_AUTHENTICATE};
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use likewise_access::denial::Denial;
@@ -22,6 +21,7 @@ use crate::http::limits::{
 use crate::http::middleware::access;
 use crate::http::quorum::{self, ConsistencyError};
 use crate::http::response::problem::{self, Problem};
+use crate::http::response::uncached;
 
 /// The media type of every error response.
 pub(crate) const PROBLEM_JSON: &str = "application/problem+json";
@@ -250,11 +250,9 @@ impl ApiError {
 impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
         let body = serde_json::to_vec(&self.document()).expect("problems serialize to JSON");
-        let mut response = Response::new(Body::from(body));
+        let mut response = uncached(PROBLEM_JSON, body.into());
         *response.status_mut() = self.status();
         let headers = response.headers_mut();
-        headers.insert(CONTENT_TYPE, HeaderValue::from_static(PROBLEM_JSON));
-        headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
         if let Some(seconds) = self.seconds_to_retry() {
             headers.insert(RETRY_AFTER, HeaderValue::from(seconds));
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::Request;
-use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER};
+use axum::http::header::RETRY_AFTER;
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::Response;
 use bytes::Bytes;
@@ -21,7 +21,7 @@ use crate::budgets::pool::{Lease, Resource};
 use crate::budgets::visitor::{REQUEST_WORK, Visitor};
 use crate::http::limits::EVENT_HEARTBEAT;
 use crate::http::response::error::ApiError;
-use crate::http::response::prefers;
+use crate::http::response::{prefers, uncached};
 
 /// Sends text to the client of a stream, and holds the slot of the stream.
 pub(crate) struct EventSender {
@@ -97,9 +97,7 @@ pub(crate) fn with_retry(response: Response) -> Response {
     let seconds = response.headers().get(RETRY_AFTER).and_then(|it| it.to_str().ok()?.parse().ok());
     let Some(seconds) = seconds else { return response };
     let text = format!("retry: {}\n\n", RECONNECT_SECONDS.max(seconds) * 1_000);
-    let mut response = Response::new(Body::from(text));
-    add_headers(&mut response);
-    response
+    streaming(text.into())
 }
 
 /// Takes a slot of this pool, and creates a streaming response and the sender for its text.
@@ -118,14 +116,12 @@ pub(crate) async fn stream(
     }
     let (sender, mut queue) = mpsc::channel::<Bytes>(1);
     let texts = poll_fn(move |context| queue.poll_recv(context));
-    let mut response = Response::new(Body::from_stream(texts.map(Ok::<Bytes, Infallible>)));
-    add_headers(&mut response);
+    let response = streaming(Body::from_stream(texts.map(Ok::<Bytes, Infallible>)));
     Ok((EventSender { api: api.clone(), visitor, texts: sender, _slot: slot }, response))
 }
 
-fn add_headers(response: &mut Response) {
-    let headers = response.headers_mut();
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static(EVENT_STREAM));
-    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    headers.insert(NO_BUFFERING.clone(), HeaderValue::from_static("no"));
+fn streaming(body: Body) -> Response {
+    let mut response = uncached(EVENT_STREAM, body);
+    response.headers_mut().insert(NO_BUFFERING.clone(), HeaderValue::from_static("no"));
+    response
 }
