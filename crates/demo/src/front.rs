@@ -19,10 +19,10 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::extract::{Path, Request, State};
-use axum::http::header::{CONTENT_TYPE, HOST, LOCATION, ORIGIN};
+use axum::http::header::{CONTENT_TYPE, HOST, ORIGIN};
 use axum::http::{HeaderMap, HeaderValue, Method, Response, StatusCode, Uri};
 use axum::middleware::{self, Next};
-use axum::response::IntoResponse;
+use axum::response::{IntoResponse, Redirect};
 use axum::routing::{any, get, post};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -127,9 +127,9 @@ async fn serve_connection(stream: TcpStream, router: Router) {
 
 fn router(app: App) -> Router {
     Router::new()
-        .route("/", get(|| redirect("ui/playground.html")))
-        .route("/ui", get(|| redirect("ui/playground.html")))
-        .route("/ui/", get(|| redirect(PAGE)))
+        .route("/", get(|| async { Redirect::to("ui/playground.html") }))
+        .route("/ui", get(|| async { Redirect::to("ui/playground.html") }))
+        .route("/ui/", get(|| async { Redirect::to(PAGE) }))
         .route("/ui/{file}", get(file))
         .route("/playground", get(state))
         .route("/playground/{action}", post(command))
@@ -173,13 +173,6 @@ fn is_loopback(host: &str) -> bool {
     let bare = name.strip_prefix('[').and_then(|name| name.strip_suffix(']')).unwrap_or(name);
     name.eq_ignore_ascii_case("localhost")
         || bare.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
-}
-
-async fn redirect(to: impl AsRef<str>) -> Response<Body> {
-    match HeaderValue::from_str(to.as_ref()) {
-        Ok(to) => (StatusCode::SEE_OTHER, [(LOCATION, to)]).into_response(),
-        Err(_) => missing().await,
-    }
 }
 
 async fn missing() -> Response<Body> {
