@@ -14,6 +14,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 use std::pin::pin;
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
@@ -70,7 +71,7 @@ pub(crate) struct Front {
 
 #[derive(Clone)]
 struct App {
-    playground: Playground,
+    playground: Arc<Playground>,
     client: HttpClient,
 }
 
@@ -94,7 +95,7 @@ impl Front {
 
     /// Serves until `stop`, which also ends open requests.
     pub(crate) async fn serve(self, playground: Playground, stop: impl Future<Output = ()>) {
-        let router = router(App { playground, client: http_client() });
+        let router = router(App { playground: Arc::new(playground), client: http_client() });
         let mut connections = JoinSet::new();
         let mut stop = pin!(stop);
         loop {

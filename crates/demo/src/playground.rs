@@ -17,11 +17,8 @@ use crate::sample::Sampler;
 /// A link: the indexes of its two nodes, the smaller one first.
 type Pair = (usize, usize);
 
-/// The nodes and the cut links. Cheap to clone.
-#[derive(Clone)]
-pub(crate) struct Playground(Arc<Inner>);
-
-struct Inner {
+/// The nodes and the cut links.
+pub(crate) struct Playground {
     nodes: Vec<Arc<Node>>,
     cuts: Mutex<BTreeSet<Pair>>,
     /// Allows one command at a time.
@@ -88,31 +85,30 @@ impl Action {
 impl Playground {
     pub(crate) fn new(nodes: Vec<Arc<Node>>) -> Self {
         let sampler = Sampler::new(nodes.len());
-        Self(Arc::new(Inner { nodes, cuts: Mutex::default(), lock: Arc::default(), sampler }))
+        Self { nodes, cuts: Mutex::default(), lock: Arc::default(), sampler }
     }
 
     /// The node of that name.
     pub(crate) fn node(&self, name: &str) -> Option<&Arc<Node>> {
-        self.0.nodes.iter().find(|node| node.name() == name)
+        self.nodes.iter().find(|node| node.name() == name)
     }
 
     /// Runs a command. It completes even if the client disconnects.
-    pub(crate) async fn act(&self, action: Action) -> Result<(), Refused> {
-        let guard = self.0.lock.clone().lock_owned().await;
+    pub(crate) async fn act(self: Arc<Self>, action: Action) -> Result<(), Refused> {
+        let guard = self.lock.clone().lock_owned().await;
         if let Action::Heal(_) | Action::Resume(_) | Action::Restart(_) = action {
-            self.0.sampler.reset_cost(&self.0.nodes).await;
+            self.sampler.reset_cost(&self.nodes).await;
         }
-        let playground = self.clone();
         let done = tokio::task::spawn_blocking(move || {
             let _guard = guard;
-            playground.0.act(action)
+            self.run(action)
         });
         done.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
     }
 
     /// The state of all nodes and links, with the likes of `post` on each node.
     pub(crate) async fn state(&self, post: &str, kind: &str) -> Value {
-        let Inner { nodes, cuts, sampler, .. } = &*self.0;
+        let Self { nodes, cuts, sampler, .. } = self;
         let (nodes_now, repair) = sampler.sample(nodes, post, kind).await;
         let cuts = cuts.lock().clone();
         let link = |(a, b): Pair| {
@@ -122,10 +118,8 @@ impl Playground {
         let links: Vec<Value> = pairs(nodes.len()).map(link).collect();
         json!({ "post": post, "kind": kind, "nodes": nodes_now, "links": links, "repair": repair })
     }
-}
 
-impl Inner {
-    fn act(&self, action: Action) -> Result<(), Refused> {
+    fn run(&self, action: Action) -> Result<(), Refused> {
         if STOPPING.load(Ordering::Relaxed) {
             return Err(Refused::Failed("the demo is stopping".to_owned()));
         }
