@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Instant;
 
 use parking_lot::Mutex;
 use serde::Deserialize;
@@ -12,7 +13,7 @@ use serde_json::{Value, json};
 
 use crate::STOPPING;
 use crate::node::{Condition, Node};
-use crate::sample::Sampler;
+use crate::sample::{Repair, reset_cost, sample};
 
 /// A link: the indexes of its two nodes, the smaller one first.
 type Pair = (usize, usize);
@@ -23,7 +24,7 @@ pub(crate) struct Playground {
     cuts: Mutex<BTreeSet<Pair>>,
     /// Allows one command at a time.
     lock: Arc<tokio::sync::Mutex<()>>,
-    sampler: Sampler,
+    repair: Mutex<Repair>,
 }
 
 /// A command: the last segment of the path, with the body.
@@ -84,8 +85,8 @@ impl Action {
 
 impl Playground {
     pub(crate) fn new(nodes: Vec<Arc<Node>>) -> Self {
-        let sampler = Sampler::new(nodes.len());
-        Self { nodes, cuts: Mutex::default(), lock: Arc::default(), sampler }
+        let repair = Mutex::new(Repair::new(nodes.len(), Instant::now()));
+        Self { nodes, cuts: Mutex::default(), lock: Arc::default(), repair }
     }
 
     /// The node of that name.
@@ -97,7 +98,7 @@ impl Playground {
     pub(crate) async fn act(self: Arc<Self>, action: Action) -> Result<(), Refused> {
         let guard = self.lock.clone().lock_owned().await;
         if let Action::Heal(_) | Action::Resume(_) | Action::Restart(_) = action {
-            self.sampler.reset_cost(&self.nodes).await;
+            reset_cost(&self.repair, &self.nodes).await;
         }
         let done = tokio::task::spawn_blocking(move || {
             let _guard = guard;
@@ -108,8 +109,8 @@ impl Playground {
 
     /// The state of all nodes and links, with the likes of `post` on each node.
     pub(crate) async fn state(&self, post: &str, kind: &str) -> Value {
-        let Self { nodes, cuts, sampler, .. } = self;
-        let (nodes_now, repair) = sampler.sample(nodes, post, kind).await;
+        let Self { nodes, cuts, repair, .. } = self;
+        let (nodes_now, repair) = sample(repair, nodes, post, kind).await;
         let cuts = cuts.lock().clone();
         let link = |(a, b): Pair| {
             let state = if cuts.contains(&(a, b)) { "cut" } else { "up" };

@@ -20,11 +20,6 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 /// The users of each node who are shown.
 const NEWEST_MAX: usize = 32;
 
-/// Collects the state of the nodes.
-pub(crate) struct Sampler {
-    repair: Mutex<Repair>,
-}
-
 /// The traffic of repair, from the counters of one node or as the sum of all nodes.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 struct Cost {
@@ -35,7 +30,7 @@ struct Cost {
 }
 
 /// The cost of repair since the last heal.
-struct Repair {
+pub(crate) struct Repair {
     /// The last counters of each node.
     last: Vec<Cost>,
     /// The sum over all nodes, across restarts.
@@ -57,67 +52,61 @@ struct NodeState {
     sees: Option<usize>,
 }
 
-impl Sampler {
-    pub(crate) fn new(nodes: usize) -> Self {
-        Self { repair: Mutex::new(Repair::new(nodes, Instant::now())) }
-    }
+/// Resets the cost of repair, before a heal.
+pub(crate) async fn reset_cost(repair: &Mutex<Repair>, nodes: &[Arc<Node>]) {
+    update_cost(repair, nodes).await;
+    repair.lock().begin(Instant::now());
+}
 
-    /// Resets the cost of repair, before a heal.
-    pub(crate) async fn reset_cost(&self, nodes: &[Arc<Node>]) {
-        self.update_cost(nodes).await;
-        self.repair.lock().begin(Instant::now());
+/// The state of all nodes, and the cost of repair.
+pub(crate) async fn sample(
+    repair: &Mutex<Repair>,
+    nodes: &[Arc<Node>],
+    post: &str,
+    kind: &str,
+) -> (Vec<Value>, Value) {
+    let began = Instant::now();
+    let (post, kind) = (encoded(post), encoded(kind));
+    let paths = [
+        format!("/v1/posts/{post}?kind={kind}"),
+        format!("/v1/posts/{post}/likes?kind={kind}&order=newest&limit={NEWEST_MAX}"),
+    ];
+    let mut conditions: Vec<_> =
+        nodes.iter().map(|node| (node.condition(), NodeState::default())).collect();
+    let ask = |node| state_of(node, paths.clone());
+    for (index, state) in ask_running(nodes, ask).await {
+        conditions[index].1 = state;
     }
+    // After the states, so that the counters include the repair that led to these states.
+    update_cost(repair, nodes).await;
+    let running = conditions.iter().filter(|(condition, _)| *condition == Condition::Running);
+    let mut digests: Vec<_> = running.map(|(_, state)| state.digest.as_ref()).collect();
+    digests.dedup();
+    let is_starting = conditions.iter().any(|(it, _)| *it == Condition::Starting);
+    let is_equal = matches!(digests[..], [Some(_)]) && !is_starting;
+    let repair = repair.lock().report(is_equal, began, Instant::now());
+    let shown = nodes.iter().zip(conditions).map(|(node, (condition, state))| {
+        json!({
+            "name": node.name(), "state": condition, "url": format!("nodes/{}/", node.name()),
+            "http": node.client.url(), "cluster": node.address, "likes": state.likes,
+            "newest": state.newest, "digest": state.digest, "sees": state.sees,
+        })
+    });
+    (shown.collect(), repair)
+}
 
-    /// The state of all nodes, and the cost of repair.
-    pub(crate) async fn sample(
-        &self,
-        nodes: &[Arc<Node>],
-        post: &str,
-        kind: &str,
-    ) -> (Vec<Value>, Value) {
-        let began = Instant::now();
-        let (post, kind) = (encoded(post), encoded(kind));
-        let paths = [
-            format!("/v1/posts/{post}?kind={kind}"),
-            format!("/v1/posts/{post}/likes?kind={kind}&order=newest&limit={NEWEST_MAX}"),
-        ];
-        let mut conditions: Vec<_> =
-            nodes.iter().map(|node| (node.condition(), NodeState::default())).collect();
-        let ask = |node| state_of(node, paths.clone());
-        for (index, state) in ask_running(nodes, ask).await {
-            conditions[index].1 = state;
-        }
-        // After the states, so that the counters include the repair that led to these states.
-        self.update_cost(nodes).await;
-        let running = conditions.iter().filter(|(condition, _)| *condition == Condition::Running);
-        let mut digests: Vec<_> = running.map(|(_, state)| state.digest.as_ref()).collect();
-        digests.dedup();
-        let is_starting = conditions.iter().any(|(it, _)| *it == Condition::Starting);
-        let is_equal = matches!(digests[..], [Some(_)]) && !is_starting;
-        let repair = self.repair.lock().report(is_equal, began, Instant::now());
-        let shown = nodes.iter().zip(conditions).map(|(node, (condition, state))| {
-            json!({
-                "name": node.name(), "state": condition, "url": format!("nodes/{}/", node.name()),
-                "http": node.client.url(), "cluster": node.address, "likes": state.likes,
-                "newest": state.newest, "digest": state.digest, "sees": state.sees,
-            })
-        });
-        (shown.collect(), repair)
-    }
-
-    /// Reads the counters of all running nodes.
-    async fn update_cost(&self, nodes: &[Arc<Node>]) {
-        let ask = |node| async move { ask(node, "/metrics").await.as_deref().map(read_cost) };
-        for (index, cost) in ask_running(nodes, ask).await {
-            if let Some(cost) = cost {
-                self.repair.lock().add(index, cost);
-            }
+/// Reads the counters of all running nodes.
+async fn update_cost(repair: &Mutex<Repair>, nodes: &[Arc<Node>]) {
+    let ask = |node| async move { ask(node, "/metrics").await.as_deref().map(read_cost) };
+    for (index, cost) in ask_running(nodes, ask).await {
+        if let Some(cost) = cost {
+            repair.lock().add(index, cost);
         }
     }
 }
 
 impl Repair {
-    fn new(nodes: usize, now: Instant) -> Self {
+    pub(crate) fn new(nodes: usize, now: Instant) -> Self {
         let (total, start) = Default::default();
         Self { last: vec![Cost::default(); nodes], total, start, since: now, settled: None }
     }
