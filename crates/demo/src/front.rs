@@ -228,21 +228,27 @@ async fn command(
         }
         Some(Ok(action)) => action,
     };
-    let (status, title, detail) = match app.playground.act(action).await {
-        Ok(()) => return StatusCode::NO_CONTENT.into_response(),
-        Err(Refused::Unknown(node)) => {
+    match app.playground.act(action).await {
+        Ok(()) => StatusCode::NO_CONTENT.into_response(),
+        Err(refused) => refusal(refused),
+    }
+}
+
+fn refusal(refused: Refused) -> Response<Body> {
+    let (status, title, detail) = match refused {
+        Refused::Unknown(node) => {
             (StatusCode::NOT_FOUND, "Unknown node", format!("the demo has no node {node:?}"))
         }
-        Err(Refused::OneNode(node)) => (
+        Refused::OneNode(node) => (
             StatusCode::BAD_REQUEST,
             "Invalid body",
             format!("{node} has no link to itself; use two nodes"),
         ),
-        Err(Refused::Condition(node, condition)) => {
+        Refused::Condition(node, condition) => {
             let detail = format!("{node} is {condition:?}; restart it").to_lowercase();
             (StatusCode::CONFLICT, "Node not running", detail)
         }
-        Err(Refused::Failed(why)) => (StatusCode::INTERNAL_SERVER_ERROR, "Command failed", why),
+        Refused::Failed(why) => (StatusCode::INTERNAL_SERVER_ERROR, "Command failed", why),
     };
     problem(status, title, &detail)
 }
@@ -252,12 +258,10 @@ async fn forward(State(app): State<App>, uri: Uri, request: Request) -> Response
     let path = uri.path_and_query().map_or("/", |path| path.as_str());
     let rest = path.strip_prefix("/nodes/").unwrap_or_default();
     let (name, rest) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
-    let Some(node) = app.playground.node(name) else {
-        let name: String = name.chars().take(100).collect();
-        let detail = format!("the demo has no node {name:?}");
-        return problem(StatusCode::NOT_FOUND, "Unknown node", &detail);
-    };
-    proxy::forward(&app.client, node, rest, request).await
+    match app.playground.node(name) {
+        Ok(node) => proxy::forward(&app.client, node, rest, request).await,
+        Err(refused) => refusal(refused),
+    }
 }
 
 /// A problem document as in RFC 9457.

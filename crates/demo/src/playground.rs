@@ -90,8 +90,8 @@ impl Playground {
     }
 
     /// The node of that name.
-    pub(crate) fn node(&self, name: &str) -> Option<&Arc<Node>> {
-        self.nodes.iter().find(|node| node.name() == name)
+    pub(crate) fn node(&self, name: &str) -> Result<&Node, Refused> {
+        self.index(name).map(|index| &*self.nodes[index])
     }
 
     /// Runs a command. It completes even if the client disconnects.
@@ -128,21 +128,19 @@ impl Playground {
             Action::Cut(links) => self.cut(links, true),
             Action::Heal(links) => self.cut(links, false),
             Action::Pause(target) => {
-                let node = self.target(&target)?;
-                running_or(node, Condition::Paused)?;
+                let node = self.running_or_paused(&target.node)?;
                 node.pause().map_err(failed(node))
             }
             Action::Resume(target) => {
-                let node = self.target(&target)?;
-                running_or(node, Condition::Paused)?;
+                let node = self.running_or_paused(&target.node)?;
                 node.resume(&self.cut_from(node)).map_err(failed(node))
             }
             Action::Kill(target) => {
-                self.target(&target)?.kill();
+                self.node(&target.node)?.kill();
                 Ok(())
             }
             Action::Restart(target) => {
-                let node = self.target(&target)?;
+                let node = self.node(&target.node)?;
                 let others = self.nodes.iter().filter(|other| other.name() != node.name());
                 let joins: Vec<String> = others.map(|other| other.address.clone()).collect();
                 let started = node.restart(&joins, &self.cut_from(node));
@@ -151,8 +149,13 @@ impl Playground {
         }
     }
 
-    fn target(&self, target: &Target) -> Result<&Node, Refused> {
-        self.index(&target.node).map(|index| &*self.nodes[index])
+    /// The node of that name. Fails if it is neither running nor paused.
+    fn running_or_paused(&self, name: &str) -> Result<&Node, Refused> {
+        let node = self.node(name)?;
+        match node.condition() {
+            Condition::Running | Condition::Paused => Ok(node),
+            condition => Err(Refused::Condition(name.to_owned(), condition)),
+        }
     }
 
     fn index(&self, name: &str) -> Result<usize, Refused> {
@@ -204,16 +207,6 @@ impl Playground {
             }
         };
         cuts.iter().filter_map(other).collect()
-    }
-}
-
-/// Fails if the node is neither running nor in the other condition.
-fn running_or(node: &Node, other: Condition) -> Result<(), Refused> {
-    let condition = node.condition();
-    if condition == Condition::Running || condition == other {
-        Ok(())
-    } else {
-        Err(Refused::Condition(node.name().to_owned(), condition))
     }
 }
 
