@@ -142,7 +142,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a floor is forgotten by a snapshot",
-        seed: 49,
+        seed: 39,
         found_by: &[STAYS, REMOVED, "all nodes converge"],
     },
     Mistake {
@@ -222,14 +222,14 @@ pub const MISTAKES: &[Mistake] = &[
         seed: 77,
         found_by: &["no removed like leaves"],
     },
-    Mistake { name: "runs are counted", seed: 566, found_by: CONSUMER },
+    Mistake { name: "runs are counted", seed: 823_786, found_by: CONSUMER },
     Mistake {
         name: "a reader is accepted if its position exists",
-        seed: 10_086,
+        seed: 104_717,
         found_by: CONSUMER,
     },
     Mistake { name: "a barrier does not wait for the batch", seed: 77, found_by: JOURNALED },
-    Mistake { name: "a snapshot does not sync the journal", seed: 637, found_by: JOURNALED },
+    Mistake { name: "a snapshot does not sync the journal", seed: 12_277, found_by: JOURNALED },
     Mistake { name: "a bulk transfer is not journaled", seed: 37, found_by: JOURNALED },
     Mistake { name: "expired records are skipped", seed: 26, found_by: CONSUMER },
     Mistake { name: "a scan goes on in another process", seed: 2257, found_by: CONSUMER },
@@ -250,7 +250,7 @@ pub const MISTAKES: &[Mistake] = &[
         found_by: &[POST, LIKE],
     },
     Mistake { name: "voters reply before the sync", seed: 230, found_by: &[POST, LIKE] },
-    Mistake { name: "replies of replaced voters count", seed: 3371, found_by: &[POST, LIKE] },
+    Mistake { name: "replies of replaced voters count", seed: 10_189, found_by: &[POST, LIKE] },
     Mistake { name: "readers join a round that has started", seed: 19, found_by: &[POST] },
     Mistake {
         name: "a write without a target starts with a guess",
@@ -273,7 +273,7 @@ pub const MISTAKES: &[Mistake] = &[
     Mistake { name: "a node asks another one each time", seed: 10, found_by: &[GOES_BACK] },
     Mistake {
         name: "the floor of a user stays in one shard",
-        seed: 8,
+        seed: 206,
         found_by: &["no like after a deletion is lost", STAYS, REMOVED],
     },
     Mistake {
@@ -301,7 +301,7 @@ pub const MISTAKES: &[Mistake] = &[
     Mistake { name: "the file still names a dropped slot", seed: MOVING + 1, found_by: &[DROPPED] },
     Mistake {
         name: "a slot is served after its first chunk",
-        seed: MOVING + 226,
+        seed: MOVING + 198,
         found_by: &["a node serves a slot only when", DROPPED],
     },
     Mistake {
@@ -311,7 +311,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a confirmation counts although something came since",
-        seed: MOVING + 84,
+        seed: MOVING + 12,
         found_by: &[DROPPED],
     },
     Mistake { name: "a confirmation outlives its link", seed: MOVING + 514, found_by: &[DROPPED] },
@@ -322,7 +322,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a node stops serving before its outbox has arrived",
-        seed: MOVING + 297,
+        seed: MOVING + 249,
         found_by: &[GOES_BACK],
     },
     Mistake {
