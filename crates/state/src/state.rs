@@ -346,7 +346,7 @@ impl State {
     #[must_use]
     #[inline]
     pub fn slot_digest(&self, slot: usize) -> Digest {
-        self.slot_digests(slot).values
+        self.digest_of_slot(slot, |digests| digests.values)
     }
 
     /// The digest of the whole state. O(slots).
@@ -358,7 +358,7 @@ impl State {
     /// The digest of a slot without the times of its likes, which voters compare. O(1).
     #[must_use]
     pub fn slot_digest_without_times(&self, slot: usize) -> Digest {
-        self.slot_digests(slot).lengths
+        self.digest_of_slot(slot, |digests| digests.lengths)
     }
 
     /// The digest of the whole state without the times of its likes. O(slots).
@@ -368,12 +368,13 @@ impl State {
     }
 
     #[inline]
-    fn slot_digests(&self, slot: usize) -> Digests {
-        let mut digests = self.store.slots[slot].read().digests;
+    fn digest_of_slot(&self, slot: usize, pick: impl Fn(&Digests) -> Digest) -> Digest {
+        let digest = pick(&self.store.slots[slot].read().digests);
         if slot == USER_FLOORS_SLOT {
-            digests += self.user_floors.read().digests;
+            digest + pick(&self.user_floors.read().digests)
+        } else {
+            digest
         }
-        digests
     }
 }
 
