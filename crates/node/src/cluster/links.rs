@@ -236,7 +236,7 @@ impl Links {
             // The peer may have dialled a member that had this address before. Then it hangs up after the hellos, and
             // its link to this node must stay. A peer that wants the new link sends a frame at once.
             let is_wanted = opened.reader.has_more().await?;
-            Ok(is_wanted.then(|| (opened, peer)))
+            Ok(is_wanted.then_some((opened, peer)))
         };
         let opened = timeout(HANDSHAKE_TIMEOUT, opening).await.unwrap_or(Err(OpenError::Timeout));
         drop(permit);
