@@ -1,5 +1,5 @@
-//! Takes an encoded question to whoever answers for its slots: a blocking thread of this node, or another node. The replica
-//! [forwards](likewise_replica::shards::forwarding) the latter.
+//! Takes an encoded question to the node that answers for its slots. If that is this node, a blocking thread answers.
+//! Otherwise the replica [forwards](likewise_replica::shards::forwarding) the question.
 //!
 //! Slots can move at any moment, so each answer says which slots it is about. A query borrows its ids from the request of the
 //! client, and a blocking thread can outlive that request. So such a thread gets the same bytes as another node would.

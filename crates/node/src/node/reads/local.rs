@@ -29,7 +29,7 @@ impl Default for Lanes {
 /// A read of slots that this node answered for when the read began.
 ///
 /// Nothing keeps a slot here during a read. The node may hand it over and drop its posts, and a reader then finds no likes.
-/// So every answer passes through [`Self::finish`] before anybody sees it.
+/// So every answer passes through [`Self::finish`] before a client gets it.
 #[must_use = "the answer only counts if `finish` returns it"]
 pub(in crate::node) struct LocalRead<'a> {
     directory: &'a Directory,
