@@ -117,10 +117,12 @@ pub fn delta(data: &[u8]) {
             return assert_has_message(&error);
         }
     };
-    // Large lengths of older versions are renumbered.
-    assert!(
-        delta.as_bytes() == data || delta.entries().any(|(_, it)| it.length().value() > 1 << 51)
-    );
+    // The first byte is the version. Decoding converts an older version to the latest one, and changes nothing else.
+    let latest_version = Delta::default().as_bytes()[0];
+    assert_eq!(delta.as_bytes()[0], latest_version);
+    if data[0] == latest_version {
+        assert_eq!(delta.as_bytes(), data);
+    }
     assert_eq!(delta.len(), delta.entries().count());
     let mut again = Delta::default();
     delta.entries().for_each(|(like, length)| again.push(like, length));
