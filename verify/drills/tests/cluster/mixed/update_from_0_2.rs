@@ -34,8 +34,22 @@ fn update_all(nodes: &mut Nodes, end: End) {
     nodes.wait_until_formed();
 }
 
+/// Gives all nodes the same key for the pseudonyms under which they store the floors of users.
+///
+/// With the first floor, each shard would make a key of its own, and use it until it has heard of the other keys. If a
+/// user is cleared or reopened in those seconds, some erasures can't be converted, as docs/operating/upgrading.md says.
+/// A restore brings one floor, with its key, to all shards at once.
+fn share_pseudonym_key(nodes: &Nodes) {
+    let single = Nodes::start(Shape::Single, &old());
+    let backup = single.file("backup");
+    single.clients[0].delete("/v1/users/first").ok();
+    single.clients[0].run(&["backup", &backup]);
+    nodes.clients[0].run(&["restore", &backup]);
+}
+
 /// Each user likes each post, and then each post and each user has the fate that its id names.
 fn write_history(nodes: &Nodes) -> Model {
+    share_pseudonym_key(nodes);
     let fates = ["kept", "cleared", "deleted", "reopened", "deleted-again"];
     let user_of = |fate: &str| format!("{fate}@x.example");
     let mut likes = Vec::new();
