@@ -51,7 +51,7 @@ fn an_erased_user_leaves_the_disks_despite_a_like_after_a_clear_elsewhere() {
         ahead.delete(&likes_path(&like().of_kind())).ok();
         ahead.put(&like_path(&like())).ok();
     });
-    nodes.assert_forgotten(USER);
+    nodes.assert_forgotten(&[USER]);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Nodes with all features switched on: Redis port, tokens, JWTs, quick erasure, and links that can be cut.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use likewise_harness::node::{ANY_PORT, FAULTS, Node, Setup};
@@ -156,21 +156,46 @@ impl Nodes {
         });
     }
 
-    /// Waits until each node says that the id of an erased user has left its disk, and checks its files.
-    pub(super) fn assert_forgotten(&self, user: &str) {
+    /// Waits until each node says that the ids of erased users have left its disk, and checks its files.
+    pub(super) fn assert_forgotten(&self, users: &[&str]) {
         for (node, client) in self.all.iter().zip(&self.clients) {
-            wait_until("the id leaves the disk", TIMEOUT, || {
-                let found = client.get(&path(&Scope::User(user.to_owned()), ""));
-                check(found["on_disk"] == false, || found.to_string())
-            });
+            for &user in users {
+                wait_until("the id leaves the disk", TIMEOUT, || {
+                    let found = client.get(&path(&Scope::User(user.to_owned()), ""));
+                    check(found["on_disk"] == false, || found.to_string())
+                });
+            }
             for file in std::fs::read_dir(&node.setup.data).unwrap() {
                 let file = file.unwrap().path();
                 // The node may have removed the file since it was listed.
                 let bytes = std::fs::read(&file).unwrap_or_default();
-                assert!(!String::from_utf8_lossy(&bytes).contains(user), "{file:?} has {user}");
+                assert_eq!(find_any(users, &bytes), None, "{file:?} has an erased user");
             }
         }
     }
+}
+
+/// Finds one of the ids in one pass over the bytes. A test under load erases too many users to search for each in turn.
+fn find_any<'a>(ids: &[&str], bytes: &'a [u8]) -> Option<&'a str> {
+    let ids: BTreeSet<&[u8]> = ids.iter().map(|id| id.as_bytes()).collect();
+    let lengths: BTreeSet<usize> = ids.iter().map(|id| id.len()).collect();
+    let mut begins_an_id = [false; 256];
+    for id in &ids {
+        begins_an_id[usize::from(id[0])] = true;
+    }
+    let starts = (0..bytes.len()).filter(|&start| begins_an_id[usize::from(bytes[start])]);
+    let found = starts
+        .flat_map(|start| lengths.iter().filter_map(move |length| bytes.get(start..start + length)))
+        .find(|candidate| ids.contains(candidate))?;
+    Some(std::str::from_utf8(found).unwrap())
+}
+
+#[test]
+fn an_id_is_found_anywhere_in_a_file() {
+    let ids = ["ann", "carla"];
+    assert_eq!(find_any(&ids, b"\xffcarl\0ann"), Some("ann"));
+    assert_eq!(find_any(&ids, b"carla\xff"), Some("carla"));
+    assert_eq!(find_any(&ids, b"carl\xffan"), None);
 }
 
 pub(super) fn linked_peers(view: &Value) -> impl Iterator<Item = &Value> {

@@ -133,7 +133,7 @@ fn a_stopped_cluster_keeps_its_likes_and_converts_its_deletions() {
         for client in &nodes.clients {
             assert_everything(client, &model);
         }
-        nodes.assert_forgotten("deleted@x.example");
+        nodes.assert_forgotten(&["deleted@x.example"]);
 
         // A converted deletion can be ended by a reopening, and its likes stay removed.
         for owner in model.closed.clone() {
@@ -169,7 +169,7 @@ fn the_update_removes_the_likes_that_have_survived_old_deletions() {
         });
         owners.iter().for_each(|owner| assert_closed(client, owner));
     }
-    nodes.assert_forgotten(&likes[1].user);
+    nodes.assert_forgotten(&[&likes[1].user]);
     nodes.clients[0].put(&path(&owners[0], "")).ok();
     assert_likes(&nodes.clients[0], &Model::default());
 }

@@ -129,11 +129,13 @@ impl World {
         for client in &self.nodes.clients {
             reads::assert_everything(client, &self.model);
         }
+        let mut erased = Vec::new();
         for owner in &self.model.closed {
             if let Scope::User(user) = owner {
-                self.nodes.assert_forgotten(user);
+                erased.push(user.as_str());
             }
         }
+        self.nodes.assert_forgotten(&erased);
     }
 
     fn numbers(&self) -> impl Iterator<Item = usize> {
