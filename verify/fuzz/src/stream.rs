@@ -202,6 +202,7 @@ fn hello_seeds() -> Vec<Vec<u8>> {
         takes_contexts: node == 7,
         shard: Default::default(),
         can_move: false,
+        copies: Default::default(),
     };
     let key = DigestKey::of_cluster("fuzz");
     let peers = [peer(1, "a"), peer(u64::MAX, "\u{1f600}\\\""), peer(7, &"n".repeat(512))];

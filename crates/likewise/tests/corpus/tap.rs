@@ -117,6 +117,7 @@ async fn forward(
         takes_contexts: false,
         shard: Default::default(),
         can_move: false,
+        copies: Default::default(),
     };
     let tap = fuzz::hello_of(&tap, &secret.digest_key());
     let open = |hello: Vec<u8>| async move {

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use crate::cluster::copies::CopySettings;
 use crate::cluster::shard::Shard;
 
 /// The id of a node's data. It stays the same when the node is restarted or moves to another address.
@@ -44,6 +45,8 @@ pub struct Peer {
     pub shard: Shard,
     /// Whether it takes part when slots move. Nodes with voters don't.
     pub can_move: bool,
+    /// Its zone, and how it stores writes.
+    pub copies: CopySettings,
 }
 
 impl Peer {
@@ -59,6 +62,7 @@ impl Peer {
             takes_contexts: false,
             shard: Shard::default(),
             can_move: true,
+            copies: CopySettings::default(),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Why a request has failed as a whole. A [`Refusal`] is about one of its writes.
 
+use crate::cluster::copies::Shortage;
 use crate::request::majority::NoMajority;
 use crate::request::write::Refusal;
 
@@ -15,6 +16,15 @@ pub enum RequestError {
         .0.as_deref().unwrap_or("the disk has just recovered")
     )]
     ReadOnly(Option<String>),
+    /// Too few zones can store the write. Nothing was done.
+    #[error("this node takes no writes at present, and reads go on: {0}; nothing was written, so retry at another node")]
+    TooFewCopies(Shortage),
+    /// The write is done on this node, but too few other zones have confirmed it in time. It usually spreads later.
+    #[error(
+        "too few other nodes have confirmed this write in time, so its outcome is unknown; retry at another node, which \
+         is safe"
+    )]
+    CopiesUnconfirmed,
     /// No node of this shard can be reached, or none is ready. Nothing was done.
     #[error("no node of shard {0:?} can be reached; retry in a moment, and see /v1/cluster")]
     ShardUnreachable(String),

@@ -186,6 +186,7 @@ impl World {
             takes_contexts: false,
             shard: Default::default(),
             can_move: false,
+            copies: Default::default(),
         };
         let now = self.now;
         self.nodes.get_mut(&to).unwrap().membership.handle_introduction(&peer, now);

@@ -261,6 +261,7 @@ impl Cluster {
             takes_contexts: false,
             shard,
             can_move: true,
+            copies: Default::default(),
         }
     }
 

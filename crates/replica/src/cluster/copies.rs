@@ -1,0 +1,124 @@
+//! Copies and zones: how many failure domains must have a write on disk before a client is told that the write is done.
+//!
+//! With `min_copies` N on all nodes, an acknowledged write survives the loss of any N-1 zones together with a power
+//! failure everywhere. [`crate::replication`] waits for the copies, and [`crate::shards::moving`] keeps them when a slot
+//! changes its shard. Both count with [`count_zones`].
+
+use likewise_state::mistake;
+
+/// The settings of a node that concern copies. A node tells them to its peers when a link opens.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CopySettings {
+    /// The failure domain of the node. A node without one is a zone of its own.
+    pub zone: Option<String>,
+    /// In how many zones a write must be on disk before this node acknowledges it. At least 1.
+    pub min_copies: usize,
+    /// Where the node keeps its likes.
+    pub storage: Storage,
+}
+
+impl Default for CopySettings {
+    /// What a node of release 0.3.0 counts as. Such a node tells none of these settings.
+    fn default() -> Self {
+        Self { zone: None, min_copies: 1, storage: Storage::Disk }
+    }
+}
+
+/// Where a node keeps its likes, and so what its acknowledgement of a change proves.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Storage {
+    /// The node has no data folder, and loses everything when it stops.
+    Memory,
+    /// The node has a data folder, but it may acknowledge a change before the change is synced.
+    Disk,
+    /// The node syncs each change before it acknowledges the change.
+    SyncedDisk,
+}
+
+/// The number of different zones among those of these nodes that sync.
+pub fn count_zones<'a>(nodes: impl IntoIterator<Item = &'a CopySettings>) -> usize {
+    let mut named: Vec<&str> = Vec::new();
+    let mut unnamed = 0;
+    for node in nodes {
+        if node.storage != Storage::SyncedDisk && !mistake!("a node that does not sync counts as a copy") {
+            continue;
+        }
+        match node.zone.as_deref() {
+            Some(zone) if named.contains(&zone) && !mistake!("two nodes of one zone count as two copies") => {}
+            Some(zone) => named.push(zone),
+            None => unnamed += 1,
+        }
+    }
+    named.len() + unnamed
+}
+
+/// Whether a node can make the copies that its settings ask for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CopyStatus {
+    /// The `min_copies` of this node.
+    pub wanted: usize,
+    /// The zones that would get a write of this node now. They are those of this node, and of the peers of its shard that
+    /// are linked, have caught up and have room. Only nodes that sync count.
+    pub reachable: usize,
+    /// Whether a linked peer of the shard does not count because its memory or its disk is full.
+    pub has_full_peer: bool,
+    /// The lowest `min_copies` of this node and of the linked nodes of all shards. Whichever of these nodes has
+    /// acknowledged a write, the write has so many copies.
+    pub lowest_wanted: usize,
+}
+
+impl Default for CopyStatus {
+    fn default() -> Self {
+        Self { wanted: 1, reachable: 1, has_full_peer: false, lowest_wanted: 1 }
+    }
+}
+
+impl CopyStatus {
+    /// Why the node refuses writes, if it does so for lack of copies.
+    #[must_use]
+    pub const fn shortage(self) -> Option<Shortage> {
+        // One copy is always there, also on a node that does not sync.
+        if self.wanted == 1 || self.reachable >= self.wanted {
+            return None;
+        }
+        let Self { wanted, reachable, has_full_peer, .. } = self;
+        Some(Shortage { wanted, reachable, has_full_peer })
+    }
+}
+
+/// A node reaches too few zones to take writes. The fields are those of [`CopyStatus`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "min-copies is {wanted}, but this node reaches only {reachable} of the {wanted} zones that must store each write; {}",
+    if *.has_full_peer {
+        "a peer is full, so raise its memory-max, or make room on its disk"
+    } else {
+        "start or reconnect the other nodes of its shard, and see `likewise members`"
+    }
+)]
+pub struct Shortage {
+    wanted: usize,
+    reachable: usize,
+    has_full_peer: bool,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn node(zone: Option<&str>, storage: Storage) -> CopySettings {
+        CopySettings { zone: zone.map(str::to_owned), min_copies: 2, storage }
+    }
+
+    #[test]
+    fn a_zone_counts_once_and_a_node_without_a_zone_counts_alone() {
+        let zones = [Some("a"), Some("a"), Some("b"), None, None];
+        assert_eq!(count_zones(&zones.map(|zone| node(zone, Storage::SyncedDisk))), 4);
+    }
+
+    #[test]
+    fn only_nodes_that_sync_count() {
+        let storages = [Storage::Memory, Storage::Disk, Storage::SyncedDisk];
+        assert_eq!(count_zones(&storages.map(|storage| node(None, storage))), 1);
+    }
+}
