@@ -160,6 +160,7 @@ stage_sweep() {
     test_workspace --test simulator --no-run
     target/debug/likewise-sim --runs 4000
     target/debug/likewise-sim --runs 1000 --moving
+    target/debug/likewise-sim --runs 1000 --copies
 }
 
 stage_manifests() { .ci/manifests; }

@@ -64,7 +64,7 @@ pub const BATCH_BYTES_WHEN_FULL: usize = 256 << 10;
 
 /// Requests that wait for one batch. One more is answered [`Overloaded`](crate::request::error::RequestError::Overloaded). Those that
 /// [clients have merged](crate::replication::shared_batch) and that the replica has not heard of yet come on top: at most as many as
-/// fit into the queue of its thread.
+/// fit into the queue of its thread. As many requests may wait for [copies](crate::cluster::copies).
 pub const BATCH_REQUESTS_MAX: usize = 65_536;
 
 // Replication.
@@ -115,6 +115,10 @@ pub const SETTLING_TIME: Duration = Duration::from_secs(3);
 
 /// How long the oldest change may wait for the acknowledgement of a peer that counts as in sync.
 pub const LAG_IN_SYNC_MAX: Duration = Duration::from_secs(2);
+
+/// How long a merged write waits for its [copies](crate::cluster::copies). Its client then hears that the outcome is
+/// unknown. This is less than [`FORWARDED_WRITE_TIMEOUT`], so that a node that has forwarded the write hears it too.
+pub const COPIES_TIMEOUT: Duration = Duration::from_secs(2);
 
 // Repair.
 

@@ -19,6 +19,7 @@
 //!   find each other.
 //! - A node that leaves tells the others, so it is not marked down.
 //! - Links carry whole views of the cluster from time to time, because gossip can miss members forever.
+//! - A node that starts empty is told which members belong to its shard, so that it waits for those that are down.
 //!
 //! Drive it like the replica: pass in each event, carry out what [`poll_output`](Membership::poll_output) returns
 //! until it gives `None`, and call [`tick`](Membership::tick) at [`next_deadline`](Membership::next_deadline).
@@ -50,6 +51,7 @@ mod notice;
 mod timing;
 mod target;
 mod leaving;
+mod mates;
 
 pub use identity::{GossipError, Identity, SameNode};
 pub use output::{Event, EventKind, ForgetError, Output};
@@ -249,16 +251,20 @@ impl Membership {
         interval.mul_f64(self.random.random_range(0.75..1.25))
     }
 
-    /// Everything that this node knows of the cluster, for the [`Self::handle_notice`] of a peer. Send it over each new
-    /// link.
+    /// Everything that this node knows of the cluster, for the [`Self::handle_notice`] of a peer.
     #[must_use]
     pub fn view(&self) -> Vec<u8> {
+        Notice::Members { members: self.all_members(), mates: Vec::new() }.encode()
+    }
+
+    /// This node and all members that foca knows, each with whether it has left by itself.
+    fn all_members(&self) -> Vec<(foca::Member<Identity>, bool)> {
         let me = foca::Member::alive(*self.me());
         let others = self.foca.iter_membership_state().filter_map(|member| {
             let known = self.roster.find(member.id().node)?;
             Some((member.clone(), known.state == MemberState::Left))
         });
-        Notice::Members([(me, false)].into_iter().chain(others).collect()).encode()
+        [(me, false)].into_iter().chain(others).collect()
     }
 
     /// A notice has come in over a link.
@@ -271,19 +277,26 @@ impl Membership {
         // Only the roster knows which members have left by themselves.
         self.compared.clear();
         match notice {
-            Notice::Members(members) => {
+            Notice::Members { members, mates } => {
                 for (member, left) in &members {
                     let known = self.roster.find_mut(member.id().node);
                     if let Some(known) = known.filter(|_| *left) {
                         known.leaving = Some(member.id().incarnation);
                     }
                 }
-                // Members that are gone, and that this node has never met, don't matter.
+                // Members that are gone, and that this node has never met, matter only if they are its mates.
                 let members = members.into_iter().map(|(member, _)| member).filter(|member| {
-                    member.state() != State::Down || self.roster.find(member.id().node).is_some()
+                    let node = member.id().node;
+                    member.state() != State::Down
+                        || self.roster.find(node).is_some()
+                        || mates.iter().any(|mate| mate.node == node)
                 });
                 let members: Vec<_> = members.collect();
                 let _ = self.foca.apply_many(members.into_iter(), true, &mut self.runtime);
+                if !mates.is_empty() {
+                    self.settle();
+                    mates.into_iter().for_each(|mate| self.add_mate(mate));
+                }
             }
             Notice::Leaving(identity) if identity.node != self.me().node => {
                 if let Some(known) = self.roster.find_mut(identity.node) {
@@ -320,7 +333,7 @@ impl Membership {
             self.outputs.push_back(Output::Event(Event { kind: EventKind::Introduced, member }));
         }
         for other in others {
-            let pair = [peer.node, other.identity.node];
+            let pair = [peer.node, other];
             if self.same_names.len() < LOST_MAX {
                 self.same_names.push_back((now, pair));
             }
@@ -370,6 +383,7 @@ impl Membership {
         let known = self.roster.find_mut(node).filter(|known| known.was_seen);
         if let Some(known) = known {
             known.was_seen = false;
+            known.is_forgotten = true;
             let member = known.clone();
             self.outputs.push_back(Output::Event(Event { kind: EventKind::Forgotten, member }));
         }

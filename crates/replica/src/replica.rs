@@ -29,6 +29,7 @@ use likewise_state::mistake;
 use likewise_state::removals::Removals;
 use likewise_state::state::State;
 
+use crate::cluster::copies::CopySettings;
 use crate::cluster::directory::Directory;
 use crate::cluster::member::{Direction, LinkId, NodeId, Peer};
 use crate::cluster::shard::OwnShard;
@@ -100,6 +101,17 @@ impl Replica {
         }
     }
 
+    /// Sets the zone of the node, how it stores writes, and how many copies it waits for. Call this first.
+    #[must_use]
+    pub fn with_copies(mut self, settings: CopySettings) -> Self {
+        if settings.min_copies > 1 {
+            // A proof is read from the state right after its writes. No other thread may write in between.
+            self.replication.commit.shared = None;
+        }
+        self.replication.peers.set_copy_settings(settings);
+        self
+    }
+
     /// Makes this the replica of a node in a cluster with voters. The node may be a voter or not.
     #[must_use]
     pub fn with_voters(mut self, me: NodeId, config: QuorumConfig) -> Self {
@@ -122,10 +134,14 @@ impl Replica {
     }
 
     fn new_forwarding(&self, me: NodeId) -> Box<Forwarding> {
-        Box::new(Forwarding::new(me, self.directory.clone(), self.replication.bounds().forwarded))
+        let mut forwarding =
+            Forwarding::new(me, self.directory.clone(), self.replication.bounds().forwarded);
+        forwarding.asking.routes.zone.clone_from(&self.replication.peers.copy_settings.zone);
+        Box::new(forwarding)
     }
 
-    /// Merges writes on the threads of their clients, for this replica. `None` where there are voters.
+    /// Merges writes on the threads of their clients, for this replica. `None` where there are voters, or where writes
+    /// wait for copies.
     #[must_use]
     pub fn shared_batch(&self) -> Option<Arc<SharedBatch>> {
         self.replication.commit.shared.clone()
@@ -180,6 +196,7 @@ impl Replica {
     pub fn poll_output(&mut self) -> Option<Output> {
         // 1. Answers go first, because clients wait for them. A step of an erasure can produce one.
         self.replication.sweep();
+        self.replication.answer_copied();
         if let Some(answer) = self.next_answer() {
             return Some(answer);
         }
@@ -352,6 +369,7 @@ impl Replica {
                 Waiter::Client(origin, outcomes) => {
                     self.replication.answer(origin, Answer::written(outcomes));
                 }
+                Waiter::Proof => {}
                 Waiter::Peer(link, frame) => self.replication.peers.acknowledge(link, frame),
                 Waiter::Coordinator(link, reply) => {
                     self.with_quorum(|quorum, it| quorum.reply(link, reply, it));

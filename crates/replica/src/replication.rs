@@ -14,6 +14,7 @@
 //! | [`shared_batch`] | clients merge their writes on their own threads |
 //! | `group_commit` | all changes that arrive during one sync share the next sync |
 //! | [`peers`], `outbox`, `backlogs` | the links, and the changes that wait for each peer |
+//! | `proofs` | with `min_copies` above 1, clients also wait for the disks of other zones |
 //! | `repair` | anti-entropy |
 //! | `sweeping`, `old_deletions` | the work that deletions leave |
 //! | `write_pause`, `recent` | what the quorum needs: short pauses of writes, and the order of recent changes |
@@ -45,6 +46,7 @@ use crate::output::{BatchId, Output};
 use crate::replication::group_commit::{GroupCommit, Journal, Waiter};
 use crate::replication::old_deletions::OldDeletions;
 use crate::replication::peers::Peers;
+use crate::replication::proofs::{Proofs, Request};
 use crate::replication::recent::RecentChanges;
 use crate::replication::repair::Repair;
 use crate::replication::shared_batch::{Merged, SharedBatch};
@@ -63,6 +65,7 @@ pub mod shared_batch;
 pub mod peers;
 pub(crate) mod outbox;
 mod backlogs;
+pub(crate) mod proofs;
 pub(crate) mod repair;
 mod sweeping;
 mod old_deletions;
@@ -74,6 +77,7 @@ pub(crate) struct Replication {
     pub(crate) state: Arc<State>,
     pub(crate) commit: GroupCommit,
     pub(crate) peers: Peers,
+    pub(crate) proofs: Proofs,
     pub(crate) repair: Repair,
     /// Frames of peers that have not been merged yet, in order: at most [`Bounds::frames_in_flight`] a link.
     frames: VecDeque<(LinkId, Frame)>,
@@ -110,6 +114,7 @@ impl Replication {
         let shared = SharedBatch::new(state.clone(), bounds, directory);
         Self {
             peers: Peers::new(me, state.clone(), bounds),
+            proofs: Proofs::default(),
             repair: Repair::default(),
             state,
             commit: GroupCommit::new(shared),
@@ -186,16 +191,11 @@ impl Replication {
     /// Writes what a client wants. A write that changes nothing waits for the disk like any other: the change that
     /// it found may not be durable yet.
     pub(crate) fn write(&mut self, origin: Origin, writes: &Writes) {
-        if !self.commit.is_writable() {
-            return self.answer(origin, Answer::Write(Err(RequestError::ReadOnly(None))));
-        }
-        mistake!("a barrier does not wait for the batch" => if writes.is_empty() {
+        mistake!("a barrier does not wait for the batch" => if writes.is_empty() && self.commit.is_writable() {
             return self.answer(origin, Answer::written(Vec::new()));
         });
-        let bounds = self.bounds();
-        let is_full = self.commit.bytes() + writes.bytes() > bounds.batch_bytes;
-        if is_full || self.commit.waiting() + self.sweeping.waiting() >= bounds.batch_requests {
-            return self.answer(origin, Answer::Write(Err(RequestError::Overloaded)));
+        if let Err(error) = self.admit(writes) {
+            return self.answer(origin, Answer::Write(Err(error)));
         }
         let state = self.state.clone();
         let memory = self.peers.readiness.memory();
@@ -206,7 +206,10 @@ impl Replication {
         });
         // The floor of a user takes effect at once, but the state must search for the likes under it.
         state.begin_search(SWEEP_STEP);
-        let merged = Merged { outcomes, trace, batch: self.commit.next(), division: None };
+        let needs_copies =
+            self.peers.copy_settings.min_copies > 1 && !mistake!("one disk is enough");
+        let proof = needs_copies.then(|| Box::new(proofs::prove(writes, &outcomes, &state)));
+        let merged = Merged { outcomes, trace, batch: self.commit.next(), proof, division: None };
         if state.is_erasing()
             && let Some(Write::Floor(Floor::User(user), ..)) = writes.iter().last()
             && state.is_erasing_user(user)
@@ -215,6 +218,28 @@ impl Replication {
             return self.sweeping.wait(origin, merged, last_changed);
         }
         self.wait_for_disk(origin, merged);
+    }
+
+    /// Checks that this node can take these writes now.
+    fn admit(&self, writes: &Writes) -> Result<(), RequestError> {
+        if !self.commit.is_writable() {
+            return Err(RequestError::ReadOnly(None));
+        }
+        let bounds = self.bounds();
+        // An empty write is a barrier. Snapshots and the change feed need those, whether there are peers or not.
+        if !writes.is_empty() {
+            if let Some(shortage) = self.peers.copy_status.shortage() {
+                return Err(RequestError::TooFewCopies(shortage));
+            }
+            if self.proofs.is_full(bounds) {
+                return Err(RequestError::Overloaded);
+            }
+        }
+        let is_full = self.commit.bytes() + writes.bytes() > bounds.batch_bytes;
+        if is_full || self.commit.waiting() + self.sweeping.waiting() >= bounds.batch_requests {
+            return Err(RequestError::Overloaded);
+        }
+        Ok(())
     }
 
     /// Does a step of the work that deletions have left.
@@ -235,7 +260,7 @@ impl Replication {
 
     /// Answers a client when its writes are durable.
     fn wait_for_disk(&mut self, origin: Origin, merged: Merged) {
-        let Merged { outcomes, trace, batch, .. } = merged;
+        let Merged { outcomes, trace, batch, proof, .. } = merged;
         if outcomes.contains(&Err(Refusal::Behind)) {
             // The client has seen a deletion that this node has missed. Repair fetches it before the client retries.
             self.peers.look_for_deletions();
@@ -245,12 +270,45 @@ impl Replication {
             self.send_merged();
             self.peers.trace(context);
         }
+        // An empty proof means that the answer rests on no entry, as with an unlike of a like that never existed.
+        if let Some(proof) = proof
+            && !proof.is_empty()
+        {
+            if !self.commit.is_durable(batch) {
+                self.commit.add_client(batch, Waiter::Proof);
+            }
+            let request = Request::new(origin, outcomes, batch, self.now());
+            return self.proofs.push(request, *proof, self.peers.bounds.frame_entries);
+        }
         if self.commit.is_durable(batch) {
             // The client has merged on its own thread, and the disk was faster than the news of that.
             return self.answer(origin, Answer::written(outcomes));
         }
         mistake!("writes are acknowledged before the sync" => return self.answer(origin, Answer::written(outcomes)));
-        self.commit.add_client(batch, origin, outcomes);
+        self.commit.add_client(batch, Waiter::Client(origin, outcomes));
+    }
+
+    /// Answers the clients whose writes have their copies, and those who have waited too long for them.
+    #[inline]
+    pub(crate) fn answer_copied(&mut self) {
+        while let Some(first) = self.proofs.first() {
+            let is_durable = self.commit.is_durable(first.batch)
+                || mistake!("the own disk counts before its sync");
+            let has_copies = is_durable && self.peers.has_enough_copies(first.end);
+            let is_writable = self.commit.is_writable();
+            if !has_copies && is_writable && self.now() < first.deadline {
+                return;
+            }
+            let Request { origin, outcomes, .. } =
+                self.proofs.pop().expect("the queue has a first request");
+            mistake!("a write without copies is acknowledged at its deadline" => let has_copies = is_durable);
+            let answer = match (has_copies, is_writable) {
+                (true, _) => Answer::written(outcomes),
+                (false, true) => Answer::Write(Err(RequestError::CopiesUnconfirmed)),
+                (false, false) => Answer::Write(Err(RequestError::ReadOnly(None))),
+            };
+            self.answer(origin, answer);
+        }
     }
 
     /// Puts the changes into the outboxes that clients have merged on their own threads.
@@ -455,6 +513,10 @@ impl Replication {
             return self.peers.poll();
         }
         self.peers.poll().or_else(|| {
+            // Proofs go first, because clients wait for them.
+            if self.proofs.len() > 0 {
+                self.peers.send_proofs(&self.proofs);
+            }
             self.peers.advance();
             self.repair.advance(&mut self.peers);
             self.peers.poll()
@@ -470,10 +532,22 @@ impl Replication {
         let pause = self.pauses.next_deadline();
         let repair = self.repair.next_deadline(&self.peers);
         let sweep = self.sweeping.next_deadline(&self.state);
-        let timers =
-            [repair, pause, frame, sweep, self.forget_ids_at, self.old_deletions.next_deadline()]
-                .into_iter()
-                .flatten();
+        let copies = self.proofs.first().map(|first| {
+            self.peers
+                .next_proofs_at(&self.proofs)
+                .map_or(first.deadline, |at| at.min(first.deadline))
+        });
+        let timers = [
+            repair,
+            pause,
+            frame,
+            sweep,
+            copies,
+            self.forget_ids_at,
+            self.old_deletions.next_deadline(),
+        ]
+        .into_iter()
+        .flatten();
         self.peers
             .next_deadline()
             .into_iter()

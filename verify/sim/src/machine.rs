@@ -32,6 +32,8 @@ pub(crate) struct Machine {
     /// The slots that its last node served, in a run with moves.
     pub(crate) serving: Slots,
     pub(crate) disk: MemoryDisk,
+    /// All that its disks have ever synced. Only a machine that syncs has it, in a run with zones.
+    pub(crate) synced: Option<Arc<State>>,
     /// An older image of the disk, taken by a fault.
     pub(crate) image: Option<MemoryDisk>,
     /// What its journal has, and what it had in the image.
@@ -178,6 +180,7 @@ impl Machine {
             serving: own.first_shards().map_or(Slots::NONE, |first| first.slots(&own.shard)),
             own,
             disk: MemoryDisk::default(),
+            synced: None,
             image: None,
             ledger: Ledger::default(),
             image_ledger: Ledger::default(),

@@ -8,7 +8,7 @@ use std::thread;
 use clap::Parser;
 use clap::builder::PossibleValuesParser;
 use likewise_sim::mistakes::MISTAKES;
-use likewise_sim::options::{FIRST_MOVING_SEED, Options};
+use likewise_sim::options::{FIRST_COPIES_SEED, FIRST_MOVING_SEED, Options};
 use likewise_sim::run::{RunSpec, Totals, run, shrink};
 use likewise_sim::sweep::Sweep;
 use likewise_sim::trace::Trace;
@@ -46,9 +46,13 @@ struct Arguments {
     #[arg(long, requires = "runs")]
     sharded: bool,
 
-    /// Begin with the first seed in which shards are opened and closed; all later ones are such
+    /// Begin with the first seed in which shards are opened and closed; the next billion are such
     #[arg(long, requires = "runs", conflicts_with = "start")]
     moving: bool,
+
+    /// Begin with the first seed in which nodes wait for copies and zones are destroyed; all later ones are such
+    #[arg(long, requires = "runs", conflicts_with_all = ["start", "moving"])]
+    copies: bool,
 
     /// Run only seeds with a consumer of the change feed
     #[arg(long, requires = "runs", conflicts_with = "sharded")]
@@ -154,7 +158,11 @@ fn run_many(runs: u64, arguments: &Arguments) -> bool {
         (_, true) => |seed| Options::of(seed).has_feed(),
         (false, false) => |_| true,
     };
-    let start = if arguments.moving { FIRST_MOVING_SEED } else { arguments.start };
+    let start = match (arguments.moving, arguments.copies) {
+        (true, _) => FIRST_MOVING_SEED,
+        (_, true) => FIRST_COPIES_SEED,
+        (false, false) => arguments.start,
+    };
     let sweep = Mutex::new(Sweep::new(start, runs, arguments.failures, is_wanted));
     let work = || {
         loop {

@@ -1,6 +1,6 @@
 //! How the simulator finds each planted mistake.
 
-use crate::options::FIRST_MOVING_SEED as MOVING;
+use crate::options::{FIRST_COPIES_SEED as COPIES, FIRST_MOVING_SEED as MOVING};
 
 /// A planted mistake: see [`likewise_mistakes`].
 pub struct Mistake {
@@ -31,6 +31,8 @@ const ONE_CHOICE: &str = "a user has at most one choice";
 const DROPPED: &str = "what is dropped is on the disks";
 
 const GOES_BACK: &str = "no count goes back while links live";
+
+const CLICK: &str = "an acknowledged click";
 
 const CONSUMER: &[&str] = &["a consumer ", "a sweep keeps", "all nodes converge"];
 
@@ -339,5 +341,46 @@ pub const MISTAKES: &[Mistake] = &[
         name: "the feed has slots that the node does not answer for",
         seed: MOVING + 137,
         found_by: CONSUMER,
+    },
+    // Copies and zones.
+    Mistake { name: "one disk is enough", seed: COPIES, found_by: &[CLICK] },
+    Mistake {
+        name: "a write that changes nothing needs no copies",
+        seed: COPIES,
+        found_by: &[CLICK],
+    },
+    Mistake { name: "a proof lacks the floors", seed: COPIES, found_by: &[CLICK] },
+    Mistake { name: "a proof counts when it is sent", seed: COPIES, found_by: &[CLICK] },
+    Mistake { name: "a proof counts one piece too early", seed: COPIES, found_by: &[CLICK] },
+    Mistake {
+        name: "the own disk counts before its sync",
+        seed: COPIES,
+        found_by: &[CLICK, "an acknowledged write"],
+    },
+    Mistake {
+        name: "a write without copies is acknowledged at its deadline",
+        seed: COPIES,
+        found_by: &[CLICK],
+    },
+    Mistake {
+        name: "a node that does not sync counts as a copy",
+        seed: COPIES,
+        found_by: &[CLICK],
+    },
+    Mistake { name: "a write by majority needs no copies", seed: COPIES, found_by: &[CLICK] },
+    Mistake {
+        name: "two nodes of one zone count as two copies",
+        seed: COPIES,
+        found_by: &[CLICK, "what is dropped is in"],
+    },
+    Mistake {
+        name: "a move does not count zones",
+        seed: COPIES,
+        found_by: &["what is dropped is in"],
+    },
+    Mistake {
+        name: "a stalled node looks only at its own shard",
+        seed: COPIES,
+        found_by: &["a 200 from a ready node"],
     },
 ];

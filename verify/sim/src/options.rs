@@ -14,8 +14,10 @@ use likewise_replica::limits::{Bounds, JOIN_TIMEOUT};
 use crate::rng::Rng;
 use crate::schedule::Kind;
 
+mod copies;
 mod quorum;
 
+pub use copies::{CopyOptions, FIRST_COPIES_SEED};
 pub use quorum::QuorumOptions;
 
 /// The fraction of runs with so many users and such long names that snapshots and slot transfers take more than one
@@ -36,7 +38,7 @@ const SHARDED: f64 = 0.5;
 const SHARDS_MAX: usize = 4;
 const SHARD_MACHINES_MAX: usize = 3;
 
-/// From this seed on, shards are opened and closed, up to so many times.
+/// From this seed to [`FIRST_COPIES_SEED`], shards are opened and closed, up to so many times.
 pub const FIRST_MOVING_SEED: u64 = 1_000_000_000;
 const MOVES_MAX: usize = 6;
 
@@ -103,6 +105,8 @@ pub struct Options {
     pub kinds: u32,
     /// The voters, in some runs.
     pub quorum: Option<QuorumOptions>,
+    /// The zones, in the runs that have any.
+    pub copies: Option<CopyOptions>,
 }
 
 /// Something that can be left out of a run: its name, and the change to the options.
@@ -162,15 +166,16 @@ impl Options {
             is_gentle,
             kinds: if is_gentle { Kind::GENTLE } else { kinds },
             quorum: None,
+            copies: None,
         };
         // A batch has room for each request. Else clients would repeat it forever.
         let request_bytes = drawn.writes * (2 * drawn.padding + ENTRY_BYTES_MAX);
         drawn.bounds.batch_bytes = drawn.bounds.batch_bytes.max(request_bytes);
         match seed {
-            FIRST_MOVING_SEED.. => drawn.with_moves(),
-            _ => drawn.with_voters().with_shards(),
+            FIRST_COPIES_SEED.. => drawn.with_copies(),
+            FIRST_MOVING_SEED.. => drawn.with_moves().with_journals(),
+            _ => drawn.with_voters().with_shards().with_journals(),
         }
-        .with_journals()
     }
 
     /// Adds voters if the seed has them, with enough machines and with their durability.
@@ -259,10 +264,10 @@ impl Options {
         self.seed.wrapping_add(machine as u64).is_multiple_of(2)
     }
 
-    /// Whether posts and users are cleared, deleted and reopened, as in three runs in ten.
+    /// Whether posts and users are cleared, deleted and reopened, as in three runs in ten, and in more of those with zones.
     #[must_use]
     pub const fn has_deletions(&self) -> bool {
-        self.seed % 5 == 4 || self.has_feed()
+        self.seed % 5 == 4 || self.has_feed() || self.copies.is_some() && self.seed % 5 == 1
     }
 
     /// Whether users switch between exclusive kinds, as in one run in five.
@@ -325,11 +330,14 @@ impl Options {
         ("posts-at-once", |it| it.quorum.iter_mut().for_each(|quorum| quorum.at_once = 1)),
         ("clients-of-votes", |it| it.quorum.iter_mut().for_each(|quorum| quorum.clients = 2)),
         ("machines-without-a-vote", |it| {
+            if it.copies.is_some() {
+                return;
+            }
             let least = if it.moves > 0 { it.machines } else { 2 };
             it.machines = it.machines.min(it.quorum.as_ref().map_or(least, |quorum| quorum.voters));
         }),
         ("all-but-two-machines", |it| {
-            if it.moves == 0 {
+            if it.moves == 0 && it.copies.is_none() {
                 it.machines = it.machines.min(2)
             }
         }),
@@ -403,6 +411,9 @@ impl fmt::Display for Options {
             self.snapshot_bytes,
             self.drift * 100.0
         )?;
+        if let Some(copies) = self.copies {
+            writeln!(f, "copies      {copies:?}")?;
+        }
         writeln!(f, "bounds      {:?}", self.bounds)?;
         write!(
             f,

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use likewise_replica::limits::JOIN_TIMEOUT;
 use likewise_replica::request::memory::Memory;
 
 use crate::options::Options;
@@ -240,6 +241,8 @@ pub fn schedule(options: &Options) -> Vec<Planned> {
     planned.extend(replaced_voters(options));
     planned.extend(full_memories(options));
     planned.extend(crashes_of_the_followed(options));
+    planned.extend(lost_zones(options));
+    planned.extend(failed_disk(options));
     planned.sort_by_key(|planned| planned.at);
     planned
 }
@@ -309,6 +312,47 @@ fn crashes_of_the_followed(options: &Options) -> Vec<Planned> {
         [Planned { at, fault }, Planned { at: then, fault: other }]
     };
     (0..count).flat_map(crash).filter(|planned| planned.at < options.fault_phase).collect()
+}
+
+/// In a run with zones, the doomed zones lose all their disks at once. Often they were cut off just before, and sometimes
+/// all other machines lose power at the same moment.
+fn lost_zones(options: &Options) -> Vec<Planned> {
+    let mut planned = Vec::new();
+    if options.is_gentle || options.copies.is_none_or(|it| it.only_fails_disk) {
+        return planned;
+    }
+    let mut rng = Rng::new(options.seed, "zones");
+    let second = Duration::from_secs(1);
+    for _ in 0..1 + rng.below(2) {
+        let at = rng.duration(JOIN_TIMEOUT..options.fault_phase);
+        if rng.chance(0.6) {
+            let doomed = (0..options.machines).filter(|&machine| options.is_doomed(machine));
+            let side = doomed.map(|machine| 1 << machine).sum();
+            let lasts = rng.duration(second / 100..second * 3);
+            planned.push(Planned {
+                at: at - lasts,
+                fault: Fault::Partition { side, one_way: false, lasts },
+            });
+        }
+        let loses_power = rng.chance(0.3);
+        for machine in 0..options.machines {
+            let down = rng.duration(second / 20..second * 3);
+            if options.is_doomed(machine) {
+                planned.push(Planned { at, fault: Fault::DiskLoss { machine, down } });
+            } else if loses_power {
+                planned.push(Planned { at, fault: Fault::PowerLoss { machine, down } });
+            }
+        }
+    }
+    planned
+}
+
+/// The only fault of some runs with zones: a disk fails for good, around the time at which the first slots move.
+fn failed_disk(options: &Options) -> Option<Planned> {
+    options.copies.filter(|it| it.only_fails_disk)?;
+    let mut rng = Rng::new(options.seed, "failed disk");
+    let at = JOIN_TIMEOUT + rng.duration(Duration::from_secs(1)..Duration::from_secs(6));
+    Some(Planned { at, fault: Fault::SyncFails { machine: rng.below(options.machines) } })
 }
 
 fn fault(rng: &mut Rng, enabled: &[Kind], options: &Options) -> Fault {

@@ -54,6 +54,8 @@ pub(crate) struct Storage {
     disk: MemoryDisk,
     journal: Journal<MemoryDisk>,
     state: Arc<State>,
+    /// Gets a copy of each commit: see [`Machine::synced`](crate::machine::Machine::synced).
+    pub(crate) synced: Option<Arc<State>>,
     pending: VecDeque<Batch>,
     /// Whether a commit is in progress.
     is_busy: bool,
@@ -81,6 +83,7 @@ impl Storage {
             disk,
             journal,
             state,
+            synced: None,
             pending: VecDeque::new(),
             is_busy: false,
             is_stalled: false,
@@ -242,6 +245,9 @@ impl Storage {
             Ok(()) => {
                 for Batch { delta, identities, .. } in self.pending.drain(..) {
                     self.new_identities = identities.or_else(|| self.new_identities.take());
+                    if let Some(synced) = &self.synced {
+                        synced.merge_delta(&delta);
+                    }
                     let entries = delta.likes();
                     let known = entries.filter_map(|(like, to)| Some((model.key(like)?, to)));
                     self.unsynced.extend(known.map(|(key, to)| (key, to.length().value())));

@@ -30,6 +30,7 @@ mod gossip;
 mod links;
 mod connections;
 mod requests;
+mod copies;
 mod deletions;
 mod choices;
 mod feed;
@@ -51,6 +52,7 @@ pub(crate) use shards::ShardRequests;
 
 use choices::Choices;
 use connections::Connection;
+use copies::Clicks;
 use deletions::Deletions;
 use faults::FaultEnd;
 use feed::Feed;
@@ -77,6 +79,8 @@ pub struct World {
     /// Exists if the run has voters.
     quorum_clients: Option<QuorumClients>,
     voter_tracker: VoterTracker,
+    /// Exists if the run has zones.
+    clicks: Option<Clicks>,
     /// Exists if posts are deleted in the run.
     deletions: Option<Deletions>,
     /// Exists if users switch between exclusive kinds in the run.
@@ -130,6 +134,7 @@ enum Event {
     ReadElsewhere,
     ReadBack { machine: usize, key: Key },
     ChangeShards,
+    CheckComplete,
     Break(ConnectionEnd),
 }
 
@@ -234,6 +239,7 @@ impl World {
                 .as_ref()
                 .map(|quorum| QuorumClients::new(&options, quorum)),
             voter_tracker: VoterTracker::new(options.voters().max(1)),
+            clicks: Clicks::of(&options),
             deletions: Deletions::of(&options),
             choices: Choices::of(&options),
             feed: Feed::of(&options),
@@ -278,6 +284,9 @@ impl World {
             world.after(Duration::from_millis(400), Event::Consume { attempts: 0 });
         }
         world.plan_moves();
+        if world.options.copies.is_some_and(|it| it.only_fails_disk) {
+            world.after(Duration::ZERO, Event::CheckComplete);
+        }
         if world.options.shards > 1 {
             world.after(Duration::from_millis(400), Event::ReadElsewhere);
         }
@@ -372,6 +381,7 @@ impl World {
             Event::ReadElsewhere => self.read_elsewhere(),
             Event::ReadBack { machine, key } => self.read_like(machine, key),
             Event::ChangeShards => self.change_shards(),
+            Event::CheckComplete => self.check_complete(),
             Event::Break(end) => self.close_end(end, "a fault"),
         }
     }

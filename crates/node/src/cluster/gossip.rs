@@ -61,6 +61,8 @@ pub(crate) struct Gossip {
     resolving: Arc<std::sync::atomic::AtomicBool>,
     /// When to give up on finding a peer to catch up with. `None` once that is decided.
     catch_up_timeout: Option<JoinTimeout>,
+    /// The member that the log has last named as the reason for that wait.
+    awaited_mate: Option<NodeId>,
     /// The queue for notices of each open link.
     notices: Vec<mpsc::Sender<Vec<u8>>>,
     /// The addresses that were last saved for the next start, and the number of that list.
@@ -92,6 +94,7 @@ impl Gossip {
             seeds: Arc::new(seeds),
             resolving: Arc::default(),
             catch_up_timeout,
+            awaited_mate: None,
             notices: Vec::new(),
             saved_peers: (0, Vec::new()),
             rejected_log: LogLimiter::default(),
@@ -178,7 +181,7 @@ impl Gossip {
             Command::LinkOpened { peer, notices } => {
                 self.membership.handle_introduction(&peer, now);
                 // The queue of a new link is empty, so this can't fail for lack of space.
-                let _ = notices.try_send(self.membership.view());
+                let _ = notices.try_send(self.membership.view_for(&peer, &self.shared.me.shard));
                 self.notices.retain(|link| !link.is_closed());
                 self.notices.push(notices);
             }
@@ -199,6 +202,17 @@ impl Gossip {
         let Some(timeout) = &mut self.catch_up_timeout else { return };
         if !self.shared.node.has_met_peers() {
             *timeout = JoinTimeout::new(self.started.elapsed());
+        }
+        if let Some(mate) = self.membership.absent_mates().next()
+            && self.shared.node.is_catching_up()
+            && self.awaited_mate.replace(mate.identity.node) != Some(mate.identity.node)
+        {
+            let member = mate.identity.node;
+            tracing::warn!(
+                %member,
+                "this node is empty, and waits for a member of its shard that is down and may have the likes; start \
+                 that member, or run `likewise forget {member}` at this node if its disk is lost"
+            );
         }
         let peers = self.shared.node.cluster().peers;
         let is_bootstrapped = |node| peers.iter().find(|peer| peer.peer.node == node)?.bootstrapped;

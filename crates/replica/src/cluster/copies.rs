@@ -40,11 +40,15 @@ pub fn count_zones<'a>(nodes: impl IntoIterator<Item = &'a CopySettings>) -> usi
     let mut named: Vec<&str> = Vec::new();
     let mut unnamed = 0;
     for node in nodes {
-        if node.storage != Storage::SyncedDisk && !mistake!("a node that does not sync counts as a copy") {
+        if node.storage != Storage::SyncedDisk
+            && !mistake!("a node that does not sync counts as a copy")
+        {
             continue;
         }
         match node.zone.as_deref() {
-            Some(zone) if named.contains(&zone) && !mistake!("two nodes of one zone count as two copies") => {}
+            Some(zone)
+                if named.contains(&zone)
+                    && !mistake!("two nodes of one zone count as two copies") => {}
             Some(zone) => named.push(zone),
             None => unnamed += 1,
         }

@@ -45,6 +45,8 @@ pub struct Peer {
     pub shard: Shard,
     /// Whether it takes part when slots move. Nodes with voters don't.
     pub can_move: bool,
+    /// Whether it had no entries when it started.
+    pub started_empty: bool,
     /// Its zone, and how it stores writes.
     pub copies: CopySettings,
 }
@@ -62,6 +64,7 @@ impl Peer {
             takes_contexts: false,
             shard: Shard::default(),
             can_move: true,
+            started_empty: false,
             copies: CopySettings::default(),
         }
     }

@@ -8,6 +8,7 @@ use foca::State;
 use super::identity::Identity;
 use super::output::EventKind;
 use crate::cluster::member::{NodeId, Peer};
+use crate::cluster::shard::Shard;
 use crate::limits::{LOST_AFTER, LOST_MAX};
 
 /// The state of a member, as this node sees it.
@@ -58,17 +59,34 @@ pub struct Member {
     pub name: Option<String>,
     /// The address of its HTTP server, once there has been a link.
     pub http: Option<String>,
+    /// Its shard, once there has been a link.
+    pub(super) shard: Option<Shard>,
+    /// Its name as another member has told it, if it is a [mate](super::mates) of this node.
+    pub(super) name_as_mate: Option<String>,
     /// The incarnation in which it has said that it leaves.
     pub(super) leaving: Option<u64>,
     /// Whether this node has ever seen it active. If not, it has only heard that the member is gone.
     pub(super) was_seen: bool,
+    /// Whether it was forgotten or replaced since it was last active.
+    pub(super) is_forgotten: bool,
 }
 
 impl Member {
     /// A member that has not introduced itself on a link.
     pub(super) const fn new(identity: Identity, state: MemberState, since: Duration) -> Self {
         let was_seen = state.is_active();
-        Self { identity, state, since, name: None, http: None, leaving: None, was_seen }
+        Self {
+            identity,
+            state,
+            since,
+            name: None,
+            http: None,
+            shard: None,
+            name_as_mate: None,
+            leaving: None,
+            was_seen,
+            is_forgotten: false,
+        }
     }
 }
 
@@ -104,13 +122,25 @@ impl Roster {
     }
 
     /// Saves the name of a member. Returns the other members with that name.
-    pub(super) fn introduce(&mut self, peer: &Peer) -> Vec<Member> {
+    pub(super) fn introduce(&mut self, peer: &Peer) -> Vec<NodeId> {
         if let Some(member) = self.0.get_mut(&peer.node) {
             member.name = Some(peer.name.clone());
             member.http = Some(peer.http.clone());
+            member.shard = Some(peer.shard.clone());
         }
-        let others = self.0.values().filter(|member| member.identity.node != peer.node);
-        others.filter(|member| member.name.as_ref() == Some(&peer.name)).cloned().collect()
+        self.others_named(&peer.name, peer.node)
+    }
+
+    /// The members with this name, apart from `node`.
+    pub(super) fn others_named(&self, name: &str, node: NodeId) -> Vec<NodeId> {
+        let has_name =
+            |it: &&Member| it.name.as_deref().or(it.name_as_mate.as_deref()) == Some(name);
+        self.0
+            .values()
+            .filter(has_name)
+            .map(|it| it.identity.node)
+            .filter(|&it| it != node)
+            .collect()
     }
 
     /// The members that have been gone for too long, or are too many: first those that this node has never met, then
@@ -148,6 +178,7 @@ pub(super) fn compare_one(
     }
     let was_seen = known.was_seen;
     known.was_seen |= state.is_active();
+    known.is_forgotten &= !state.is_active();
     if state != was {
         known.since = now;
         known.state = state;

@@ -72,7 +72,8 @@ impl Membership {
 }
 
 /// The timeout of a node that was told to join a cluster. If it finds no other node in time, or only nodes that are as
-/// new as itself, there is nothing to catch up with.
+/// new as itself, there is nothing to catch up with. The timeout does not run while a [mate](Membership::absent_mates) is
+/// absent, because the mate may have all likes of the shard.
 #[derive(Clone, Copy, Debug)]
 pub struct JoinTimeout {
     since: Duration,
@@ -95,7 +96,9 @@ impl JoinTimeout {
     ) -> bool {
         let mut active = membership.members().filter(|member| member.state.is_active());
         // A member that has not said anything yet may have data.
-        if active.any(|member| is_bootstrapped(member.identity.node) != Some(false)) {
+        if active.any(|member| is_bootstrapped(member.identity.node) != Some(false))
+            || membership.absent_mates().next().is_some()
+        {
             self.since = now;
         }
         now.saturating_sub(self.since) >= JOIN_TIMEOUT

@@ -5,11 +5,16 @@
 //! 1. Read the post from a majority, so that this node knows every like that the floor must cover.
 //! 2. Raise the floor on this node, and wait for the disk.
 //! 3. Have a majority merge the floor.
+//!
+//! A majority may be in one zone. So with `min_copies` above 1, this node also writes what the voters have agreed on for
+//! a like, and waits for the copies of that write. For a floor, step 2 waits for the copies.
 
 use std::time::Duration;
 
 use likewise_state::entry::Entry;
 use likewise_state::id::{Kind, PostId};
+use likewise_state::length::CausalLength;
+use likewise_state::mistake;
 
 use crate::replica::Replica;
 use crate::request::answer::{Answer, Durable};
@@ -23,7 +28,7 @@ pub(super) struct MajorityWrite {
     writes: Writes,
     timeout: Duration,
     rounds: u32,
-    /// The outcome of a change of a floor, once the change is durable on this node.
+    /// The outcome, once the step before the last one has ended.
     written: Option<Written>,
 }
 
@@ -50,6 +55,10 @@ impl Replica {
         level: Level,
         timeout: Duration,
     ) {
+        if let Some(shortage) = self.copy_status().shortage() {
+            let answer = Answer::Write(Err(RequestError::TooFewCopies(shortage)));
+            return self.replication.answer(Origin::Client(request), answer);
+        }
         let operation = match writes.only() {
             Write::Like(like, Change::Action { action, seen, .. }) => {
                 Operation::write(level, like, action, seen)
@@ -70,8 +79,16 @@ impl Replica {
 
     /// A step of such a write has ended.
     pub(super) fn majority_step_answered(&mut self, request: RequestId, answer: Answer) {
+        let written = self.by_majority[&request].written;
         match answer {
             Answer::Quorum(Ok(agreed)) => self.agreed(request, &agreed),
+            Answer::Write(copied) if let Some(written) = written => {
+                // The voters have the like, so no error may say that nothing was done.
+                let has_copies = copied.is_ok_and(|it| it.outcomes[0].is_ok());
+                let result =
+                    if has_copies { Ok(written) } else { Err(RequestError::CopiesUnconfirmed) };
+                self.end_by_majority(request, result);
+            }
             Answer::Write(Ok(here)) => self.floor_written(request, &here),
             Answer::Quorum(Err(error)) | Answer::Write(Err(error)) => {
                 self.end_by_majority(request, Err(error))
@@ -94,7 +111,17 @@ impl Replica {
                 let held = self.replication.state.value(like);
                 let value =
                     if held.length() == agreed.length { held } else { agreed.length.into() };
-                self.end_by_majority(request, Ok(Written { value, ..Written::default() }));
+                let written = Written { value, ..Written::default() };
+                let needs_copies = self.replication.peers.copy_settings.min_copies > 1
+                    && agreed.length != CausalLength::UNTOUCHED
+                    && !mistake!("a write by majority needs no copies");
+                if !needs_copies {
+                    return self.end_by_majority(request, Ok(written));
+                }
+                let mut copy = Writes::default();
+                copy.push_entry(like, value);
+                write.written = Some(written);
+                self.replication.write_or_wait(Origin::Client(request), copy);
             }
         }
     }

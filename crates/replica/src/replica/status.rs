@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::cluster::copies::CopyStatus;
 use crate::cluster::member::NodeId;
 use crate::cluster::shard::Shard;
 use crate::quorum::Quorum;
@@ -33,6 +34,12 @@ impl Replica {
     #[must_use]
     pub fn is_behind(&self) -> bool {
         self.replication.peers.readiness.is_behind()
+    }
+
+    /// Whether this node reaches enough zones to take writes. O(1).
+    #[must_use]
+    pub const fn copy_status(&self) -> CopyStatus {
+        self.replication.peers.copy_status
     }
 
     /// Whether all peers have acknowledged everything.
@@ -119,6 +126,7 @@ impl Replica {
             links: peers.links.len(),
             batch_bytes: commit.bytes(),
             waiting: commit.waiting(),
+            proofs: self.replication.proofs.len(),
             frames: self.replication.frames(),
             outbox: outboxes.clone().map(Outbox::waiting).max().unwrap_or(0),
             in_flight: outboxes.map(Outbox::in_flight).max().unwrap_or(0),
@@ -143,6 +151,8 @@ pub struct Backlog {
     pub batch_bytes: usize,
     /// Requests and frames that wait for the next batch.
     pub waiting: usize,
+    /// Requests that wait for copies.
+    pub proofs: usize,
     /// Frames of peers that have not been merged.
     pub frames: usize,
     /// Entries in the fullest outbox.

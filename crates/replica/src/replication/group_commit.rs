@@ -36,7 +36,7 @@ pub(crate) struct GroupCommit {
     delta: Delta,
     /// How many entries were ever added with [`Self::push`].
     pushed: usize,
-    /// What clients merge on their own threads. `None` where there are voters.
+    /// What clients merge on their own threads. `None` where there are voters, or where writes wait for copies.
     pub(crate) shared: Option<Arc<SharedBatch>>,
     /// The entries of it that no outbox has yet.
     unsent: Vec<EntryRef>,
@@ -54,6 +54,8 @@ pub(crate) struct GroupCommit {
 pub(crate) enum Waiter {
     /// A client, with the outcomes of its writes.
     Client(Origin, Vec<Outcome>),
+    /// A client who also waits for copies. Its outcomes are with its [proof](crate::replication::proofs).
+    Proof,
     /// The peer on this link, with the number of its frame.
     Peer(LinkId, u64),
     /// The coordinator on this link, or this node as coordinator.
@@ -192,8 +194,8 @@ impl GroupCommit {
     }
 
     /// Adds a client to a batch that is not durable yet.
-    pub(crate) fn add_client(&mut self, batch: BatchId, origin: Origin, outcomes: Vec<Outcome>) {
-        self.waiters_for(batch).push(Waiter::Client(origin, outcomes));
+    pub(crate) fn add_client(&mut self, batch: BatchId, client: Waiter) {
+        self.waiters_for(batch).push(client);
     }
 
     fn waiters_for(&mut self, batch: BatchId) -> &mut Vec<Waiter> {
@@ -272,7 +274,7 @@ impl GroupCommit {
     pub(crate) fn link_closed(&mut self, closed: LinkId) {
         self.retain_waiters(|waiter| match waiter {
             Waiter::Peer(link, _) | Waiter::Coordinator(Some(link), _) => *link != closed,
-            Waiter::Client(..) | Waiter::Coordinator(None, _) => true,
+            Waiter::Client(..) | Waiter::Proof | Waiter::Coordinator(None, _) => true,
         });
     }
 

@@ -11,6 +11,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use likewise_state::chunk::ChunkWriter;
+use likewise_state::delta::Delta;
 use likewise_state::mistake;
 use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
@@ -151,7 +152,7 @@ impl Outbox {
     }
 
     /// Whether another frame may be sent before the peer acknowledges one.
-    fn may_send(&self) -> bool {
+    pub(crate) fn may_send(&self) -> bool {
         self.in_flight.len() < self.bounds.frames_in_flight
             && self.in_flight_bytes < IN_FLIGHT_BYTES_MAX
     }
@@ -180,7 +181,7 @@ impl Outbox {
             entries.dedup();
             self.waiting_since = (!self.entries.is_empty()).then_some(since);
             let delta = state.delta_of(&entries);
-            let frame = self.next_frame(entries, delta.as_bytes().len(), since);
+            let frame = self.next_frame(Some(self.taken), entries, delta.as_bytes().len(), since);
             self.taken += taken as u64;
             if self.backlog > 0 {
                 self.backlog = self.backlog.saturating_sub(taken);
@@ -199,14 +200,25 @@ impl Outbox {
         let chunk = self.next_chunk(state)?;
         self.chunk_due = self.chunk_due.map(|_| now + pause);
         self.chunks_sent += 1;
-        let frame = self.next_frame(Vec::new(), chunk.len(), now);
+        let frame = self.next_frame(None, Vec::new(), chunk.len(), now);
         Some(Message::Chunk { frame, first: self.chunks_sent == 1, chunk })
     }
 
-    fn next_frame(&mut self, entries: Vec<EntryRef>, bytes: usize, since: Duration) -> u64 {
+    /// Makes the next frame of entries that have not waited here. The caller must check [`Self::may_send`] first.
+    pub(crate) fn frame_of(&mut self, delta: Delta, now: Duration) -> Message {
+        let frame = self.next_frame(Some(self.taken), Vec::new(), delta.as_bytes().len(), now);
+        Message::Delta { frame, delta }
+    }
+
+    fn next_frame(
+        &mut self,
+        after: Option<u64>,
+        entries: Vec<EntryRef>,
+        bytes: usize,
+        since: Duration,
+    ) -> u64 {
         self.in_flight_bytes += bytes;
         self.last_frame += 1;
-        let after = (!entries.is_empty()).then_some(self.taken);
         self.in_flight.push_back(Frame { number: self.last_frame, after, entries, bytes, since });
         self.last_frame
     }

@@ -10,6 +10,7 @@
 //! | `spreading` | which peers get a change |
 //! | `resuming` | a new link begins with the changes that the last link did not deliver |
 //! | `schedule`, `missing`, `transfer` | when repair runs, and how its findings are sent and received |
+//! | `copying` | which peers confirm writes before clients are answered |
 //! | `readiness` | whether the likes of this node are fit to be read |
 //! | `pace` | how fast slots move |
 //! | `status`, `progress` | what operators see |
@@ -23,6 +24,7 @@ use likewise_state::mistake;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
+use crate::cluster::copies::{CopySettings, CopyStatus};
 use crate::cluster::member::{Direction, LinkId, NodeId, Peer};
 use crate::cluster::shard::Shard;
 use crate::limits::{
@@ -37,6 +39,7 @@ use crate::request::trace::TraceContext;
 
 pub(crate) mod view;
 pub(crate) mod spreading;
+mod copying;
 mod schedule;
 mod missing;
 mod pace;
@@ -46,6 +49,7 @@ mod resuming;
 mod status;
 mod transfer;
 
+use copying::Copying;
 use pace::Pace;
 use progress::Progress;
 use readiness::Readiness;
@@ -60,6 +64,8 @@ pub(crate) struct Peers {
     pub(crate) state: Arc<State>,
     /// The shard of this node.
     shard: Shard,
+    pub(crate) copy_settings: CopySettings,
+    pub(crate) copy_status: CopyStatus,
     pub(crate) bounds: Bounds,
     pub(crate) now: Duration,
     /// Whether a piece of long work may be done before the next input.
@@ -91,6 +97,7 @@ pub(crate) struct Receiver {
     is_same_shard: bool,
     wanted: Wanted,
     pub(crate) outbox: Outbox,
+    copying: Copying,
     /// How often the peer has turned out to lack changes that are not in its outbox. A move must then start over.
     pub(crate) lapses: u64,
     /// Until when the status waits for the backlog. `None` once the backlog has arrived.
@@ -142,6 +149,8 @@ impl Peers {
         Self {
             state,
             shard: Shard::default(),
+            copy_settings: CopySettings::default(),
+            copy_status: CopyStatus::default(),
             bounds,
             now: Duration::ZERO,
             may_work: false,
@@ -219,6 +228,7 @@ impl Peers {
             root: None,
         };
         self.links.insert(link, opened);
+        self.count_copies();
         self.end_backlog(node);
     }
 
@@ -237,6 +247,7 @@ impl Peers {
             is_same_shard,
             wanted: Wanted::all_if(is_same_shard),
             outbox,
+            copying: self.begin_copying(peer),
             lapses: 0,
             first_status_due: is_same_shard.then_some(self.now + BACKLOG_TIMEOUT),
             overflows: 0,
@@ -261,6 +272,7 @@ impl Peers {
         if closed.direction == Direction::Incoming {
             self.schedule.end_transfer_from(closed.peer.node);
         }
+        self.count_copies();
     }
 
     /// Changes the outbox of a peer, if this node sends to it.
@@ -315,7 +327,10 @@ impl Peers {
         match (known.direction, message) {
             (Direction::Outgoing, Message::Ack { frame }) => {
                 let node = known.peer.node;
-                if self.receivers.get(&node).is_some_and(|receiver| receiver.link == link) {
+                if let Some(receiver) = self.receivers.get_mut(&node)
+                    && receiver.link == link
+                {
+                    receiver.copying.acknowledged(frame);
                     self.with_outbox(node, |outbox| outbox.acknowledged(frame));
                     self.end_backlog(node);
                 }

@@ -17,7 +17,9 @@ pub enum RequestError {
     )]
     ReadOnly(Option<String>),
     /// Too few zones can store the write. Nothing was done.
-    #[error("this node takes no writes at present, and reads go on: {0}; nothing was written, so retry at another node")]
+    #[error(
+        "this node takes no writes at present, and reads go on: {0}; nothing was written, so retry at another node"
+    )]
     TooFewCopies(Shortage),
     /// The write is done on this node, but too few other zones have confirmed it in time. It usually spreads later.
     #[error(
@@ -34,10 +36,10 @@ pub enum RequestError {
          send it as `seen`"
     )]
     OutcomeUnknown(String),
-    /// Each node of this shard has failed to write to its disk, or has left a write unanswered.
+    /// Each node of this shard has failed to write to its disk, reaches too few zones, or has left a write unanswered.
     #[error(
-        "shard {0:?} can't write to its disks, or its links have fallen silent; the outcome of this write is unknown, \
-         retrying is safe"
+        "shard {0:?} can't write to its disks, lacks nodes for its min-copies, or its links have fallen silent; the \
+         outcome of this write is unknown, retrying is safe"
     )]
     ShardReadOnly(String),
     /// Too much is waiting for this shard. Nothing was done.
@@ -70,9 +72,12 @@ impl RequestError {
     pub(crate) const fn of_each_write(&self) -> Refusal {
         match self {
             Self::Overloaded | Self::ShardOverloaded(_) => Refusal::ShardOverloaded,
-            Self::ReadOnly(_) | Self::ShardReadOnly(_) => Refusal::ShardReadOnly,
+            Self::ReadOnly(_) | Self::TooFewCopies(_) | Self::ShardReadOnly(_) => {
+                Refusal::ShardReadOnly
+            }
             Self::ShardUnreachable(_) | Self::NoVoters => Refusal::ShardUnreachable,
             Self::OutcomeUnknown(_)
+            | Self::CopiesUnconfirmed
             | Self::Unanswerable(_)
             | Self::NoMajority(_)
             | Self::ShuttingDown => Refusal::OutcomeUnknown,

@@ -11,8 +11,8 @@
 //!
 //! | what happens | a read, or a write that can be repeated | another write |
 //! |---|---|---|
-//! | the node answers that it is not ready, or that a slot has moved | the next node gets it | the next node gets it |
-//! | the link closes, or the disk of the node has failed or hangs | the next node gets it | [`RequestError::OutcomeUnknown`] |
+//! | the node answers that it is not ready, that it reaches too few zones, or that a slot has moved | the next node gets it | the next node gets it |
+//! | the link closes, the disk of the node has failed or hangs, or its copies are late | the next node gets it | [`RequestError::OutcomeUnknown`] |
 //! | no other node is left | [`RequestError::ShardUnreachable`], or `OutcomeUnknown` for a write that was sent before | [`RequestError::ShardUnreachable`] |
 //!
 //! A node whose disk can't write still answers reads. A question of the change feed can be [for one node](Question::to), also in
@@ -232,13 +232,16 @@ pub(crate) enum Reply {
     NotReady,
     /// Nothing was done: too much is waiting.
     Overloaded,
-    /// The journal can't write: the writes may be done or not.
+    /// The journal can't write, or too few peers have confirmed a copy in time: the writes may be done or not.
     Unavailable,
     /// The node is of an older release and does not know the question, or the answer is too long.
     Unanswerable,
     /// Nothing was done: the node does not answer for one of the slots at present, or some slot has left it during a
     /// long read. The node has told its present slots before this reply.
     Moved,
+    /// Nothing was done: the node reaches too few zones for its `min_copies`. It still answers reads. A node of release 0.3.0
+    /// does not know this reply, and tells its client that the outcome is unknown.
+    TooFewCopies,
 }
 
 impl From<Result<Durable, RequestError>> for Reply {
@@ -246,7 +249,8 @@ impl From<Result<Durable, RequestError>> for Reply {
         match result {
             Ok(durable) => Self::Written(durable.outcomes),
             Err(RequestError::Overloaded) => Self::Overloaded,
-            Err(RequestError::ReadOnly(_)) => Self::Unavailable,
+            Err(RequestError::ReadOnly(_) | RequestError::CopiesUnconfirmed) => Self::Unavailable,
+            Err(RequestError::TooFewCopies(_)) => Self::TooFewCopies,
             Err(error) => unreachable!("a forwarded write takes one step, on this node: {error}"),
         }
     }
@@ -264,6 +268,7 @@ impl Reply {
             Self::Unavailable => (4, Vec::new()),
             Self::Unanswerable => (5, Vec::new()),
             Self::Moved => (6, Vec::new()),
+            Self::TooFewCopies => (7, Vec::new()),
         };
         [&[tag], &*rest].concat()
     }
@@ -278,6 +283,7 @@ impl Reply {
             4 => Some(Self::Unavailable),
             5 => Some(Self::Unanswerable),
             6 => Some(Self::Moved),
+            7 => Some(Self::TooFewCopies),
             _ => None,
         }
     }

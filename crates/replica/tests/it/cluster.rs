@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use likewise_replica::cluster::copies::CopySettings;
 use likewise_replica::cluster::identities::PersistedIdentities;
 use likewise_replica::cluster::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::cluster::shard::Shard;
@@ -89,6 +90,8 @@ pub(crate) struct TestNode {
     pub(crate) applied: Vec<(String, Duration, Vec<TraceContext>)>,
     /// Its shard, if there are several.
     pub(crate) shard: Shard,
+    /// What it tells its peers about its zone and its disk.
+    pub(crate) copies: CopySettings,
 }
 
 impl Cluster {
@@ -284,6 +287,7 @@ impl Cluster {
             node: it.id.unwrap_or(NodeId(node as u64)),
             takes_contexts: it.takes_contexts,
             shard: it.shard.clone(),
+            copies: it.copies.clone(),
             ..peer(it.namesake)
         }
     }
@@ -483,6 +487,7 @@ impl TestNode {
             takes_contexts: false,
             applied: Vec::new(),
             shard: Shard::default(),
+            copies: CopySettings::default(),
         }
     }
 

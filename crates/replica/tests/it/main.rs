@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 
 mod cluster;
+mod copies;
 mod deletions;
 mod old_deletions;
 mod durability;

@@ -14,6 +14,7 @@ use super::*;
 
 mod leaving;
 mod link_limit;
+mod mates;
 mod renewal;
 
 /// The one-way latency of the network.

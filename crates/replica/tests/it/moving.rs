@@ -1,5 +1,6 @@
 //! Slots move between shards. The simulator does that under faults; these tests show single rules.
 
+use likewise_replica::cluster::copies::{CopySettings, Storage};
 use likewise_replica::cluster::shard::map::ShardMap;
 use likewise_replica::cluster::shard::{OwnShard, Shard};
 use likewise_replica::limits::Bounds;
@@ -17,6 +18,7 @@ use likewise_state::slot::Slots;
 use proptest::prelude::*;
 
 use super::cluster::Cluster;
+use super::copies::in_zone;
 use super::*;
 
 const POSTS: usize = 200;
@@ -46,16 +48,26 @@ fn start(cluster: &mut Cluster, number: usize, bounds: Bounds) {
     let (node, me) = (&mut cluster.nodes[number], NodeId(number as u64));
     let saved = node.placement.as_ref().map(|bytes| Saved::decode(bytes, &node.state).unwrap());
     let own = OwnShard { list: None, shard: node.shard.clone() };
-    node.replica = Replica::with_bounds(me, node.state.clone(), bounds).with_shard(me, &own, saved);
+    let replica =
+        Replica::with_bounds(me, node.state.clone(), bounds).with_copies(node.copies.clone());
+    node.replica = replica.with_shard(me, &own, saved);
 }
 
 /// Nodes 0 and 1 have a like of each post. Nodes 2 and 3 are of shard b, which is not open.
 fn cluster(bounds: Bounds) -> Cluster {
+    cluster_with(Default::default(), bounds)
+}
+
+fn cluster_with(settings: [CopySettings; 4], bounds: Bounds) -> Cluster {
     let mut cluster = Cluster::with_bounds(4, bounds);
+    cluster.nodes.iter_mut().zip(settings).for_each(|(node, copies)| node.copies = copies);
     cluster.nodes[2..].iter_mut().for_each(|node| node.shard = b());
     (0..4).for_each(|node| start(&mut cluster, node, bounds));
     (0..2).for_each(|node| cluster.handle(node, Input::Alone));
     (0..4).for_each(|one| (0..one).for_each(|other| cluster.connect(one, other)));
+    cluster.run_until("writable", |cluster| {
+        cluster.nodes[0].replica.copy_status().shortage().is_none()
+    });
     for post in 0..POSTS {
         cluster.like(0, post, 0);
         cluster.run_for(Duration::from_millis(20));
@@ -124,6 +136,39 @@ fn without_enough_copies_nothing_is_dropped_and_the_status_says_why() {
     assert_eq!(status(&cluster, 0).obstacle, Some(obstacle));
     (0..3).for_each(|other| cluster.connect(3, other));
     settle(&mut cluster, &grown());
+}
+
+#[test]
+fn slots_stay_while_the_new_shard_would_keep_them_less_safely() {
+    let on = |storage| CopySettings { storage, ..CopySettings::default() };
+    let in_memory = [Storage::Disk, Storage::Disk, Storage::Disk, Storage::Memory].map(on);
+    for settings in [in_memory, ["x", "y", "z", "z"].map(in_zone)] {
+        let mut cluster = cluster_with(settings, Bounds::default());
+        cluster.handle(0, Input::Map(grown()));
+        cluster.run_for(Duration::from_secs(30));
+        assert_eq!(likes(&cluster)[..2], [POSTS as u64; 2]);
+        let obstacle = Obstacle::TooFewNodes { shard: b(), linked: 1, copies: 2 };
+        assert_eq!(status(&cluster, 0).obstacle, Some(obstacle));
+    }
+    for settings in [[Storage::Memory; 4].map(on), ["x", "y", "x", "y"].map(in_zone)] {
+        let mut cluster = cluster_with(settings, Bounds::default());
+        cluster.handle(0, Input::Map(grown()));
+        settle(&mut cluster, &grown());
+    }
+}
+
+#[test]
+fn a_node_whose_disk_has_failed_is_behind_once_another_shard_takes_likes_for_its_slots() {
+    let mut cluster = cluster(Bounds::default());
+    cluster.handle(0, Input::Map(grown()));
+    settle(&mut cluster, &grown());
+    cluster.handle(3, Input::JournalFailed);
+    cluster.handle(0, Input::Map(grown().closed(&b())));
+    cluster.run_until("moved", |cluster| (0..3).all(|node| !status(cluster, node).is_moving()));
+    cluster.run_for(Duration::from_secs(5));
+    assert!(!cluster.nodes[3].replica.is_behind(), "it lacks nothing yet");
+    cluster.like(0, posts_of_b(&cluster)[0], 1);
+    cluster.run_until("behind", |cluster| cluster.nodes[3].replica.is_behind());
 }
 
 /// Node 2 has the slots of shard b, and nodes 0 and 1 still have them too. So both shards remove the same likes.

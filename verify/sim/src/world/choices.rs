@@ -15,6 +15,7 @@ use likewise_state::id::{Kind, Like};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::state::State;
 
+use super::copies::names;
 use super::deletions::{Versions, raise};
 use super::{Event, World};
 use crate::clock::wall_clock;
@@ -160,6 +161,9 @@ impl World {
             Answer::Quorum(Ok(agreed)) => (agreed.length, false),
             _ => return true,
         };
+        if let Request::Write { like, .. } = asked {
+            self.click_acknowledged(machine, names(like), version);
+        }
         let (is_durable, keeps_data) = (self.is_durable(machine), self.keeps_data());
         let told = self.choices.as_mut().expect("the run has choices");
         match asked {

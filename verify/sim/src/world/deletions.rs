@@ -16,6 +16,7 @@ use likewise_state::scope::Scope;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
+use super::copies::names;
 use super::old_deletions::old_change;
 use super::{Event, World};
 use crate::clock::wall_clock;
@@ -169,8 +170,15 @@ impl World {
         // A deletion by the rule of release 0.2.0 promises less.
         let has_lives = !self.options.has_old_deletions();
         let is_intact = !self.model.has_lost_disk;
-        let told = self.deletions.as_mut().expect("the run has deletions");
         let version = written.value.length();
+        // No like that a floor covers has a lower version than the floor.
+        let clicked = match request {
+            Request::Like { like, .. } => vec![like],
+            Request::Change { floor, .. } => covered_by(floor).collect(),
+            Request::OldChange => Vec::new(),
+        };
+        clicked.into_iter().for_each(|like| self.click_acknowledged(machine, names(like), version));
+        let told = self.deletions.as_mut().expect("the run has deletions");
         match request {
             Request::Like { like, must_fail } => {
                 told.seen.insert(like, version);

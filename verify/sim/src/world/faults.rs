@@ -53,7 +53,7 @@ impl World {
 
     /// Injects a fault. Returns false if it has no effect.
     fn inject(&mut self, fault: &Fault) -> bool {
-        if !self.voters_tolerate(fault) {
+        if !self.copies_tolerate(fault) || !self.voters_tolerate(fault) {
             return false;
         }
         match *fault {

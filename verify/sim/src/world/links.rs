@@ -194,7 +194,7 @@ impl World {
             dial.stage = Stage::Open { connection: end.connection, since: local };
         }
         node.membership.handle_introduction(&peer, local);
-        let view = node.membership.view();
+        let view = node.membership.view_for(&peer, &node.me.shard);
         let direction = Self::direction(end.side);
         self.enqueue(machine, Input::LinkOpened { link, peer, direction });
         self.send_frame(end, Frame::Notice(view));

@@ -297,6 +297,7 @@ impl World {
             self.stats.dropped_slots += u64::from(!entries.is_empty());
             self.record(machine, "drop", slot as u64, || format!("slot {slot}: {entries:?}"));
             self.check("what is dropped is on the disks of its owner", machine, checked);
+            self.check_zones_of_dropped(machine, &entries, &owners);
         }
         self.machines[machine].node.iter_mut().for_each(|node| node.versions.clear());
         self.choices.iter_mut().for_each(|choices| choices.forget_shown(machine));

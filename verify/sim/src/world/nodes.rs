@@ -1,6 +1,7 @@
 //! Starts and stops nodes: recovery from the disk, crashes, and clean exits.
 
 use std::net::SocketAddr;
+use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,6 +14,8 @@ use likewise_replica::input::Input;
 use likewise_replica::membership::{Identity, JoinTimeout, Membership};
 use likewise_replica::replica::Replica;
 use likewise_replica::shards::moving::placement::Saved;
+use likewise_state::delta::Delta;
+use likewise_state::digest::Digest;
 use likewise_state::state::{Keys, State};
 use likewise_state::table_key::TableKey;
 
@@ -45,6 +48,9 @@ impl World {
             durability,
             rate,
         ));
+        if self.options.copies.is_some() && durability == Some(Durability::Always) {
+            self.machines[number].synced = Some(Arc::new(self.empty_state()));
+        }
         self.model.add_machine();
         number
     }
@@ -90,6 +96,11 @@ impl World {
                 self.check_ledger(machine, journal.tail().end().seen, &state);
                 let mut storage = Storage::new(disk, journal, state.clone());
                 storage.placement = recovery.placement;
+                storage.synced = self.machines[machine].synced.clone();
+                if let Some(synced) = &storage.synced {
+                    // A commit that a crash has interrupted may have reached the disk.
+                    copy_entries(&state, synced, self.model.slots());
+                }
                 let storage = Some(storage);
                 let (store, incarnation, identities) =
                     (recovery.store.0, recovery.incarnation, recovery.voter_state);
@@ -126,10 +137,25 @@ impl World {
         }
     }
 
+    /// What the node of a machine says of itself.
+    fn peer(&self, machine: usize, node: NodeId, found: &Found) -> Peer {
+        Peer {
+            incarnation: found.incarnation,
+            takes_contexts: self.options.takes_contexts(machine),
+            shard: self.shard_of(machine),
+            can_move: self.options.quorum.is_none(),
+            started_empty: found.state.root_digest() == Digest::default(),
+            copies: self.options.copy_settings(machine, self.machines[machine].durability),
+            ..Peer::named(node, format!("n{machine}"))
+        }
+    }
+
     fn new_replica(&mut self, machine: usize, node: NodeId, found: &Found) -> Replica {
         let quorum_config =
             self.quorum_config(machine, found.incarnation, found.identities.as_deref());
-        let replica = Replica::with_bounds(node, found.state.clone(), self.options.bounds);
+        let copies = self.options.copy_settings(machine, self.machines[machine].durability);
+        let replica = Replica::with_bounds(node, found.state.clone(), self.options.bounds)
+            .with_copies(copies);
         let saved = found.storage.as_ref().and_then(|storage| storage.placement.as_deref());
         let saved = saved.map(|it| Saved::decode(it, &found.state).expect("a node has written it"));
         match quorum_config {
@@ -152,19 +178,15 @@ impl World {
         self.check("durable entries survive a restart", machine, recovered);
         self.stats.starts += 1;
         let has_seeds = self.options.machines > 1 || machine > 0;
-        let shard = self.shard_of(machine);
         let it = &mut self.machines[machine];
         it.epoch += 1;
         it.clock = Clock::new(self.now, it.rate);
         // The id 0 is reserved for an unknown node.
         let id = u64::from_le_bytes(*found.store.first_chunk().expect("an id has 16 bytes")).max(1);
         let (node, incarnation, address) = (NodeId(id), found.incarnation, it.address);
-        let name = format!("n{machine}");
-        let (http, takes_contexts) = (String::new(), self.options.takes_contexts(machine));
-        let can_move = self.options.quorum.is_none();
-        let me = Peer { node, name, http, incarnation, takes_contexts, shard, can_move };
         let identity = Identity { node, incarnation, address };
         let is_alone = !has_seeds && it.known_addresses.is_empty();
+        let me = self.peer(machine, node, &found);
         let replica = self.new_replica(machine, node, &found);
         let seed = self.rng.u64();
         let mark = self.model.digest(&found.state);
@@ -350,6 +372,17 @@ fn memories(machines: &[Machine], but: usize) -> Vec<&State> {
         .enumerate()
         .filter(|&(number, it)| number != but && it.durability != Some(Durability::Always));
     others.filter_map(|(_, it)| Some(&*it.node.as_ref()?.state)).collect()
+}
+
+fn copy_entries(from: &State, to: &State, slots: &[usize]) {
+    let mut entries = Delta::default();
+    for &slot in slots {
+        let _ = from.try_for_each_entry(slot, |entry, value| {
+            entries.push(entry, value);
+            ControlFlow::<()>::Continue(())
+        });
+    }
+    to.merge_delta(&entries);
 }
 
 pub(super) fn address(number: usize) -> SocketAddr {

@@ -275,8 +275,11 @@ impl World {
     fn call_failed(&mut self, machine: usize, attempt: CallAttempt, error: &RequestError) {
         let outcome = match error {
             RequestError::NoMajority(why) if !why.may_take_effect => Outcome::Failed,
-            RequestError::NoMajority(_) | RequestError::ReadOnly(_) => Outcome::Unknown,
+            RequestError::NoMajority(_)
+            | RequestError::ReadOnly(_)
+            | RequestError::CopiesUnconfirmed => Outcome::Unknown,
             RequestError::Overloaded
+            | RequestError::TooFewCopies(_)
             | RequestError::Refused(Refusal::MemoryFull | Refusal::Behind) => Outcome::Failed,
             _ => return self.fail("no valid request is rejected", format!("n{machine}: {error}")),
         };

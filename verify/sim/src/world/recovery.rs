@@ -61,7 +61,7 @@ impl World {
                 continue;
             }
             // Slots whose disks are lost wait for their old members.
-            if self.moves.is_some() && waited == FORGET_AFTER {
+            if self.options.shards > 1 && waited == FORGET_AFTER {
                 Vec::from_iter(self.running()).into_iter().for_each(|it| _ = self.forget_gone(it));
             }
             match self.check_settled().and_then(|()| self.check_convergence()) {
@@ -193,6 +193,7 @@ impl World {
             self.check_idle_queues(machine);
             let checked = self.model.check_state(machine, &state);
             self.check("the state of a node is valid", machine, checked);
+            self.check_clicks_stand(machine, &state);
             self.check_deletions_stand(machine, &state);
             self.check_choices_stand(machine, &state);
             if self.must_repeat_old_deletions(machine) {
@@ -255,6 +256,7 @@ impl World {
             ("timers", node.membership.timers(), TIMERS_MAX + known * TIMERS_OF_ONE_MAX),
             ("bytes in the batch", backlog.batch_bytes, batch_bytes),
             ("requests waiting", backlog.waiting, bounds.batch_requests + frames + node.merged.1),
+            ("requests waiting for copies", backlog.proofs, 2 * requests),
             ("frames parked", backlog.frames, frames),
             ("questions to shards", forwarded, bounds.forwarded * self.options.shards),
             ("questions of shards", served, (bounds.forwarded + 1) * backlog.links),

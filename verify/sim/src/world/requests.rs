@@ -11,6 +11,7 @@ use likewise_replica::request::trace::TraceContext;
 use likewise_replica::request::write::{Outcome, Refusal, Writes};
 use likewise_state::length::CausalLength;
 
+use super::copies::names;
 use super::{Event, World};
 use crate::clients::{ATTEMPTS_MAX, CLIENT_TIMEOUT, RequestRef};
 use crate::clock::wall_clock;
@@ -180,6 +181,13 @@ impl World {
                 if written.changed {
                     self.note_written(machine, write.key, length);
                 }
+            }
+            if self.clicks.is_some() {
+                self.click_acknowledged(
+                    machine,
+                    names(self.model.like(write.key)),
+                    written.value.length(),
+                );
             }
             let checked = self.acknowledge(machine, write.key, length);
             self.check("an acknowledged write is durable", machine, checked);

@@ -11,7 +11,7 @@ use std::sync::Mutex;
 use std::thread;
 
 use likewise_sim::mistakes::{MISTAKES, Mistake};
-use likewise_sim::options::FIRST_MOVING_SEED;
+use likewise_sim::options::{FIRST_COPIES_SEED, FIRST_MOVING_SEED};
 
 const SIMULATOR: &str = env!("CARGO_BIN_EXE_likewise-sim");
 
@@ -126,8 +126,12 @@ fn search(mistake: &Mistake) -> Result<String, String> {
     if let Ok(found) = search_in(mistake, &["--start", &known, "--runs", "1"]) {
         return Ok(found);
     }
-    let first = if mistake.seed < FIRST_MOVING_SEED { 1 } else { FIRST_MOVING_SEED }.to_string();
-    let found = search_in(mistake, &["--start", &first, "--runs", RUNS])?;
+    let first = match mistake.seed {
+        FIRST_COPIES_SEED.. => FIRST_COPIES_SEED,
+        FIRST_MOVING_SEED.. => FIRST_MOVING_SEED,
+        _ => 1,
+    };
+    let found = search_in(mistake, &["--start", &first.to_string(), "--runs", RUNS])?;
     Ok(format!("{found} (no longer with seed {known}: record the new one, which saves the search)"))
 }
 

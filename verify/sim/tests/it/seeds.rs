@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use likewise_sim::options::{FIRST_MOVING_SEED, Options};
+use likewise_sim::options::{FIRST_COPIES_SEED, FIRST_MOVING_SEED, Options};
 use likewise_sim::run::Totals;
 use likewise_sim::schedule::{Fault, Kind, Planned};
 use likewise_sim::world::World;
@@ -57,6 +57,22 @@ fn runs_with_moves_pass_and_drop_slots() {
         sum.add(&result.unwrap_or_else(|failure| panic!("--seed {seed}: {failure}")));
     }
     assert!(sum.stats.dropped_slots > RUNS, "{} slots were dropped", sum.stats.dropped_slots);
+}
+
+#[test]
+fn runs_with_zones_pass_and_lose_disks() {
+    let mut sum = Totals::default();
+    for seed in FIRST_COPIES_SEED..FIRST_COPIES_SEED + RUNS / 4 {
+        let (result, _) = run(&RunSpec::seed(seed), Trace::hashing());
+        sum.add(&result.unwrap_or_else(|failure| panic!("--seed {seed}: {failure}")));
+    }
+    let lost_disks = sum.stats.faults_by_kind[Kind::DiskLoss as usize];
+    assert!(lost_disks > sum.runs / 2, "{lost_disks} disks were lost");
+    assert!(
+        sum.stats.acknowledged > 100 * sum.runs && sum.stats.dropped_slots > 0,
+        "{:?}",
+        sum.stats
+    );
 }
 
 /// Each retransmission waits twice as long as the last one, so packet loss delays streams for seconds after it ends.

@@ -1,17 +1,19 @@
 //! Whether the likes of this node are fit to be read, and what it tells its peers about that.
 //!
 //! A node is *stalled* while its memory or its disk is too full for the changes of peers. If a peer goes on, the stalled
-//! node is *behind*, and clients should read at that peer. The node stays behind while that peer is down: it still
-//! lacks the likes. If all nodes are stalled, none is behind, and reads go on.
+//! node is *behind*, and clients should read at that peer. That peer serves some of the same slots, and during a move
+//! it may be of another shard. The node stays behind while that peer is down: it still lacks the likes.
+//! If all nodes are stalled, none is behind, and reads go on.
 //!
 //! To tell the two cases apart, only a node that is fit sends its digest in a [`Status`](Message::Status). Other nodes send
 //! one of two reserved values.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
+use likewise_state::slot::Slots;
 
 use super::view::View;
 use super::{Peers, root_digests};
@@ -41,8 +43,9 @@ pub(crate) struct Readiness {
     /// Whether the journal takes writes.
     writable: bool,
     memory: Memory,
-    /// The peers that were fit and had other likes at their last status, since this node has stalled.
-    ahead: BTreeSet<NodeId>,
+    /// The peers that were fit and had other likes at their last status, since this node has stalled. Each has the slots that
+    /// both nodes served.
+    ahead: BTreeMap<NodeId, Slots>,
     /// When the peers get the next regular status.
     pub(super) next_status: Duration,
     /// What the last status had in place of the digest.
@@ -68,7 +71,7 @@ impl Readiness {
             completed_rounds: 0,
             writable: true,
             memory: Memory::Available,
-            ahead: BTreeSet::new(),
+            ahead: BTreeMap::new(),
             next_status: Duration::ZERO,
             last_unfit: None,
         }
@@ -165,6 +168,11 @@ impl Readiness {
         !self.ahead.is_empty()
     }
 
+    /// This node serves these slots now. It is not behind with slots that it has handed over.
+    pub(super) fn set_serving(&mut self, serving: Slots) {
+        self.ahead.retain(|_, slots| slots.intersects(&serving));
+    }
+
     /// What a status has in place of the digest, if this node is not fit.
     fn unfit(&self) -> Option<Digest> {
         match (self.is_stalled(), self.has_caught_up()) {
@@ -248,10 +256,11 @@ impl Peers {
 
     /// Tells one peer the status of this node. `root` computes the digest of a view.
     pub(super) fn send_status_on(&mut self, link: LinkId, root: impl FnOnce(View) -> Digest) {
+        let view = self.view(link);
         let root = match self.readiness.unfit() {
-            // A peer of another shard can't take over the reads of this node, so it always gets the digest.
-            Some(unfit) if self.is_same_shard(link) => unfit,
-            _ => root(self.view(link)),
+            // A peer of another shard can take over reads of this node only while both serve a slot.
+            Some(unfit) if self.is_same_shard(link) || !view.slots.is_empty() => unfit,
+            _ => root(view),
         };
         self.send(link, &Message::Status { root });
     }
@@ -261,14 +270,18 @@ impl Peers {
         let is_stalled = self.readiness.is_stalled();
         let Some(known) = self.links.get_mut(&link) else { return };
         known.root = Some(root);
+        let (node, common) = (known.peer.node, known.view.slots);
+        let can_take_over = !common.is_empty();
+        mistake!("a stalled node looks only at its own shard" => let can_take_over = known.is_same_shard);
         // A peer that catches up after a restart still has its likes.
-        if is_stalled && known.is_same_shard && root != CATCHING_UP {
+        if is_stalled && can_take_over && root != CATCHING_UP {
             if root == STALLED || root == known.view.root_digest(&self.state) {
-                self.readiness.ahead.remove(&known.peer.node);
+                self.readiness.ahead.remove(&node);
             } else {
-                self.readiness.ahead.insert(known.peer.node);
+                self.readiness.ahead.insert(node, common);
             }
         }
+        self.note_fitness(node, root);
         self.root_received(link);
     }
 }

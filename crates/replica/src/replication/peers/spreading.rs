@@ -35,6 +35,7 @@ impl Peers {
     /// Sets the slots that this node serves, and those that the peer on a link serves. `helps` tells whether this node has
     /// all that the peer needs to catch up.
     pub(crate) fn set_slots(&mut self, link: LinkId, ours: Slots, theirs: Slots, helps: bool) {
+        self.readiness.set_serving(ours);
         if let Some(known) = self.links.get_mut(&link) {
             known.view.slots = ours & theirs;
             known.has_all_of_theirs = helps;

@@ -56,10 +56,10 @@ pub enum Refusal {
          as `seen`"
     )]
     OutcomeUnknown,
-    /// No node of the shard that holds the post can write to its disk.
+    /// No node of the shard that holds the post can write to its disk and reach enough zones.
     #[error(
-        "the shard that holds the post can't write to its disks, and reads go on; the outcome of this write is unknown, \
-         retrying is safe"
+        "the shard that holds the post can't write to its disks or lacks nodes for its min-copies, and reads go on; the \
+         outcome of this write is unknown, retrying is safe"
     )]
     ShardReadOnly,
     /// The write needs memory, and the node that holds the post is near its limit.

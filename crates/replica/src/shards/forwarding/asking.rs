@@ -11,7 +11,9 @@ use super::{Question, Reply, ShardStatus};
 use crate::cluster::directory::Directory;
 use crate::cluster::member::{LinkId, NodeId};
 use crate::cluster::shard::Shard;
-use crate::limits::{FORWARDED_MESSAGE_BYTES, FORWARDED_WRITE_TIMEOUT, NOT_WRITABLE_TIME};
+use crate::limits::{
+    FORWARDED_MESSAGE_BYTES, FORWARDED_WRITE_TIMEOUT, NOT_READY_TIME, NOT_WRITABLE_TIME,
+};
 use crate::message::{Message, Numbered};
 use crate::request::answer::{Answer, Lookup, Read};
 use crate::request::error::RequestError;
@@ -279,6 +281,12 @@ impl Asking {
             }
             // The node has told its new slots before this reply, so the routes already know where to go.
             Some(Reply::Moved) => self.route(number, now),
+            // A peer of that node is usually back sooner than a disk is mended, so the node is tried again sooner.
+            Some(Reply::TooFewCopies) => {
+                self.routes
+                    .give_up(link, now, |route| route.not_writable_until = now + NOT_READY_TIME);
+                self.route(number, now);
+            }
             Some(Reply::Unavailable) => {
                 self.send_no_writes(link, now);
                 self.ask_again(number, now);

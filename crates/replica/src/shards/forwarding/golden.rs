@@ -297,9 +297,14 @@ fn writes_keep_their_bytes() {
 fn replies_keep_their_bytes() {
     let written = Written { value: value(), changed: true, is_new: false, likes: 5 };
     reply("Written", Reply::Written(vec![Ok(written)]));
-    for failure in
-        [Reply::NotReady, Reply::Overloaded, Reply::Unavailable, Reply::Unanswerable, Reply::Moved]
-    {
+    for failure in [
+        Reply::NotReady,
+        Reply::Overloaded,
+        Reply::Unavailable,
+        Reply::Unanswerable,
+        Reply::Moved,
+        Reply::TooFewCopies,
+    ] {
         reply(&format!("{failure:?}"), failure);
     }
     // Every refusal, found by its number. Only those with fields read the other two bytes.

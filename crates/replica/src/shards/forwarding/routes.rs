@@ -1,7 +1,8 @@
 //! Which node answers for each slot, for the clients of this one.
 //!
 //! The first question for a slot *chooses* a node that serves the slot. This node comes first, and then the node
-//! with the best [`Rank`]. Usually that is a node of the owning shard, picked by a hash of both ids to spread the load.
+//! with the best [`Rank`]. Usually that is a node of the owning shard in the zone of this node. Among equals, a hash of
+//! both ids decides, which spreads the load.
 //!
 //! The choice stays as long as it can, even if this node begins to serve the slot itself. The chosen node may have shown a
 //! like that has not arrived here yet, so a change could make a count go back.
@@ -25,6 +26,7 @@ use crate::shards::moving::Moving;
 /// The routes of one node.
 pub(crate) struct Routes {
     me: NodeId,
+    pub(crate) zone: Option<String>,
     pub(super) own: Shard,
     owners: Shards,
     /// The slots that this node serves.
@@ -72,6 +74,8 @@ struct Rank {
     /// A node of this shard would hand nothing over when this node begins to serve the slot, so a count could go back.
     is_same_shard: bool,
     is_not_owner: bool,
+    /// Another zone is further away, and traffic to it often costs money.
+    is_other_zone: bool,
     /// Differs from one asking node to the next, which spreads the load.
     hash: u64,
 }
@@ -114,6 +118,7 @@ impl Routes {
         let (own, owners, links, released) = Default::default();
         Self {
             me,
+            zone: None,
             own,
             owners,
             serving: Slots::ALL,
@@ -293,6 +298,7 @@ impl Routes {
                     cannot_write: !route.can_write(now),
                     is_same_shard: peer.shard == self.own,
                     is_not_owner: !is_owner,
+                    is_other_zone: self.zone.is_some() && peer.copies.zone != self.zone,
                     hash: salted(peer.node.0, salt),
                 };
                 ranked.push((rank, link, slots));

@@ -1,6 +1,7 @@
 //! Dropping: the only place where a node forgets entries that count.
 //!
 //! A node drops an orphan when `copies` nodes of the owner have confirmed that they have it on disk, under the present map.
+//! With `min_copies` above 1, those nodes must also be in that many zones.
 //!
 //! That can't lose an entry, even if the map changes meanwhile. A node that has confirmed the entry owned it under that
 //! map, so it can drop the entry only under a greater map, and only when yet another node has confirmed it under the
@@ -33,21 +34,25 @@ pub(super) struct Dropping {
 
 impl Moving {
     /// Whether an orphan with this digest may be dropped. There is no time-out, and no way to force it.
-    fn may_drop(&self, slot: usize, digest: Digest) -> bool {
+    fn may_drop(&self, slot: usize, digest: Digest, peers: &Peers) -> bool {
         let placement = &self.placement;
-        let copies = placement.map().copies(placement.owners.holder(slot));
-        mistake!("one confirmation is enough" => let copies = 1);
         // A confirmation is about the slot as it was. If a late entry has arrived since, the takers may lack that entry.
         let is_same = |it: &Digest| {
             *it == digest || mistake!("a confirmation counts although something came since")
         };
         let confirmed =
-            self.gifts.values().filter(|it| it.confirmed.get(&slot).is_some_and(is_same));
+            self.gifts.iter().filter(|(_, it)| it.confirmed.get(&slot).is_some_and(is_same));
+        let takers = Vec::from_iter(confirmed.map(|(&node, _)| node));
+        let has_copies =
+            self.are_enough(placement.owners.holder(slot), takers.iter().copied(), peers);
+        mistake!("one confirmation is enough" => let has_copies = !takers.is_empty());
+        mistake!("a confirmation outlives its link" =>
+            let has_copies = takers.len() >= placement.map().copies(placement.owners.holder(slot)));
         // After a crash, this node would serve a slot that the file still names, with some of its likes missing.
         let is_served = placement.served_on_disk().contains(slot)
             && !mistake!("the file still names a dropped slot");
         let is_empty = digest == Digest::default();
-        !is_served && placement.saved_hash().is_some() && (is_empty || confirmed.count() >= copies)
+        !is_served && placement.saved_hash().is_some() && (is_empty || has_copies)
     }
 
     /// Does a step if one is due. While nothing is being dropped, it looks for an orphan if the node `is_looking` for work.
@@ -60,7 +65,7 @@ impl Moving {
             return;
         }
         let state = &peers.state;
-        let Some(remainder) = self.dropping.remainder.take().or_else(|| self.choose_orphan(state))
+        let Some(remainder) = self.dropping.remainder.take().or_else(|| self.choose_orphan(peers))
         else {
             return self.end_dropping(state);
         };
@@ -87,10 +92,11 @@ impl Moving {
     }
 
     /// Begins to drop the first orphan that may be dropped.
-    fn choose_orphan(&mut self, state: &State) -> Option<Remainder> {
+    fn choose_orphan(&mut self, peers: &Peers) -> Option<Remainder> {
+        let state = &peers.state;
         let mut orphans =
             self.placement.orphans(state).iter().map(|slot| (slot, state.posts_digest(slot)));
-        let (slot, digest) = orphans.find(|&(slot, digest)| self.may_drop(slot, digest))?;
+        let (slot, digest) = orphans.find(|&(slot, digest)| self.may_drop(slot, digest, peers))?;
         for gift in self.gifts.values_mut() {
             gift.forget(slot);
         }

@@ -14,6 +14,7 @@ use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
 use super::{Heard, Moving};
+use crate::cluster::copies::{CopySettings, Storage, count_zones};
 use crate::cluster::member::NodeId;
 use crate::cluster::shard::Shard;
 use crate::limits::{HANDOVER_TIME_MAX, MOVE_RETRY_INTERVAL};
@@ -39,11 +40,46 @@ impl Moving {
         heard.filter(|it| it.shard == *shard && !it.held.is_stalled).collect()
     }
 
+    /// Whether these linked nodes of a shard are enough to take over slots of this node.
+    pub(super) fn are_enough(
+        &self,
+        owner: &Shard,
+        nodes: impl Iterator<Item = NodeId>,
+        peers: &Peers,
+    ) -> bool {
+        let [found, needed] = self.count_copies(owner, nodes, peers);
+        found >= needed
+    }
+
+    /// How many copies these linked nodes of a shard make, and how many the shard needs. There are two conditions, one on
+    /// nodes and one on zones. The numbers are those of a condition that is not met, if there is one.
+    pub(super) fn count_copies(
+        &self,
+        owner: &Shard,
+        nodes: impl Iterator<Item = NodeId>,
+        peers: &Peers,
+    ) -> [usize; 2] {
+        let own = &peers.copy_settings;
+        let links = nodes.filter_map(|node| peers.links.get(&peers.receivers.get(&node)?.link));
+        let settings: Vec<&CopySettings> = links.map(|link| &link.peer.copies).collect();
+        let zones = count_zones(settings.iter().copied());
+        if own.min_copies > 1 && zones < own.min_copies && !mistake!("a move does not count zones")
+        {
+            return [zones, own.min_copies];
+        }
+        // A copy in memory can't replace one on a disk.
+        let is_copy =
+            |it: &&CopySettings| it.storage != Storage::Memory || own.storage == Storage::Memory;
+        [settings.into_iter().filter(is_copy).count(), self.placement.map().copies(owner)]
+    }
+
     /// The slots that can be handed over to a shard: this node serves them, and each taker serves them too and was sent
     /// all of them.
     fn ready_for(&self, owner: &Shard, peers: &Peers) -> Slots {
         let takers = self.takers(owner, peers);
-        if *owner == self.placement.shard || takers.len() < self.placement.map().copies(owner) {
+        if *owner == self.placement.shard
+            || !self.are_enough(owner, takers.iter().map(|it| it.node), peers)
+        {
             return Slots::NONE;
         }
         let mut ready = self.placement.serving;

@@ -39,7 +39,8 @@ pub enum Obstacle {
     #[error("it has no memory for the slots that come; raise memory-max, or open another shard")]
     Memory,
     #[error(
-        "it has links to {linked} of the {copies} nodes that shard {shard} needs; start them, or undo the change"
+        "it has links to {linked} of the {copies} nodes that shard {shard} needs; start them, or undo the change; \
+         a node without a data folder does not count, and with min-copies only one node in each zone does"
     )]
     TooFewNodes { shard: Shard, linked: usize, copies: usize },
     #[error(
@@ -119,12 +120,13 @@ impl Moving {
     /// Why the nodes of an owner don't take its slots.
     fn obstacle_at(&self, owner: &Shard, peers: &Peers) -> Option<Obstacle> {
         let nodes = Vec::from_iter(self.receivers(peers).filter(|(_, it)| it.shard == *owner));
-        let (shard, copies) = (owner.clone(), self.placement.map().copies(owner));
+        let shard = owner.clone();
         let name = |link| peers.links[&link].peer.name.clone();
-        if nodes.len() < copies {
-            return Some(Obstacle::TooFewNodes { shard, linked: nodes.len(), copies });
+        let [linked, copies] = self.count_copies(owner, nodes.iter().map(|(_, it)| it.node), peers);
+        if linked < copies {
+            return Some(Obstacle::TooFewNodes { shard, linked, copies });
         }
-        if self.takers(owner, peers).len() < copies {
+        if !self.are_enough(owner, self.takers(owner, peers).iter().map(|it| it.node), peers) {
             let &(link, _) = nodes.iter().find(|(_, it)| it.held.is_stalled)?;
             return Some(Obstacle::NoRoom { shard, node: name(link) });
         }

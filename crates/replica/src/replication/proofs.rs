@@ -1,0 +1,170 @@
+//! The requests that wait for [copies](crate::cluster::copies) in other zones.
+//!
+//! ```text
+//! merge ──> next batch ──> own disk ─────────────────────────────┐
+//!   └─────> proof ──> each peer of the shard ──> its disk ──> Ack ┴─> enough zones: the client is answered
+//! ```
+//!
+//! The *proof* of a request is a delta of the entries that its answer rests on. A peer that has acknowledged the proof has
+//! the write on disk, or a later version of it.
+//!
+//! The changes also travel through the outboxes, but an outbox can't replace the proof. An outbox may overflow. It has
+//! nothing for a retry that changed nothing, although the first attempt may be on one disk only. And it holds references:
+//! if a floor removes the entry first, the frame leaves without the entry, and its acknowledgement proves nothing.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use likewise_state::delta::Delta;
+use likewise_state::entry::Entry;
+use likewise_state::floor::Floor;
+use likewise_state::mistake;
+use likewise_state::state::State;
+
+use crate::limits::{Bounds, COPIES_TIMEOUT};
+use crate::output::BatchId;
+use crate::request::id::Origin;
+use crate::request::write::{Outcome, Write, Writes};
+
+/// Makes the proof of writes that were just merged. No other thread may have written since.
+pub(super) fn prove(writes: &Writes, outcomes: &[Outcome], state: &State) -> Delta {
+    let mut proof = Delta::default();
+    for (write, outcome) in writes.iter().zip(outcomes) {
+        // A refusal promises nothing.
+        let Ok(written) = outcome else { continue };
+        mistake!("a write that changes nothing needs no copies" => if !written.changed { continue });
+        match write {
+            // This is the usual case, and it needs no look at the state.
+            Write::Like(like, _) if written.changed && like.kind.group().is_none() => {
+                proof.push(like, written.value);
+            }
+            // A restored floor has no id by which the state could look it up.
+            Write::Entry(floor @ Entry::Floor(Floor::Pseudonym(_, None)), value) => {
+                proof.push(floor, value)
+            }
+            _ => add_found(write.entry(), state, &mut proof),
+        }
+    }
+    proof
+}
+
+/// Adds the entries that decide the value of a like or a floor on this node.
+fn add_found(entry: Entry<'_>, state: &State, proof: &mut Delta) {
+    // The floor of a user comes with the id while the node remembers it. Otherwise each peer would search all users.
+    if !mistake!("a proof lacks the floors") {
+        proof.append(&mut state.floor_entries(entry));
+    }
+    let Entry::Like(like) = entry else { return };
+    // In a group such as `vote:`, the user has one entry, and the values of the other choices follow from it. A switch
+    // is therefore proved by its winner alone, and no peer can be left without a choice between two frames.
+    let mut rival = state.rival_entry(like);
+    if !rival.is_empty() {
+        return proof.append(&mut rival);
+    }
+    let value = state.value(like);
+    if value.length() > state.floors_of(like).length() {
+        proof.push(like, value);
+    }
+}
+
+/// The queue of proofs. Peers acknowledge in order, and the disk does too, so requests leave in order.
+#[derive(Default)]
+pub(crate) struct Proofs {
+    requests: VecDeque<Request>,
+    /// The proofs of these requests, in pieces that each fit a frame. The pieces are numbered from the start of the node.
+    pieces: VecDeque<Delta>,
+    first_piece: u64,
+    bytes: usize,
+}
+
+/// A request that waits for its copies.
+pub(super) struct Request {
+    pub(super) origin: Origin,
+    pub(super) outcomes: Vec<Outcome>,
+    /// The batch that makes the writes durable on this node.
+    pub(super) batch: BatchId,
+    /// The number after that of the last piece of its proof.
+    pub(super) end: u64,
+    pub(super) deadline: Duration,
+}
+
+impl Request {
+    /// A request that was merged for this batch at the time `now`. It gets its `end` when it joins the queue.
+    pub(super) fn new(
+        origin: Origin,
+        outcomes: Vec<Outcome>,
+        batch: BatchId,
+        now: Duration,
+    ) -> Self {
+        Self { origin, outcomes, batch, end: 0, deadline: now + COPIES_TIMEOUT }
+    }
+}
+
+impl Proofs {
+    /// The oldest request.
+    #[inline]
+    pub(super) fn first(&self) -> Option<&Request> {
+        self.requests.front()
+    }
+
+    /// How many requests wait.
+    pub(crate) fn len(&self) -> usize {
+        self.requests.len()
+    }
+
+    /// Whether as much waits for copies as may wait for a batch.
+    pub(super) fn is_full(&self, bounds: &Bounds) -> bool {
+        self.requests.len() >= bounds.batch_requests || self.bytes >= bounds.batch_bytes
+    }
+
+    /// The number after that of the last piece.
+    pub(super) fn end(&self) -> u64 {
+        self.first_piece + self.pieces.len() as u64
+    }
+
+    /// Adds a request with its proof.
+    pub(super) fn push(&mut self, request: Request, proof: Delta, frame_entries: usize) {
+        for piece in split(proof, frame_entries) {
+            self.bytes += piece.as_bytes().len();
+            self.pieces.push_back(piece);
+        }
+        self.requests.push_back(Request { end: self.end(), ..request });
+    }
+
+    /// Removes the oldest request. A link that has not sent its proof yet skips it, so a slow peer can't fill the queue.
+    pub(super) fn pop(&mut self) -> Option<Request> {
+        let request = self.requests.pop_front()?;
+        for piece in self.pieces.drain(..(request.end - self.first_piece) as usize) {
+            self.bytes -= piece.as_bytes().len();
+        }
+        self.first_piece = request.end;
+        Some(request)
+    }
+
+    /// The entries of the next frame for a link that has sent the pieces before `sent`, and the number after that of the
+    /// frame's last piece.
+    pub(super) fn next_frame(&self, sent: u64, frame_entries: usize) -> (Delta, u64) {
+        let mut end = sent.max(self.first_piece);
+        let mut frame = Delta::default();
+        for piece in self.pieces.range((end - self.first_piece) as usize..) {
+            if frame.len() + piece.len() > frame_entries {
+                break;
+            }
+            frame.append(&mut piece.clone());
+            end += 1;
+        }
+        (frame, end)
+    }
+}
+
+/// Divides a proof into pieces of at most so many entries.
+fn split(proof: Delta, entries_max: usize) -> Vec<Delta> {
+    if proof.len() <= entries_max {
+        return vec![proof];
+    }
+    let mut pieces = vec![Delta::default(); proof.len().div_ceil(entries_max)];
+    for (number, (entry, value)) in proof.entries().enumerate() {
+        pieces[number / entries_max].push(entry, value);
+    }
+    pieces
+}

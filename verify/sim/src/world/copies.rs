@@ -1,0 +1,172 @@
+//! Runs with zones, and what the manual promises of `--min-copies`.
+//!
+//! Some zones of a run are *doomed*: their machines may lose their disks at any moment. One fewer zone than `min_copies`
+//! is doomed, so no such loss excuses a missing click.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use likewise_journal::journal::Durability;
+use likewise_state::id::Like;
+use likewise_state::length::CausalLength;
+use likewise_state::state::State;
+
+use super::{Event, World};
+use crate::model::Lengths;
+use crate::options::Options;
+use crate::schedule::Fault;
+
+/// How long an acknowledged click may take to reach every ready node, while the network has no faults.
+const SPREAD_TIME: Duration = Duration::from_secs(6);
+
+/// The time between two checks that the answers of ready nodes would be complete.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The post, the kind and the user of a like.
+type Names = [String; 3];
+
+/// The clicks that were acknowledged with copies.
+#[derive(Default)]
+pub(super) struct Clicks {
+    /// The clicks of the last moments, each with its time.
+    recent: VecDeque<(Duration, Names, CausalLength)>,
+    /// The highest version of each like among the earlier clicks.
+    earlier: BTreeMap<Names, CausalLength>,
+}
+
+impl Clicks {
+    pub(super) fn of(options: &Options) -> Option<Self> {
+        options.copies.map(|_| Self::default())
+    }
+
+    /// The first click from before this time that a state lacks, among those of the slots that the state `holds`.
+    fn missing(
+        &mut self,
+        before: Duration,
+        state: &State,
+        holds: impl Fn(usize) -> bool,
+    ) -> Option<String> {
+        while let Some((_, names, version)) = self.recent.pop_front_if(|(at, ..)| *at <= before) {
+            let known = self.earlier.entry(names).or_default();
+            *known = version.max(*known);
+        }
+        self.earlier.iter().find_map(|([post, kind, user], &version)| {
+            let like = Like::new(post, kind, user).expect("a client has sent these ids");
+            let held = state.length(like);
+            let is_missing = holds(state.slot(like.post)) && held < version;
+            is_missing.then(|| format!("{like:?} was acknowledged at {version}, and is at {held}"))
+        })
+    }
+}
+
+impl World {
+    /// Whether a fault leaves the promise in force, and leaves each shard enough zones to take writes again.
+    pub(super) fn copies_tolerate(&self, fault: &Fault) -> bool {
+        let Some(copies) = self.options.copies else { return true };
+        match *fault {
+            Fault::DiskLoss { machine, .. } | Fault::Rollback { machine, .. } => {
+                self.options.is_doomed(machine)
+            }
+            Fault::Remove { machine } | Fault::Destroy { machine } => {
+                let stays = |&other: &usize| {
+                    let it = &self.machines[other];
+                    other != machine
+                        && it.durability == Some(Durability::Always)
+                        && it.node.as_ref().is_none_or(|node| node.leaving.is_none())
+                };
+                let others = self.shard_machines(&self.shard_of(machine)).into_iter().filter(stays);
+                self.options.is_doomed(machine) && self.zones_of(others) >= copies.min_copies
+            }
+            _ => true,
+        }
+    }
+
+    fn zones_of(&self, machines: impl Iterator<Item = usize>) -> usize {
+        BTreeSet::from_iter(machines.map(|machine| self.options.zone(machine))).len()
+    }
+
+    /// A machine has told a client that a like has this version. Checks that enough zones have synced it.
+    pub(super) fn click_acknowledged(
+        &mut self,
+        machine: usize,
+        names: Names,
+        version: CausalLength,
+    ) {
+        let wanted =
+            self.options.copy_settings(machine, self.machines[machine].durability).min_copies;
+        if wanted == 1 {
+            return;
+        }
+        let like = Like::new(&names[0], &names[1], &names[2]).expect("a client has sent these ids");
+        let has_synced = |&it: &usize| {
+            self.machines[it].synced.as_ref().is_some_and(|it| it.length(like) >= version)
+        };
+        let zones = self.zones_of((0..self.machines.len()).filter(has_synced));
+        if zones < wanted {
+            let detail =
+                format!("n{machine}: {like:?} at {version} is in {zones} of {wanted} zones");
+            return self.fail("an acknowledged click has its copies", detail);
+        }
+        let clicks = self.clicks.as_mut().expect("the run has zones");
+        clicks.recent.push_back((self.now, names, version));
+    }
+
+    /// Checks that enough zones of these owners have synced what a machine has dropped.
+    pub(super) fn check_zones_of_dropped(
+        &mut self,
+        machine: usize,
+        entries: &Lengths,
+        owners: &[usize],
+    ) {
+        let Some(copies) = self.options.copies else { return };
+        for (&key, &length) in entries {
+            let like = self.model.like(key);
+            let has_synced = |&it: &usize| {
+                self.machines[it]
+                    .synced
+                    .as_ref()
+                    .is_some_and(|it| it.length(like).value() >= length)
+            };
+            let zones = self.zones_of(owners.iter().copied().filter(has_synced));
+            if zones < copies.min_copies {
+                return self.fail(
+                    "what is dropped is in enough zones",
+                    format!("n{machine}: {key:?} is in {zones}"),
+                );
+            }
+        }
+    }
+
+    /// Checks, when all nodes agree, that a machine has every acknowledged click of its shard.
+    pub(super) fn check_clicks_stand(&mut self, machine: usize, state: &State) {
+        let Some(clicks) = &mut self.clicks else { return };
+        let shard = &self.machines[machine].own.shard;
+        if let Some(detail) =
+            clicks.missing(self.now, state, |slot| self.owners.holder(slot) == shard)
+        {
+            self.fail("an acknowledged click stands", format!("n{machine}: {detail}"));
+        }
+    }
+
+    /// Checks that no node would answer a read without a click that the other nodes have had for a while.
+    pub(super) fn check_complete(&mut self) {
+        let (Some(clicks), false) = (&mut self.clicks, self.is_recovering) else { return };
+        let before = self.now.saturating_sub(SPREAD_TIME);
+        let ready = self.machines.iter().enumerate().filter(|(_, it)| it.is_ready());
+        let mut nodes = ready.filter_map(|(machine, it)| Some((machine, it.node.as_ref()?)));
+        let incomplete = nodes.find_map(|(machine, node)| {
+            let here = node.replica.directory().here();
+            let answers_for = |slot| here.contains(slot) && !node.replica.is_behind();
+            Some(format!("n{machine}: {}", clicks.missing(before, &node.state, answers_for)?))
+        });
+        if let Some(detail) = incomplete {
+            self.fail("a 200 from a ready node is complete", detail);
+        }
+        self.after(CHECK_INTERVAL, Event::CheckComplete);
+    }
+}
+
+/// The names of a like.
+pub(super) fn names(like: Like<'_>) -> Names {
+    [like.post.as_str(), like.kind.as_str(), like.user.as_str()].map(str::to_owned)
+}
