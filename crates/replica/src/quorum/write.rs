@@ -23,7 +23,7 @@ use crate::request::id::{Origin, RequestId};
 use crate::request::majority::{Agreed, NoMajority, Operation, OperationKind, Target};
 use crate::request::memory::Memory;
 use crate::request::trace::TraceContext;
-use crate::request::write::{Refusal, target};
+use crate::request::write::{Refusal, is_past_deletion, target};
 
 /// A client's request that waits for voters.
 pub(super) struct PendingOperation {
@@ -129,12 +129,16 @@ impl Quorum {
         replication: &Replication,
     ) -> Result<CausalLength, Refusal> {
         let floors = replication.state.floors_of(like);
-        if let (Some(deleted), Action::Like) = (floors.deleted(), action) {
-            return Err(deleted.into());
-        }
         let seen = self.operations.get(&request).and_then(|pending| pending.seen);
         let own = if seen.is_some() { replication.state.length(like) } else { floors.length() };
-        target(own.max(agreed.unwrap_or_default()), action, seen)
+        let held = own.max(agreed.unwrap_or_default());
+        match floors.deleted() {
+            Some(_) if seen.is_some_and(|seen| is_past_deletion(seen, held)) => {
+                Err(Refusal::Behind)
+            }
+            Some(deleted) if action == Action::Like => Err(deleted.into()),
+            _ => target(held, action, seen),
+        }
     }
 
     /// Sends a target to the voters, once writes to its post are not paused.

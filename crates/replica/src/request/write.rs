@@ -86,6 +86,12 @@ impl Change {
         }
     }
 
+    /// Whether the client has seen a like that is deleted here, at the length `held`, in a later state.
+    fn has_seen_past(self, held: CausalLength) -> bool {
+        // The `seen` of `Anew` comes from a file, and makes no claim about this cluster.
+        matches!(self, Self::Action { seen: Some(seen), .. } if is_past_deletion(seen, held))
+    }
+
     /// The target of the write at the time `now`, for a like that has the value `held`. Only [`Self::Anew`] needs its floors.
     #[inline]
     pub(crate) fn target(
@@ -105,7 +111,14 @@ impl Change {
             }
             Self::Conditional { .. } => return Ok(held),
         };
-        let length = target(held.length(), action, seen)?;
+        let length =
+            target(held.length(), action, seen).map_err(|why| match (self, why, seen) {
+                // This node has computed that `seen` from its own floors, so no retry would help.
+                (Self::Anew { .. }, Refusal::Behind, Some(seen)) => {
+                    Refusal::SeenTooFar { seen, held: held.length() }
+                }
+                _ => why,
+            })?;
         if length > held.length() {
             // A client that has seen the like already, for example in an export, repeats it. It was given earlier.
             let now = if seen == Some(length) { None } else { now };
@@ -337,6 +350,7 @@ impl Writes {
         };
         let raised = state.write_with(like, target, on_change);
         match raised.deleted {
+            Some(_) if change.has_seen_past(raised.before.length()) => Err(Refusal::Behind),
             Some(deleted) if change.likes() => Err(deleted.into()),
             _ => refusal.map_or(Ok(raised), Err),
         }
@@ -382,6 +396,13 @@ impl Written {
     }
 }
 
+/// Whether `seen` is from after the deletion that has left a like at the length `held`, so that this node has missed a change.
+///
+/// A reopening by [`Rule::Clock`] begins no life, and shows only in the greater length.
+pub(crate) fn is_past_deletion(seen: CausalLength, held: CausalLength) -> bool {
+    seen > held || seen.has_later_life_than(held)
+}
+
 /// The target of a like or unlike, for a like at length `held`.
 pub(crate) fn target(
     held: CausalLength,
@@ -390,7 +411,9 @@ pub(crate) fn target(
 ) -> Result<CausalLength, Refusal> {
     let seen = seen.unwrap_or(held);
     mistake!("seen is ignored" => let seen = held);
-    if seen > CausalLength::FROZEN && seen.value() > held.value() + SEEN_AHEAD_MAX {
+    if seen > CausalLength::FROZEN
+        && (seen.value() > held.value() + SEEN_AHEAD_MAX || seen.has_later_life_than(held))
+    {
         return Err(Refusal::Behind);
     }
     if seen.value().saturating_sub(held.value()) > SEEN_AHEAD_MAX {

@@ -2,9 +2,10 @@
 
 use likewise_replica::limits::ERASED_ID_TIME;
 use likewise_replica::request::majority::{Level, Operation};
-use likewise_replica::request::write::Refusal;
+use likewise_replica::request::write::{Anew, Refusal};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::length::Action::{self, Like, Unlike};
+use likewise_state::life::LAST_LIFE;
 use likewise_state::slot::SLOTS;
 
 use super::cluster::Cluster;
@@ -134,6 +135,64 @@ fn a_node_that_a_client_knows_to_be_behind_asks_its_peers() {
     assert_eq!(refused, Err(Refusal::Behind));
     // `outcome` has waited for a second, which is what the client is told to do.
     assert_eq!(outcome(&mut cluster, 0, Writes::one(like("ann"), Like, seen)), Ok(true));
+}
+
+/// Changes floors in the state of a node, without telling its peers.
+fn apply(cluster: &Cluster, node: usize, changes: &[(Floor<'_>, FloorChange)]) {
+    for &(floor, change) in changes {
+        cluster.nodes[node].state.change_floor(floor, change, 1_772_352_900_000_000);
+    }
+}
+
+#[test]
+fn a_node_that_has_missed_a_reopening_says_so_at_every_level() {
+    use FloorChange::{Close, Open};
+    let ann = like("ann");
+    let (post, user) = (Floor::Post(ann.post), Floor::User(ann.user));
+    let mut last_life = [(post, Close), (post, Open)].repeat(LAST_LIFE as usize);
+    last_life.push((post, Close));
+    // What both nodes know, what only the asked node knows, and what only the client's last node knows.
+    let cases = [
+        (vec![(post, Close)], vec![], vec![(post, Open)]),
+        (vec![(user, Close)], vec![], vec![(user, Open)]),
+        (last_life, vec![], vec![(post, Open)]),
+        // The later life of the post makes the node's version the greater one.
+        (vec![(user, Close)], vec![(post, Close), (post, Open)], vec![(user, Open)]),
+        (vec![], vec![(post, Close), (post, Open)], vec![(user, Close), (user, Open)]),
+    ];
+    for (case, (known, own, missed)) in cases.into_iter().enumerate() {
+        let (mut cluster, mut other) = (Cluster::voting(1, 1), Cluster::connected(1));
+        apply(&cluster, 0, &[known.clone(), own].concat());
+        apply(&other, 0, &[known, missed].concat());
+        assert_eq!(outcome(&mut other, 0, Writes::one(ann, Like, None)), Ok(true));
+        let seen = Some(other.nodes[0].state.length(ann));
+        for action in [Like, Unlike] {
+            let write = || Writes::one(ann, action, seen);
+            let refused = outcome(&mut cluster, 0, write());
+            assert_eq!(refused, Err(Refusal::Behind), "case {case}: {action:?}");
+            for level in [Level::Quorum, Level::Linearizable] {
+                let refused = cluster.agree(0, by_majority(level, write()));
+                assert_eq!(refused, Err(Refusal::Behind.into()), "case {case}: {action:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_like_that_is_given_anew_is_never_told_to_wait() {
+    let (mut cluster, ann) = (Cluster::connected(1), like("ann"));
+    let post = Floor::Post(ann.post);
+    let anew = |seen: CausalLength| {
+        let mut writes = Writes::default();
+        writes.push_anew(Anew::All, ann, Like, seen, None);
+        writes
+    };
+    apply(&cluster, 0, &[(post, FloorChange::Close)]);
+    assert_eq!(outcome(&mut cluster, 0, anew(CausalLength::MAX)), Err(Refusal::PostDeleted));
+    apply(&cluster, 0, &[(post, FloorChange::Open)]);
+    let refused = outcome(&mut cluster, 0, anew(CausalLength::new(5_001).unwrap()));
+    assert!(matches!(refused, Err(Refusal::SeenTooFar { .. })), "{refused:?}");
+    assert_eq!(outcome(&mut cluster, 0, anew(CausalLength::MAX)), Ok(true));
 }
 
 /// Three voters, and node 3 without a vote. Each change is made on one node, and has reached only one more.

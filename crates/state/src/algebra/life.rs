@@ -93,6 +93,14 @@ impl CausalLength {
         self.value() > LIMIT
     }
 
+    /// Whether the post or the user is in a later life than at `other`. The order of the lengths does not tell: a later life
+    /// of the post hides an earlier life of the user.
+    #[must_use]
+    pub const fn has_later_life_than(self, other: Self) -> bool {
+        let (own, other) = (self.parts(), other.parts());
+        own.post_life > other.post_life || own.user_life > other.user_life
+    }
+
     /// Whether a client may raise a like from this length to `target`. A target in another life would forge a reopening.
     #[must_use]
     #[inline]

@@ -29,9 +29,11 @@ pub enum Refusal {
         "the user was erased and can't like anything; open it again with PUT /v1/users/{{user}}"
     )]
     UserErased,
-    /// The client has seen a version from after a clear or a deletion of which this node has not heard yet.
+    /// The client has seen a version from after a clear, a deletion or a reopening of which this node has not heard yet.
     #[error(
-        "this node has not heard yet that the post or the user was cleared; retry in a moment, or use another node"
+        "this node has not heard yet that the post or the user was cleared, deleted or reopened; retry in a moment, or \
+         use another node; if no node hears of it, that change was lost: repeat it, read the version again, and send that \
+         as `seen`"
     )]
     Behind,
     /// Only a shard of release 0.3.0 replies this, while it counts a member as older than itself.
