@@ -73,3 +73,17 @@ fn a_version_from_after_a_clear_is_refused_for_a_moment() {
     assert_eq!(refused.header("retry-after"), Some("1"));
     refused.problem(503, "behind");
 }
+
+/// Clients repeat a request after a 503, but never a line that was rejected.
+#[test]
+fn a_bulk_write_with_a_version_from_after_a_clear_is_refused_for_a_moment() {
+    let (from, to) = (Served::start(), Served::start());
+    from.client().delete("/v1/posts/p/likes");
+    let seen = from.client().get("/v1/posts/p/likes/ann").json()["version"].as_u64().unwrap();
+    let line = json!({"post": "p", "user": "ann", "seen": seen});
+    for lines in [json!([line]), json!([line, {"post": "other", "user": "ann"}])] {
+        let refused = to.client().post("/v1/likes", &lines.to_string());
+        assert_eq!(refused.header("retry-after"), Some("1"));
+        assert!(refused.problem(503, "behind").contains("read the version again"));
+    }
+}

@@ -77,7 +77,8 @@ impl Refusal {
     pub const fn is_temporary(self) -> bool {
         matches!(
             self,
-            Self::ShardUnreachable
+            Self::Behind
+                | Self::ShardUnreachable
                 | Self::ShardOverloaded
                 | Self::OutcomeUnknown
                 | Self::ShardReadOnly

@@ -52,7 +52,8 @@ parameters!(ToWrite: ANEW);
 ///
 /// The body is NDJSON with one like per line, or a JSON array of the same objects. The response arrives once all likes
 /// are durable. An invalid line is rejected without affecting the others; if all are, the response is a 400 that also
-/// describes them.
+/// describes them. A valid line that can't be written at the moment, such as one whose `seen` the node is `behind`, ends
+/// the request with a 503.
 ///
 /// Repeating the request is safe if each line has `seen`. A line without it means "like now" or "unlike now": repeated
 /// after an unlike, it likes the post again.
