@@ -40,6 +40,7 @@ pub struct FeedPost<'a> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub newest: Option<Vec<LikeOfPost>>,
     /// Only if the request asks for several kinds: the 200 with the most likes, and those that `user` has liked or unliked.
+    /// With `*` and a `user`, also each kind that was cleared, and each group that was, under its name such as `vote:`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(with = "by_name")]
     #[schema(value_type = Option<BTreeMap<String, FeedKind>>)]

@@ -26,7 +26,8 @@ pub struct PostKinds {
     pub likes: u64,
     /// The user's length of a kind that is not shown. In a group it is the end of the round, from which any choice wins.
     pub length: CausalLength,
-    /// Those that have likes or an entry of the user, by name.
+    /// Those that have likes or an entry of the user, by name. With all kinds and a user, also the kinds and groups that were
+    /// cleared, because `length` is too low for them.
     pub kinds: Vec<KindLikes>,
 }
 
@@ -62,6 +63,7 @@ impl State {
         }
         let (ids, floor) =
             (&self.store.ids, user.map(|it| self.user_floor(it)).unwrap_or_default());
+        let shows_cleared = user.is_some() && kinds.named().is_none() && self.has_floors();
         let user = user.and_then(|user| ids.find_user(user));
         self.store.read(post, kinds.named().unwrap_or(Kind::LIKE), |found, posts| {
             let entry = |it: Selected<'_>| user.and_then(|user| it.likers.get(user.number));
@@ -75,7 +77,11 @@ impl State {
                 let others = all.split_off(SHOWN_KINDS_MAX).into_iter();
                 all.extend(others.filter(|(_, entry)| entry.is_some()));
             }
+            if let Some(post) = found.post.filter(|_| shows_cleared) {
+                all.extend(posts.cleared(post).map(|it| (it, entry(it))));
+            }
             all.sort_unstable_by_key(|(it, _)| it.kind);
+            all.dedup_by_key(|(it, _)| it.number);
             let chosen = all.iter().filter_map(|&(it, entry)| Some((it.kind, entry?)));
             let chosen = Vec::from_iter(chosen.filter(|(kind, _)| kind.is_choice()));
             let value = |kind: Kind<'_>, entry: Option<Value>, floors| {

@@ -47,6 +47,15 @@ impl Posts {
         numbers.filter_map(|number| self.selected(number)).filter(move |it| kinds.contains(it.kind))
     }
 
+    /// The kinds and groups of a post that were cleared after the post as a whole. O(kinds of the post).
+    pub(crate) fn cleared(&self, post: u32) -> impl Iterator<Item = Selected<'_>> {
+        let numbers = std::iter::once(post).chain(self.other_kinds(post));
+        numbers.filter_map(|number| self.selected(number)).filter(|it| {
+            let floors = it.likers.floors();
+            floors.kind > floors.post && !it.kind.is_choice()
+        })
+    }
+
     /// Prefetches the first other kinds of a post, which lie far apart.
     pub(crate) fn prefetch_kinds(&self, post: u32) {
         let kinds = self.other_kinds(post).take(GROUP_LEN);

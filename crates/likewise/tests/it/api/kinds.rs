@@ -126,6 +126,29 @@ fn a_group_is_cleared_as_a_whole() {
 }
 
 #[test]
+fn no_version_in_a_feed_of_all_kinds_makes_a_click_void() {
+    let (_served, mut client) = filled();
+    for kind in ["like", "heart", "vote:"] {
+        client.delete(&format!("/v1/posts/ann%2F1/likes?kind={kind}")).json();
+    }
+    // The node has never heard of the first user. The second one finds the likes of the first.
+    for user in ["new", "bob"] {
+        let body =
+            json!({"posts": ["ann/1"], "user": user, "kind": "*", "newest": 1, "among": ["cid"]});
+        let feed = query(&mut client, "", &body).json();
+        let post = &feed["posts"][0];
+        for (kind, group) in [("like", ""), ("heart", ""), ("vote:new", "vote:"), ("star", "")] {
+            let kinds = &post["kinds"];
+            let seen = &kinds.get(kind).or_else(|| kinds.get(group)).unwrap_or(post)["version"];
+            let path = format!("/v1/posts/ann%2F1/likes/{user}?kind={kind}&seen={seen}");
+            assert_eq!(client.put(&path).json()["liked"], true, "{kind} in {post}");
+        }
+    }
+    let counts = query(&mut client, "", &json!({"posts": ["ann/1"], "kind": "*"})).json();
+    assert_eq!(counts["posts"][0]["kinds"].get("vote:"), None, "only a user needs the version");
+}
+
+#[test]
 fn one_query_has_all_kinds_of_a_feed() {
     let (_served, mut client) = filled();
     let body = json!({"posts": ["ann/1", 7, "none"], "user": "bob", "kind": "*", "newest": 1});

@@ -124,7 +124,17 @@ fn assert_same_answers(world: &mut World) {
     let (posts, among) = (world.posts(), world.users());
     let feed =
         json!({ "posts": posts, "user": like.user, "among": among, "kind": "*", "newest": 3 });
-    assert_same("a feed", &|client| client.send("POST", "/v1/query", &feed.to_string()).ok());
+    assert_same("a feed", &|client| {
+        without_empty_kinds(client.send("POST", "/v1/query", &feed.to_string()).ok())
+    });
+}
+
+/// Release 0.3.0 does not list the kinds and groups that were cleared in a feed.
+fn without_empty_kinds(mut feed: Value) -> Value {
+    for post in feed["posts"].as_array_mut().unwrap() {
+        post["kinds"].as_object_mut().unwrap().retain(|_, kind| kind["likes"] != 0);
+    }
+    feed
 }
 
 /// Reads about the post and the user of a like, each for one kind and for all kinds.
