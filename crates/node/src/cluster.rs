@@ -258,6 +258,7 @@ impl Cluster {
         let shared = Arc::new(Shared::new(cluster, me, Some(advertise), node, queued, faults));
         let secret = Arc::new(secret);
         let seeds = Seeds::new(join, data);
+        shared.node.set_had_peers_before(seeds.has_saved());
         if seeds.is_empty() && !shared.node.is_joining() {
             shared.node.skip_catch_up();
             shared.node.set_members([]);

@@ -58,6 +58,11 @@ impl Seeds {
         self.names.is_empty() && self.saved.is_empty()
     }
 
+    /// Whether the node knew other members before this start.
+    pub(crate) fn has_saved(&self) -> bool {
+        !self.saved.is_empty()
+    }
+
     /// Resolves all seeds.
     pub(crate) async fn resolve(&self) -> Vec<SocketAddr> {
         let mut found: BTreeSet<SocketAddr> = self.saved.iter().copied().collect();

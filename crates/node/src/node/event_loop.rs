@@ -150,6 +150,7 @@ impl EventLoop {
 
     /// Makes all that was accepted durable. Blocks until then.
     pub(super) fn close(self) -> Result<(), JournalError> {
+        self.warn_of_unshared_changes();
         let Self { writer, replica, .. } = self;
         let Some(writer) = writer else { return Ok(()) };
         // No one waits for these changes of peers, but the last snapshot must have nothing that the journal lacks.
@@ -163,6 +164,25 @@ impl EventLoop {
             placement: None,
         });
         writer.close()
+    }
+
+    /// An operator who has stopped a node cleanly expects that its disk is no longer needed.
+    fn warn_of_unshared_changes(&self) {
+        let had_peers_before = self.node.0.readiness.had_peers_before.load(Ordering::Relaxed);
+        let changes = self.replica.unshared_changes(had_peers_before);
+        if changes == 0 {
+            return;
+        }
+        let consequence = match self.writer {
+            Some(_) => {
+                "keep its data folder, and start the node again where it can reach its peers"
+            }
+            None => "the node has no data folder, so they are lost",
+        };
+        tracing::warn!(
+            changes,
+            "this node stops with acknowledged likes or other changes that no peer has confirmed: {consequence}"
+        );
     }
 
     /// Whether the node is stopped and all requests are answered. A request whose client has disconnected does not count:

@@ -27,6 +27,7 @@ pub(super) struct Readiness {
     draining: AtomicBool,
     expected_peers: AtomicUsize,
     pub(super) has_met_peers: AtomicBool,
+    pub(super) had_peers_before: AtomicBool,
     pub(super) caught_up: AtomicBool,
     pub(super) behind: AtomicBool,
 }
@@ -107,6 +108,11 @@ impl Node {
     #[must_use]
     pub fn is_behind(&self) -> bool {
         self.0.readiness.behind.load(Ordering::Relaxed)
+    }
+
+    /// Tells the node whether it knew other members before this start.
+    pub(crate) fn set_had_peers_before(&self, had_peers: bool) {
+        self.0.readiness.had_peers_before.store(had_peers, Ordering::Relaxed);
     }
 
     /// Makes the node ready without a peer to catch up with: it runs standalone, or is the first of its cluster.

@@ -68,6 +68,15 @@ impl Replica {
         self.replication.peers.missing()
     }
 
+    /// At most how many changes that clients have made here since the start are at no other node. O(links).
+    ///
+    /// It is 0 for a node that has never had a peer in its shard, because no one expects copies there. `had_peers_before`
+    /// tells whether the node knew other members before this start.
+    #[must_use]
+    pub fn unshared_changes(&self, had_peers_before: bool) -> u64 {
+        self.replication.peers.unshared_changes(had_peers_before)
+    }
+
     /// Voters and their requests as this node sees them, if there are voters. O(voters).
     #[must_use]
     pub fn quorum_status(&self) -> Option<QuorumStatus> {

@@ -312,7 +312,7 @@ impl Peers {
         self.metrics.merged += new;
         if new > 0 {
             self.pace.changed(self.now);
-            self.progress.changed(new);
+            self.progress.merged(new);
         }
         if let Some(known) = self.links.get(&link)
             && self.readiness.arrived(known.peer.node, missing)
@@ -332,6 +332,7 @@ impl Peers {
                 {
                     receiver.copying.acknowledged(frame);
                     self.with_outbox(node, |outbox| outbox.acknowledged(frame));
+                    self.note_shared(node);
                     self.end_backlog(node);
                 }
             }

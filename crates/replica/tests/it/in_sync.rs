@@ -71,3 +71,39 @@ fn changes_are_counted_for_a_peer_without_a_link() {
     cluster.run_for(START_TIME);
     assert_eq!((in_sync(&cluster), missing(&cluster, 1)), (vec![Some(true); 2], Some(0)));
 }
+
+fn unshared(cluster: &Cluster) -> u64 {
+    cluster.nodes[0].replica.unshared_changes(false)
+}
+
+#[test]
+fn only_changes_of_own_clients_that_no_peer_has_are_unshared() {
+    let mut cluster = Cluster::connected(3);
+    cluster.run_for(START_TIME);
+    cluster.disconnect(0, 1);
+    (0..10).for_each(|user| cluster.like(0, 1, user));
+    cluster.run_until("node 2 has confirmed them", |cluster| {
+        unshared(cluster) == 0 && cluster.nodes[2].likes() == 10
+    });
+    // The last changes before the link breaks come from the peer.
+    (10..15).for_each(|user| cluster.like(2, 1, user));
+    cluster.run_until("node 0 has them", |cluster| cluster.nodes[0].likes() == 15);
+    cluster.disconnect(0, 2);
+    assert_eq!(unshared(&cluster), 0);
+    (15..55).for_each(|user| cluster.like(0, 1, user));
+    cluster.run_for(START_TIME);
+    assert_eq!(unshared(&cluster), 40);
+    cluster.connect(0, 1);
+    assert_eq!(unshared(&cluster), 40, "a link alone proves nothing");
+    cluster.run_until("node 1 has confirmed them", |cluster| unshared(cluster) == 0);
+    assert_eq!(cluster.nodes[1].likes(), 55);
+}
+
+#[test]
+fn a_node_without_links_has_unshared_changes_only_if_it_once_had_peers() {
+    let mut cluster = Cluster::connected(1);
+    (0..3).for_each(|user| cluster.like(0, 1, user));
+    cluster.run_for(START_TIME);
+    let replica = &cluster.nodes[0].replica;
+    assert_eq!([false, true].map(|had_peers| replica.unshared_changes(had_peers)), [0, 3]);
+}

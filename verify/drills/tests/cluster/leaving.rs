@@ -92,6 +92,17 @@ fn a_leaving_node_waits_for_slow_peers() {
 }
 
 #[test]
+fn a_node_that_stops_with_likes_that_no_peer_has_says_how_many() {
+    let mut cluster = Cluster::start(2);
+    cluster.nodes[1].kill();
+    let node = &mut cluster.nodes[0];
+    write_all(node, 0, 100, &mut Record::default());
+    assert!(node.stop().success());
+    let warning = node.wait_for_log("no peer has confirmed");
+    assert!(warning.contains("WARN") && warning.contains("changes=100"), "{warning}");
+}
+
+#[test]
 fn a_node_that_left_can_join_again() {
     let mut cluster = Cluster::start(2);
     let id = cluster.nodes[1].id();

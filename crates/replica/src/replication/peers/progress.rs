@@ -2,6 +2,8 @@
 //!
 //! As long as no repair with a peer is pending, the peer is missing exactly what is in its outbox. When the link breaks or
 //! the outbox overflows, that is no longer known. So a node remembers how many of its changes each peer had before.
+//!
+//! The changes of this node's own clients are also counted apart, because only these can be lost together with the node.
 
 use std::collections::BTreeMap;
 
@@ -15,12 +17,39 @@ pub(crate) struct Progress {
     changes: u64,
     /// How many of them each peer had when that was last known.
     received: BTreeMap<NodeId, u64>,
+    /// How many of the changes came from peers.
+    of_peers: u64,
+    /// How many of the others, which clients have made, are known to be at some peer. `None` until this was first noted for
+    /// a peer of this shard, at the latest when its link closes.
+    shared: Option<u64>,
 }
 
 impl Progress {
     /// So many entries have changed here.
     pub(crate) const fn changed(&mut self, entries: u64) {
         self.changes += entries;
+    }
+
+    /// So many entries have changed here, because a peer has sent them.
+    pub(crate) const fn merged(&mut self, entries: u64) {
+        self.changes += entries;
+        self.of_peers += entries;
+    }
+
+    /// A peer of this shard lacks at most the last changes of clients. `None` if it may lack all.
+    pub(crate) fn shared_all_but(&mut self, last: Option<u64>) {
+        let shared = last.map_or(0, |last| (self.changes - self.of_peers).saturating_sub(last));
+        self.shared = self.shared.max(Some(shared));
+    }
+
+    /// Whether the progress of a peer of this shard has ever been noted.
+    pub(crate) const fn has_had_peer(&self) -> bool {
+        self.shared.is_some()
+    }
+
+    /// How many changes of clients no peer is known to have.
+    pub(crate) fn unshared(&self) -> u64 {
+        self.changes - self.of_peers - self.shared.unwrap_or(0)
     }
 
     /// A peer has all changes up to now, except for the last ones.

@@ -18,6 +18,7 @@ use crate::limits::{BACKLOG_TIMEOUT, MEMBER_LINK_TIMEOUT};
 impl Peers {
     /// Stops sending to a peer, and keeps the entries that the peer has not acknowledged.
     pub(super) fn suspend(&mut self, node: NodeId) {
+        self.note_shared(node);
         let Some(receiver) = self.receivers.remove(&node) else { return };
         self.schedule.cancel(node);
         if receiver.is_same_shard {

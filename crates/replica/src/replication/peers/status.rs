@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::readiness::{CATCHING_UP, STALLED};
-use super::{Peers, root_digests};
+use super::{Peers, Receiver, root_digests};
 use crate::cluster::member::{Direction, NodeId, Peer};
 use crate::limits::{LAG_IN_SYNC_MAX, SETTLING_TIME};
 
@@ -82,6 +82,14 @@ impl PeerStatus {
     }
 }
 
+impl Receiver {
+    /// At most how many entries the peer lacks, if that is known.
+    fn lacking(&self) -> Option<u64> {
+        let is_known = self.pending_rounds == 0 && !self.outbox.is_transferring();
+        is_known.then(|| self.outbox.entries() as u64)
+    }
+}
+
 impl Peers {
     pub(crate) const fn metrics(&self) -> RepairMetrics {
         self.metrics
@@ -127,8 +135,28 @@ impl Peers {
         for (&node, receiver) in &self.receivers {
             if receiver.pending_rounds == 0 && receiver.is_same_shard {
                 self.progress.received_all_but(node, receiver.outbox.entries() as u64);
+                self.progress.shared_all_but(receiver.lacking());
             }
         }
+    }
+
+    /// Remembers how many changes of clients a peer has, because that is no longer known once its link has broken.
+    pub(super) fn note_shared(&mut self, node: NodeId) {
+        if let Some(receiver) = self.receivers.get(&node).filter(|it| it.is_same_shard) {
+            self.progress.shared_all_but(receiver.lacking());
+        }
+    }
+
+    /// See [`Replica::unshared_changes`](crate::replica::Replica::unshared_changes).
+    pub(crate) fn unshared_changes(&self, had_peers_before: bool) -> u64 {
+        let has_had_peer = self.progress.has_had_peer() || self.of_this_shard().next().is_some();
+        // A node that has met only other shards is the only one of its own, as far as it knows.
+        let is_cut_off = had_peers_before && self.first_link.is_none();
+        if !has_had_peer && !is_cut_off {
+            return 0;
+        }
+        let linked = self.receivers.values().filter(|it| it.is_same_shard);
+        linked.filter_map(Receiver::lacking).fold(self.progress.unshared(), u64::min)
     }
 
     /// About how many changes each peer is missing. Peers of which that is unknown are left out.
