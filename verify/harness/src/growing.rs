@@ -83,8 +83,19 @@ impl Growing {
 
     /// Starts nodes of a shard, and waits until the cluster is complete. Those of shard `0` get no `--shard`.
     pub fn add(&mut self, shard: &str, count: usize, more: &[&str]) {
+        self.add_each(shard, count, |_, setup| setup.with(more));
+    }
+
+    /// Like [`Self::add`], but the first node of the shard is in `zone-1`, the second one in `zone-2`, and so on.
+    pub fn add_in_zones(&mut self, shard: &str, count: usize, more: &[&str]) {
+        self.add_each(shard, count, |number, setup| {
+            setup.with(more).with(&["--zone", &format!("zone-{number}")])
+        });
+    }
+
+    fn add_each(&mut self, shard: &str, count: usize, adapt: impl Fn(usize, Setup) -> Setup) {
         for number in 1..=count {
-            let mut setup = Setup::new(&format!("{shard}-{number}"), &self.folder).with(more);
+            let mut setup = adapt(number, Setup::new(&format!("{shard}-{number}"), &self.folder));
             if shard != "0" {
                 setup = setup.with(&["--shard", shard]);
             }

@@ -29,8 +29,7 @@ pub enum Pattern {
         /// The number of the first user.
         first: usize,
     },
-    /// A client sends the requests of one user after the other. Every fourth user is linearizable, and reads the like
-    /// back, so the cluster needs voters.
+    /// A client sends the requests of one user after the other.
     InOrder {
         /// The number of the first user.
         first: usize,
@@ -49,6 +48,9 @@ pub struct Options {
     pub clients: usize,
     /// Whether a failed request is sent once more, to another target.
     pub retries: bool,
+    /// Whether every fourth user of [`Pattern::InOrder`] is linearizable, and reads the like back. The cluster then needs
+    /// voters.
+    pub linearizable: bool,
     /// How long a client waits for a response.
     pub timeout: Duration,
     /// The pause of a client after each turn, so that a test does not depend on the speed of the machine.
@@ -63,6 +65,7 @@ impl Options {
             pattern: Pattern::Shuffled { first },
             clients: 16,
             retries: false,
+            linearizable: false,
             timeout: Duration::from_millis(500),
             pause: Duration::from_millis(8),
         }
@@ -74,6 +77,7 @@ impl Options {
             pattern: Pattern::InOrder { first },
             clients: 8,
             retries: true,
+            linearizable: true,
             timeout: Duration::from_secs(10),
             pause: Duration::from_millis(4),
         }
@@ -85,6 +89,7 @@ impl Options {
             pattern: Pattern::Toggles(stock),
             clients: 0,
             retries: false,
+            linearizable: false,
             timeout: TIMEOUT,
             pause: Duration::from_millis(15),
         }

@@ -15,7 +15,7 @@ use crate::random::Random;
 use crate::record::Ids;
 use crate::stock::Stock;
 
-/// One in this many users of [`Pattern::InOrder`] is linearizable.
+/// One in this many users of [`Pattern::InOrder`] is linearizable, if the options ask for that.
 const LINEARIZABLE_EVERY: usize = 4;
 
 /// The most clicks on one like of [`Pattern::Toggles`].
@@ -129,8 +129,7 @@ impl Client {
     }
 
     fn is_linearizable(&self, like: usize) -> bool {
-        matches!(self.shared.options.pattern, Pattern::InOrder { .. })
-            && like.is_multiple_of(LINEARIZABLE_EVERY)
+        self.shared.options.linearizable && like.is_multiple_of(LINEARIZABLE_EVERY)
     }
 
     fn like_path(&self, like: usize, seen: Option<u32>) -> String {
