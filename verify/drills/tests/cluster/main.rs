@@ -10,6 +10,7 @@ mod memory;
 mod rolling;
 mod shards;
 mod moving;
+mod zones;
 #[cfg(target_os = "linux")]
 mod partition;
 mod cut_links;
