@@ -1,5 +1,6 @@
 //! Shards are opened and closed while the cluster serves.
 
+mod copies;
 mod growth;
 mod once;
 #[cfg(target_os = "linux")]
