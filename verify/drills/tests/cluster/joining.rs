@@ -9,7 +9,7 @@ use likewise_harness::process::free_address;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 /// Longer than a node looks for peers before it starts without them.
-const ALONE_TIME: Duration = Duration::from_secs(12);
+pub(crate) const ALONE_TIME: Duration = Duration::from_secs(12);
 
 fn assert_not_ready(node: &Node, path: &str, why: &str) {
     let (status, body) = fetch(&format!("{}{path}", node.url)).unwrap();

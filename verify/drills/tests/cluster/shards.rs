@@ -2,15 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::time::{Duration, Instant};
 
 use likewise_harness::binary::{keygen, run};
-use likewise_harness::client::agent;
+use likewise_harness::bulk::write_all;
+use likewise_harness::client::{agent, fetch};
 use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::load::Load;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::record::{POSTS, Record};
 use likewise_harness::wait::{DETECTION_TIMEOUT, TIMEOUT, check, wait_until};
 
+use super::joining::ALONE_TIME;
 #[cfg(target_os = "linux")]
 use super::{network::Network, partition};
 
@@ -130,6 +133,41 @@ fn the_posts_of_other_shards_go_on_without_a_shard() {
     load.set_targets(urls(&nodes));
     load.wait_for_writes(WRITES);
     assert_exactly(&nodes, &load.stop());
+}
+
+/// The node that is down has all likes of its shard, so the zeros of the empty node would be wrong answers.
+#[test]
+fn an_empty_node_does_not_answer_for_its_shard_while_the_other_node_is_down() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut nodes = start(folder.path(), &["a", "b"], 2);
+    let mut record = Record::default();
+    write_all(&nodes[0], 0, WRITES, &mut record);
+    assert_exactly(&nodes, &record);
+    let [a1, b1, _, b2] = &mut nodes[..] else { unreachable!() };
+    // Equal digests don't show that the likes have reached the disk of b1.
+    b2.wait_until_replicated();
+    let id = b1.id();
+    b1.kill();
+    b2.wipe();
+    b2.restart();
+    a1.wait_until_member(&id, "down");
+    let began = Instant::now();
+    while began.elapsed() < ALONE_TIME {
+        for (node, path) in [(&*a1, "/v1/total"), (&*b2, "/readyz")] {
+            let (status, body) = fetch(&format!("{}{path}", node.url)).unwrap();
+            assert_eq!(status, 503, "{path} at {}: {body}", node.setup.name);
+        }
+        std::thread::sleep(Duration::from_millis(200));
+    }
+    b1.restart();
+    wait_until_formed(&nodes.iter().collect::<Vec<_>>());
+    for node in &nodes {
+        wait_until("all posts can be read", TIMEOUT, || {
+            let statuses = statuses(node);
+            check(statuses.iter().all(|&status| status == 200), || format!("{statuses:?}"))
+        });
+    }
+    assert_exactly(&nodes, &record);
 }
 
 #[cfg(target_os = "linux")]

@@ -19,6 +19,7 @@ mod keyed_cluster;
 mod kills;
 mod full_disk;
 mod read_only;
+mod closed_shard;
 mod damage;
 mod slow_disk;
 #[cfg(target_os = "linux")]
@@ -55,6 +56,7 @@ const DRILLS: &[Drill] = &[
     kills::THREE,
     full_disk::FULL,
     read_only::READ_ONLY,
+    closed_shard::FAILED_DISK,
     damage::FILES,
     damage::SNAPSHOTS,
     damage::REJOIN,

@@ -14,7 +14,7 @@ pub(crate) const READ_ONLY: Drill = Drill {
 };
 
 /// Space for a few segments of 16 MiB.
-const DISK_BYTES: u64 = 96 << 20;
+pub(crate) const DISK_BYTES: u64 = 96 << 20;
 
 const WRITES: usize = 100;
 
