@@ -11,6 +11,7 @@
 //! - `moving`: latency and bytes while shards are opened and closed.
 //! - `visitors`: how much one abusive visitor delays other users.
 //! - `visibility`, `rate`, `bootstrap`, `idle`, `consistency`, `shards` and `reserve`: see [`replication`].
+//! - `copies`: likes with `--min-copies 2`, next to one copy and to `consistency=quorum`.
 //! - `baseline`: likes and counts next to the binary in `LIKEWISE_BENCH_BASELINE`.
 //!
 //! `LIKEWISE_BINARY` names another binary to measure. `LIKEWISE_BENCH_LIKES` is the size of the data, a million by
@@ -45,6 +46,7 @@ mod import;
 mod moving;
 mod visitors;
 mod replication;
+mod copies;
 mod baseline;
 
 use std::path::Path;
@@ -93,7 +95,7 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Part = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Part); 16] = [
+const PARTS: [(&str, Part); 17] = [
     ("comparison", comparison::run),
     ("scaling", scaling::run),
     ("kinds", kinds::run),
@@ -109,6 +111,7 @@ const PARTS: [(&str, Part); 16] = [
     ("consistency", |folder, scale| replication::consistency::run(folder, scale.cluster)),
     ("shards", |folder, scale| replication::shards::run(folder, scale.cluster)),
     ("reserve", |folder, scale| replication::reserve::run(folder, scale.cluster)),
+    ("copies", copies::run),
     ("baseline", baseline::run),
 ];
 
