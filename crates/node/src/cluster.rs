@@ -22,6 +22,7 @@
 //! | [`handshake`], [`stream`] | open an encrypted link, and frame the messages on it |
 //! | [`shards`], [`moves`] | the shards as this node sees them; opening and closing one |
 //! | [`verdict`] | whether the cluster is in sync |
+//! | [`copies`] | whether enough zones can store writes, and what an operator should know about that |
 //!
 //! Each node opens a link to each member, so two nodes have two links. A node sends its changes only over the link
 //! that it has opened, from an outbox. Without a link, the outbox is a bounded backlog that waits for the next one:
@@ -47,6 +48,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
+use likewise_replica::cluster::copies::CopySettings;
 use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::PEERS_MAX;
@@ -88,6 +90,7 @@ pub mod metrics;
 pub mod shards;
 pub mod moves;
 pub mod verdict;
+pub mod copies;
 mod log_limiter;
 pub mod faults;
 
@@ -168,6 +171,8 @@ pub struct MemberView {
     pub uptime: Option<Duration>,
     /// The name of its shard, if there are several and it has told us.
     pub shard: Option<String>,
+    /// Its zone and its `min-copies`, if it has told us.
+    pub copies: Option<CopySettings>,
     /// The state of the links with it; `None` if there is none.
     pub link: Option<PeerStatus>,
     /// Whether it is in sync with this node. `None` if it has left, or if this cluster is so large that not all nodes
@@ -300,7 +305,7 @@ impl Cluster {
         let are_all_linked = members.len() <= PEERS_MAX;
         let (own, has_shards) = (&shared.node.own_shard().shard, self.has_shards());
         let others = members.into_iter().map(|member| {
-            let NodeMetadata { version, uptime, shard } =
+            let NodeMetadata { version, uptime, shard, copies } =
                 shared.peer_metadata.of(member.identity.node);
             let (since, link) =
                 (shared.started() + member.since, peers.remove(&member.identity.node));
@@ -317,6 +322,7 @@ impl Cluster {
                 version,
                 uptime: uptime.filter(|_| member.state == MemberState::Alive),
                 shard: shard.filter(|_| has_shards).map(String::from),
+                copies: link.as_ref().map(|link| link.peer.copies.clone()).or(copies),
                 sync: sync.filter(|_| are_all_linked || link.is_some()),
                 is_stalled: link.as_ref().is_some_and(|link| link.is_stalled),
                 link,
@@ -332,7 +338,7 @@ impl Cluster {
 
     fn local_member(&self) -> MemberView {
         let shared = &self.0;
-        let NodeMetadata { version, uptime, shard } = shared.metadata();
+        let NodeMetadata { version, uptime, shard, copies } = shared.metadata();
         MemberView {
             node: shared.me.node,
             is_self: true,
@@ -345,6 +351,7 @@ impl Cluster {
             version,
             uptime,
             shard: shard.filter(|_| self.has_shards()).map(String::from),
+            copies,
             link: None,
             sync: Some(match shared.node.is_catching_up() || shared.node.is_behind() {
                 true => SyncState::CatchingUp,
@@ -450,7 +457,11 @@ impl Shared {
 
     /// The metadata that this node sends to its peers.
     fn metadata(&self) -> NodeMetadata {
-        NodeMetadata::of_this_process(self.began, Some(self.node.own_shard().shard.clone()))
+        NodeMetadata::of_this_process(
+            &self.me,
+            self.began,
+            Some(self.node.own_shard().shard.clone()),
+        )
     }
 
     /// Keeps the metadata that a node sent when a link to it opened.

@@ -104,7 +104,7 @@ struct Shared {
     name: String,
     state: Arc<State>,
     turns: Turns<EventLoop>,
-    /// Merges writes on the threads of their clients. `None` in a cluster with voters.
+    /// Merges writes on the threads of their clients. `None` with voters, and if writes wait for copies.
     shared_batch: Option<Arc<SharedBatch>>,
     queued: AtomicU64,
     shed: AtomicU64,
@@ -219,7 +219,8 @@ impl Node {
     /// Starts the node thread over a recovered state, and the journal thread if there is a `journal`. Without
     /// one, all likes are lost when the process ends.
     ///
-    /// The node becomes ready once it has caught up with a peer, or when [`Self::skip_catch_up`] is called.
+    /// The node becomes ready once it has caught up with a peer, or when [`Self::skip_catch_up`] is called. It has no zone,
+    /// and waits for no copies: [`Self::start_as`] takes these settings.
     ///
     /// # Panics
     /// If the system can't start a thread.
@@ -231,6 +232,21 @@ impl Node {
         journal: Option<Journal<D>>,
         role: Role,
     ) -> (Self, NodeThread) {
+        Self::start_as(&Peer::named(me, name), state, journal, role)
+    }
+
+    /// Like [`Self::start`], with the id, the name and the settings of copies that `peer` tells other nodes.
+    ///
+    /// # Panics
+    /// If the system can't start a thread.
+    #[must_use]
+    pub fn start_as<D: Disk>(
+        peer: &Peer,
+        state: Arc<State>,
+        journal: Option<Journal<D>>,
+        role: Role,
+    ) -> (Self, NodeThread) {
+        let (me, name) = (peer.node, peer.name.clone());
         let (queue, events) = std_mpsc::channel();
         let (start, started) = std_mpsc::channel::<EventLoop>();
         let run = move || {
@@ -252,7 +268,7 @@ impl Node {
             None => changes.clone(),
         };
         let writer = journal.map(|journal| start_writer(journal, state.clone(), &events));
-        let replica = Replica::new(me, state.clone());
+        let replica = Replica::new(me, state.clone()).with_copies(peer.copies.clone());
         let (replica, own_shard) = role.assign(replica, me);
         let node = Self(Arc::new(Shared {
             me: Followed::new(me.0, &name),
@@ -265,7 +281,7 @@ impl Node {
             journal: writer.as_ref().map(Writer::stats),
             persisting: Persisting::default(),
             read_only: Mutex::new(None),
-            readiness: Readiness::default(),
+            readiness: Readiness::new(replica.copy_status()),
             memory_limit: OnceLock::new(),
             memory: Mutex::default(),
             next_link: AtomicU64::new(0),

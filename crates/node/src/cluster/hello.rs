@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use likewise_replica::cluster::copies::{CopySettings, Storage};
 use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::shard::{OwnShard, Shard, Shards};
 use likewise_state::digest::{Digest, DigestKey};
@@ -46,6 +47,18 @@ pub(crate) struct Hello {
     /// Whether it takes part when slots move. Nodes with voters don't.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     can_move: bool,
+    /// Its zone. Left out by a node that is a zone of its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    zone: Option<String>,
+    /// How many zones must have a write before it acknowledges the write. Left out if that is 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    min_copies: Option<usize>,
+    /// Whether it syncs each change to disk before it acknowledges the change.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    syncs: bool,
+    /// Whether it has no data folder.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    in_memory: bool,
 }
 
 /// Why a hello was rejected.
@@ -84,6 +97,10 @@ impl Hello {
             shards: own.list.as_ref().map(hash),
             shard: (*own != OwnShard::default()).then(|| own.shard.to_string()),
             can_move: me.can_move,
+            zone: me.copies.zone.clone(),
+            min_copies: (me.copies.min_copies > 1).then_some(me.copies.min_copies),
+            syncs: me.copies.storage == Storage::SyncedDisk,
+            in_memory: me.copies.storage == Storage::Memory,
         }
     }
 
@@ -100,7 +117,6 @@ impl Hello {
         let hello: Self = serde_json::from_slice(bytes).map_err(HelloError::Parse)?;
         let node = u64::from_str_radix(&hello.node, 16).ok().filter(|&node| node != 0);
         let node = NodeId(node.ok_or(HelloError::Field("node"))?);
-        let is_text = |text: &str| text.len() <= TEXT_BYTES_MAX && !text.contains(char::is_control);
         if hello.name.is_empty() || !is_text(&hello.name) {
             return Err(HelloError::Field("name"));
         }
@@ -121,13 +137,47 @@ impl Hello {
         {
             return Err(HelloError::OtherShards);
         }
+        let copies = hello.copies()?;
         // Only people read the version, so an invalid one is dropped and does not break the link.
         let version = hello.version.filter(|version| is_text(version));
         let uptime = hello.up_ms.map(Duration::from_millis);
-        let metadata = NodeMetadata { version, uptime, shard: Some(shard.clone()) };
+        let metadata = NodeMetadata {
+            version,
+            uptime,
+            shard: Some(shard.clone()),
+            copies: Some(copies.clone()),
+        };
         let Self { name, http, incarnation, takes_contexts, can_move, .. } = hello;
-        Ok((Peer { node, name, http, incarnation, takes_contexts, shard, can_move }, metadata))
+        Ok((
+            Peer { node, name, http, incarnation, takes_contexts, shard, can_move, copies },
+            metadata,
+        ))
     }
+
+    /// The settings of copies. The promise of `min-copies` rests on them, so an invalid one breaks the link.
+    fn copies(&self) -> Result<CopySettings, HelloError> {
+        if self.zone.as_deref().is_some_and(|zone| zone.is_empty() || !is_text(zone)) {
+            return Err(HelloError::Field("zone"));
+        }
+        if self.min_copies == Some(0) {
+            return Err(HelloError::Field("min_copies"));
+        }
+        let storage = match (self.in_memory, self.syncs) {
+            (true, true) => return Err(HelloError::Field("syncs")),
+            (true, false) => Storage::Memory,
+            (false, false) => Storage::Disk,
+            (false, true) => Storage::SyncedDisk,
+        };
+        Ok(CopySettings {
+            zone: self.zone.clone(),
+            min_copies: self.min_copies.unwrap_or(1),
+            storage,
+        })
+    }
+}
+
+fn is_text(text: &str) -> bool {
+    text.len() <= TEXT_BYTES_MAX && !text.contains(char::is_control)
 }
 
 /// The hash of a list of shards as text.
@@ -149,6 +199,7 @@ mod tests {
             takes_contexts,
             shard: Default::default(),
             can_move: false,
+            copies: CopySettings::default(),
         }
     }
 
@@ -191,6 +242,7 @@ mod tests {
                 version: Some(version.to_owned()),
                 uptime,
                 shard: Some(Shard::default()),
+                copies: Some(CopySettings::default()),
             };
             let hello =
                 Hello::new(&peer(1, "a", false), metadata.clone(), &key, &OwnShard::default())
@@ -218,7 +270,11 @@ mod tests {
             read,
             (
                 peer(0xab, "likes-0", false),
-                NodeMetadata { shard: Some(Shard::default()), ..NodeMetadata::default() }
+                NodeMetadata {
+                    shard: Some(Shard::default()),
+                    copies: Some(CopySettings::default()),
+                    ..NodeMetadata::default()
+                }
             )
         );
         assert_eq!(String::from_utf8(hello(0xab, "likes-0")).unwrap(), before);
@@ -249,6 +305,35 @@ mod tests {
         ] {
             assert_eq!(shard_of(one, other), fits.then(|| one.shard.clone()));
             assert_eq!(shard_of(other, one), fits.then(|| other.shard.clone()));
+        }
+    }
+
+    #[test]
+    fn the_settings_of_copies_round_trip() {
+        let (key, own) = (DigestKey::of_cluster("c"), OwnShard::default());
+        for (zone, min_copies, storage, end) in [
+            (Some("z"), 2, Storage::SyncedDisk, r#","zone":"z","min_copies":2,"syncs":true}"#),
+            (Some("z"), 1, Storage::Disk, r#","zone":"z"}"#),
+            (None, 1, Storage::Memory, r#","in_memory":true}"#),
+        ] {
+            let copies = CopySettings { zone: zone.map(str::to_owned), min_copies, storage };
+            let sent = Peer { copies, ..peer(1, "a", false) };
+            let hello = Hello::new(&sent, NodeMetadata::default(), &key, &own).encode();
+            assert!(hello.ends_with(end.as_bytes()), "{}", String::from_utf8_lossy(&hello));
+            assert_eq!(Hello::read(&hello, &key, &own).unwrap().0, sent);
+        }
+    }
+
+    #[test]
+    fn invalid_settings_of_copies_are_refused() {
+        for (fields, name) in [
+            (r#"{"zone":"","#, "`zone`"),
+            (r#"{"zone":"a\nb","#, "`zone`"),
+            (r#"{"min_copies":0,"#, "`min_copies`"),
+            (r#"{"syncs":true,"in_memory":true,"#, "`syncs`"),
+        ] {
+            let text = String::from_utf8(hello(1, "a")).unwrap().replacen('{', fields, 1);
+            assert!(problem(text.as_bytes()).contains(name), "{text}");
         }
     }
 

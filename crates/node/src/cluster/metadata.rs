@@ -1,10 +1,11 @@
-//! The release, the uptime and the shard of each node, as nodes report them when a link opens. They are shown to operators,
-//! and nothing depends on them.
+//! The release, the uptime, the shard and the zone of each node, as nodes report them when a link opens. They are shown to
+//! operators, and nothing depends on them.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use likewise_replica::cluster::member::NodeId;
+use likewise_replica::cluster::copies::CopySettings;
+use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::shard::Shard;
 use parking_lot::Mutex;
 
@@ -17,13 +18,20 @@ pub(crate) struct NodeMetadata {
     pub(crate) uptime: Option<Duration>,
     /// Its shard, once it has told it.
     pub(crate) shard: Option<Shard>,
+    /// Its zone and its `min-copies`, once it has told them.
+    pub(crate) copies: Option<CopySettings>,
 }
 
 impl NodeMetadata {
-    /// The metadata of this process, which has `started` then.
-    pub(crate) fn of_this_process(started: Instant, shard: Option<Shard>) -> Self {
+    /// The metadata of this process, which is the node `me` and has `started` then.
+    pub(crate) fn of_this_process(me: &Peer, started: Instant, shard: Option<Shard>) -> Self {
         let version = env!("CARGO_PKG_VERSION").to_owned();
-        Self { version: Some(version), uptime: Some(started.elapsed()), shard }
+        Self {
+            version: Some(version),
+            uptime: Some(started.elapsed()),
+            shard,
+            copies: Some(me.copies.clone()),
+        }
     }
 }
 
@@ -61,8 +69,11 @@ mod tests {
     fn the_uptime_grows_and_former_members_are_removed() {
         let peers = PeerMetadata::default();
         let hour = Duration::from_secs(3_600);
-        let metadata =
-            NodeMetadata { version: Some("1.2.3".to_owned()), uptime: Some(hour), shard: None };
+        let metadata = NodeMetadata {
+            version: Some("1.2.3".to_owned()),
+            uptime: Some(hour),
+            ..NodeMetadata::default()
+        };
         peers.keep(NodeId(1), metadata.clone(), |_| true);
         let now = peers.of(NodeId(1));
         assert_eq!(now.version, metadata.version);

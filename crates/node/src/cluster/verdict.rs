@@ -172,7 +172,7 @@ fn name(member: &MemberView) -> String {
     })
 }
 
-fn names(members: &[&MemberView]) -> String {
+pub(super) fn names(members: &[&MemberView]) -> String {
     listed(members.iter().map(|member| name(member)))
 }
 
@@ -210,12 +210,12 @@ pub(super) fn age(since: SystemTime) -> Duration {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use likewise_replica::cluster::member::{NodeId, Peer};
 
     use super::*;
 
-    pub(super) fn member(number: u64, sync: Option<SyncState>, missing: Option<u64>) -> MemberView {
+    pub(crate) fn member(number: u64, sync: Option<SyncState>, missing: Option<u64>) -> MemberView {
         MemberView {
             node: NodeId(number),
             is_self: number == 0,
@@ -228,6 +228,7 @@ mod tests {
             version: None,
             uptime: None,
             shard: None,
+            copies: None,
             link: None,
             sync,
             missing,

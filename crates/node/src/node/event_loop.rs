@@ -25,6 +25,7 @@ use std::time::{Duration, Instant};
 use likewise_journal::error::JournalError;
 use likewise_journal::placement::Placement;
 use likewise_journal::writer::{self, Writer};
+use likewise_replica::cluster::copies::CopyStatus;
 use likewise_replica::cluster::member::LinkId;
 use likewise_replica::input::Input;
 use likewise_replica::output::{BatchId, Output};
@@ -89,6 +90,8 @@ pub(super) struct EventLoop {
     repair: RepairMetrics,
     /// The voter status that was published last.
     standing: Option<VoterStatus>,
+    /// The status of copies that was published last.
+    copies: CopyStatus,
     /// The numbers of moves and of layouts that were published last.
     moves: u64,
     layouts: u64,
@@ -126,6 +129,7 @@ impl EventLoop {
         Self {
             replica,
             standing: None,
+            copies: CopyStatus::default(),
             node,
             writer,
             started: Instant::now(),
@@ -237,6 +241,11 @@ impl EventLoop {
         }
         if self.replica.is_behind() != self.node.is_behind() {
             shared.readiness.behind.fetch_not(Ordering::Relaxed);
+        }
+        let copies = self.replica.copy_status();
+        if self.copies != copies {
+            self.node.publish_copies(self.copies, copies);
+            self.copies = copies;
         }
         if self.layouts != shared.directory.layouts() {
             // Open event streams check for this when they wake up.

@@ -2,8 +2,10 @@
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
+use likewise_replica::cluster::copies::CopyStatus;
 use likewise_replica::input::Input;
 use likewise_replica::request::memory::Memory;
+use parking_lot::Mutex;
 
 use super::{Event, Node};
 use crate::memory::{self, MemoryLimit, MemoryUsage};
@@ -11,7 +13,7 @@ use crate::memory::{self, MemoryLimit, MemoryUsage};
 /// Readiness of the node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
-    /// Whether the node is ready for reads, and its disk takes writes.
+    /// Whether the node is ready for reads, its disk takes writes, and it reaches the zones that must store them.
     pub ready: bool,
     /// Whether load balancers should send reads here.
     pub readable: bool,
@@ -30,6 +32,14 @@ pub(super) struct Readiness {
     pub(super) had_peers_before: AtomicBool,
     pub(super) caught_up: AtomicBool,
     pub(super) behind: AtomicBool,
+    copies: Mutex<CopyStatus>,
+}
+
+impl Readiness {
+    /// A node that lacks copies at its start must not look ready before the first turn of its event loop.
+    pub(super) fn new(copies: CopyStatus) -> Self {
+        Self { copies: Mutex::new(copies), ..Self::default() }
+    }
 }
 
 impl Node {
@@ -42,13 +52,40 @@ impl Node {
         let full = self.memory().and_then(|(level, usage)| memory::problem(level, usage));
         let readable = unreadable.is_none();
         let writable = read_only.is_none();
-        let problems: Vec<String> = [unreadable, read_only, full].into_iter().flatten().collect();
+        let shortage = self.copy_status().shortage().map(|shortage| shortage.to_string());
+        let ready = readable && writable && shortage.is_none();
+        let problems: Vec<String> =
+            [unreadable, read_only, shortage, full].into_iter().flatten().collect();
         let detail = if problems.is_empty() {
             "recovered and writable".to_owned()
         } else {
             problems.join("; ")
         };
-        Status { ready: readable && writable, readable, writable, detail }
+        Status { ready, readable, writable, detail }
+    }
+
+    /// Whether the node can make the copies that its settings ask for.
+    #[must_use]
+    pub fn copy_status(&self) -> CopyStatus {
+        *self.0.readiness.copies.lock()
+    }
+
+    /// Publishes a new status of copies, and tells the operator when a shortage begins or ends.
+    pub(super) fn publish_copies(&self, before: CopyStatus, now: CopyStatus) {
+        *self.0.readiness.copies.lock() = now;
+        match (before.shortage(), now.shortage()) {
+            // A node that stops closes its links itself.
+            (None, Some(shortage)) if !self.is_draining() => {
+                tracing::warn!("writes are refused, and reads go on: {shortage}");
+            }
+            (Some(_), None) => {
+                tracing::info!(
+                    zones = now.reachable,
+                    "this node reaches enough zones, and takes writes"
+                );
+            }
+            _ => {}
+        }
     }
 
     /// Why this node may lack many of the likes that its peers have, if it may.
