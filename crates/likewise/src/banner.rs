@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use likewise_access::AccessSettings;
 use likewise_journal::recovery::Recovery;
+use likewise_replica::cluster::copies::CopySettings;
 use likewise_state::state::Totals;
 
 use crate::{Config, Server};
@@ -25,6 +26,8 @@ pub struct Banner<'a> {
     pub access: &'a AccessSettings,
     /// The address for other nodes, if it is in a cluster.
     pub cluster: Option<SocketAddr>,
+    /// Its zone, and how many zones must have a write.
+    pub copies: &'a CopySettings,
     /// The data folder, or `None` for a node in memory.
     pub data: Option<&'a Path>,
     /// What was recovered from there.
@@ -70,6 +73,12 @@ impl fmt::Display for Banner<'_> {
         if let Some(address) = self.cluster {
             writeln!(f, "  cluster  {address}")?;
         }
+        if let Some(zone) = &self.copies.zone {
+            writeln!(f, "  zone     {zone}")?;
+        }
+        if self.copies.min_copies > 1 {
+            writeln!(f, "  copies   each write waits for {} zones", self.copies.min_copies)?;
+        }
         match (self.data, self.recovery) {
             (Some(folder), Some(recovery)) => {
                 write!(f, "  data     {} · ", folder.display())?;
@@ -104,6 +113,7 @@ impl<'a> Banner<'a> {
             tls: config.edge.tls.is_some(),
             access: &config.access,
             cluster: server.cluster_address(),
+            copies: &config.copies,
             data: config.data.as_deref(),
             recovery: server.recovery(),
             totals: server.node().state().totals(),
@@ -124,6 +134,8 @@ impl Banner<'_> {
             url = url(self.address, self.tls),
             redis = self.redis.map(|address| redis_url(address, self.tls)),
             cluster = self.cluster.map(|address| address.to_string()),
+            zone = self.copies.zone.as_deref(),
+            min_copies = self.copies.min_copies,
             data = self.data.map(|folder| folder.display().to_string()),
             likes = self.totals.likes,
             posts = self.totals.posts,
@@ -199,6 +211,7 @@ mod tests {
             tls: false,
             access: &AccessSettings::default(),
             cluster: None,
+            copies: &CopySettings::default(),
             data: None,
             recovery: None,
             totals: Totals::default(),

@@ -13,6 +13,7 @@ use likewise_journal::journal::Durability;
 use likewise_journal::limits::NODE_BYTES_MAX;
 use likewise_node::cluster::handshake::Versions;
 use likewise_node::traces::config::TraceConfig;
+use likewise_replica::cluster::copies::CopySettings;
 use likewise_replica::cluster::shard::OwnShard;
 use likewise_replica::cluster::voters::Voters;
 use likewise_server::budgets::VisitorLimits;
@@ -33,6 +34,7 @@ mod visitors;
 mod budgets;
 pub mod edge;
 mod cluster;
+mod copies;
 mod votes;
 mod shards;
 pub mod tracing;
@@ -73,6 +75,8 @@ pub struct Config {
     pub memory_max: u64,
     /// The nodes of its shard that a new node waits for, including itself.
     pub expect_nodes: usize,
+    /// The zone of this node, and how many zones must have a write.
+    pub copies: CopySettings,
     /// The name of the cluster.
     pub cluster_name: String,
     /// How to reach other nodes, or `None` for a single node.
@@ -156,6 +160,8 @@ impl Config {
         let kinds = visitors::kinds(&settings)?;
         let traces = tracing::traces(&settings)?;
         let expect_nodes = cluster::expect_nodes(&settings)?;
+        let durability = durability(settings.durability.as_deref().expect(set))?;
+        let copies = copies::copies(&settings, durability)?;
         let erase_within = erase_within(&settings.erase_within.expect(set))?;
         let in_memory = settings.in_memory.expect(set);
         let data = settings.data.expect(set);
@@ -176,11 +182,12 @@ impl Config {
             http: address("http", &settings.http.expect(set))?,
             redis: settings.redis.as_deref().map(|value| address("redis", value)).transpose()?,
             data: (!in_memory).then_some(data),
-            durability: durability(&settings.durability.expect(set))?,
+            durability,
             erase_within,
             keep_changes: keep_changes(settings.keep_changes.as_deref(), erase_within)?,
             memory_max,
             expect_nodes,
+            copies,
             cluster_name: name("cluster-name", settings.cluster_name.expect(set))?,
             access,
             kinds,

@@ -112,7 +112,7 @@ impl Server {
         anonymous_secret::provide(&mut access, &config, &secret)?;
         let me = me(&config, recovery.as_ref(), address)?;
         let role = role(&config, recovery.as_ref(), &me, &state)?;
-        let (node, thread) = Node::start(me.node, me.name.clone(), state, journal, role);
+        let (node, thread) = Node::start_as(&me, state, journal, role);
         configure(&node, &config)?;
         let name = config.cluster_name.clone();
         let cluster = match bound {
@@ -281,6 +281,7 @@ fn me(config: &Config, recovery: Option<&Recovery>, http: SocketAddr) -> Result<
         takes_contexts: config.traces.is_some(),
         shard: config.own_shard.shard.clone(),
         can_move: config.voters.is_none(),
+        copies: config.copies.clone(),
     })
 }
 

@@ -89,6 +89,16 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_EXPECT_NODES", value_name = "COUNT")]
     pub expect_nodes: Option<u32>,
 
+    /// Zones that must have a write on disk before it is acknowledged, from 1 to 8 and the same on all nodes. A node that
+    /// reaches fewer zones refuses writes. Use 2 with three nodes
+    #[arg(long, env = "LIKEWISE_MIN_COPIES", value_name = "COUNT")]
+    pub min_copies: Option<u32>,
+
+    /// Failure domain of this node, such as its rack or its availability zone; nodes of one zone count as one copy. Unless
+    /// set, the node is a zone of its own
+    #[arg(long, env = "LIKEWISE_ZONE", value_name = "NAME")]
+    pub zone: Option<String>,
+
     /// File with the secret key of the cluster, the same on all nodes; `likewise keygen` creates one
     #[arg(long, env = "LIKEWISE_CLUSTER_KEY_FILE", value_name = "FILE")]
     pub cluster_key_file: Option<PathBuf>,
@@ -317,6 +327,7 @@ impl Settings {
             erase_within: Some("24h".to_owned()),
             cluster_name: Some("likewise".to_owned()),
             expect_nodes: Some(1),
+            min_copies: Some(1),
             insecure: Some(false),
             consistency: Some(Consistency::Local.as_str().to_owned()),
             anonymous: Some(false),

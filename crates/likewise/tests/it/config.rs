@@ -7,6 +7,7 @@ use likewise::Config;
 use likewise::config::settings::Settings;
 use likewise_harness::binary;
 use likewise_harness::node::Node;
+use likewise_replica::cluster::copies::{CopySettings, Storage};
 use likewise_server::consistency::Consistency;
 
 const LOCAL: Consistency = Consistency::Local;
@@ -69,6 +70,38 @@ fn invalid_limits_of_memory_and_nodes_are_explained() {
         ("expect-nodes = 3", "expect-nodes is \"3\": set cluster too"),
     ] {
         assert!(problem(text).starts_with(expected), "{}", problem(text));
+    }
+}
+
+#[test]
+fn copies_that_a_node_cannot_make_are_refused() {
+    let two = "min-copies = 2\ncluster = '127.0.0.1:1'";
+    for (text, expected) in [
+        ("min-copies = 0".to_owned(), "min-copies is \"0\": use 1 to 8"),
+        ("min-copies = 9".to_owned(), "min-copies is \"9\": use 1 to 8"),
+        ("min-copies = 2".to_owned(), "min-copies is \"2\": set cluster too"),
+        (format!("{two}\nin-memory = true"), "min-copies is \"2\": unset in-memory"),
+        (
+            format!("{two}\ndurability = 'interval'"),
+            "min-copies is \"2\": set durability to always",
+        ),
+        ("zone = ''".to_owned(), "zone is \"\": use 1 to 255 bytes"),
+    ] {
+        let problem = problem(&text);
+        assert!(problem.starts_with(expected), "{text}: {problem}");
+    }
+}
+
+#[test]
+fn only_a_node_that_syncs_each_write_counts_as_a_copy() {
+    for (text, storage) in [
+        ("", Storage::SyncedDisk),
+        ("durability = 'interval'", Storage::Disk),
+        ("durability = 'never'", Storage::Disk),
+        ("in-memory = true", Storage::Memory),
+    ] {
+        let config = Config::load(&Settings::default(), Some(file(text).path())).unwrap();
+        assert_eq!(config.copies, CopySettings { zone: None, min_copies: 1, storage }, "{text}");
     }
 }
 
@@ -339,7 +372,7 @@ fn help_shows_every_setting_with_its_real_default_and_variable() {
     let help = String::from_utf8(output.stdout).unwrap();
     let help = help.split_whitespace().collect::<Vec<_>>().join(" ");
     let defaults = Settings::defaults().table();
-    assert_eq!(defaults.len(), 24, "the number of settings with a default");
+    assert_eq!(defaults.len(), 25, "the number of settings with a default");
     for (name, value) in defaults {
         let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         let variable = name.to_uppercase().replace('-', "_");
