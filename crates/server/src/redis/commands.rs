@@ -3,6 +3,7 @@
 use likewise_access::permission::RequiredPermission;
 
 pub(crate) mod writes;
+pub(crate) mod wait;
 pub(crate) mod short_reads;
 pub(crate) mod sets;
 pub(crate) mod combined_sets;
@@ -152,6 +153,8 @@ commands! {
     Pttl = "pttl", 2, Read, ONE_KEY, "Returns -1 if the post has likes, else -2.";
     Scan = "scan", -2, ReadAll, NO_KEYS, "Lists the posts that have likes, page by page.";
     Dbsize = "dbsize", 1, ReadAll, NO_KEYS, "Counts the posts that have likes.";
+    Wait = "wait", 3, Auth, NO_KEYS, "Returns how many other zones have the writes of this connection.";
+    Waitaof = "waitaof", 4, Auth, NO_KEYS, "Returns whether the writes of this connection are synced, and in how many other zones.";
     Ping = "ping", -1, Auth, NO_KEYS, "Returns PONG, or its argument.";
     Echo = "echo", 2, Auth, NO_KEYS, "Returns its argument.";
     Hello = "hello", -1, NoAuth, NO_KEYS, "Selects the protocol version.";
@@ -177,7 +180,7 @@ impl Command {
     /// The group of the command in the documentation of Redis.
     pub(crate) fn group(&self) -> Group {
         match self.run {
-            Run::Scan | Run::Dbsize | Run::Ttl | Run::Pttl => GENERIC,
+            Run::Scan | Run::Dbsize | Run::Ttl | Run::Pttl | Run::Wait | Run::Waitaof => GENERIC,
             Run::Multi | Run::Exec | Run::Discard => TRANSACTIONS,
             Run::Sintercard => SET,
             _ if self.keys == NO_KEYS => CONNECTION,

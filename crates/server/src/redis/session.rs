@@ -18,6 +18,7 @@ use crate::budgets::visitor::{Visitor, in_turn};
 use crate::permit::Refused;
 use crate::redis::commands::short_reads::PendingReads;
 use crate::redis::commands::transaction::{Queue, Transaction};
+use crate::redis::commands::wait::Copies;
 use crate::redis::commands::writes::Pending;
 use crate::redis::commands::{Acl, Command, Run, unsupported};
 use crate::redis::connected::Connected;
@@ -44,6 +45,7 @@ pub(crate) struct Session {
     pub(crate) client: Connected,
     pub(crate) replies: Replies,
     pub(crate) pending: Pending,
+    pub(crate) copies: Copies,
     pub(crate) reads: PendingReads,
     pub(crate) transaction: Option<Transaction>,
     pub(crate) rng: SmallRng,
@@ -68,6 +70,7 @@ impl Session {
         Self {
             replies: Replies::default(),
             pending: Pending::default(),
+            copies: Copies::default(),
             reads: PendingReads::default(),
             transaction: None,
             // Predicting these numbers gains an attacker nothing.
@@ -205,6 +208,8 @@ impl Session {
             Run::Scan => self.scan(arguments).await?,
             Run::Dbsize => self.dbsize().await?,
             Run::Ttl | Run::Pttl => self.ttl(arguments).await?,
+            Run::Wait => self.wait(arguments)?,
+            Run::Waitaof => self.waitaof(arguments)?,
             Run::Multi => self.multi()?,
             Run::Exec => return self.exec(),
             Run::Discard => self.discard()?,

@@ -2,6 +2,7 @@
 
 use crate::redis::arguments::{NOT_AN_INTEGER, SYNTAX_ERROR};
 use crate::redis::commands::client::plain;
+use crate::redis::commands::wait::Copies;
 use crate::redis::protocol::reply::{Protocol, Wanted};
 use crate::redis::protocol::request::{Arguments, number};
 use crate::redis::session::{CommandError, Session};
@@ -124,6 +125,7 @@ impl Session {
     /// `RESET`: returns the connection to its initial state, unauthenticated and with RESP2.
     pub(crate) fn reset(&mut self) {
         self.transaction = None;
+        self.copies = Copies::default();
         self.log_out();
         let mut label = self.client.label.lock();
         label.name.clear();

@@ -51,9 +51,6 @@ pub(crate) fn reason(name: &str) -> Option<&'static str> {
         "CONFIG" | "ACL" | "SHUTDOWN" | "REPLICAOF" | "SLAVEOF" | "FAILOVER" => {
             "configure the node with `likewise serve`, and see `likewise members`"
         }
-        "WAIT" | "WAITAOF" => {
-            "to wait for a majority of nodes, write over HTTP with consistency=quorum"
-        }
         "MONITOR" | "SLOWLOG" | "LATENCY" | "MEMORY" | "OBJECT" | "DEBUG" => {
             "see /metrics over HTTP"
         }

@@ -137,6 +137,7 @@ impl Session {
     async fn submit(&mut self) {
         let writes = std::mem::take(&mut self.pending.writes);
         let time = self.api.limits.write_time;
+        self.copies.observe(&self.api.node);
         let result = match timeout(time, self.api.node.write(writes, Consistency::Local)).await {
             Ok(Ok(outcomes)) => Ok(outcomes),
             Ok(Err(error)) => Err(write_error(&error)),
@@ -146,6 +147,7 @@ impl Session {
                 time.as_secs()
             )),
         };
+        self.copies.observe(&self.api.node);
         match result {
             Ok(outcomes) => self.tally(&outcomes),
             Err(text) => self.pending.commands.iter_mut().for_each(|command| {
@@ -183,6 +185,7 @@ impl Session {
             match command.error {
                 None => self.replies.count(command.count),
                 Some(text) => {
+                    self.copies.fail();
                     self.api.metrics.redis.errors.inc();
                     self.replies.error(&text);
                 }
@@ -235,7 +238,9 @@ fn write_error(error: &RequestError) -> String {
         OutcomeUnknown(_) | Refused(Refusal::OutcomeUnknown) => return OUTCOME_UNKNOWN.to_owned(),
         Overloaded | ShardOverloaded(_) | Refused(Refusal::ShardOverloaded) => "TRYAGAIN",
         ShardUnreachable(_) | Refused(Refusal::ShardUnreachable) => "TRYAGAIN",
+        CopiesUnconfirmed => "TRYAGAIN",
         ReadOnly(_) | ShardReadOnly(_) | Refused(Refusal::ShardReadOnly) => "MISCONF",
+        TooFewCopies(_) => "MISCONF",
         Refused(Refusal::MemoryFull) => "OOM",
         ShuttingDown => "LOADING",
         Refused(_) | Unanswerable(_) | NoVoters | NoMajority(_) => "ERR",
