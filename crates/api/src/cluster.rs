@@ -39,6 +39,10 @@ pub struct ClusterAnswer<'a> {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub shards: Vec<ShardAnswer>,
+    /// How many zones must store a write, and how many can.
+    #[serde(default)]
+    #[schema(required)]
+    pub copies: CopiesAnswer,
     /// The voters, sorted by name. Empty if none are configured.
     pub voters: Vec<VoterAnswer<'a>>,
     /// How many voters must answer a request with consistency `quorum` or `linearizable`.
@@ -47,6 +51,24 @@ pub struct ClusterAnswer<'a> {
     /// persists what it has synced) or `active` (it votes). Null if it is not a voter.
     #[schema(example = "active")]
     pub standing: Option<&'a str>,
+}
+
+/// The copies of writes, as one node sees them.
+#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
+#[schema(as = Copies)]
+pub struct CopiesAnswer {
+    /// The `min-copies` of this node: so many zones must have a write on disk before the node acknowledges the write.
+    pub min: usize,
+    /// The zones that can store a write of this node now, its own included. Only nodes of its shard count, and only if
+    /// they sync each write, are linked, have caught up and have room.
+    pub zones: usize,
+    /// By how many `zones` exceeds `min`. If this is 0 and `min` is above 1, the loss of one more zone stops writes, or
+    /// they have stopped already.
+    pub spare_zones: usize,
+    /// Whether active members differ in `min-copies`, or it is above 1 and only some of them have a zone.
+    pub settings_differ: bool,
+    /// What an operator should know about copies, in sentences. These cover other shards too. Empty if all is well.
+    pub warnings: Vec<String>,
 }
 
 /// A shard as one node sees it.
@@ -101,6 +123,11 @@ pub struct MemberAnswer<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "a")]
     pub shard: Option<String>,
+    /// Its zone. Null if it is a zone of its own, and until this node has had a link to it.
+    #[schema(example = "eu-west-1a")]
+    pub zone: Option<String>,
+    /// Its `min-copies`. Null until this node has had a link to it.
+    pub min_copies: Option<usize>,
     /// The version of Likewise that it runs. Null if unknown.
     #[schema(example = "0.3.0")]
     pub version: Option<String>,

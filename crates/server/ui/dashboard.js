@@ -63,9 +63,15 @@ function showFacts(cluster) {
     const online = `${active} of ${cluster.voters.length} voters online`;
     facts.push(active < cluster.majority ? `${online}. No majority (${cluster.majority} needed).` : online);
   }
+  if (cluster.copies.min > 1) facts.push(`${cluster.copies.min} copies, ${counted(cluster.copies.zones, "zone")} reachable`);
   say(byId("facts"), facts.join(" · "));
   say(byId("whose"), `${cluster.node} · cluster ${cluster.cluster}`);
   say(byId("version"), `Likewise ${cluster.members[0].version ?? ""}`);
+}
+
+function showCopies({ copies: { warnings } }) {
+  list(find("copies"), warnings, { key: (words) => words, make: () => h("p", { class: "notice warn" }), fill: say });
+  find("copies").hidden = !warnings.length;
 }
 
 /* Members. */
@@ -75,7 +81,7 @@ const STATES = { alive: "good", suspect: "warn", down: "bad", left: "" };
 function row() {
   const cell = (label, cls = "") => h("td", { "data-label": label, class: cls });
   return h("tr", {},
-    h("th", { scope: "row" }, h("span", { class: "who" }), h("span", { class: "where mono" })),
+    h("th", { scope: "row" }, h("span", { class: "who" }), h("span", { class: "where mono" }), h("span", { class: "where" })),
     cell("State", "state"),
     cell("Replication"),
     cell("Lag", "number"),
@@ -88,6 +94,7 @@ function fillRow(element, member) {
   const [name, state, replication, lagCell, version, uptime] = element.children;
   say(name.children[0], nameOf(member));
   say(name.children[1], member.address ?? "not in a cluster");
+  say(name.children[2], member.zone ? `zone ${member.zone}` : "");
   mark(name, { title: `id ${member.id}, incarnation ${member.incarnation}` });
   badge(state, STATES[member.state] ?? "", member.state);
   mark(state, { title: `since ${dayAndTime(member.since)}` });
@@ -249,6 +256,7 @@ const polling = poll(
     arrange(cluster);
     showVerdict(cluster);
     showFacts(cluster);
+    showCopies(cluster);
     showMembers(cluster);
     showNodes(cluster);
     // The module shows its panel, once.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use likewise_node::cluster::copies::CopiesView;
 use likewise_node::cluster::verdict::{SyncState, Verdict};
 use likewise_node::cluster::{Cluster, MemberView};
 use likewise_replica::membership::MemberState;
@@ -19,6 +20,7 @@ pub(super) fn encode(lines: &mut Lines<'_>, cluster: &Cluster) -> fmt::Result {
     shards::encode(lines, &shards)?;
     let moves = cluster.node().move_status().filter(|_| !shards.is_empty());
     moves.iter().try_for_each(|moves| shards::of_moves(lines, moves))?;
+    of_copies(lines, &CopiesView::of(cluster.node().copy_status(), &members, &shards))?;
     of_peers(lines, &members)?;
     of_gossip(lines, cluster)?;
     of_links(lines, cluster)?;
@@ -38,6 +40,16 @@ fn of_members(lines: &mut Lines<'_>, members: &[MemberView], worst: SyncState) -
     let missing = labelled(members, |member| member.missing);
     let help = "About how many changes of this node the peer is missing, also without a link";
     lines.gauges("cluster_missing_entries", help, None, "peer", missing)
+}
+
+fn of_copies(lines: &mut Lines<'_>, copies: &CopiesView) -> fmt::Result {
+    let help = "Zones that must have a write on disk before this node acknowledges it";
+    lines.gauge("copies_min", help, copies.min as u64)?;
+    let help = "Zones of this node's shard that can store a write now, its own included";
+    lines.gauge("copies_zones", help, copies.zones as u64)?;
+    let help =
+        "1 while members differ in min-copies, or it is above 1 and only some of them have a zone";
+    lines.gauge("copies_settings_differ", help, copies.settings_differ.into())
 }
 
 fn of_peers(lines: &mut Lines<'_>, members: &[MemberView]) -> fmt::Result {
@@ -186,6 +198,7 @@ mod tests {
             version: None,
             uptime: None,
             shard: None,
+            copies: None,
             link: is_linked.then_some(link),
             sync: None,
             missing: None,

@@ -3,8 +3,11 @@
 use axum::extract::State;
 use axum::http::{StatusCode, Uri};
 use axum::response::Response;
-use likewise_api::cluster::{ClusterAnswer, LeaveAnswer, MemberAnswer, ShardAnswer, VoterAnswer};
+use likewise_api::cluster::{
+    ClusterAnswer, CopiesAnswer, LeaveAnswer, MemberAnswer, ShardAnswer, VoterAnswer,
+};
 use likewise_node::cluster::MemberView;
+use likewise_node::cluster::copies::CopiesView;
 use likewise_node::cluster::shards::ShardView;
 use likewise_node::cluster::verdict::{SyncState, Verdict};
 use likewise_replica::quorum::status::VoterStatus;
@@ -42,6 +45,11 @@ fn shard_answer(shard: ShardView) -> ShardAnswer {
     ShardAnswer { name: shard.name, reachable: shard.is_reachable, slots: shard.slots }
 }
 
+fn copies_answer(copies: CopiesView) -> CopiesAnswer {
+    let CopiesView { min, zones, settings_differ, warnings } = copies;
+    CopiesAnswer { min, zones, spare_zones: zones.saturating_sub(min), settings_differ, warnings }
+}
+
 fn member_answer(member: MemberView) -> MemberAnswer<'static> {
     let link = member.link.as_ref();
     MemberAnswer {
@@ -52,6 +60,8 @@ fn member_answer(member: MemberView) -> MemberAnswer<'static> {
         since: humantime::format_rfc3339_millis(member.since).to_string(),
         incarnation: member.incarnation,
         shard: member.shard,
+        min_copies: member.copies.as_ref().map(|copies| copies.min_copies),
+        zone: member.copies.and_then(|copies| copies.zone),
         version: member.version,
         uptime_s: member.uptime.map(|uptime| uptime.as_secs()),
         linked: member.is_self || link.is_some_and(|link| link.outgoing && link.incoming),
@@ -87,6 +97,7 @@ pub(crate) async fn read(
     let members = api.cluster.members();
     let shards = api.cluster.shards();
     let verdict = Verdict::of(&members, &shards);
+    let copies = CopiesView::of(api.node.copy_status(), &members, &shards);
     let members: Vec<_> = members.into_iter().map(member_answer).collect();
     let quorum = api.node.quorum();
     let is_of_other = |it: &MemberAnswer<'_>| it.shard.is_some() && it.shard != members[0].shard;
@@ -102,6 +113,7 @@ pub(crate) async fn read(
         may_write: requester.may_write(),
         members,
         shards: shards.into_iter().map(shard_answer).collect(),
+        copies: copies_answer(copies),
         majority: quorum.as_ref().map(|quorum| quorum.majority),
         standing: quorum.as_ref().and_then(|quorum| quorum.status).map(VoterStatus::as_str),
         voters: quorum.into_iter().flat_map(|it| it.voters).map(voter_answer).collect(),

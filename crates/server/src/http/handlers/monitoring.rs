@@ -29,7 +29,9 @@ pub(crate) async fn livez(uri: Uri) -> Result<Response, ApiError> {
     Ok(text("live\n".to_owned()))
 }
 
-/// Checks whether the node is ready for reads, and its disk takes writes.
+/// Checks whether the node is ready for reads and writes.
+///
+/// It is not ready for writes while its disk is full or has failed, or while it reaches fewer zones than `min-copies`.
 #[utoipa::path(
     get, path = "/readyz", operation_id = "checkReadiness", tag = "operation",
     responses((status = 200, description = "The node is ready", body = StatusAnswer)),
@@ -43,7 +45,7 @@ pub(crate) async fn readyz(State(api): State<Api>, uri: Uri) -> Result<Response,
 /// Checks whether the node is ready for reads.
 ///
 /// This is the probe for load balancers. A node whose memory or disk is full stays ready, unless it has fallen behind a
-/// peer that has room.
+/// peer that has room. A node that reaches fewer zones than `min-copies` stays ready too.
 #[utoipa::path(
     get, path = "/readyz/reads", operation_id = "checkReadinessForReads", tag = "operation",
     responses((status = 200, description = "The node is ready for reads", body = StatusAnswer)),
@@ -61,7 +63,8 @@ fn readiness(is_ready: bool, status: Status) -> Result<Response, ApiError> {
     if !is_ready {
         return Err(ApiError::NotReady(status.detail));
     }
-    Ok(json(&StatusAnswer { ready: true, writable: status.writable, detail: status.detail }))
+    // The node is ready for reads here, so only writes can keep it from being ready for everything.
+    Ok(json(&StatusAnswer { ready: true, writable: status.ready, detail: status.detail }))
 }
 
 /// Returns the metrics for Prometheus.

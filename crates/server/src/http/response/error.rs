@@ -134,8 +134,12 @@ fn problem_of(error: &RequestError) -> &'static Problem {
             &problem::SHARD_UNREACHABLE
         }
         Refused(Refusal::ShardOverloaded) | ShardOverloaded(_) | Overloaded => &problem::OVERLOADED,
-        Refused(Refusal::ShardReadOnly) | ShardReadOnly(_) | ReadOnly(_) => &problem::READ_ONLY,
-        Refused(Refusal::OutcomeUnknown) | OutcomeUnknown(_) => &problem::OUTCOME_UNKNOWN,
+        Refused(Refusal::ShardReadOnly) | ShardReadOnly(_) | ReadOnly(_) | TooFewCopies(_) => {
+            &problem::READ_ONLY
+        }
+        Refused(Refusal::OutcomeUnknown) | OutcomeUnknown(_) | CopiesUnconfirmed => {
+            &problem::OUTCOME_UNKNOWN
+        }
         ShuttingDown => &problem::SHUTTING_DOWN,
         NoVoters => &problem::NO_VOTERS,
         NoMajority(_) => &problem::NO_MAJORITY,

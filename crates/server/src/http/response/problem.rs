@@ -96,11 +96,11 @@ problems! {
     OVERLOADED = "overloaded", SERVICE_UNAVAILABLE, "The node is overloaded", Some(1),
         "The node has reached one of its limits, and this request was not processed. Retry after the number of seconds in Retry-After, or use another node.";
     READ_ONLY = "read-only", SERVICE_UNAVAILABLE, "The node is read-only", Some(5),
-        "The node's disk is full or has failed. Reads still work, and acknowledged writes are safe. Retrying a write is safe, on this node later or on another node.";
+        "The node's disk is full or has failed, or the node reaches fewer zones than --min-copies asks for. With shards, this can also be true of the nodes that hold the post. Reads still work, and acknowledged writes are safe. Retrying a write is safe, on this node later or on another node.";
     MEMORY_FULL = "memory-full", SERVICE_UNAVAILABLE, "The memory is full", Some(5),
         "The node that holds the post is near its memory limit, and refuses writes that need more memory. Reads and backups go on, and so do unlikes and deletions up to the limit itself. Acknowledged writes are safe. Retry after the operator has added memory or raised --memory-max.";
     OUTCOME_UNKNOWN = "outcome-unknown", SERVICE_UNAVAILABLE, "The outcome of the write is unknown", Some(1),
-        "The node did not learn in time whether the write is durable. It may still take effect. Retrying it is safe, and with the same `seen` it counts once even if the like changes in the meantime.";
+        "The node did not learn in time whether the write is durable, or whether as many zones have it as --min-copies asks for. It may still take effect. Retrying it is safe, and with the same `seen` it counts once even if the like changes in the meantime.";
     SHARD_UNREACHABLE = "shard-unreachable", SERVICE_UNAVAILABLE, "The shard that holds the post is unreachable", Some(1),
         "The posts of this cluster are divided between shards, and this node can't reach the shard that it needs. Nothing was written there. A bulk write, or a request to clear or erase a user, may have taken effect in other shards; repeat it. Retry, or use another node. /v1/cluster lists the nodes of each shard.";
     SHUTTING_DOWN = "shutting-down", SERVICE_UNAVAILABLE, "The node is shutting down", Some(1),

@@ -60,7 +60,8 @@ pub(crate) async fn read<'a, const N: usize>(
         .map_err(|_| ApiError::TooMany { what: "requests for changes", max: CONSUMERS_MAX })?;
     loop {
         let status = api.node.status();
-        if !status.ready {
+        // The feed reads the journal. It needs no copies, so it goes on while the node reaches too few zones.
+        if !(status.readable && status.writable) {
             return Err(ApiError::NotReady(format!("{}; use another node", status.detail)));
         }
         let (now, random) = (timestamp::now(), RandomState::new().hash_one(()));
