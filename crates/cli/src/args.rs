@@ -76,7 +76,8 @@ pub enum Command {
 #[derive(Clone, Debug, clap::Args)]
 #[command(next_help_heading = "Connection")]
 pub struct NodeArgs {
-    /// URL of the node
+    /// URL of the node, or of several nodes separated by commas: if one is down or refuses a request for now, the next one
+    /// is asked
     #[arg(long, env = "LIKEWISE_URL", default_value = "http://127.0.0.1:8080")]
     pub url: String,
     /// File with the CA certificates (PEM) to trust for an https:// node; public CAs unless set

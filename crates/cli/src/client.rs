@@ -3,6 +3,7 @@
 //! [`trust`] defines which TLS certificates it accepts.
 
 use std::io::{self, Read};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -39,7 +40,7 @@ const STREAM_TIMEOUT: Duration = Duration::from_secs(300);
 /// MiB.
 const ANSWER_BYTES_MAX: u64 = 16 << 20;
 
-/// How often a request is sent while the node answers that it is busy.
+/// How often a request is sent to each node while the nodes answer that they are busy.
 const ATTEMPTS_MAX: u32 = 30;
 
 /// The longest time between these attempts, whatever the answer asks for.
@@ -48,10 +49,13 @@ const RETRY_AFTER_MAX: Duration = Duration::from_secs(5);
 /// All characters but those that RFC 3986 calls unreserved.
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
-/// A client of one node. It keeps its connection open between requests.
+/// A client of one node, or of several. It stays at a node, and keeps its connection open, until a request fails there.
 pub struct Client {
     agent: Agent,
-    base: String,
+    /// The URLs of the nodes. There is at least one.
+    bases: Vec<String>,
+    /// The requests that have failed so far. Each failure selects the next URL.
+    failures: AtomicUsize,
     token: Option<Token>,
 }
 
@@ -78,16 +82,8 @@ impl Client {
         Self::with(url, trust, None)
     }
 
-    fn with(url: &str, trust: &Trust, token: Option<Token>) -> Result<Self, ClientError> {
-        let wrong = |remedy| Err(ClientError::url(url, remedy));
-        let parts = url.split_once("://").filter(|(scheme, _)| matches!(*scheme, "http" | "https"));
-        let Some((scheme, authority)) = parts else {
-            return wrong("start it with http:// or https://, as in http://127.0.0.1:8080");
-        };
-        let authority = authority.trim_end_matches('/');
-        if authority.is_empty() || authority.contains(['?', '#', '@', ' ']) {
-            return wrong("use a host and a port, as in http://127.0.0.1:8080");
-        }
+    fn with(urls: &str, trust: &Trust, token: Option<Token>) -> Result<Self, ClientError> {
+        let bases = urls.split(',').map(|url| base(url.trim())).collect::<Result<_, _>>()?;
         // Ignore proxies from the environment, which are usually for the web and can't reach the node.
         let mut config = Agent::config_builder()
             .http_status_as_error(false)
@@ -99,13 +95,13 @@ impl Client {
             config = config.middleware(token);
         }
         let agent = config.build().into();
-        Ok(Self { agent, base: format!("{scheme}://{authority}"), token })
+        Ok(Self { agent, bases, failures: AtomicUsize::new(0), token })
     }
 
-    /// The URL of the node.
+    /// The URL of the node that gets the next request.
     #[must_use]
     pub fn url(&self) -> &str {
-        &self.base
+        &self.bases[self.failures.load(Ordering::Relaxed) % self.bases.len()]
     }
 
     /// The header line with the token, if there is one, for code that writes raw requests.
@@ -150,14 +146,13 @@ impl Client {
     /// # Errors
     /// If the node can't be reached or refuses the whole request.
     pub(crate) fn write_lines(&self, path: &str, lines: &[u8]) -> Result<BulkAnswer, ClientError> {
-        let path = self.at(path);
-        let post = || self.agent.post(&path).header("content-type", "application/x-ndjson");
+        let post = || self.agent.post(self.at(path)).header("content-type", "application/x-ndjson");
         let mut response = self.with_retries(|| post().send(lines))?;
         let text = self.text(&mut response)?;
         match serde_json::from_str(&text) {
             Ok(answer) => Ok(answer),
             _ if !response.status().is_success() => Err(refused(response.status(), &text)),
-            _ => Err(ClientError::Answer { url: self.base.clone(), answer: text }),
+            _ => Err(ClientError::Answer { url: self.url().to_owned(), answer: text }),
         }
     }
 
@@ -221,19 +216,22 @@ impl Client {
     }
 
     fn at(&self, path: &str) -> String {
-        format!("{}{path}", self.base)
+        format!("{}{path}", self.url())
     }
 
     fn json(
         &self,
         send: impl Fn() -> Result<Response<Body>, ureq::Error>,
     ) -> Result<Answer, ClientError> {
-        Answer::parse(&self.base, self.whole(Ok(self.with_retries(send)?))?)
+        let text = self.whole(Ok(self.with_retries(send)?))?;
+        Answer::parse(self.url(), text)
     }
 
     /// Sends a request, and again while the node answers 503 or 429 with a time to wait. All requests of this program
     /// are safe to repeat. It does not retry if the voters have no majority: the node has already waited for them, and
     /// the user needs to see its answer.
+    ///
+    /// With several nodes, it asks each of them before it waits, and skips those that are down.
     fn with_retries(
         &self,
         send: impl Fn() -> Result<Response<Body>, ureq::Error>,
@@ -248,24 +246,40 @@ impl Client {
     ) -> Result<Response<Body>, ClientError> {
         let mut attempts = 0;
         loop {
-            let mut response = send().map_err(|source| self.unreachable(source))?;
             attempts += 1;
-            let header = response.headers().get("retry-after");
-            let wait =
-                header.and_then(|text| retry_after::parse(text.to_str().ok()?, Timestamp::now()));
-            match wait {
-                Some(wait)
-                    if matches!(
-                        response.status(),
-                        StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS
-                    ) && attempts < ATTEMPTS_MAX
-                        && self.problem_type(&mut response)? != problem =>
-                {
-                    std::thread::sleep(wait.min(RETRY_AFTER_MAX));
+            let mut wait = None;
+            for untried in (0..self.bases.len()).rev() {
+                match send() {
+                    Ok(mut response) => match self.time_to_retry(&mut response, problem)? {
+                        Some(time) if attempts < ATTEMPTS_MAX => wait = Some(time),
+                        _ => return Ok(response),
+                    },
+                    Err(source) if untried == 0 && wait.is_none() => {
+                        return Err(self.unreachable(source));
+                    }
+                    Err(_) => {}
                 }
-                _ => return Ok(response),
+                self.failures.fetch_add(1, Ordering::Relaxed);
             }
+            std::thread::sleep(wait.unwrap_or_default().min(RETRY_AFTER_MAX));
         }
+    }
+
+    /// How long the node asks to wait before a retry. `None` if the response is final, or reports this `problem`.
+    fn time_to_retry(
+        &self,
+        response: &mut Response<Body>,
+        problem: &str,
+    ) -> Result<Option<Duration>, ClientError> {
+        let header = response.headers().get("retry-after");
+        let wait =
+            header.and_then(|text| retry_after::parse(text.to_str().ok()?, Timestamp::now()));
+        let is_temporary = matches!(
+            response.status(),
+            StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS
+        );
+        let may_retry = wait.is_some() && is_temporary && self.problem_type(response)? != problem;
+        Ok(wait.filter(|_| may_retry))
     }
 
     /// The type of the problem that the node reports.
@@ -288,8 +302,33 @@ impl Client {
     }
 
     fn unreachable(&self, source: ureq::Error) -> ClientError {
-        ClientError::Unreachable { url: self.base.clone(), source }
+        ClientError::Unreachable { url: self.url().to_owned(), source }
     }
+}
+
+/// A URL without its last slash.
+fn base(url: &str) -> Result<String, ClientError> {
+    let wrong = |remedy| Err(ClientError::url(url, remedy));
+    let parts = url.split_once("://").filter(|(scheme, _)| matches!(*scheme, "http" | "https"));
+    let Some((scheme, authority)) = parts else {
+        return wrong("start it with http:// or https://, as in http://127.0.0.1:8080");
+    };
+    let authority = authority.trim_end_matches('/');
+    if authority.is_empty() || authority.contains(['?', '#', '@', ' ']) {
+        return wrong("use a host and a port, as in http://127.0.0.1:8080");
+    }
+    Ok(format!("{scheme}://{authority}"))
+}
+
+/// Fails if `--url` has several nodes. A command about one certain node must not go on to another.
+pub(crate) fn check_one_node(node: &NodeArgs) -> Result<(), ClientError> {
+    if node.url.contains(',') {
+        return Err(ClientError::url(
+            &node.url,
+            "this command is about one node, so name only that one",
+        ));
+    }
+    Ok(())
 }
 
 /// An id, percent-encoded for a path or a query.
@@ -317,6 +356,8 @@ mod tests {
         }
         assert_eq!(Client::new("http://[::1]:80/").unwrap().url(), "http://[::1]:80");
         assert_eq!(Client::new("https://a:80").unwrap().url(), "https://a:80");
+        assert_eq!(Client::new("http://a:80/, http://b:80").unwrap().url(), "http://a:80");
+        assert!(Client::new("http://a:80,b:80").is_err());
     }
 
     #[test]

@@ -6,7 +6,7 @@ use likewise_api::writes::{ClearedAnswer, DeletedAnswer, WrittenAnswer};
 use crate::args::{Command, ConsistencyArgs, DeleteArgs, NodeArgs, WriteArgs};
 use crate::client::answer::Answer;
 use crate::client::trust::{Trust, is_loopback};
-use crate::client::{Client, encoded};
+use crate::client::{Client, check_one_node, encoded};
 use crate::error::ClientError;
 use crate::output::print;
 use crate::{backup, consumers, import, load, top, transfer};
@@ -117,6 +117,7 @@ fn delete(args: &DeleteArgs) -> Result<(), ClientError> {
 }
 
 fn health(node: &NodeArgs) -> Result<(), ClientError> {
+    check_one_node(node)?;
     // Health checks need no token. On this machine they accept any certificate, because the node's own one is for the
     // name that its clients use, and nothing secret is sent.
     let trust = match Trust::of(node) {

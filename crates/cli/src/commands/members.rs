@@ -1,10 +1,10 @@
 //! The commands that show the members of a cluster and remove some.
 
-use likewise_api::cluster::{ClusterAnswer, LeaveAnswer, MemberAnswer, VoterAnswer};
+use likewise_api::cluster::{ClusterAnswer, CopiesAnswer, LeaveAnswer, MemberAnswer, VoterAnswer};
 use likewise_api::wording::sanitized;
 
 use crate::args::{ForgetArgs, MembersArgs, NodeArgs};
-use crate::client::{Client, encoded};
+use crate::client::{Client, check_one_node, encoded};
 use crate::error::ClientError;
 use crate::output::print;
 
@@ -21,7 +21,27 @@ pub(super) fn show(args: &MembersArgs) -> Result<(), ClientError> {
     let cluster: ClusterAnswer<'_> = answer.read()?;
     // Release 0.1.0 has no verdict.
     let gap = if cluster.verdict.is_empty() { "" } else { "\n\n" };
-    print(sanitized(&cluster.verdict) + gap + &listing(&cluster.members) + &voters(&cluster))
+    print(
+        sanitized(&cluster.verdict)
+            + gap
+            + &listing(&cluster.members)
+            + &voters(&cluster)
+            + &copies(&cluster.copies),
+    )
+}
+
+/// The copies of writes in one line if the node waits for any, and a line for each warning.
+fn copies(copies: &CopiesAnswer) -> String {
+    let CopiesAnswer { min, zones, spare_zones, warnings, .. } = copies;
+    let mut lines = String::new();
+    if *min > 1 {
+        lines +=
+            &format!("min-copies: {min}; reachable zones: {zones}; spare zones: {spare_zones}\n");
+    }
+    for warning in warnings {
+        lines += &format!("warning: {}\n", sanitized(warning));
+    }
+    if lines.is_empty() { lines } else { format!("\n{lines}") }
 }
 
 /// The voters in one line, if there are any.
@@ -33,18 +53,28 @@ fn voters(cluster: &ClusterAnswer<'_>) -> String {
     format!("\nvoters: {}; majority: {majority}{}\n", states.join(", "), own.unwrap_or_default())
 }
 
-/// The members of an answer, one per line, with their shards if there are any.
+/// The members of an answer, one per line, with their shards and zones if there are any.
 pub(crate) fn listing(members: &[MemberAnswer<'_>]) -> String {
     let rows = members.iter().map(row);
     let mut rows: Vec<_> = [HEADINGS.map(str::to_owned).to_vec()].into_iter().chain(rows).collect();
-    let shards = || members.iter().map(|member| member.shard.as_deref());
-    if shards().any(|shard| shard.is_some()) {
-        let cells = [Some("SHARD")].into_iter().chain(shards());
-        for (row, cell) in rows.iter_mut().zip(cells) {
-            row.insert(1, cell.unwrap_or("?").to_owned());
+    insert_column(&mut rows, "ZONE", "-", members.iter().map(|member| member.zone.as_deref()));
+    insert_column(&mut rows, "SHARD", "?", members.iter().map(|member| member.shard.as_deref()));
+    table(&rows)
+}
+
+/// Inserts a column after the names, unless all its cells are missing.
+fn insert_column<'a>(
+    rows: &mut [Vec<String>],
+    heading: &'a str,
+    missing: &'a str,
+    cells: impl Iterator<Item = Option<&'a str>>,
+) {
+    let cells: Vec<Option<&str>> = cells.collect();
+    if cells.iter().any(Option::is_some) {
+        for (row, cell) in rows.iter_mut().zip([Some(heading)].into_iter().chain(cells)) {
+            row.insert(1, cell.unwrap_or(missing).to_owned());
         }
     }
-    table(&rows)
 }
 
 fn row(member: &MemberAnswer<'_>) -> Vec<String> {
@@ -79,6 +109,7 @@ pub(super) fn table(rows: &[Vec<String>]) -> String {
 
 /// `likewise leave`
 pub(super) fn leave(node: &NodeArgs) -> Result<(), ClientError> {
+    check_one_node(node)?;
     let client = Client::of(node)?;
     let answer = client.post("/v1/cluster/leave", "application/json", b"")?;
     let LeaveAnswer { leaving: name } = answer.read()?;
@@ -152,6 +183,24 @@ mod tests {
         let cells = table.lines().map(|line| line.split_whitespace().take(2).collect::<Vec<_>>());
         assert_eq!(cells.collect::<Vec<_>>(), [["NAME", "SHARD"], ["a1", "a"], ["b1", "?"]]);
         assert!(!listing(&[member("a1")]).contains("SHARD"));
+    }
+
+    #[test]
+    fn zones_have_a_column_if_there_are_any() {
+        let table = listing(&[MemberAnswer { zone: Some("x".into()), ..member("a") }, member("b")]);
+        let cells = table.lines().map(|line| line.split_whitespace().take(2).collect::<Vec<_>>());
+        assert_eq!(cells.collect::<Vec<_>>(), [["NAME", "ZONE"], ["a", "x"], ["b", "-"]]);
+        assert!(!listing(&[member("a")]).contains("ZONE"));
+    }
+
+    #[test]
+    fn copies_are_shown_only_if_they_matter() {
+        let mut answer = CopiesAnswer { min: 1, zones: 3, ..CopiesAnswer::default() };
+        assert_eq!(copies(&answer), "");
+        answer.warnings = vec!["They differ.".to_owned()];
+        assert_eq!(copies(&answer), "\nwarning: They differ.\n");
+        let answer = CopiesAnswer { min: 2, zones: 3, spare_zones: 1, ..CopiesAnswer::default() };
+        assert_eq!(copies(&answer), "\nmin-copies: 2; reachable zones: 3; spare zones: 1\n");
     }
 
     #[test]
