@@ -27,6 +27,7 @@ mod crash;
 mod data_commands;
 mod restarts;
 mod joining;
+mod copies;
 mod disk;
 mod voter;
 #[cfg(target_os = "linux")]

@@ -16,3 +16,4 @@ mod settings;
 mod shards;
 mod sorted_sets;
 mod transactions;
+mod wait;
