@@ -141,10 +141,38 @@ impl fmt::Display for MemoryUsage {
     }
 }
 
+/// What a node holds, as far as its reserve depends on it.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Load {
+    used: u64,
+    slot_reserve: u64,
+}
+
+impl Load {
+    /// The load of a node that uses so many bytes, and has so many likes in each slot.
+    pub(crate) fn of(used: u64, slots: impl Iterator<Item = u64>) -> Self {
+        let (largest, all) = slots.fold((0_u64, 0_u64), |(largest, all), likes| {
+            (largest.max(likes), all.saturating_add(likes))
+        });
+        Self { used, slot_reserve: slot_reserve(largest, all, used) }
+    }
+
+    /// The bytes at which the node refuses new likes if its limit is `max`.
+    pub(crate) fn capacity(self, max: u64) -> u64 {
+        let Self { used, slot_reserve } = self;
+        MemoryUsage { used, max, slot_reserve }.threshold(Memory::Full)
+    }
+
+    /// The reverse: the limit of the node if it has this capacity. Nodes of release 0.3.0 tell only their capacity.
+    pub(crate) fn limit(self, capacity: u64) -> u64 {
+        capacity.saturating_add(RESERVE_BYTES.clamp(capacity / 3, capacity).max(self.slot_reserve))
+    }
+}
+
 /// The reserve for a slot with so many of all likes. The memory of an average like stands for the length of its ids.
 fn slot_reserve(likes: u64, all_likes: u64, used: u64) -> u64 {
     let id_bytes = (used / all_likes.max(1)).min(ID_BYTES_MAX as u64);
-    likes * (RESERVE_BYTES_PER_LIKE + ID_COPIES * id_bytes)
+    likes.saturating_mul(RESERVE_BYTES_PER_LIKE + ID_COPIES * id_bytes)
 }
 
 /// The limit of a node that has no setting for it.
@@ -190,6 +218,15 @@ mod tests {
         assert_eq!(usage.threshold(Full), 96 << 20);
         assert_eq!(slot_reserve(1_000, 2_000, 200_000), 460_000);
         assert_eq!(slot_reserve(1, 1, 50 << 20), 1_696, "buffers are no ids");
+    }
+
+    #[test]
+    fn the_limit_follows_from_the_capacity() {
+        for load in [Load::default(), Load::of(20 << 20, [200_000, 5].into_iter())] {
+            for max in [100 << 20, 200 << 20, 4 << 30] {
+                assert_eq!(load.limit(load.capacity(max)), max, "{load:?}");
+            }
+        }
     }
 
     #[test]

@@ -10,6 +10,7 @@
 //! | `liked_posts` | the posts of a user |
 //! | [`posts`] | the kinds of a post, and all posts page by page |
 //! | [`top`] | the posts with the most likes |
+//! | [`footprint`] | the memory of slots and users, for the estimate before slots move |
 //!
 //! The *work* of a read is about how many likes it goes through. It is known before, so that a node can choose a thread.
 
@@ -21,3 +22,4 @@ pub mod scope;
 mod liked_posts;
 pub mod posts;
 pub mod top;
+pub mod footprint;

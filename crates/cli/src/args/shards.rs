@@ -61,6 +61,9 @@ pub struct ChangeArgs {
     /// Change nothing; show what would move, and the memory of each node afterwards
     #[arg(long, conflicts_with = "wait")]
     pub dry_run: bool,
+    /// Go ahead even if the estimate says that a node would then refuse new likes
+    #[arg(long)]
+    pub ignore_memory: bool,
     /// The node.
     #[command(flatten)]
     pub node: NodeArgs,

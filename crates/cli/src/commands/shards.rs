@@ -63,7 +63,9 @@ fn change(
     send: impl FnOnce(&Client, String) -> Result<Answer, ClientError>,
 ) -> Result<(), ClientError> {
     let (client, name) = (Client::of(&args.node)?, sanitized(&args.name));
-    let path = format!("{PATH}/{}?dry_run={}", encoded(&args.name), args.dry_run);
+    // Nodes of release 0.3.0 refuse this parameter, so it is only sent if it is needed.
+    let overrule = if args.ignore_memory { "&ignore_memory=true" } else { "" };
+    let path = format!("{PATH}/{}?dry_run={}{overrule}", encoded(&args.name), args.dry_run);
     let shards: ShardsAnswer = send(&client, path)?.read()?;
     if args.dry_run {
         return print(format!(

@@ -1,26 +1,35 @@
 //! Opening and closing shards: a survey of what all nodes hold, what would move under a map, and whether an operator may
-//! change it. The checks only spare operators a move that would get stuck. Nothing is lost without them.
+//! change it. The checks only spare operators a move that would get stuck, or that would leave nodes full. Nothing is lost
+//! without them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use bytesize::ByteSize;
+use likewise_replica::cluster::copies::CopySettings;
+use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::shard::map::ShardMap;
 use likewise_replica::cluster::shard::{Shard, Shards};
 use likewise_replica::limits::{MAP_SHARDS_MAX, SHARDS_MAX};
 use likewise_replica::membership::MemberState;
 use likewise_replica::request::error::RequestError;
-use likewise_replica::shards::query::census::Report;
+use likewise_replica::shards::query::census::{Inventory, Report};
 use likewise_state::lattice::Lattice;
-use likewise_state::slot::{SLOTS, Slots};
+use likewise_state::slot::Slots;
 use tokio::task::JoinSet;
+use tokio::time::sleep;
 
 use super::{Cluster, MemberView};
+
+pub mod estimate;
+mod checks;
 
 /// The nodes of a shard that must have a slot before another shard drops it, unless it has only one.
 const COPIES_DEFAULT: usize = 2;
 
-/// The memory of a node without likes. The rest is taken to grow with its entries.
-const EMPTY_NODE_BYTES: u64 = 2 << 20;
+/// How often a change looks for the settings of a node that has just linked, and the time between two looks.
+const PEER_LOOKS_MAX: usize = 20;
+const PEER_LOOK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The longest name of a shard that is opened.
 const NAME_BYTES_MAX: usize = 32;
@@ -34,7 +43,16 @@ pub enum Change {
     Close(Shard),
 }
 
-/// Why a shard is not opened or closed. Nothing has changed.
+/// How a change is made.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Options {
+    /// Whether it is only checked.
+    pub is_dry_run: bool,
+    /// Whether it is allowed even if the estimate says that a node would be full.
+    pub ignores_memory: bool,
+}
+
+/// Why a shard is not opened or closed. Nothing has changed, except perhaps with [`Self::Unconfirmed`].
 #[derive(Debug, thiserror::Error)]
 #[expect(missing_docs, reason = "the messages explain the variants")]
 pub enum ChangeError {
@@ -56,17 +74,35 @@ pub enum ChangeError {
     #[error("a cluster can have {SHARDS_MAX} open shards, and {} names in all; close one, or use an earlier name", MAP_SHARDS_MAX / 4)]
     TooMany,
     #[error(
-        "shard {shard} has too few ready nodes to take slots: {linked} of {copies}; start them with --shard {shard} and --join, \
+        "shard {shard} has too few ready nodes to take slots: {ready} of {copies}; start them with --shard {shard} and --join, \
          and repeat this when they are ready"
     )]
-    TooFewNodes { shard: Shard, linked: usize, copies: usize },
+    TooFewNodes { shard: Shard, ready: usize, copies: usize },
+    #[error(
+        "shard {shard} has too few ready nodes with a data folder: {disks} of {copies}, and a restart would lose likes that are \
+         on disk now; start its nodes without --in-memory, and repeat this"
+    )]
+    TooFewDisks { shard: Shard, disks: usize, copies: usize },
+    #[error(
+        "shard {shard} has ready nodes in too few zones: {zones} of the {min_copies} that min-copies requires; start nodes with \
+         --shard {shard}, another --zone and --durability always, and repeat this"
+    )]
+    TooFewZones { shard: Shard, zones: usize, min_copies: usize },
     #[error("no node of shard {0} answers, and it has slots to give; start one, and repeat this")]
     NoSource(Shard),
     #[error(
-        "{node} of shard {shard} would use about {}, and refuses likes from {} on; raise its memory-max, or open another shard first",
-        ByteSize(*.needed), ByteSize(*.room)
+        "{node} of shard {shard} would use about {}, and refuses likes from {} on{}; raise its memory-max, open another shard \
+         first, or overrule this estimate with --ignore-memory",
+        ByteSize(*.needed),
+        ByteSize(*.room),
+        if *.has_popular_post { " after the move, because a very popular post needs a large reserve" } else { "" }
     )]
-    NoRoom { node: String, shard: Shard, needed: u64, room: u64 },
+    NoRoom { node: String, shard: Shard, needed: u64, room: u64, has_popular_post: bool },
+    #[error(
+        "the change may have begun, but this node could not confirm that it has saved the change ({0}); see `likewise shard list`, \
+         or repeat this, which is safe"
+    )]
+    Unconfirmed(RequestError),
     #[error(transparent)]
     Request(#[from] RequestError),
 }
@@ -85,12 +121,18 @@ pub struct Survey {
 /// A member in a survey.
 #[derive(Clone, Debug)]
 pub struct Surveyed {
+    /// Its id.
+    pub id: NodeId,
     /// Its name, or its id.
     pub name: String,
     /// Its shard, if this node has had a link to it.
     pub shard: Option<Shard>,
     /// `None` if it does not answer.
     pub report: Option<Report>,
+    /// Its zone, and how it stores writes. Only the survey of a change has more than the defaults.
+    pub copies: CopySettings,
+    /// `None` except in the survey of a change, and there too if it does not tell.
+    pub inventory: Option<Inventory>,
 }
 
 /// Slots that are to change their shard.
@@ -104,6 +146,12 @@ pub struct Move {
     pub slots: usize,
     /// Their likes and unlikes.
     pub entries: u64,
+}
+
+impl Surveyed {
+    fn new(id: NodeId, name: String, shard: Option<Shard>, report: Option<Report>) -> Self {
+        Self { id, name, shard, report, copies: CopySettings::default(), inventory: None }
+    }
 }
 
 impl Cluster {
@@ -127,41 +175,76 @@ impl Cluster {
             let name = member.name.clone().unwrap_or_else(|| member.node.to_string());
             let (node, id, shard) =
                 (node.clone(), member.node, self.0.peer_metadata.of(member.node).shard);
-            asked.spawn(async move { Surveyed { name, shard, report: node.report_of(id).await } });
+            asked.spawn(async move { Surveyed::new(id, name, shard, node.report_of(id).await) });
         }
         let mut nodes = asked.join_all().await;
         nodes.sort_by(|one, other| one.name.cmp(&other.name));
         nodes.iter().flat_map(|it| &it.report).for_each(|it| _ = map.merge(&it.status.map));
         let shard = Some(node.own_shard().shard.clone());
-        nodes.insert(0, Surveyed { name: node.name().to_owned(), shard, report: Some(own) });
+        nodes.insert(0, Surveyed::new(self.0.me.node, node.name().to_owned(), shard, Some(own)));
         Ok(Survey { owners: map.owners(), map, nodes })
     }
 
-    /// Opens or closes a shard, unless this `is_dry_run`. Returns what the nodes held before, with the new map.
+    /// Opens or closes a shard, unless this is a dry run. Returns what the nodes held before, with the new map.
     ///
     /// # Errors
     /// If the move could not end, or if this node can't save the map.
     pub async fn change_shards(
         &self,
         change: &Change,
-        is_dry_run: bool,
+        options: Options,
     ) -> Result<Survey, ChangeError> {
-        let before = self.survey().await?;
-        let peers = self.node().cluster().peers;
-        if let Some(it) = peers.into_iter().find(|it| !it.peer.can_move) {
-            return Err(ChangeError::CannotMove(it.peer.name));
+        let mut before = self.survey().await?;
+        let peers = self.peers_in(&before).await;
+        if let Some(peer) = peers.iter().find(|it| !it.can_move) {
+            return Err(ChangeError::CannotMove(peer.name.clone()));
         }
-        let after = before.after(change)?;
-        if !is_dry_run && after.map != before.map {
-            self.node().raise_map(after.map.clone()).await?;
+        for node in &mut before.nodes {
+            let peer = peers.iter().chain([&self.0.me]).find(|it| it.node == node.id);
+            node.copies = peer.map(|it| it.copies.clone()).unwrap_or_default();
+        }
+        self.add_inventories(&mut before).await;
+        let after = before.after(change, options)?;
+        if !options.is_dry_run && after.map != before.map {
+            // A node that can't write must not take a map that the operator is told has failed.
+            self.node().barrier().await?;
+            self.node().raise_map(after.map.clone()).await.map_err(ChangeError::Unconfirmed)?;
         }
         Ok(after)
+    }
+
+    /// The linked peers. Their list lags behind the links, so this waits briefly until it has all that answered a survey.
+    async fn peers_in(&self, survey: &Survey) -> Vec<Peer> {
+        let peers = || Vec::from_iter(self.node().cluster().peers.into_iter().map(|it| it.peer));
+        for _ in 0..PEER_LOOKS_MAX {
+            let listed = BTreeSet::from_iter(peers().iter().map(|it| it.node));
+            if survey.nodes[1..].iter().all(|it| it.report.is_none() || listed.contains(&it.id)) {
+                break;
+            }
+            sleep(PEER_LOOK_INTERVAL).await;
+        }
+        peers()
+    }
+
+    /// Asks the nodes that answered a survey for their inventories. Those cost too much for the surveys that follow a move.
+    async fn add_inventories(&self, survey: &mut Survey) {
+        let mut asked = JoinSet::new();
+        for (index, other) in survey.nodes.iter().enumerate().skip(1) {
+            if other.report.is_some() {
+                let (node, id) = (self.node().clone(), other.id);
+                asked.spawn(async move { (index, node.inventory_of(id).await) });
+            }
+        }
+        survey.nodes[0].inventory = Some(self.node().inventory().await);
+        for (index, inventory) in asked.join_all().await {
+            survey.nodes[index].inventory = inventory;
+        }
     }
 }
 
 impl Survey {
     /// The same nodes under the map after a change, if it is allowed.
-    fn after(&self, change: &Change) -> Result<Self, ChangeError> {
+    fn after(&self, change: &Change, options: Options) -> Result<Self, ChangeError> {
         let copies = |shard: &Shard| {
             let nodes = self.nodes.iter().filter(|it| it.shard.as_ref() == Some(shard));
             nodes.count().clamp(1, COPIES_DEFAULT) as u8
@@ -192,40 +275,11 @@ impl Survey {
             Change::Close(shard) => map.closed(shard),
         };
         let after = Self { owners: map.owners(), map, nodes: self.nodes.clone() };
-        after.check(&self.owners).map(|()| after)
-    }
-
-    /// Checks that each slot with a new owner has a node to give it, and enough nodes with room to take it.
-    fn check(&self, before: &Shards) -> Result<(), ChangeError> {
-        let mut moved = Slots::NONE;
-        for (shard, slots) in self.owners.iter() {
-            let (linked, copies) = (self.reports_of(shard).count(), self.map.copies(shard));
-            let gained = slots - before.slots(shard);
-            let has_them = self.reports_of(shard).any(|it| served(it).includes(&gained));
-            if linked < copies && !gained.is_empty() && !has_them {
-                return Err(ChangeError::TooFewNodes { shard: shard.clone(), linked, copies });
-            }
-            moved |= gained;
+        after.check_nodes(&self.owners)?;
+        if !options.ignores_memory {
+            after.check_memory()?;
         }
-        let served: Slots = self.reports().map(|(_, report)| served(report)).collect();
-        if let Some(slot) = (moved - served).iter().next() {
-            return Err(ChangeError::NoSource(before.holder(slot).clone()));
-        }
-        for node in &self.nodes {
-            let memory = node.report.as_ref().and_then(|report| report.memory);
-            if let (Some(shard), Some((used, room)), Some(needed)) =
-                (&node.shard, memory, self.memory_after(node))
-                && needed > room.max(used)
-            {
-                return Err(ChangeError::NoRoom {
-                    node: node.name.clone(),
-                    shard: shard.clone(),
-                    needed,
-                    room,
-                });
-            }
-        }
-        Ok(())
+        Ok(after)
     }
 
     fn reports(&self) -> impl Iterator<Item = (&Shard, &Report)> {
@@ -290,31 +344,6 @@ impl Survey {
         let is_done = |it: &Report| it.status.owners == self.owners && !it.status.is_moving();
         self.reports().all(|(_, report)| is_done(report))
     }
-
-    /// About how much memory a node will use when the move is over.
-    #[must_use]
-    pub fn memory_after(&self, node: &Surveyed) -> Option<u64> {
-        let (shard, report) = node.shard.as_ref().zip(node.report.as_ref())?;
-        let (used, owned) = (report.memory?.0, self.owners.slots(shard));
-        let mut bytes = used as f64;
-        let own_cost = bytes_per_entry(report);
-        let cost = self
-            .reports()
-            .map(|(_, it)| (it.entries.iter().sum::<u64>(), it))
-            .max_by_key(|it| it.0);
-        // The node with the most entries tells best what one takes.
-        let cost = cost.map_or(own_cost, |(_, it)| bytes_per_entry(it));
-        for slot in 0..SLOTS {
-            if !owned.contains(slot) {
-                bytes -= entries(report, slot) as f64 * own_cost;
-            } else if let Some(source) =
-                self.fullest(slot).filter(|_| !served(report).contains(slot))
-            {
-                bytes += (entries(source, slot) - entries(report, slot)) as f64 * cost;
-            }
-        }
-        Some(bytes as u64)
-    }
 }
 
 fn is_name(name: &str) -> bool {
@@ -330,34 +359,5 @@ fn entries(report: &Report, slot: usize) -> u64 {
     report.entries.get(slot).copied().unwrap_or(0)
 }
 
-fn bytes_per_entry(report: &Report) -> f64 {
-    let bytes = report.memory.map_or(0, |(used, _)| used.saturating_sub(EMPTY_NODE_BYTES));
-    bytes as f64 / report.entries.iter().sum::<u64>().max(1) as f64
-}
-
 #[cfg(test)]
-mod tests {
-    use likewise_replica::shards::moving::status::MoveStatus;
-
-    use super::*;
-
-    /// Shard b still serves its first slots, and no node of shard 0 answers.
-    fn without_shard_0(is_b_open: bool) -> Survey {
-        let b = Shard::from("b");
-        let both = ShardMap::default().completed(|_| 2).opened(&b, 2);
-        let outgoing = both.owners().slots(&b);
-        let map = if is_b_open { both } else { both.closed(&b) };
-        let status = MoveStatus { outgoing, ..MoveStatus::default() };
-        let report = Some(Report { status, entries: Vec::new(), memory: None });
-        let node = Surveyed { name: "b-1".to_owned(), shard: Some(b), report };
-        Survey { owners: map.owners(), map, nodes: vec![node; 2] }
-    }
-
-    #[test]
-    fn a_close_whose_takers_are_down_is_refused_and_can_be_undone() {
-        let refused = without_shard_0(true).after(&Change::Close("b".into()));
-        assert!(matches!(refused, Err(ChangeError::TooFewNodes { linked: 0, .. })), "{refused:?}");
-        let undone = without_shard_0(false).after(&Change::Open("b".into(), None));
-        assert_eq!(undone.unwrap().owners.names(), ["0", "b"]);
-    }
-}
+mod tests;

@@ -12,16 +12,21 @@ use likewise_replica::request::error::RequestError;
 use likewise_replica::request::memory::Memory;
 use likewise_replica::shards::forwarding::{Question, ShardStatus};
 use likewise_replica::shards::moving::status::MoveStatus;
-use likewise_replica::shards::query::census::Report;
+use likewise_replica::shards::query::census::{Inventory, Report};
 use likewise_replica::shards::query::decode_answer;
 use likewise_replica::shards::query::node_request::NodeRequest;
+use likewise_state::query::SHORT_WORK_MAX;
 use likewise_state::slot::{SLOTS, Slots};
+use likewise_state::state::State;
 use tokio::time::timeout;
 
 use super::{Event, Node};
 
 /// How long a node may take for its report. Then it counts as unreachable.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// How long a node may take for its inventory, for which it reads all users. Then the checks of a move do without it.
+const INVENTORY_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Node {
     /// The map of this node, and what moves here. `None` where there are voters.
@@ -60,17 +65,39 @@ impl Node {
 
     /// What another node holds, if it tells.
     pub(crate) async fn report_of(&self, node: NodeId) -> Option<Report> {
-        let question = Question::request(&NodeRequest::Census, Slots::NONE).to(node);
-        match timeout(REPORT_TIMEOUT, self.forward(question).lookup()).await {
-            Ok(Ok(Lookup::Answered(read))) => decode_answer(&read.answer).ok()?,
+        decode_answer(&self.ask_node(node, NodeRequest::Census, REPORT_TIMEOUT).await?).ok()?
+    }
+
+    /// Whether this node can take slots, and where its memory goes. O(users).
+    pub(crate) async fn inventory(&self) -> Inventory {
+        // It always counts as a long read, because even one user can have very many entries.
+        let work = SHORT_WORK_MAX + 1 + self.state().totals().users;
+        let footprint = self.scan(work, State::footprint).await;
+        let is_ready = self.status().readable && self.read_only().is_none();
+        Inventory { is_ready, memory_max: self.memory().map(|(_, usage)| usage.max), footprint }
+    }
+
+    /// The same of another node, if it tells. A node of release 0.3.0 does not.
+    pub(crate) async fn inventory_of(&self, node: NodeId) -> Option<Inventory> {
+        decode_answer(&self.ask_node(node, NodeRequest::Inventory, INVENTORY_TIMEOUT).await?).ok()
+    }
+
+    /// The encoded answer of another node to a request about that node.
+    async fn ask_node(
+        &self,
+        node: NodeId,
+        request: NodeRequest<'static>,
+        patience: Duration,
+    ) -> Option<Vec<u8>> {
+        let question = Question::request(&request, Slots::NONE).to(node);
+        match timeout(patience, self.forward(question).lookup()).await {
+            Ok(Ok(Lookup::Answered(read))) => Some(read.answer),
             _ => None,
         }
     }
 
-    /// Merges the map of an operator, and waits until it is on the disk.
+    /// Merges the map of an operator, and waits until it is on the disk. After an error, the map may still take effect.
     pub(crate) async fn raise_map(&self, map: ShardMap) -> Result<(), RequestError> {
-        // A node that can't write must not take a map that the operator is told has failed.
-        self.barrier().await?;
         self.0.turns.events.send(Event::Input(Input::Map(map)));
         self.barrier().await
     }

@@ -54,7 +54,7 @@ impl Node {
     }
 
     /// Waits until all that is merged into the state is in the journal.
-    pub(super) async fn barrier(&self) -> Result<(), RequestError> {
+    pub(crate) async fn barrier(&self) -> Result<(), RequestError> {
         self.request(|reply| Event::Write { writes: Writes::default(), reply }).await.map(drop)
     }
 

@@ -90,7 +90,7 @@ macro_rules! table {
 }
 
 // Nodes of different releases ask each other: never change a tag, or the fields of a query or of its answer.
-// Never give a tag a new meaning either. 7, 11 and 30 are retired, and `NodeRequest` has 15, 40, 41 and 43.
+// Never give a tag a new meaning either. 7, 11 and 30 are retired, and `NodeRequest` has 15, 40, 41, 43 and 44.
 table! {
     1 => posts::Count<'_>,
     2 => posts::Summary<'_>,

@@ -87,7 +87,8 @@ fn a_request_to_a_node_is_checked_and_left_to_the_node() {
     let (posts, user) = (vec![PostId::new("post-0").unwrap()], UserId::new("user-0").ok());
     let counts = [(("post-0".to_owned(), "like".to_owned()), (3, None))];
     let log = streams::Position::Log(Cursor { log: 7, offset: 300 });
-    let mut requests = vec![NodeRequest::Changes(&[1, 2]), NodeRequest::Census];
+    let mut requests =
+        vec![NodeRequest::Changes(&[1, 2]), NodeRequest::Census, NodeRequest::Inventory];
     for after in [log, streams::Position::Counts(counts.into())] {
         let next =
             NextRound { posts: posts.clone(), kind: None, user, is_catching_up: true, after };

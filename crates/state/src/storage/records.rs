@@ -90,6 +90,11 @@ impl Records {
         self.end
     }
 
+    /// The bytes that the records take, without holes. O(pages).
+    pub(crate) fn used_bytes(&self) -> usize {
+        self.pages.iter().map(|page| page.used).sum()
+    }
+
     /// A record, unless it was removed. O(1).
     #[inline]
     pub(crate) fn get(&self, number: u32) -> Option<Record<'_>> {

@@ -42,6 +42,7 @@ impl Node {
                 encode_answer(&self.answer_for_feed(question, slots).await)
             }
             NodeRequest::Census => encode_answer(&self.report()),
+            NodeRequest::Inventory => encode_answer(&self.inventory().await),
         }
     }
 

@@ -3,6 +3,7 @@
 
 use likewise_state::digest::Digest;
 use likewise_state::floor::{Floor, FloorChange};
+use likewise_state::footprint::{Footprint, SampledUser, SlotFootprint};
 use likewise_state::id::{Kind, Kinds, Like};
 use likewise_state::kinds::{KindLikes, PostKinds};
 use likewise_state::length::{Action, CausalLength};
@@ -25,7 +26,7 @@ use crate::request::condition::{Condition, Replaces};
 use crate::request::trace::TraceContext;
 use crate::request::write::{Anew, Refusal, Writes, Written};
 use crate::shards::moving::status::{MoveStatus, Obstacle};
-use crate::shards::query::census::Report;
+use crate::shards::query::census::{Inventory, Report};
 use crate::shards::query::entries::Wanted;
 use crate::shards::query::node_request::NodeRequest;
 use crate::shards::query::streams::{Cursor, Event, EventData, NextRound, Position, Round};
@@ -264,6 +265,16 @@ fn what_moving_needs_keeps_its_bytes() {
         let name = message.name();
         check(&format!("moving-{name} {}", hex(&Message::Moving(Box::new(message)).encode())));
     }
+}
+
+#[test]
+fn an_inventory_keeps_its_bytes() {
+    let footprint = Footprint {
+        slots: vec![SlotFootprint { likes: 300, bytes: 5 }],
+        users: vec![SampledUser { hash: 6, bytes: 40, slots: Slots::one(9) }],
+        hash_max: 8,
+    };
+    request(NodeRequest::Inventory, Inventory { is_ready: true, memory_max: Some(7), footprint });
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //!
 //! The replica only checks that such a request is valid, and hands it to its node like a long query.
 
-use super::census::Report;
+use super::census::{Inventory, Report};
 use super::compat::{TEXT_ROUND, TextRound};
 use super::streams::{NextRound, Round};
 use super::{QueryError, Row, decode, encode_with_tag, is_answer, tag};
@@ -10,6 +10,7 @@ use super::{QueryError, Row, decode, encode_with_tag, is_answer, tag};
 const CHANGES: u8 = 40;
 const CENSUS: u8 = 41;
 const NEXT_ROUND: u8 = 43;
+const INVENTORY: u8 = 44;
 
 /// A request that a node answers itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,6 +24,8 @@ pub enum NodeRequest<'a> {
     Changes(&'a [u8]),
     /// Asks what the node holds. It is about no slot. The answer is an `Option` of a [`Report`]: `None` if the node has voters.
     Census,
+    /// Asks whether the node can take slots, and where its memory goes. It is about no slot. The answer is an [`Inventory`].
+    Inventory,
 }
 
 impl<'a> NodeRequest<'a> {
@@ -31,6 +34,7 @@ impl<'a> NodeRequest<'a> {
         (CHANGES, "Changes", is_answer::<Option<Vec<u8>>>),
         (CENSUS, "Census", is_answer::<Option<Report>>),
         (NEXT_ROUND, "NextRound", is_answer::<Round>),
+        (INVENTORY, "Inventory", is_answer::<Inventory>),
     ];
 
     /// The request as bytes: a tag and the fields, like a query.
@@ -41,6 +45,7 @@ impl<'a> NodeRequest<'a> {
             Self::TextRound(next) => encode_with_tag(TEXT_ROUND, next),
             Self::Changes(question) => encode_with_tag(CHANGES, question),
             Self::Census => vec![CENSUS],
+            Self::Inventory => vec![INVENTORY],
         }
     }
 
@@ -54,6 +59,7 @@ impl<'a> NodeRequest<'a> {
             TEXT_ROUND => decode(bytes).map(Self::TextRound),
             CHANGES => decode(bytes).map(Self::Changes),
             CENSUS => Ok(Self::Census),
+            INVENTORY => Ok(Self::Inventory),
             unknown => Err(QueryError::Unknown(unknown)),
         }
     }

@@ -4,7 +4,8 @@ use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use likewise_api::shards::{MoveAnswer, ShardNode, ShardState, ShardsAnswer};
-use likewise_node::cluster::moves::{Change, ChangeError, Survey, Surveyed};
+use likewise_node::cluster::moves::estimate::Estimate;
+use likewise_node::cluster::moves::{Change, ChangeError, Options, Survey, Surveyed};
 use likewise_replica::cluster::shard::Shard;
 use likewise_replica::shards::moving::status::MoveStatus;
 use likewise_state::slot::Slots;
@@ -19,6 +20,7 @@ use crate::http::response::json;
 const BYTES_MAX: u64 = 1 << 53;
 
 fn shards_answer(survey: &Survey) -> ShardsAnswer {
+    let estimate = Estimate::of(survey);
     let shard = |shard: &Shard| {
         let nodes = survey.nodes.iter().filter(|it| it.shard.as_ref() == Some(shard));
         ShardState {
@@ -27,7 +29,7 @@ fn shards_answer(survey: &Survey) -> ShardsAnswer {
             slots: survey.owners.slots(shard).len(),
             copies: survey.map.copies(shard),
             nodes: nodes
-                .filter_map(|it| shard_node(it, survey.owners.slots(shard), survey))
+                .filter_map(|it| shard_node(it, survey.owners.slots(shard), &estimate))
                 .collect(),
         }
     };
@@ -50,7 +52,7 @@ fn shards_answer(survey: &Survey) -> ShardsAnswer {
 }
 
 /// The slots count by the map of the survey, which the node may not know.
-fn shard_node(node: &Surveyed, owned: Slots, survey: &Survey) -> Option<ShardNode> {
+fn shard_node(node: &Surveyed, owned: Slots, estimate: &Estimate<'_>) -> Option<ShardNode> {
     let report = node.report.as_ref()?;
     let MoveStatus { held, outgoing, orphaned, ref obstacle, .. } = report.status;
     let served = held | outgoing;
@@ -62,7 +64,7 @@ fn shard_node(node: &Surveyed, owned: Slots, survey: &Survey) -> Option<ShardNod
         orphaned: (orphaned - owned).len(),
         entries: report.entries.iter().sum(),
         memory_bytes: report.memory.map(|(used, _)| used),
-        memory_after_bytes: survey.memory_after(node),
+        memory_after_bytes: estimate.after(node).map(|it| it.used),
         memory_full_bytes: report.memory.map(|(_, full)| full).filter(|&it| it < BYTES_MAX),
         stuck: obstacle.as_ref().map(ToString::to_string),
     })
@@ -77,9 +79,14 @@ const COPIES: Parameter = query(
 );
 const DRY_RUN: Parameter =
     query("dry_run", Form::Boolean, "`true` to change nothing, and see what would move");
+const IGNORE_MEMORY: Parameter = query(
+    "ignore_memory",
+    Form::Boolean,
+    "`true` to make the change even if the estimate says that a node would then refuse new likes",
+);
 
-parameters!(ToOpen: NAME, COPIES, DRY_RUN);
-parameters!(ToClose: NAME, DRY_RUN);
+parameters!(ToOpen: NAME, COPIES, DRY_RUN, IGNORE_MEMORY);
+parameters!(ToClose: NAME, DRY_RUN, IGNORE_MEMORY);
 
 /// Lists the shards, what their nodes hold, and what moves.
 ///
@@ -110,12 +117,13 @@ pub(crate) async fn open(State(api): State<Api>, uri: Uri) -> Result<Response, A
     });
     let change =
         Change::Open(parameters.text(&NAME).unwrap_or_default().into(), copies.transpose()?);
-    answer(api.cluster.change_shards(&change, is_dry_run(&parameters)?).await)
+    answer(api.cluster.change_shards(&change, options(&parameters)?).await)
 }
 
 /// Closes a shard: its posts move to the other shards, while clients go on.
 ///
-/// Stop its nodes only when `GET /v1/cluster/shards` is `settled`. Closing a shard that is closed changes nothing.
+/// Stop its nodes only when `GET /v1/cluster/shards` is `settled`, and lists none of them as `unreachable`. Closing a shard
+/// that is closed changes nothing.
 #[utoipa::path(
     delete, path = "/v1/cluster/shards/{name}", operation_id = "closeShard", tag = "operation",
     params(ToClose),
@@ -124,15 +132,16 @@ pub(crate) async fn open(State(api): State<Api>, uri: Uri) -> Result<Response, A
 pub(crate) async fn close(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
     let parameters = ToClose::parse(&uri)?;
     let change = Change::Close(parameters.text(&NAME).unwrap_or_default().into());
-    answer(api.cluster.change_shards(&change, is_dry_run(&parameters)?).await)
+    answer(api.cluster.change_shards(&change, options(&parameters)?).await)
 }
 
-fn is_dry_run<const N: usize>(parameters: &Parameters<'_, N>) -> Result<bool, ApiError> {
-    match parameters.text(&DRY_RUN) {
+fn options<const N: usize>(parameters: &Parameters<'_, N>) -> Result<Options, ApiError> {
+    let is_set = |parameter: &Parameter| match parameters.text(parameter) {
         None | Some("false") => Ok(false),
         Some("true") => Ok(true),
-        Some(other) => Err(DRY_RUN.invalid(other, "true or false")),
-    }
+        Some(other) => Err(parameter.invalid(other, "true or false")),
+    };
+    Ok(Options { is_dry_run: is_set(&DRY_RUN)?, ignores_memory: is_set(&IGNORE_MEMORY)? })
 }
 
 fn answer(survey: Result<Survey, ChangeError>) -> Result<Response, ApiError> {

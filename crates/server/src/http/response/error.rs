@@ -183,6 +183,7 @@ impl ApiError {
             Self::Unanswered { .. } => &problem::OUTCOME_UNKNOWN,
             Self::Consistency(error) => error.problem(),
             Self::NotReady(_) => &problem::NOT_READY,
+            Self::Shards(ChangeError::Unconfirmed(_)) => &problem::OUTCOME_UNKNOWN,
             Self::Shards(_) => &problem::SHARDS_UNCHANGED,
             Self::Forget { error: ForgetError::Unknown, .. } => &problem::NO_MEMBER,
             Self::Forget { error: ForgetError::Active, .. } => &problem::MEMBER_ACTIVE,

@@ -59,6 +59,8 @@ fn a_shard_is_not_closed_if_the_others_have_no_room() {
         assert!(refusal.contains("a-1 of shard a would use about"), "{refusal}");
         assert!(refusal.contains("raise its memory-max"), "{refusal}");
     }
+    let overruled = cluster.shard(&["close", "b", "--dry-run", "--ignore-memory"]);
+    assert!(overruled.contains("From b to a: "), "{overruled}");
     let survey = cluster.survey().unwrap();
     assert!(survey.settled && survey.owners() == ["a", "b"], "{survey:?}");
 

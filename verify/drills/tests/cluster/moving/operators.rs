@@ -71,6 +71,16 @@ fn nodes_can_be_removed_only_when_their_shard_is_empty_and_all_members_answer() 
 }
 
 #[test]
+fn likes_on_disk_do_not_move_to_nodes_in_memory() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut cluster = Growing::new(folder.path());
+    cluster.add("0", 1, &[]);
+    cluster.add("b", 1, &["--in-memory"]);
+    let refusal = cluster.refusal(&["open", "b"]);
+    assert!(refusal.contains("too few ready nodes with a data folder: 0 of 1"), "{refusal}");
+}
+
+#[test]
 fn a_stuck_move_shows_its_reason_and_goes_on_when_that_is_gone() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = start_with_faults(folder.path());
