@@ -86,6 +86,7 @@ fn peer(node: usize, incarnation: u64) -> Peer {
         takes_contexts,
         shard: Default::default(),
         can_move: false,
+        started_empty: false,
         copies: Default::default(),
     }
 }

@@ -35,6 +35,7 @@ use likewise_replica::shards::moving::placement::Saved;
 use likewise_server::api::{Api, ApiConfig};
 use likewise_server::listener::listen;
 use likewise_server::{http, redis, tls};
+use likewise_state::digest::Digest;
 use likewise_state::state::{Keys, State};
 use likewise_state::table_key::TableKey;
 use tokio::net::TcpListener;
@@ -110,7 +111,7 @@ impl Server {
             checked.map_err(StartError::Shards)?;
         }
         anonymous_secret::provide(&mut access, &config, &secret)?;
-        let me = me(&config, recovery.as_ref(), address)?;
+        let me = me(&config, recovery.as_ref(), &state, address)?;
         let role = role(&config, recovery.as_ref(), &me, &state)?;
         let (node, thread) = Node::start_as(&me, state, journal, role);
         configure(&node, &config)?;
@@ -269,7 +270,12 @@ fn warn_of_far_future(state: &State) {
 
 /// This node as a peer. Its id comes from its data folder: a new folder makes a new node, even with the same name and
 /// address.
-fn me(config: &Config, recovery: Option<&Recovery>, http: SocketAddr) -> Result<Peer, StartError> {
+fn me(
+    config: &Config,
+    recovery: Option<&Recovery>,
+    state: &State,
+    http: SocketAddr,
+) -> Result<Peer, StartError> {
     let store = recovery.map_or_else(random, |recovery| Ok(recovery.store.0))?;
     // Gossip uses the id 0 for a node of which only the address is known.
     let id = u64::from_le_bytes(*store.first_chunk().expect("it has 16 bytes")).max(1);
@@ -281,6 +287,7 @@ fn me(config: &Config, recovery: Option<&Recovery>, http: SocketAddr) -> Result<
         takes_contexts: config.traces.is_some(),
         shard: config.own_shard.shard.clone(),
         can_move: config.voters.is_none(),
+        started_empty: state.root_digest() == Digest::default(),
         copies: config.copies.clone(),
     })
 }

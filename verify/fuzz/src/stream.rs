@@ -202,6 +202,7 @@ fn hello_seeds() -> Vec<Vec<u8>> {
         takes_contexts: node == 7,
         shard: Default::default(),
         can_move: false,
+        started_empty: false,
         copies: Default::default(),
     };
     let key = DigestKey::of_cluster("fuzz");

@@ -246,6 +246,7 @@ fn unnamed() -> Peer {
         takes_contexts: false,
         shard: Default::default(),
         can_move: false,
+        started_empty: false,
         copies: Default::default(),
     }
 }

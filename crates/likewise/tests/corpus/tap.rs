@@ -117,6 +117,7 @@ async fn forward(
         takes_contexts: false,
         shard: Default::default(),
         can_move: false,
+        started_empty: false,
         copies: Default::default(),
     };
     let tap = fuzz::hello_of(&tap, &secret.digest_key());

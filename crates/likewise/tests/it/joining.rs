@@ -31,6 +31,7 @@ async fn a_handshake_that_the_peer_abandons_does_not_replace_its_link() {
         takes_contexts: false,
         shard: Shard::default(),
         can_move: false,
+        started_empty: false,
         copies: Default::default(),
     };
     let hello = hello_of(&peer, &secret.digest_key());

@@ -47,6 +47,9 @@ pub(crate) struct Hello {
     /// Whether it takes part when slots move. Nodes with voters don't.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     can_move: bool,
+    /// Whether it had no entries when it started. Such a node wants to hear which members belong to its shard.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    started_empty: bool,
     /// Its zone. Left out by a node that is a zone of its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     zone: Option<String>,
@@ -97,6 +100,7 @@ impl Hello {
             shards: own.list.as_ref().map(hash),
             shard: (*own != OwnShard::default()).then(|| own.shard.to_string()),
             can_move: me.can_move,
+            started_empty: me.started_empty,
             zone: me.copies.zone.clone(),
             min_copies: (me.copies.min_copies > 1).then_some(me.copies.min_copies),
             syncs: me.copies.storage == Storage::SyncedDisk,
@@ -147,11 +151,19 @@ impl Hello {
             shard: Some(shard.clone()),
             copies: Some(copies.clone()),
         };
-        let Self { name, http, incarnation, takes_contexts, can_move, .. } = hello;
-        Ok((
-            Peer { node, name, http, incarnation, takes_contexts, shard, can_move, copies },
-            metadata,
-        ))
+        let Self { name, http, incarnation, takes_contexts, can_move, started_empty, .. } = hello;
+        let peer = Peer {
+            node,
+            name,
+            http,
+            incarnation,
+            takes_contexts,
+            shard,
+            can_move,
+            started_empty,
+            copies,
+        };
+        Ok((peer, metadata))
     }
 
     /// The settings of copies. The promise of `min-copies` rests on them, so an invalid one breaks the link.
@@ -199,6 +211,7 @@ mod tests {
             takes_contexts,
             shard: Default::default(),
             can_move: false,
+            started_empty: false,
             copies: CopySettings::default(),
         }
     }

@@ -187,6 +187,7 @@ impl World {
             takes_contexts: false,
             shard: Default::default(),
             can_move: false,
+            started_empty: false,
             copies: Default::default(),
         };
         let now = self.now;

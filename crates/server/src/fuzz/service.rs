@@ -47,6 +47,7 @@ impl Service {
             takes_contexts: false,
             shard: Default::default(),
             can_move: false,
+            started_empty: false,
             copies: Default::default(),
         };
         let cluster = Cluster::standalone("fuzz".to_owned(), me, node);

@@ -182,6 +182,7 @@ mod tests {
             takes_contexts: false,
             shard: Default::default(),
             can_move: false,
+            started_empty: false,
             copies: Default::default(),
         };
         let link = PeerStatus { outgoing: true, incoming: true, ..PeerStatus::new(peer) };

@@ -261,6 +261,7 @@ impl Cluster {
             takes_contexts: false,
             shard,
             can_move: true,
+            started_empty: false,
             copies: Default::default(),
         }
     }

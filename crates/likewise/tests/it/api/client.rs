@@ -135,6 +135,7 @@ fn cluster(quorum: Option<QuorumConfig>) -> (Cluster, NodeThread) {
         takes_contexts: false,
         shard: Default::default(),
         can_move: false,
+        started_empty: false,
         copies: Default::default(),
     };
     (Cluster::standalone("likewise".to_owned(), me, node), thread)
