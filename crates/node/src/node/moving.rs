@@ -65,7 +65,7 @@ impl Node {
 
     /// What another node holds, if it tells.
     pub(crate) async fn report_of(&self, node: NodeId) -> Option<Report> {
-        decode_answer(&self.ask_node(node, NodeRequest::Census, REPORT_TIMEOUT).await?).ok()?
+        decode_answer(&self.ask_about(node, NodeRequest::Census, REPORT_TIMEOUT).await?).ok()?
     }
 
     /// Whether this node can take slots, and where its memory goes. O(users).
@@ -79,11 +79,11 @@ impl Node {
 
     /// The same of another node, if it tells. A node of release 0.3.0 does not.
     pub(crate) async fn inventory_of(&self, node: NodeId) -> Option<Inventory> {
-        decode_answer(&self.ask_node(node, NodeRequest::Inventory, INVENTORY_TIMEOUT).await?).ok()
+        decode_answer(&self.ask_about(node, NodeRequest::Inventory, INVENTORY_TIMEOUT).await?).ok()
     }
 
     /// The encoded answer of another node to a request about that node.
-    async fn ask_node(
+    async fn ask_about(
         &self,
         node: NodeId,
         request: NodeRequest<'static>,
