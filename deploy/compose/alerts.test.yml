@@ -51,6 +51,71 @@ tests:
                 members` shows the nodes of the shard. If all are down, start them again with their data. If they are
                 alive, check the network between them and the nodes that report it, and `GET /readyz` on them.
 
+  - name: too few zones are critical, no spare zone is a warning, and a restart is neither
+    interval: 1m
+    input_series:
+      - {series: 'likewise_copies_min{job="likewise", instance="cut:8080"}', values: "2x20"}
+      - {series: 'likewise_copies_zones{job="likewise", instance="cut:8080"}', values: "3 3 1x18"}
+      - {series: 'likewise_ready{job="likewise", instance="cut:8080"}', values: "1 1 0x18"}
+      - {series: 'likewise_writable{job="likewise", instance="cut:8080"}', values: "1x20"}
+      - {series: 'likewise_copies_min{job="likewise", instance="rest:8080"}', values: "2x20"}
+      - {series: 'likewise_copies_zones{job="likewise", instance="rest:8080"}', values: "3 3 2x18"}
+      - {series: 'likewise_copies_min{job="likewise", instance="well:8080"}', values: "2x20"}
+      - {series: 'likewise_copies_zones{job="likewise", instance="well:8080"}', values: "3x11 2x3 3x4"}
+    alert_rule_test:
+      - {eval_time: 2m15s, alertname: LikewiseTooFewCopies, exp_alerts: []}
+      - {eval_time: 15m, alertname: LikewiseNodeNotReady, exp_alerts: []}
+      - eval_time: 15m
+        alertname: LikewiseTooFewCopies
+        exp_alerts:
+          - exp_labels: {severity: critical, job: likewise, instance: "cut:8080"}
+            exp_annotations:
+              summary: "cut:8080 refuses writes for lack of copies; zones that it reaches: 1"
+              description: >-
+                Reads go on. `likewise members` shows which nodes of its shard are down, cut off or full. Bring one of
+                another zone back, and writes resume. See docs/operating/copies.md#when-too-few-zones-are-left
+      - eval_time: 15m
+        alertname: LikewiseNoSpareZone
+        exp_alerts:
+          - exp_labels: {severity: warning, job: likewise, instance: "rest:8080"}
+            exp_annotations:
+              summary: rest:8080 will refuse writes if it loses one more of its 2 zones
+              description: >-
+                Don't restart a node of its shard now. Bring back the nodes that `likewise members` shows as missing,
+                or add a node in another zone. See docs/operating/copies.md#when-too-few-zones-are-left
+
+  - name: different settings for copies are one alert, once a rolling restart would have ended
+    interval: 1m
+    input_series:
+      - {series: 'likewise_copies_min{job="likewise", instance="a:8080"}', values: "2x40"}
+      - {series: 'likewise_copies_min{job="likewise", instance="b:8080"}', values: "1x40"}
+      - {series: 'likewise_copies_settings_differ{job="likewise", instance="a:8080"}', values: "1x40"}
+      - {series: 'likewise_copies_settings_differ{job="likewise", instance="b:8080"}', values: "1x40"}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: LikewiseCopySettingsDiffer, exp_alerts: []}
+      - eval_time: 35m
+        alertname: LikewiseCopySettingsDiffer
+        exp_alerts:
+          - exp_labels: {severity: warning, job: likewise}
+            exp_annotations:
+              summary: "nodes have different settings for copies; nodes that report it: 2"
+              description: >-
+                Some acknowledged likes may have fewer copies than you expect. `likewise members` shows the settings
+                of each node. Restart those that differ. See docs/operating/copies.md#turning-it-on-in-a-running-cluster
+
+  - name: a cluster without min-copies has no alert about copies
+    interval: 1m
+    input_series:
+      - {series: 'likewise_copies_min{job="likewise", instance="alone:8080"}', values: "1x40"}
+      - {series: 'likewise_copies_zones{job="likewise", instance="alone:8080"}', values: "1x40"}
+      - {series: 'likewise_copies_min{job="likewise", instance="memory:8080"}', values: "1x40"}
+      - {series: 'likewise_copies_zones{job="likewise", instance="memory:8080"}', values: "0x40"}
+      - {series: 'likewise_copies_settings_differ{job="likewise", instance="memory:8080"}', values: "1x40"}
+    alert_rule_test:
+      - {eval_time: 35m, alertname: LikewiseTooFewCopies, exp_alerts: []}
+      - {eval_time: 35m, alertname: LikewiseNoSpareZone, exp_alerts: []}
+      - {eval_time: 35m, alertname: LikewiseCopySettingsDiffer, exp_alerts: []}
+
   - name: less than a majority of the voters is critical, one missing voter is not
     interval: 15s
     input_series:

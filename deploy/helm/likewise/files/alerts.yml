@@ -16,7 +16,10 @@ groups:
             start it again with its data: acknowledged likes are on its disk.
 
       - alert: LikewiseNodeNotReady
-        expr: likewise_ready == 0 and on (job, instance) likewise_writable == 1
+        # A failed disk and a lack of copies have alerts of their own.
+        expr: >-
+          likewise_ready == 0 and on (job, instance) likewise_writable == 1
+          unless on (job, instance) likewise_copies_zones < (likewise_copies_min > 1)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -194,6 +197,41 @@ groups:
           summary: "{{ $labels.instance }} lost {{ $value | humanize }} links in 15 minutes"
           description: >-
             The network between the nodes drops connections, or a node is overloaded and stops responding.
+
+  - name: likewise-copies
+    rules:
+      - alert: LikewiseTooFewCopies
+        # With min-copies 1, a node takes writes even if it does not sync, and so counts no zone.
+        expr: likewise_copies_zones < (likewise_copies_min > 1)
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes for lack of copies; zones that it reaches: {{ $value }}"
+          description: >-
+            Reads go on. `likewise members` shows which nodes of its shard are down, cut off or full. Bring one of
+            another zone back, and writes resume. See docs/operating/copies.md#when-too-few-zones-are-left
+
+      - alert: LikewiseNoSpareZone
+        # The restart of a node takes a zone away for less time.
+        expr: likewise_copies_zones == (likewise_copies_min > 1)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} will refuse writes if it loses one more of its {{ $value }} zones"
+          description: >-
+            Don't restart a node of its shard now. Bring back the nodes that `likewise members` shows as missing, or
+            add a node in another zone. See docs/operating/copies.md#when-too-few-zones-are-left
+
+      - alert: LikewiseCopySettingsDiffer
+        # One alert for a cluster, and only if some node asks for copies. A rolling restart takes less time.
+        expr: count by (job) (likewise_copies_settings_differ == 1) and on (job) likewise_copies_min > 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "nodes have different settings for copies; nodes that report it: {{ $value }}"
+          description: >-
+            Some acknowledged likes may have fewer copies than you expect. `likewise members` shows the settings of
+            each node. Restart those that differ. See docs/operating/copies.md#turning-it-on-in-a-running-cluster
 
   - name: likewise-shards
     rules:
