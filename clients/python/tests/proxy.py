@@ -1,5 +1,6 @@
 """A proxy in front of a node that records requests, and fails as a test tells it to."""
 
+import json
 import socket
 import threading
 from collections import deque
@@ -12,7 +13,8 @@ from urllib.parse import urlsplit
 
 # What happens to a request. A status is sent without asking the node. The node processes the others, and then the
 # response is lost, cut off, never sent, or lost after the function has run. Bytes are the body of a 200.
-Fault = int | bytes | Literal["lose", "cut", "hang"] | Callable[[], object]
+# A pair is the type and the Retry-After of a node's 503.
+Fault = int | bytes | tuple[str, int] | Literal["lose", "cut", "hang"] | Callable[[], object]
 
 
 class Proxy(ThreadingHTTPServer):
@@ -48,6 +50,12 @@ class Handler(BaseHTTPRequestHandler):
         fault = self.server.faults.popleft() if self.server.faults else None
         if isinstance(fault, int):
             return self.send_error(fault)
+        if isinstance(fault, tuple):
+            self.send_response(503)
+            self.send_header("Retry-After", str(fault[1]))
+            self.end_headers()
+            self.wfile.write(json.dumps({"type": f"/problems/{fault[0]}"}).encode())
+            return
         if isinstance(fault, bytes):
             self.send_response(200)
             self.end_headers()

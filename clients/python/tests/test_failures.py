@@ -33,6 +33,17 @@ class Failures(Case):
         second.kill()
         self.assertEqual(likes.like("p", "ann")["version"], 3)
 
+    def test_a_write_that_lacks_copies_goes_to_the_next_node_at_once(self) -> None:
+        node = self.node()
+        refusing, unsure, healthy = proxies = [self.proxy(node) for _ in range(3)]
+        refusing.faults.append(("read-only", 5))
+        unsure.faults.append(("outcome-unknown", 1))
+        # Without time for retries, the client can't have waited for Retry-After.
+        likes = self.client(refusing.url, unsure.url, healthy.url, retry_for=0)
+        self.assertEqual(likes.like("p", "ann", seen=0)["likes"], 1)
+        for proxy in proxies:
+            self.assertEqual(proxy.requests, ["PUT /v1/posts/p/likes/ann?kind=like&seen=0"])
+
     def test_retries_end(self) -> None:
         proxy = self.proxy(self.node())
         proxy.faults.extend([503] * 100)

@@ -5,7 +5,7 @@ import { type TestContext, test } from "node:test";
 
 import { Likewise, type StreamEvent } from "likewise";
 
-import { collect, eventually, startCluster, startNode, startProxy } from "./nodes.js";
+import { collect, eventually, serve, startCluster, startNode, startProxy } from "./nodes.js";
 
 async function start(t: TestContext, ...flags: string[]) {
   const node = await startNode(t, ...flags);
@@ -90,6 +90,20 @@ test("a refusal is not retried, and other failures a limited number of times", a
   equal(proxy.faults.length, 1);
   proxy.faults = ["hang"];
   await rejects(likes.count("p", { signal: AbortSignal.timeout(50) }), { name: "TimeoutError" });
+});
+
+test("a write that lacks copies goes to the next node at once", async (t) => {
+  const { proxy } = await start(t);
+  const refused: string[] = [];
+  const refusing = (type: string) =>
+    serve(t, ({ method, url }, response) => {
+      refused.push(`${method} ${url}`);
+      response.writeHead(503, { "Retry-After": "5" }).end(JSON.stringify({ type: `/problems/${type}` }));
+    });
+  const likes = new Likewise([await refusing("read-only"), await refusing("outcome-unknown"), proxy.url]);
+  // Waiting twice for Retry-After would take longer.
+  equal((await likes.like("p", "ann", { seen: 0, signal: AbortSignal.timeout(9000) })).likes, 1);
+  deepEqual([...refused, ...proxy.requests], Array(3).fill("PUT /v1/posts/p/likes/ann?seen=0"));
 });
 
 test("a rate limit is waited for", async (t) => {
