@@ -10,13 +10,22 @@ import documents
 from failures import lost_memory, lost_volume, memory
 from growth import grow, grow_offline, grow_shards
 from namespace import Namespace
-from operations import helm, kustomize, offline, protections, released, shards, voters
+from operations import (
+    copies,
+    helm,
+    kustomize,
+    offline,
+    protections,
+    released,
+    shards,
+    voters,
+)
 
 Scenario = Callable[[Namespace], None]
 
 # Scenarios mostly wait, so those of a round run side by side, the longest first. The second round takes DNS down.
 ROUNDS: list[list[Scenario]] = [
-    [grow, released, grow_shards, kustomize, voters, helm, protections, shards, memory, grow_offline, offline],
+    [grow, released, grow_shards, kustomize, copies, voters, helm, protections, shards, memory, grow_offline, offline],
     [lost_volume, lost_memory],
 ]
 # The CPU requests of their pods must fit on two cores.

@@ -119,6 +119,28 @@ def voters(namespace: Namespace) -> None:
     assert len(remaining) == len(namespace.pods()) == 1
 
 
+def copies(namespace: Namespace) -> None:
+    def all_report(minimum: int, zones: int) -> bool:
+        found = [read(address, "/v1/cluster")["copies"] for address in namespace.addresses()]
+        return [(each["min"], each["zones"]) for each in found] == [(minimum, zones)] * 3
+
+    # The cluster has one machine, so each pod must count as a zone.
+    namespace.run(f"{INSTALL} --set settings.min-copies=2,zoneFrom=none,voters=none --wait")
+    namespace.wait("each node reaches three zones", lambda: all_report(2, 3))
+    namespace.refuses(f"{FORGETFUL_UPGRADE} --set voters=none", "settings.min-copies: this upgrade would unset it")
+    pods = {pod["metadata"]["uid"] for pod in namespace.pods()}
+    with under_load(namespace):
+        namespace.run("kubectl rollout restart statefulset/likes-likewise")
+        namespace.rolled_out()
+    assert pods.isdisjoint(pod["metadata"]["uid"] for pod in namespace.pods()), "a pod was not restarted"
+    namespace.wait("each node reaches three zones again", lambda: all_report(2, 3))
+
+    namespace.run(f"{UPGRADE} --set settings.min-copies=1,zoneFrom=machine --wait")
+    namespace.rolled_out()
+    namespace.wait("the nodes know that they share a machine", lambda: all_report(1, 1))
+    namespace.refuses(f"{FORGETFUL_UPGRADE} --set voters=none", "zoneFrom: this upgrade would unset it")
+
+
 def offline(namespace: Namespace) -> None:
     namespace.refuses("helm template likes deploy/helm/likewise | kubectl apply -f -", "would have a new key")
     namespace.run("likewise keygen cluster.key; kubectl create secret generic likes-key --from-file=cluster.key")
