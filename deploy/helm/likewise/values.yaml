@@ -54,9 +54,17 @@ inMemory: false
 # An upgrade that removes a majority of the voters at once is refused; see README.md.
 voters: auto
 
+# What counts as a zone for `settings.min-copies`, the number of zones that must store a write; see README.md.
+#   topology   the label topology.kubernetes.io/zone of the pod's machine. This needs Kubernetes 1.35 or later
+#   machine    the pod's machine
+#   none       the pod itself, even if it shares a machine with another one
+# An empty value means none, but an upgrade that goes back to it from another value is refused as an accident.
+zoneFrom: ""
+
 # Settings of `likewise serve`, named like its flags; see `likewise serve --help`. Settings that the chart manages
 # itself are not allowed. For example:
 #   settings:
+#     min-copies: 2
 #     consistency: quorum
 #     rate-limit: 100
 #     trusted-proxies: [10.0.0.0/8]
@@ -147,7 +155,7 @@ minReadySeconds: 10
 probes:
   startup: {periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 300}
   liveness: {periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 12}
-  # With the path /readyz, a node whose disk refuses writes gets no reads either.
+  # With the path /readyz, a node that refuses writes, because of its disk or for lack of copies, gets no reads either.
   readiness: {path: /readyz/reads, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 2}
 
 # All likes are also in memory, so the limit must grow with them. Near the limit, nodes refuse new likes.
@@ -220,7 +228,7 @@ nodeSelector: {}
 tolerations: []
 affinity: {}
 # By default nodes are spread over zones and machines if possible; with `shards`, those of each shard. For constraints of
-# your own, `matchLabelKeys: [likewise/shard]` does the same.
+# your own, `matchLabelKeys: [likewise/shard]` does the same. `zoneFrom` makes the default a requirement.
 topologySpreadConstraints: []
 # Additions to the pods of nodes.
 extraEnv: []

@@ -1,4 +1,4 @@
-# Draining machines evicts one node at a time, so that a majority of the voters stays online.
+# Draining machines evicts one node at a time, so that two copies and a majority of the voters stay online.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -9,11 +9,13 @@ storage:
   size: 50Gi
   storageClass: fast
   annotations: {example.org/backup: daily}
+zoneFrom: machine
 settings:
   log-format: json
   log: info,likewise::node=debug
   expect-nodes: 4
   durability: always
+  min-copies: 3
   consistency: quorum
   connections-max: 1000000
   idle-timeout: 11m

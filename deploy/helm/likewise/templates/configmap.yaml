@@ -2,6 +2,8 @@
 {{- include "likewise.judgeShards" . }}
 {{- include "likewise.judgeVoters" . }}
 {{- include "likewise.judgeSettings" . }}
+{{- include "likewise.judgeCopies" . }}
+{{- include "likewise.judgeDroppedCopies" . }}
 {{- $fullname := include "likewise.fullname" . }}
 # The next upgrade is checked against this record. No pod reads it.
 apiVersion: v1

@@ -2,6 +2,7 @@
 {{- $scheme := ternary "HTTPS" "HTTP" (not (empty .Values.tls.secret)) }}
 {{- $overrides := include "likewise.overrides" . | fromYaml }}
 {{- $settings := include "likewise.settings" . | fromYaml }}
+{{- $zone := include "likewise.zone" . | fromYaml }}
 {{- range include "likewise.sets" . | fromYamlArray }}
 {{- with merge . $ }}
 {{- $selector := include "likewise.selector" . }}
@@ -82,7 +83,14 @@ spec:
         {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
         - topologyKey: {{ . }}
           maxSkew: 1
+          {{- if eq . (get $zone "topologyKey") }}
+          # Nodes in too few zones would refuse all writes, so a pod rather waits for a machine in another zone.
+          whenUnsatisfiable: DoNotSchedule
+          minDomains: {{ include "likewise.minCopies" $ }}
+          nodeTaintsPolicy: Honor
+          {{- else }}
           whenUnsatisfiable: ScheduleAnyway
+          {{- end }}
           labelSelector:
             matchLabels: {{- $selector | nindent 14 }}
         {{- end }}
@@ -125,6 +133,12 @@ spec:
                   fieldPath: status.podIP
             - name: LIKEWISE_ADVERTISE
               value: $(POD_IP):9293
+            {{- if and $zone (not (hasKey $overrides "LIKEWISE_ZONE")) }}
+            - name: LIKEWISE_ZONE
+              valueFrom:
+                fieldRef:
+                  fieldPath: {{ $zone.fieldPath }}
+            {{- end }}
             {{- if not .IsOriginal }}
             - name: LIKEWISE_SHARD
               value: {{ .Shard | quote }}

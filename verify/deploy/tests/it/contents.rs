@@ -32,6 +32,7 @@ fn each_rendering_has_the_expected_objects() {
     ];
     assert_eq!(contents("kustomize-base"), base);
     assert_eq!(contents("kustomize-memory"), base);
+    assert_eq!(contents("kustomize-zones"), base);
     let mut minikube = base.to_vec();
     minikube.insert(4, "Service distributed-likes-service-cluster");
     assert_eq!(contents("kustomize-minikube"), minikube);
@@ -42,6 +43,7 @@ fn each_rendering_has_the_expected_objects() {
     chart.sort_unstable();
     assert_eq!(contents("helm-default"), chart);
     assert_eq!(contents("helm-memory"), chart);
+    assert_eq!(contents("helm-zones"), chart);
     let added = ["Pod likewise-b-test", "PodDisruptionBudget likewise-b", "StatefulSet likewise-b"];
     let mut grown = [&chart[..], &added[..]].concat();
     grown.sort_unstable();
@@ -85,5 +87,5 @@ fn each_rendering_has_the_expected_objects() {
             "StatefulSet likewise-c",
         ]
     );
-    assert_eq!(rendering_names().len(), 9, "a rendering is missing in this test");
+    assert_eq!(rendering_names().len(), 11, "a rendering is missing in this test");
 }

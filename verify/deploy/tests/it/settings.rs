@@ -11,6 +11,9 @@ use serde_json::{Value, json};
 
 use super::rendering::{Rendering, list, name, rendering, renderings, text};
 
+/// The field of a pod into which Kubernetes copies the zone of its machine.
+const ZONE_LABEL: &str = "metadata.labels['topology.kubernetes.io/zone']";
+
 /// The environment variables of the first pod, as the kubelet sets them.
 pub(crate) fn variables(rendering: &Rendering) -> BTreeMap<String, String> {
     variables_of(rendering, 0, "10.0.0.1")
@@ -33,6 +36,8 @@ fn variables_of(rendering: &Rendering, number: u64, address: &str) -> BTreeMap<S
                 format!("{}-{number}", name(rendering.the("StatefulSet")))
             }
             (None, field) if field["fieldPath"] == "status.podIP" => address.to_owned(),
+            (None, field) if field["fieldPath"] == "spec.nodeName" => format!("machine-{number}"),
+            (None, field) if field["fieldPath"] == ZONE_LABEL => format!("zone-{number}"),
             (None, _) => panic!("unsupported source of a variable: {variable}"),
         };
         // A value can refer to the variables before it.
@@ -120,7 +125,8 @@ fn the_first_nodes_are_voters() {
         let voters = config(&rendering, 0).voters.map(|voters| voters.names().to_vec());
         let set = name(rendering.the("StatefulSet"));
         let count = match rendering.name.as_str() {
-            "kustomize-memory" | "helm-memory" | "helm-shards" | "helm-grown" => 0,
+            "kustomize-memory" | "helm-memory" | "helm-shards" | "helm-grown"
+            | "kustomize-zones" | "helm-zones" => 0,
             "helm-single" => 1,
             "helm-everything" => 5,
             _ => 3,
@@ -128,6 +134,28 @@ fn the_first_nodes_are_voters() {
         let first: Vec<String> = (0..count).map(|number| format!("{set}-{number}")).collect();
         assert_eq!(voters.unwrap_or_default(), first, "{}", rendering.name);
         assert!(count <= rendering.replicas(), "more voters than nodes");
+    }
+}
+
+#[test]
+fn copies_and_zones_are_set_only_on_request_and_then_bind_the_scheduler() {
+    for rendering in renderings() {
+        let expected = match rendering.name.as_str() {
+            "kustomize-zones" | "helm-zones" => Some((2, "zone-0", "topology.kubernetes.io/zone")),
+            "helm-everything" => Some((3, "machine-0", "kubernetes.io/hostname")),
+            // An upgrade must not change these, and an image of release 0.3.0 knows neither variable.
+            _ => None,
+        };
+        let variables = variables(&rendering);
+        let copies = variables.get("LIKEWISE_MIN_COPIES").map(|it| it.parse::<u64>().unwrap());
+        assert_eq!(copies, expected.map(|it| it.0), "{}", rendering.name);
+        let zone = variables.get("LIKEWISE_ZONE").map(String::as_str);
+        assert_eq!(zone, expected.map(|it| it.1), "{}", rendering.name);
+        let required = list(&rendering.pod()["topologySpreadConstraints"])
+            .find(|it| it["whenUnsatisfiable"] == "DoNotSchedule");
+        let key = required.map(|it| text(&it["topologyKey"]));
+        assert_eq!(key, expected.map(|it| it.2), "{}", rendering.name);
+        assert_eq!(required.and_then(|it| it["minDomains"].as_u64()), copies, "{}", rendering.name);
     }
 }
 

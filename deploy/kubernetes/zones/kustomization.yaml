@@ -1,0 +1,44 @@
+# For production: three nodes in three zones, each write on disk in two of them, and no voters.
+#
+# This needs Kubernetes 1.35 or later, which copies the label topology.kubernetes.io/zone of a machine to its pods.
+# "Copies and zones" in docs/operating/kubernetes.md says what to change for an older cluster, or one without zones.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+
+resources:
+  - ../base
+
+configMapGenerator:
+  - name: likewise
+    behavior: replace
+    envs: [settings.env]
+    options:
+      labels:
+        app.kubernetes.io/name: likewise
+
+patches:
+  - target: {kind: StatefulSet, name: likewise}
+    patch: |
+      - op: test
+        path: /spec/template/spec/topologySpreadConstraints/0/topologyKey
+        value: topology.kubernetes.io/zone
+      # Nodes in too few zones would refuse all writes, so a pod rather waits for a machine in another zone.
+      - op: replace
+        path: /spec/template/spec/topologySpreadConstraints/0
+        value:
+          topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          # The same number as LIKEWISE_MIN_COPIES.
+          minDomains: 2
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: likewise
+      - op: add
+        path: /spec/template/spec/containers/0/env/-
+        value:
+          name: LIKEWISE_ZONE
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.labels['topology.kubernetes.io/zone']
