@@ -1,7 +1,8 @@
 //! Returns freed memory to the system. The allocator of glibc keeps it until it is asked, so a node would stay full after
 //! deletions.
 //!
-//! Threads that allocate may have to wait meanwhile. So it is asked only when the state has changed much, or the memory is full.
+//! Threads that allocate may have to wait meanwhile. So it is asked only when the state has changed much, when the process
+//! grows towards its capacity, or when the memory is full.
 
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -16,6 +17,10 @@ const CHANGE_MIN: u64 = 1_000;
 /// A full node releases its memory so often even if nothing has changed, because buffers are freed too.
 const INTERVAL_WHEN_FULL: Duration = Duration::from_secs(2);
 
+/// A release is also due when the process has taken half of the room that the last release left, but at least one in so many
+/// bytes of its capacity. So freed memory is at most this part of the memory with which a node begins to refuse likes.
+const GROWTH_SHARE: u64 = 64;
+
 /// Decides when to release memory.
 #[derive(Default)]
 pub(crate) struct Releases {
@@ -25,6 +30,8 @@ pub(crate) struct Releases {
     /// Whether it has changed much since.
     has_changed: bool,
     released_at: Duration,
+    /// The fewest bytes that the process has used since the last release that its growth caused.
+    used_min: u64,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -41,10 +48,48 @@ pub(crate) struct Look {
 impl Releases {
     /// Releases memory on another thread if it is time to.
     pub(crate) fn look(&mut self, look: Look, now: Duration) {
-        if self.thread.as_ref().is_none_or(JoinHandle::is_finished) && self.take_due(look, now) {
-            // Without a thread, the memory stays with the allocator until the next time.
-            self.thread = std::thread::Builder::new().name("release".into()).spawn(release).ok();
+        if self.is_idle() && self.take_due(look, now) {
+            self.begin();
         }
+    }
+
+    /// Keeps freed memory from filling a node that still takes likes. Returns whether the caller must measure again.
+    ///
+    /// A node that is filled fast frees buffers and outgrown heaps all the time, and its state never stops growing.
+    pub(crate) fn make_room(&mut self, used: u64, capacity: u64) -> bool {
+        if used < capacity {
+            if self.is_idle() && self.take_due_by_growth(used, capacity) {
+                self.begin();
+            }
+            return false;
+        }
+        // The other thread is late, or the growth was sudden. Clients had better wait for a moment than be refused.
+        if let Some(thread) = self.thread.take() {
+            let _ = thread.join();
+        }
+        if self.take_due_by_growth(used, capacity) {
+            release();
+        }
+        true
+    }
+
+    fn is_idle(&self) -> bool {
+        self.thread.as_ref().is_none_or(JoinHandle::is_finished)
+    }
+
+    fn begin(&mut self) {
+        // Without a thread, the memory stays with the allocator until the next time.
+        self.thread = std::thread::Builder::new().name("release".into()).spawn(release).ok();
+    }
+
+    fn take_due_by_growth(&mut self, used: u64, capacity: u64) -> bool {
+        self.used_min = self.used_min.min(used);
+        let room = capacity.saturating_sub(self.used_min);
+        let is_due = used - self.used_min >= (room / 2).max(capacity / GROWTH_SHARE);
+        if is_due {
+            self.used_min = used;
+        }
+        is_due
     }
 
     fn take_due(&mut self, look: Look, now: Duration) -> bool {
@@ -95,6 +140,29 @@ mod glibc {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_node_that_is_filled_fast_is_full_only_when_its_likes_fill_it() {
+        const CAPACITY: u64 = 64 << 20;
+        let (mut releases, mut count) = (Releases::default(), 0);
+        let (mut likes, mut freed) = (0, 0);
+        while likes + freed < CAPACITY {
+            // Each request frees as much as its likes take.
+            (likes, freed) = (likes + 10_000, freed + 10_000);
+            if releases.take_due_by_growth(likes + freed, CAPACITY) {
+                (freed, count) = (0, count + 1);
+            }
+        }
+        assert!(likes > CAPACITY / 100 * 98, "full with {likes} bytes of likes");
+        assert!(count < 30, "{count} releases");
+    }
+
+    #[test]
+    fn a_node_measures_again_before_it_refuses_likes() {
+        let mut releases = Releases::default();
+        assert_eq!([10, 40, 64].map(|used| releases.make_room(used, 64)), [false, false, true]);
+        assert!(releases.thread.is_none(), "the release has ended");
+    }
 
     #[test]
     fn memory_is_released_after_large_changes_and_when_it_is_full() {

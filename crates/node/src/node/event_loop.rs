@@ -219,7 +219,12 @@ impl EventLoop {
             let (is_sweeping, is_full) = (state.sweep_due() == Due::Now, before >= Memory::Full);
             self.releases.look(Look { size: posts + likes + users, is_sweeping, is_full }, now);
         }
-        let usage = limit.measure();
+        let mut usage = limit.measure();
+        if before == Memory::Available
+            && self.releases.make_room(usage.used, usage.threshold(Memory::Full))
+        {
+            usage = limit.measure();
+        }
         let level = usage.level(before);
         if level == before {
             return;
