@@ -346,10 +346,10 @@ pub const MISTAKES: &[Mistake] = &[
     Mistake { name: "one disk is enough", seed: COPIES, found_by: &[CLICK] },
     Mistake {
         name: "a write that changes nothing needs no copies",
-        seed: COPIES,
+        seed: COPIES + 6,
         found_by: &[CLICK],
     },
-    Mistake { name: "a proof lacks the floors", seed: COPIES, found_by: &[CLICK] },
+    Mistake { name: "a proof lacks the floors", seed: COPIES + 1, found_by: &[CLICK] },
     Mistake { name: "a proof counts when it is sent", seed: COPIES, found_by: &[CLICK] },
     Mistake { name: "a proof counts one piece too early", seed: COPIES, found_by: &[CLICK] },
     Mistake {
@@ -359,28 +359,28 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a write without copies is acknowledged at its deadline",
-        seed: COPIES,
+        seed: COPIES + 9,
         found_by: &[CLICK],
     },
     Mistake {
         name: "a node that does not sync counts as a copy",
-        seed: COPIES,
+        seed: COPIES + 33,
         found_by: &[CLICK],
     },
     Mistake { name: "a write by majority needs no copies", seed: COPIES, found_by: &[CLICK] },
     Mistake {
         name: "two nodes of one zone count as two copies",
-        seed: COPIES,
+        seed: COPIES + 25,
         found_by: &[CLICK, "what is dropped is in"],
     },
     Mistake {
         name: "a move does not count zones",
-        seed: COPIES,
+        seed: COPIES + 59,
         found_by: &["what is dropped is in"],
     },
     Mistake {
         name: "a stalled node looks only at its own shard",
-        seed: COPIES,
+        seed: COPIES + 153,
         found_by: &["a 200 from a ready node"],
     },
 ];

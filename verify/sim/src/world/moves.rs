@@ -194,7 +194,9 @@ impl World {
             true => Slots::NONE,
             false => status.incoming - status.map.owners().slots(&it.own.shard),
         };
-        let begun = if is_first { Slots::NONE } else { it.serving - before };
+        // A disk that was full may only now have saved a slot that was complete long ago.
+        let is_late = node.storage.as_ref().is_some_and(|storage| storage.stalls > 0);
+        let begun = if is_first || is_late { Slots::NONE } else { it.serving - before };
         let is_lacking = |&(&key, &length): &(&_, &u64)| {
             let (post, _) = key;
             begun.contains(self.model.slot(post))

@@ -36,6 +36,7 @@ const FOUND: &[(u64, &str)] = &[
     (1_000_010_033, "the simulator expected likes at a node that had been covered before them"),
     (1_000_027_676, "a node read its own copy of a slot that was handed over to a third shard"),
     (1_000_016_208, "the simulator expected a like at a lagging peer after its slot was dropped"),
+    (2_000_000_658, "the simulator expected new likes in a slot that a full disk had saved late"),
 ];
 
 /// The number of other seeds, starting at 1.
