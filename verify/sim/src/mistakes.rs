@@ -342,6 +342,11 @@ pub const MISTAKES: &[Mistake] = &[
         seed: MOVING + 137,
         found_by: CONSUMER,
     },
+    Mistake {
+        name: "a node that has missed a reopening drops an unlike",
+        seed: 4,
+        found_by: &[CLICK],
+    },
     // Copies and zones.
     Mistake { name: "one disk is enough", seed: COPIES, found_by: &[CLICK] },
     Mistake {
@@ -367,7 +372,7 @@ pub const MISTAKES: &[Mistake] = &[
         seed: COPIES + 33,
         found_by: &[CLICK],
     },
-    Mistake { name: "a write by majority needs no copies", seed: COPIES, found_by: &[CLICK] },
+    Mistake { name: "a write by majority needs no copies", seed: COPIES + 276, found_by: &[CLICK] },
     Mistake {
         name: "two nodes of one zone count as two copies",
         seed: COPIES + 25,

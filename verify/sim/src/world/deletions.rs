@@ -41,6 +41,8 @@ pub(crate) type Versions = BTreeMap<Like<'static>, CausalLength>;
 pub(crate) enum Request {
     Like {
         like: Like<'static>,
+        /// The version that the client has carried from an earlier answer, often of another node.
+        seen: Option<CausalLength>,
         /// Whether it is by majority, after a deletion by majority.
         must_fail: bool,
     },
@@ -60,6 +62,10 @@ pub(super) struct Deletions {
     rng: Rng,
     /// The last version of each like in any answer.
     seen: Versions,
+    /// Whether users take a like back at once, at any node. That node may not have heard of a reopening yet.
+    has_regrets: bool,
+    /// The like that the next request takes back.
+    regretted: Option<Like<'static>>,
     /// The highest versions that are on a disk.
     durable: Versions,
     /// The highest versions that a durable clear or deletion has removed.
@@ -76,6 +82,8 @@ impl Deletions {
         options.has_deletions().then(|| Self {
             rng: Rng::new(options.seed, "deletions"),
             seen: Versions::new(),
+            has_regrets: options.seed % 20 == 19,
+            regretted: None,
             durable: Versions::new(),
             removed: Versions::new(),
             before_reopening: BTreeMap::new(),
@@ -86,6 +94,13 @@ impl Deletions {
     }
 
     fn next_request(&mut self, state: &State, here: Slots, by_majority: bool) -> (Writes, Request) {
+        if let Some(like) = self.regretted.take() {
+            let seen = self.seen.get(&like).copied();
+            return (
+                Writes::one(like, Action::Unlike, seen),
+                Request::Like { like, seen, must_fail: false },
+            );
+        }
         let rng = &mut self.rng;
         let like = *rng.choose(&all_likes().collect::<Vec<_>>());
         if rng.chance(0.75) {
@@ -94,7 +109,7 @@ impl Deletions {
             let seen = rng.chance(0.3).then(|| self.seen.get(&like).copied().unwrap_or_default());
             let is_deleted = owners(like).iter().any(|it| self.deleted_by_majority.contains(it));
             let must_fail = by_majority && is_deleted;
-            return (Writes::one(like, action, seen), Request::Like { like, must_fail });
+            return (Writes::one(like, action, seen), Request::Like { like, seen, must_fail });
         }
         let owner = *rng.choose(&owners(like));
         let (floor, change) = match (rng.below(5), owner) {
@@ -180,8 +195,11 @@ impl World {
         clicked.into_iter().for_each(|like| self.click_acknowledged(machine, names(like), version));
         let told = self.deletions.as_mut().expect("the run has deletions");
         match request {
-            Request::Like { like, must_fail } => {
+            Request::Like { like, seen, must_fail } => {
                 told.seen.insert(like, version);
+                if told.has_regrets && version.liked() {
+                    told.regretted = Some(like);
+                }
                 if is_durable && written.changed {
                     raise(&mut told.durable, like, version);
                 }
@@ -189,6 +207,10 @@ impl World {
                     if version.liked() && !told.reopened.contains(&owner) {
                         raise(told.before_reopening.entry(owner).or_default(), like, version);
                     }
+                }
+                if seen > Some(version) {
+                    let detail = format!("n{machine}: {like:?} is at {version}, after {seen:?}");
+                    self.fail("an acknowledged click stands", detail);
                 }
                 if must_fail && version.liked() && is_intact {
                     self.fail("likes after a deletion are refused", format!("{like:?}"));
