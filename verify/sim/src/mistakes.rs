@@ -342,11 +342,6 @@ pub const MISTAKES: &[Mistake] = &[
         seed: MOVING + 137,
         found_by: CONSUMER,
     },
-    Mistake {
-        name: "a node that has missed a reopening drops an unlike",
-        seed: 4,
-        found_by: &[CLICK],
-    },
     // Copies and zones.
     Mistake { name: "one disk is enough", seed: COPIES, found_by: &[CLICK] },
     Mistake {

@@ -270,30 +270,35 @@ impl World {
             let at = world.planned[number].at;
             world.at(at, Event::Fault(number));
         }
-        for client in 0..world.clients.len() {
-            world.after(Duration::from_millis(400), Event::NextRequest { client });
-        }
-        world.begin_quorum_calls();
-        if world.deletions.is_some() {
-            world.after(Duration::from_millis(400), Event::Deletion);
-        }
-        if world.choices.is_some() {
-            world.after(Duration::from_millis(400), Event::Choice);
-        }
-        if world.feed.is_some() {
-            world.after(Duration::from_millis(400), Event::Consume { attempts: 0 });
-        }
-        world.plan_moves();
-        if world.options.copies.is_some_and(|it| it.only_fails_disk) {
-            world.after(Duration::ZERO, Event::CheckComplete);
-        }
-        if world.options.shards > 1 {
-            world.after(Duration::from_millis(400), Event::ReadElsewhere);
-        }
-        if world.returning.is_some() {
-            world.after(Duration::from_millis(400), Event::Returning);
-        }
+        world.begin_workloads();
         world
+    }
+
+    /// Plans the first step of each client and check that this run has.
+    fn begin_workloads(&mut self) {
+        for client in 0..self.clients.len() {
+            self.after(Duration::from_millis(400), Event::NextRequest { client });
+        }
+        self.begin_quorum_calls();
+        if self.deletions.is_some() {
+            self.after(Duration::from_millis(400), Event::Deletion);
+        }
+        if self.choices.is_some() {
+            self.after(Duration::from_millis(400), Event::Choice);
+        }
+        if self.feed.is_some() {
+            self.after(Duration::from_millis(400), Event::Consume { attempts: 0 });
+        }
+        self.plan_moves();
+        if self.options.copies.is_some_and(|it| it.only_fails_disk) {
+            self.after(Duration::ZERO, Event::CheckComplete);
+        }
+        if self.options.shards > 1 {
+            self.after(Duration::from_millis(400), Event::ReadElsewhere);
+        }
+        if self.returning.is_some() {
+            self.after(Duration::from_millis(400), Event::Returning);
+        }
     }
 
     /// Runs both phases.

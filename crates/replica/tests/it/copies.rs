@@ -19,12 +19,15 @@ pub(crate) fn in_zone(zone: &str) -> CopySettings {
 /// Linked nodes with these settings. They belong to these shards in turn.
 fn start(settings: &[CopySettings], shards: &[&str], bounds: Bounds) -> Cluster {
     let mut cluster = Cluster::with_bounds(settings.len(), bounds);
-    let list = Shards::new(shards.iter().map(|&name| name.to_owned())).unwrap();
+    // A single name stands for a cluster without shards.
+    let list = Shards::new(shards.iter().map(|&name| name.to_owned())).ok();
     for (number, node) in cluster.nodes.iter_mut().enumerate() {
         let me = NodeId(number as u64);
         node.copies = settings[number].clone();
-        node.shard = shards[number % shards.len()].into();
-        let own = OwnShard { list: Some(list.clone()), shard: node.shard.clone() };
+        if list.is_some() {
+            node.shard = shards[number % shards.len()].into();
+        }
+        let own = OwnShard { list: list.clone(), shard: node.shard.clone() };
         let replica = Replica::with_bounds(me, node.state.clone(), bounds);
         node.replica = replica.with_copies(node.copies.clone()).with_shard(me, &own, None);
     }

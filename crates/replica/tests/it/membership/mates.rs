@@ -63,7 +63,9 @@ fn a_mate_that_comes_back_empty_under_its_name_ends_the_wait() {
     join(&mut world, 5, "b0");
     world.run_for(Duration::from_secs(2));
     world.introduce(4, 5, "b0");
-    assert!(!waits(&world, 4) && !waits(&world, 5));
+    world.introduce(5, 4, "b1");
+    assert!(!waits(&world, 4));
+    assert!(!waits(&world, 5));
 }
 
 #[test]
