@@ -2,7 +2,7 @@
 
 use std::fs::{File, read_to_string};
 use std::os::unix::fs::FileExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use rustix::process::{Resource, getrlimit};
 
@@ -47,19 +47,29 @@ fn machine_bytes(meminfo: &str) -> Option<u64> {
 /// The lowest limit of the cgroups of the process and of those above them, in version 1 or 2.
 ///
 /// A container may see its own group at `mount`, while `groups` has the path of the host. The walk up ends there too.
+/// The groups above `mount` are hidden then, such as the task of ECS and Fargate. Version 1 has their limit in `memory.stat`.
 fn cgroup_bytes(groups: &str, mount: &Path) -> Option<u64> {
     let limit_of = |line: &str| {
         let (controllers, group) = line.split_once(':')?.1.split_once(":/")?;
-        let names: &[&str] = match controllers {
-            "" => &["memory.max", "memory.high"],
-            "memory" => &["memory.limit_in_bytes"],
+        // The names of the files, and the text before the limit in each of them.
+        let sources = match controllers {
+            "" => [("memory.max", ""), ("memory.high", "")],
+            "memory" => {
+                [("memory.limit_in_bytes", ""), ("memory.stat", "hierarchical_memory_limit ")]
+            }
             _ => return None,
         };
         let folders = Path::new(group).ancestors().map(|group| mount.join(controllers).join(group));
-        let files = folders.flat_map(|folder| names.iter().map(move |name| folder.join(name)));
-        files.filter_map(|file| read_to_string(file).ok()?.trim().parse::<u64>().ok()).min()
+        let limits =
+            |folder: PathBuf| sources.map(|(name, key)| number_in(&folder.join(name), key));
+        folders.flat_map(limits).flatten().min()
     };
     groups.lines().filter_map(limit_of).min()
+}
+
+/// The number that follows `key` at the start of a line of a file.
+fn number_in(file: &Path, key: &str) -> Option<u64> {
+    read_to_string(file).ok()?.lines().find_map(|line| line.strip_prefix(key)?.trim().parse().ok())
 }
 
 #[cfg(test)]
@@ -84,6 +94,14 @@ mod tests {
         assert_eq!(limit("0::/a/b\n", &nested), Some(7));
         let container = [("memory/memory.limit_in_bytes", "5")];
         assert_eq!(limit("5:cpu:/\n4:memory:/pods/one\n0::/\n", &container), Some(5));
+    }
+
+    #[test]
+    fn the_limit_of_a_task_counts_although_its_container_cannot_see_that_cgroup() {
+        let stat = "cache 1\nhierarchical_memory_limit 512\nhierarchical_memsw_limit 1024";
+        let files =
+            [("memory/memory.limit_in_bytes", "9223372036854771712"), ("memory/memory.stat", stat)];
+        assert_eq!(limit("9:memory:/ecs/task/container\n", &files), Some(512));
     }
 
     #[test]
