@@ -1,3 +1,5 @@
+# Every job runs on a machine of GitHub. A pull request can change this file, so no condition in it could keep the pull
+# request's code away from a runner of ours. That leaves out the stage `kubernetes`, which needs cgroup v1.
 name: CI
 
 on:
@@ -41,15 +43,3 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/prepare
       - run: .ci/run ${{ matrix.stages }}
-
-  kubernetes:
-    # It needs root and cgroup v1, which GitHub's runners lack. Pull requests must not run code on a runner of ours.
-    if: github.event_name == 'workflow_dispatch'
-    runs-on: [self-hosted, linux]
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0
-          persist-credentials: false
-      - run: .ci/run kubernetes
