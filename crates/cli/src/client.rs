@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use likewise_api::problem::ProblemDocument;
 use likewise_api::writes::BulkAnswer;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use ureq::http::{Response, StatusCode};
+use ureq::http::{HeaderMap, Response, StatusCode, header};
 use ureq::{Agent, Body, BodyReader};
 
 use crate::args::NodeArgs;
@@ -88,6 +88,8 @@ impl Client {
         let mut config = Agent::config_builder()
             .http_status_as_error(false)
             .proxy(None)
+            // After a redirect, a write would become a GET and look successful, and a login page would look like a node.
+            .max_redirects(0)
             .tls_config(trust.tls_config()?)
             .timeout_connect(Some(CONNECT_TIMEOUT))
             .timeout_recv_response(Some(ANSWER_TIMEOUT));
@@ -149,9 +151,10 @@ impl Client {
         let post = || self.agent.post(self.at(path)).header("content-type", "application/x-ndjson");
         let mut response = self.with_retries(|| post().send(lines))?;
         let text = self.text(&mut response)?;
+        let status = response.status();
         match serde_json::from_str(&text) {
-            Ok(answer) => Ok(answer),
-            _ if !response.status().is_success() => Err(refused(response.status(), &text)),
+            Ok(answer) if !status.is_redirection() => Ok(answer),
+            _ if !status.is_success() => Err(refused(status, response.headers(), &text)),
             _ => Err(ClientError::Answer { url: self.url().to_owned(), answer: text }),
         }
     }
@@ -212,7 +215,7 @@ impl Client {
             return Ok(response);
         }
         let text = self.text(&mut response)?;
-        Err(refused(response.status(), &text))
+        Err(refused(response.status(), response.headers(), &text))
     }
 
     fn at(&self, path: &str) -> String {
@@ -338,7 +341,17 @@ pub fn encoded(id: &str) -> String {
 }
 
 /// The error for a refusal, with the detail of its problem document, or else the text of the answer.
-fn refused(status: StatusCode, text: &str) -> ClientError {
+fn refused(status: StatusCode, headers: &HeaderMap, text: &str) -> ClientError {
+    if status.is_redirection() {
+        let location = headers.get(header::LOCATION).and_then(|it| it.to_str().ok());
+        // The query of a login page may contain secrets.
+        let location = location.and_then(|it| it.split('?').next()).unwrap_or_default();
+        let detail = format!(
+            "the server redirects to {:?}, and commands don't follow redirects; set --url to the address at which the node itself answers",
+            excerpt(location)
+        );
+        return ClientError::Refused { status, detail };
+    }
     let document = serde_json::from_str::<ProblemDocument>(text);
     let detail = document.map_or_else(|_| excerpt(text), |document| document.detail);
     ClientError::Refused { status, detail }

@@ -138,7 +138,7 @@ fn fetch(client: &Client, path: &str, timeout: Duration) -> Result<Fetched, Clie
     let body = body.into_with_config().limit(ANSWER_BYTES_MAX).read_to_vec();
     let body = body.map_err(|source| client.unreachable(source))?;
     if !head.status.is_success() {
-        return Err(refused(head.status, &String::from_utf8_lossy(&body)));
+        return Err(refused(head.status, &head.headers, &String::from_utf8_lossy(&body)));
     }
     Ok(Fetched { url: client.url().to_owned(), headers: head.headers, body })
 }

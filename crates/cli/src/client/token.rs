@@ -67,7 +67,7 @@ impl Token {
     }
 }
 
-/// Adds the token to each request, but not to redirected ones.
+/// Adds the token to each request.
 impl Middleware for Token {
     fn handle(
         &self,

@@ -223,6 +223,34 @@ fn exit_codes_distinguish_errors_wrong_usage_and_unreachable_nodes() {
 }
 
 #[test]
+fn no_command_takes_a_redirect_for_success() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = node(folder.path());
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let proxy = format!("http://{}", listener.local_addr().unwrap());
+    let target = node.url.clone();
+    let commands = ["erase ann", "unlike p ann", "like p ann", "delete p", "health", "export -"];
+    std::thread::spawn(move || {
+        for (stream, status) in listener.incoming().zip([301, 302, 303, 307, 308].iter().cycle()) {
+            let mut stream = stream.unwrap();
+            let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+            let head = Vec::from_iter(lines.take_while(|line| !line.is_empty()));
+            let path = head[0].split(' ').nth(1).unwrap();
+            let headers =
+                format!("location: {target}{path}\r\nconnection: close\r\ncontent-length: 0");
+            write!(stream, "HTTP/1.1 {status} Moved\r\n{headers}\r\n\r\n").unwrap();
+            // Closing with an unread body would reset the connection before the command has read the response.
+            let _ = stream.read_to_end(&mut Vec::new());
+        }
+    });
+    for command in commands {
+        let ended = run(&proxy, &Vec::from_iter(command.split(' ')));
+        assert_eq!((ended.code, ended.stdout.as_str()), (Some(1), ""), "{command}: {ended:?}");
+        assert!(ended.stderr.contains(&format!("redirects to \"{}", node.url)), "{ended:?}");
+    }
+}
+
+#[test]
 fn an_interrupted_export_leaves_no_file() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
