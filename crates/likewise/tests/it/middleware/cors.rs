@@ -93,7 +93,14 @@ fn only_pages_of_listed_origins_can_read_responses() {
         assert_eq!(answer.status, status, "{path}");
         assert_eq!(answer.header("access-control-allow-origin"), Some(SHOP), "{path}");
         let read = sorted(answer.header("access-control-expose-headers").unwrap());
-        for header in ["etag", "likewise-node", "ratelimit", "ratelimit-policy", "retry-after"] {
+        for header in [
+            "etag",
+            "likewise-alone",
+            "likewise-node",
+            "ratelimit",
+            "ratelimit-policy",
+            "retry-after",
+        ] {
             assert!(read.contains(&header.to_owned()), "{read:?}");
         }
         for (headers, name) in [
