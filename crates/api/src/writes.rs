@@ -35,6 +35,10 @@ pub struct WrittenAnswer<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, format = DateTime)]
     pub at: Option<At>,
+    /// The user's previous choice in the group of `kind`, such as `vote:up`, if this request has removed it in favor of
+    /// another choice, or by an unlike of the whole group. Absent with consistency `quorum` or `linearizable`, like `changed`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replaced: Option<String>,
 }
 
 /// The result of a bulk write.

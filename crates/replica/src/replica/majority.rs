@@ -79,7 +79,7 @@ impl Replica {
 
     /// A step of such a write has ended.
     pub(super) fn majority_step_answered(&mut self, request: RequestId, answer: Answer) {
-        let written = self.by_majority[&request].written;
+        let written = self.by_majority[&request].written.clone();
         match answer {
             Answer::Quorum(Ok(agreed)) => self.agreed(request, &agreed),
             Answer::Write(copied) if let Some(written) = written => {
@@ -101,7 +101,7 @@ impl Replica {
     fn agreed(&mut self, request: RequestId, agreed: &Agreed) {
         let write = self.by_majority.get_mut(&request).expect("the write is open");
         write.rounds += agreed.rounds;
-        match (write.writes.only().entry(), write.written) {
+        match (write.writes.only().entry(), write.written.clone()) {
             (_, Some(written)) => self.end_by_majority(request, Ok(written)),
             (Entry::Floor(_), None) => {
                 self.replication.write_or_wait(Origin::Client(request), write.writes.clone())
@@ -129,7 +129,7 @@ impl Replica {
     /// The floor is durable on this node. The voters must get it next.
     fn floor_written(&mut self, request: RequestId, here: &Durable) {
         let write = self.by_majority.get_mut(&request).expect("the write is open");
-        match here.outcomes[0] {
+        match here.outcomes[0].clone() {
             Ok(written) => write.written = Some(written),
             Err(refusal) => return self.end_by_majority(request, Err(refusal.into())),
         }

@@ -198,6 +198,7 @@ fn join(one: Outcome, other: Outcome) -> Outcome {
         changed: one.changed || other.changed,
         is_new: one.is_new || other.is_new,
         likes: one.likes.saturating_add(other.likes),
+        replaced: one.replaced.or(other.replaced),
     })
 }
 
@@ -246,7 +247,7 @@ mod tests {
             let (mut division, all) = erasure();
             let first = round(&mut division, &all, [floor_at(1_004), floor_at(2_004)]);
             let Joined::SecondRound(floors) = first else { panic!("the floors differ") };
-            assert_unknown(round(&mut division, &floors, [Err(refusal); 2]));
+            assert_unknown(round(&mut division, &floors, [Err(refusal), Err(refusal)]));
         }
     }
 }

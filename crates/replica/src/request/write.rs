@@ -6,6 +6,7 @@ use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::mistake;
 use likewise_state::packed::Packed;
+use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::state::{OnChange, Raised, State};
 use likewise_state::value::{Time, Value};
 use serde::{Deserialize, Serialize};
@@ -297,9 +298,19 @@ impl Writes {
         let packed = self.packed.iter().map(|(entry, number, at)| (entry, (number, at)));
         for (entry, (number, at)) in state.prefetch(packed) {
             let write = Write::decode((entry, number, at)).expect("the writes were checked");
+            let mut replaced = None;
             let raised = match write {
                 Write::Like(like, change) => {
-                    self.merge_like(state, like, change, memory, &mut on_change)
+                    let on_change = |entry: Entry<'_>, value: Value, reference: EntryRef| {
+                        if reference.is_displaced()
+                            && self.len() == 1
+                            && let Entry::Like(displaced) = entry
+                        {
+                            replaced = Some(displaced.kind.as_str().into());
+                        }
+                        on_change(entry, value, reference);
+                    };
+                    self.merge_like(state, like, change, memory, on_change)
                 }
                 _ if write.concerns_floor() && memory == Memory::Exhausted => {
                     Err(Refusal::MemoryFull)
@@ -321,6 +332,7 @@ impl Writes {
                 changed: raised.changed(),
                 is_new: !raised.before.liked() && raised.after.liked(),
                 likes: raised.likes,
+                replaced,
             }));
         }
         (outcomes, if has_changed { self.trace } else { None })
@@ -372,7 +384,7 @@ impl Writes {
 pub type Outcome = Result<Written, Refusal>;
 
 /// A write that was done. Of a like or unlike by a majority of the voters, only `value` is known.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Written {
     /// The value of the like now. If its length is beyond the target, the user has changed their mind since.
     pub value: Value,
@@ -382,12 +394,16 @@ pub struct Written {
     pub is_new: bool,
     /// How many users like the post now. For the floor of a user, how many likes it has removed.
     pub likes: u64,
+    /// The liked choice that this write has displaced. Only a list of one write has it, so that the names of kinds can't
+    /// make the reply of a shard too long. That reply carries it after the outcomes, whose encoding never changes.
+    #[serde(skip)]
+    pub replaced: Option<Box<str>>,
 }
 
 impl Written {
     /// Whether the user does not like the post, and a clear or a deletion lies between `seen` and the present version.
     #[must_use]
-    pub fn is_void(self, seen: CausalLength) -> bool {
+    pub fn is_void(&self, seen: CausalLength) -> bool {
         let length = self.value.length();
         // Only a floor leads to such a length, and a user's own changes are few.
         !length.liked()

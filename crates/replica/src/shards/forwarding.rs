@@ -33,7 +33,7 @@ use crate::cluster::member::{LinkId, NodeId};
 use crate::message::Message;
 use crate::request::answer::Durable;
 use crate::request::error::RequestError;
-use crate::request::write::{Outcome, Writes};
+use crate::request::write::{Outcome, Writes, Written};
 use crate::shards::query::node_request::NodeRequest;
 use crate::shards::query::{self, Tagged};
 
@@ -260,9 +260,7 @@ impl Reply {
     fn encode(&self) -> Vec<u8> {
         let (tag, rest) = match self {
             Self::Read(answer) => (0, answer.clone()),
-            Self::Written(outcomes) => {
-                (1, postcard::to_allocvec(outcomes).expect("outcomes fit the memory"))
-            }
+            Self::Written(outcomes) => (1, encode_outcomes(outcomes)),
             Self::NotReady => (2, Vec::new()),
             Self::Overloaded => (3, Vec::new()),
             Self::Unavailable => (4, Vec::new()),
@@ -277,7 +275,7 @@ impl Reply {
         let (tag, rest) = bytes.split_first()?;
         match tag {
             0 => Some(Self::Read(rest.to_vec())),
-            1 => postcard::from_bytes(rest).ok().map(Self::Written),
+            1 => decode_outcomes(rest).map(Self::Written),
             2 => Some(Self::NotReady),
             3 => Some(Self::Overloaded),
             4 => Some(Self::Unavailable),
@@ -287,6 +285,23 @@ impl Reply {
             _ => None,
         }
     }
+}
+
+/// The outcomes, and then the choice that a single write has replaced. Release 0.3.0 ignores what follows the outcomes.
+fn encode_outcomes(outcomes: &[Outcome]) -> Vec<u8> {
+    let bytes = match outcomes {
+        [Ok(Written { replaced: Some(kind), .. })] => postcard::to_allocvec(&(outcomes, kind)),
+        _ => postcard::to_allocvec(outcomes),
+    };
+    bytes.expect("outcomes fit the memory")
+}
+
+fn decode_outcomes(bytes: &[u8]) -> Option<Vec<Outcome>> {
+    let (mut outcomes, rest): (Vec<Outcome>, _) = postcard::take_from_bytes(bytes).ok()?;
+    if let [Ok(written)] = &mut outcomes[..] {
+        written.replaced = postcard::from_bytes(rest).ok();
+    }
+    Some(outcomes)
 }
 
 #[cfg(test)]

@@ -27,7 +27,7 @@ pub(crate) fn outcome(cluster: &mut Cluster, node: usize, writes: Writes) -> Res
     let request = cluster.write_all(node, writes);
     cluster.run_for(Duration::from_secs(1));
     match cluster.nodes[node].answers.remove(&request) {
-        Some(Answer::Write(Ok(it))) => it.outcomes[0].map(|written| written.changed),
+        Some(Answer::Write(Ok(it))) => it.outcomes[0].clone().map(|written| written.changed),
         other => panic!("{other:?}"),
     }
 }
@@ -292,7 +292,7 @@ fn other_likes_are_answered_during_a_large_erasure_and_the_erasure_when_it_is_do
     cluster.nodes[0].disk_is_paused = false;
     cluster.persist(0);
     let Answer::Write(Ok(erased)) = cluster.answer(0, erasure) else { panic!("it has failed") };
-    assert_eq!(erased.outcomes[0].map(|written| written.likes), Ok(20_000));
+    assert_eq!(erased.outcomes[0].clone().map(|written| written.likes), Ok(20_000));
     assert_eq!(cluster.nodes[0].state.totals().likes, 1);
     cluster.run_until_equal();
 }

@@ -179,7 +179,7 @@ fn an_erasure_during_a_move_counts_each_like_once() {
         let mut writes = Writes::default();
         writes.push_floor(Floor::User(UserId::new("user-0").unwrap()), FloorChange::Close, 1_000);
         let outcomes = cluster.commit(node, writes).unwrap();
-        assert_eq!(outcomes[0].unwrap().likes, POSTS as u64, "at node {node}");
+        assert_eq!(outcomes[0].clone().unwrap().likes, POSTS as u64, "at node {node}");
     }
 }
 

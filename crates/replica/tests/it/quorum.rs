@@ -27,7 +27,7 @@ pub(crate) fn by_majority(level: Level, writes: Writes) -> Writes {
 impl Cluster {
     /// Does one write, and returns the version.
     pub(crate) fn agree(&mut self, node: usize, write: Writes) -> Result<u64, RequestError> {
-        Ok(self.commit(node, write)?[0]?.value.length().value())
+        Ok(self.commit(node, write)?.remove(0)?.value.length().value())
     }
 }
 

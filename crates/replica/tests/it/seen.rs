@@ -11,7 +11,7 @@ use super::*;
 fn length_of(harness: &mut Harness, request: u64) -> u64 {
     harness.persist_all();
     match harness.answers.remove(&request) {
-        Some(Ok(outcomes)) => outcomes[0].unwrap().value.length().value(),
+        Some(Ok(outcomes)) => outcomes[0].clone().unwrap().value.length().value(),
         other => panic!("{other:?}"),
     }
 }
@@ -62,13 +62,13 @@ fn a_write_with_seen_too_far_ahead_is_refused_without_affecting_others() {
     let request = harness.write(writes);
     harness.persist_all();
     let Some(Ok(outcomes)) = harness.answers.remove(&request) else { panic!("no response") };
-    let refusal = outcomes[0].unwrap_err();
+    let refusal = outcomes[0].clone().unwrap_err();
     assert_eq!(
         refusal,
         Refusal::SeenTooFar { seen: seen(1_001).unwrap(), held: CausalLength::UNTOUCHED }
     );
     assert!(refusal.to_string().contains("1001"));
-    assert_eq!(outcomes[1].unwrap().value.length().value(), 1_001);
+    assert_eq!(outcomes[1].clone().unwrap().value.length().value(), 1_001);
     assert_eq!(harness.length("ann"), 0);
 }
 

@@ -100,13 +100,13 @@ impl Sharded {
 
     fn like(&mut self, node: usize, post: &str, user: &str) -> Result<Written> {
         let like = Like::new(post, "like", user).unwrap();
-        Ok(self.cluster.commit(node, Writes::one(like, Action::Like, None))?[0]?)
+        Ok(self.cluster.commit(node, Writes::one(like, Action::Like, None))?.remove(0)?)
     }
 
     fn change(&mut self, node: usize, user: &str, change: FloorChange) -> Result<Written> {
         let mut writes = Writes::default();
         writes.push_floor(Floor::User(UserId::new(user).unwrap()), change, 1_000);
-        Ok(self.cluster.commit(node, writes)?[0]?)
+        Ok(self.cluster.commit(node, writes)?.remove(0)?)
     }
 
     fn count(&mut self, node: usize, post: &str) -> Result<u64> {
@@ -170,7 +170,7 @@ fn one_request_can_write_to_all_shards_and_its_outcomes_are_in_order() {
         writes.push(Like::new(post, "like", &user).unwrap(), Action::Like, seen, None);
     }
     let outcomes = it.cluster.commit(4, writes).unwrap();
-    let lengths = outcomes.iter().map(|outcome| outcome.unwrap().value.length().value());
+    let lengths = outcomes.iter().map(|outcome| outcome.as_ref().unwrap().value.length().value());
     assert_eq!(lengths.collect::<Vec<_>>(), [1, 3, 5, 7, 9]);
 }
 

@@ -19,7 +19,7 @@ fn write_at(harness: &mut Harness, now: u32, action: Action, seen: Option<u64>, 
     let request = harness.write(writes.made_at(Time::new(now)));
     harness.persist_all();
     let Some(Ok(outcomes)) = harness.answers.remove(&request) else { panic!("no response") };
-    assert_eq!(outcomes[0].unwrap().value, harness.state.value(like("ann")));
+    assert_eq!(outcomes[0].clone().unwrap().value, harness.state.value(like("ann")));
     harness.state.value(like("ann"))
 }
 

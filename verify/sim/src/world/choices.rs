@@ -154,7 +154,7 @@ impl World {
         let node = self.machines[machine].node.as_mut().expect("the node has just answered");
         let Some(asked) = node.choices.remove(&request.0) else { return false };
         let (version, changed) = match answer {
-            Answer::Write(Ok(durable)) => match durable.outcomes[0] {
+            Answer::Write(Ok(durable)) => match &durable.outcomes[0] {
                 Ok(written) => (written.value.length(), written.changed),
                 Err(_) => return true,
             },

@@ -180,7 +180,12 @@ impl World {
     }
 
     /// A node has acknowledged such a request.
-    pub(super) fn deletion_answered(&mut self, machine: usize, request: Request, written: Written) {
+    pub(super) fn deletion_answered(
+        &mut self,
+        machine: usize,
+        request: Request,
+        written: &Written,
+    ) {
         let is_durable = self.is_durable(machine);
         // A deletion by the rule of release 0.2.0 promises less.
         let has_lives = !self.options.has_old_deletions();

@@ -121,11 +121,11 @@ impl World {
         }
         let node = self.machines[machine].node.as_mut().expect("the node has just answered");
         if let Some(attempt) = node.quorum_calls.remove(&request.0) {
-            let written = result.and_then(|outcomes| Ok(outcomes[0]?));
+            let written = result.and_then(|mut outcomes| Ok(outcomes.remove(0)?));
             return self.quorum_write_answered(machine, attempt, written);
         }
         if let Some(asked) = node.deletions.remove(&request.0) {
-            let Ok(&[Ok(written)]) = result.as_deref() else { return };
+            let Ok([Ok(written)]) = result.as_deref() else { return };
             return self.deletion_answered(machine, asked, written);
         }
         let Some(RequestRef { client, operation }) = node.requests.remove(&request.0) else {

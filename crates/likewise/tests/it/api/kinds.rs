@@ -112,6 +112,30 @@ fn one_write_switches_a_vote_at_every_consistency() {
 }
 
 #[test]
+fn an_unlike_of_a_group_removes_any_choice_at_every_consistency() {
+    let served = sole_voter("local");
+    let mut client = served.client();
+    for level in ["local", "quorum", "linearizable"] {
+        let path =
+            |kind: &str| format!("/v1/posts/{level}/likes/ann?consistency={level}&kind={kind}");
+        let remove = |client: &mut Client, seen: &str| {
+            let answer = client.delete(&path(&format!("vote:{seen}"))).json();
+            assert_eq!(answer["kind"], "vote:");
+            json!([answer["version"], client.get(&path("vote:")).json()["choice"]])
+        };
+        assert_eq!(remove(&mut client, ""), json!([0, null]));
+        client.put(&path("vote:down&seen=0")).json();
+        assert_eq!(remove(&mut client, ""), json!([2, null]));
+        assert_eq!(remove(&mut client, ""), json!([2, null]));
+        client.put(&path("vote:up&seen=2")).json();
+        assert_eq!(remove(&mut client, "&seen=2"), json!([4, "vote:up"]), "a late retry");
+        assert_eq!(remove(&mut client, "&seen=3"), json!([4, null]));
+    }
+    // The node can't remove a choice that it has not received.
+    client.delete("/v1/posts/local/likes/ann?kind=vote:&seen=5").problem(503, "behind");
+}
+
+#[test]
 fn a_group_is_cleared_as_a_whole() {
     let (_served, mut client) = filled();
     let refused = client.delete("/v1/posts/ann%2F1/likes?kind=vote:up");

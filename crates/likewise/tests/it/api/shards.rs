@@ -128,6 +128,29 @@ fn random_requests_have_the_responses_of_a_single_node() {
     assert_eq!(succeeded, REQUESTS.map(|(request, _)| request).into());
 }
 
+/// One of the two nodes holds the post, and the other one forwards the writes.
+#[test]
+fn a_write_names_the_choice_that_it_has_replaced() {
+    let (nodes, _folder) = sharded::start(&["a1", "b1"], &["--in-memory"]);
+    wait_until_formed(&nodes.iter().collect::<Vec<_>>());
+    for (number, user) in [(0_u64, "ann"), (1, "bob")] {
+        let mut client = Client::connect(sharded::address(&nodes[number as usize]));
+        let path = |kind: &str| format!("/v1/posts/p/likes/{user}?kind=vote:{kind}");
+        let mut replaced = |kind| client.put(&path(kind)).json().get("replaced").cloned();
+        assert_eq!(replaced("up"), None);
+        assert_eq!(replaced("down"), Some(json!("vote:up")));
+        assert_eq!(replaced("down"), None);
+        assert_eq!(replaced("up&seen=0"), None, "a late retry");
+        let removed = json!({
+            "post": "p", "user": user, "kind": "vote:", "liked": false, "version": 4,
+            "changed": true, "likes": number, "replaced": "vote:down",
+        });
+        assert_eq!(client.delete(&path("")).json(), removed);
+        assert_eq!(client.delete(&path("")).json().get("replaced"), None);
+        assert_eq!(client.put(&path("up")).json().get("replaced"), None, "it was removed before");
+    }
+}
+
 /// The lines of a body take effect in their order, although the node sends them on in chunks.
 #[test]
 fn a_bulk_write_unlikes_what_it_has_liked_before() {

@@ -30,10 +30,11 @@ pub enum Refusal {
     )]
     UserErased,
     /// The client has seen a version from after a clear, a deletion or a reopening of which this node has not heard yet.
+    /// For the unlike of a group, the version may also be that of a choice which this node lacks.
     #[error(
-        "this node has not heard yet that the post or the user was cleared, deleted or reopened; retry in a moment, or \
-         use another node; if no node hears of it, that change was lost: repeat it, read the version again, and send that \
-         as `seen`"
+        "this node has not heard yet that the post or the user was cleared, deleted or reopened, or that the user has \
+         made the choice to remove; retry in a moment, or use another node; if no node hears of it, that change was lost: \
+         repeat it, read the version again, and send that as `seen`"
     )]
     Behind,
     /// Only a shard of release 0.3.0 replies this, while it counts a member as older than itself.

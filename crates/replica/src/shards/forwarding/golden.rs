@@ -24,7 +24,7 @@ use crate::message::Message;
 use crate::message::moving::{Held, MoveMessage};
 use crate::request::condition::{Condition, Replaces};
 use crate::request::trace::TraceContext;
-use crate::request::write::{Anew, Refusal, Writes, Written};
+use crate::request::write::{Anew, Outcome, Refusal, Writes, Written};
 use crate::shards::moving::status::{MoveStatus, Obstacle};
 use crate::shards::query::census::{Inventory, Report};
 use crate::shards::query::entries::Wanted;
@@ -306,8 +306,17 @@ fn writes_keep_their_bytes() {
 
 #[test]
 fn replies_keep_their_bytes() {
-    let written = Written { value: value(), changed: true, is_new: false, likes: 5 };
-    reply("Written", Reply::Written(vec![Ok(written)]));
+    let written =
+        Written { value: value(), changed: true, is_new: false, likes: 5, replaced: None };
+    reply("Written", Reply::Written(vec![Ok(written.clone())]));
+    let switched = Written { replaced: Some("vote:up".into()), ..written.clone() };
+    let switched = Reply::Written(vec![Ok(switched)]);
+    // This is how release 0.3.0 reads the reply.
+    assert_eq!(
+        postcard::from_bytes::<Vec<Outcome>>(&switched.encode()[1..]),
+        Ok(vec![Ok(written)])
+    );
+    reply("Written-replaced", switched);
     for failure in [
         Reply::NotReady,
         Reply::Overloaded,

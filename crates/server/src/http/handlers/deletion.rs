@@ -101,5 +101,5 @@ pub(crate) async fn change(
 ) -> Result<Written, ApiError> {
     let mut writes = Writes::default();
     writes.push_floor(floor, change, Writes::NOW);
-    Ok(api.write_with(writes, voters, Retry::Deletion).await?[0]?)
+    Ok(api.write_with(writes, voters, Retry::Deletion).await?.remove(0)?)
 }

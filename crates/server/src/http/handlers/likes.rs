@@ -8,8 +8,9 @@ use likewise_api::problem::ProblemDocument;
 use likewise_api::time::At;
 use likewise_api::writes::WrittenAnswer;
 use likewise_replica::request::majority::{Agreed, Operation};
-use likewise_replica::request::write::{Writes, Written};
-use likewise_state::id::Like;
+use likewise_replica::request::write::{Refusal, Writes, Written};
+use likewise_state::id::{Kind, Like};
+use likewise_state::kinds::PostKinds;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::query::feed::Feed;
 use likewise_state::query::kinds::FeedKinds;
@@ -67,6 +68,9 @@ pub(crate) async fn like(
 ///
 /// Retrying is as safe as for a like. Unliking a post that the user does not like is not an error.
 /// `consistency` works as for a like.
+///
+/// With a group such as `vote:` as `kind`, it removes whichever choice the user has. The response then has the `version`
+/// and the `likes` of the whole group, and names the removed choice as `replaced`.
 #[utoipa::path(
     delete, path = "/v1/posts/{post}/likes/{user}", operation_id = "unlikePost", tag = "likes",
     params(ToWrite),
@@ -93,17 +97,59 @@ async fn write(
     action: Action,
 ) -> Result<Response, ApiError> {
     let parameters = ToWrite::parse(uri)?;
-    let like = parameters.like()?;
+    let like = match action {
+        Action::Like => parameters.like()?,
+        Action::Unlike => parameters.like_or_group()?,
+    };
     let seen = parameters.seen()?;
-    if let Some(options) = parameters.quorum_options(api.consistency)? {
-        let Permitted { like, seen, _kinds } =
-            permit(api, requester, visitor, like, action, seen).await?;
-        let retry = if seen.is_some() { Retry::Unchanged } else { Retry::ReadFirst };
-        let done = api.write_with(Writes::one(like, action, seen), Some(options), retry).await?;
-        api.metrics.count_operation(action, None);
-        return Ok(json(&written_answer(like, done[0]?.value)));
+    let voters = parameters.quorum_options(api.consistency)?;
+    if like.kind.is_group() {
+        // The box keeps the future of all other writes small.
+        return Box::pin(remove_choice(api, requester, visitor, like, seen, voters)).await;
     }
-    Ok(json(&write_one(api, requester, visitor, like, action, seen).await?))
+    let permitted = permit(api, requester, visitor, like, action, seen).await?;
+    Ok(json(&commit(api, permitted, action, voters).await?))
+}
+
+/// Removes the choice of a user in the group that `like` has as its kind.
+///
+/// A group has no likes of its own, so this reads the choice, and then unlikes it at the version that it has read. A switch
+/// between the two steps counts as the later click, and stays.
+async fn remove_choice(
+    api: &Api,
+    requester: &Requester,
+    visitor: Option<&Visitor>,
+    like: Like<'_>,
+    seen: Option<CausalLength>,
+    voters: Option<QuorumOptions>,
+) -> Result<Response, ApiError> {
+    requester.may_like_as(like.user)?;
+    let group = read_group(api, like, voters).await?;
+    // An unlike of the choice that this node knows would lose against the newer one that the client has seen. Voters
+    // know every choice that they have confirmed.
+    if voters.is_none() && seen > Some(group.length) {
+        return Err(Refusal::Behind.into());
+    }
+    let chosen = group.kinds.iter().find(|it| it.value.liked()).map(|it| it.kind.as_str());
+    let any_choice = format!("{}any", like.kind.as_str());
+    let choice = Like { kind: Kind::new(chosen.unwrap_or(&any_choice))?, ..like };
+    let permitted = if chosen.is_some() {
+        let seen = seen.map_or(group.length, |seen| seen.min(group.length));
+        permit(api, requester, visitor, choice, Action::Unlike, Some(seen)).await?
+    } else {
+        // This unlike changes nothing, but it waits until an earlier removal is as durable as the response promises.
+        visitor.map(|visitor| visitor.take_changes(1)).transpose()?;
+        Permitted { like: choice, seen: Some(CausalLength::UNTOUCHED), _kinds: None }
+    };
+    let written = commit(api, permitted, Action::Unlike, voters).await?;
+    let removed = chosen.filter(|_| written.changed == Some(true));
+    Ok(json(&WrittenAnswer {
+        kind: Some(like.kind.as_str()),
+        version: group.length.value(),
+        likes: written.likes.map(|_| group.likes.saturating_sub(removed.is_some().into())),
+        replaced: removed.map(str::to_owned),
+        ..written
+    }))
 }
 
 /// A write that has passed all checks. Keep it until the like is written.
@@ -136,7 +182,7 @@ async fn permit<'a>(
     Ok(Permitted { like, seen, _kinds: Some(checked) })
 }
 
-/// Performs one write on this node, if its requester may. All routes that write a single like use it.
+/// Performs one write on this node, if its requester may.
 pub(crate) async fn write_one<'a>(
     api: &Api,
     requester: &'a Requester,
@@ -145,26 +191,35 @@ pub(crate) async fn write_one<'a>(
     action: Action,
     seen: Option<CausalLength>,
 ) -> Result<WrittenAnswer<'a>, ApiError> {
-    let Permitted { like, seen, _kinds } =
-        permit(api, requester, visitor, like, action, seen).await?;
-    let Written { value, changed, likes, .. } =
-        api.write(Writes::one(like, action, seen)).await?[0]?;
-    api.metrics.count_operation(action, Some(changed));
-    Ok(WrittenAnswer { changed: Some(changed), likes: Some(likes), ..written_answer(like, value) })
+    let permitted = permit(api, requester, visitor, like, action, seen).await?;
+    commit(api, permitted, action, None).await
 }
 
-/// The response body of a write that left a like at this value, with nothing else.
-fn written_answer(like: Like<'_>, value: Value) -> WrittenAnswer<'_> {
-    WrittenAnswer {
+/// Performs one write, on this node or on a majority of the voters. All routes that write a single like use it.
+async fn commit<'a>(
+    api: &Api,
+    permitted: Permitted<'a>,
+    action: Action,
+    voters: Option<QuorumOptions>,
+) -> Result<WrittenAnswer<'a>, ApiError> {
+    let Permitted { like, seen, _kinds } = permitted;
+    let is_local = voters.is_none();
+    let retry = if is_local || seen.is_some() { Retry::Unchanged } else { Retry::ReadFirst };
+    let Written { value, changed, likes, replaced, .. } =
+        api.write_with(Writes::one(like, action, seen), voters, retry).await?.swap_remove(0)?;
+    let changed = is_local.then_some(changed);
+    api.metrics.count_operation(action, changed);
+    Ok(WrittenAnswer {
         post: like.post.as_str(),
         user: like.user.as_str(),
         kind: non_default(like.kind),
         liked: value.liked(),
         version: value.length().value(),
         at: value.at().map(At),
-        changed: None,
-        likes: None,
-    }
+        changed,
+        likes: is_local.then_some(likes),
+        replaced: replaced.map(String::from),
+    })
 }
 
 /// The value of a like on which the voters have agreed. They agree on its length; its time is that of this node.
@@ -221,6 +276,23 @@ pub(crate) async fn read(
     Ok(tagged_json(&headers, &tag, &LikeAnswer::new(like, value)))
 }
 
+/// Reads the choices of the group that `like` has as its kind, with the likes of its user.
+async fn read_group(
+    api: &Api,
+    like: Like<'_>,
+    voters: Option<QuorumOptions>,
+) -> Result<PostKinds, ApiError> {
+    let (post, kinds, user) = (like.post, like.kind.into(), Some(like.user));
+    Ok(match voters {
+        Some(voters) => api.agree_on_group(post, kinds, user, voters.timeout).await?.0,
+        None => {
+            let kind = FeedKinds { kinds, newest: 0 };
+            let feed = Feed { posts: vec![post], kind, user, among: None, names_max: 0 };
+            api.node.read_feed(&feed).await?.pop().flatten().expect("one post without names fits")
+        }
+    })
+}
+
 /// Returns the choice of a user in the group that `like` has as its kind.
 async fn read_choice(
     api: &Api,
@@ -228,15 +300,7 @@ async fn read_choice(
     voters: Option<QuorumOptions>,
     headers: &HeaderMap,
 ) -> Result<Response, ApiError> {
-    let (post, kinds, user) = (like.post, like.kind.into(), Some(like.user));
-    let group = match voters {
-        Some(voters) => api.agree_on_group(post, kinds, user, voters.timeout).await?.0,
-        None => {
-            let kind = FeedKinds { kinds, newest: 0 };
-            let feed = Feed { posts: vec![post], kind, user, among: None, names_max: 0 };
-            api.node.read_feed(&feed).await?.pop().flatten().expect("one post without names fits")
-        }
-    };
+    let group = read_group(api, like, voters).await?;
     let chosen = group.kinds.iter().find(|it| it.value.liked());
     let answer = LikeAnswer {
         choice: chosen.map(|it| it.kind.as_str()),

@@ -112,6 +112,13 @@ impl<'a, const N: usize> Parameters<'a, N> {
         Ok(Like { post: self.post()?, kind: self.kind_to_write()?, user: self.user()? })
     }
 
+    /// Like [`Self::like`], and the kind may also be a group.
+    pub(crate) fn like_or_group(&self) -> Result<Like<'_>, ApiError> {
+        let post = self.post()?;
+        let kind = self.text(&KIND).map_or(Ok(Kind::LIKE), Kind::new_or_group)?;
+        Ok(Like { post, kind, user: self.user()? })
+    }
+
     /// The kind of a like that is yet to pass [`Requester::permit`].
     pub(crate) fn kind_to_write(&self) -> Result<Kind<'_>, ApiError> {
         Ok(self.text(&KIND).map_or(Ok(Kind::LIKE), Kind::new)?)

@@ -76,7 +76,7 @@ problems! {
     USER_ERASED = "user-erased", GONE, "The user was erased", None,
         "The user can't like posts. To let the user return, send PUT /v1/users/{user}: they then begin without likes.";
     BEHIND = "behind", SERVICE_UNAVAILABLE, "The node is behind the version in `seen`", Some(1),
-        "`seen` is from after a moment at which the post or the user was cleared, deleted or reopened, and this node has not heard of that yet. Retry after the number of seconds in Retry-After, or use another node. If all nodes keep answering so, that change was lost, for example with a disk: repeat it, read the version again, and send that as `seen`.";
+        "`seen` is from after a moment at which the post or the user was cleared, deleted or reopened, and this node has not heard of that yet. For the unlike of a group, `seen` may also be from a choice that this node has not received. Retry after the number of seconds in Retry-After, or use another node. If all nodes keep answering so, that change was lost, for example with a disk: repeat it, read the version again, and send that as `seen`.";
     OLDER_MEMBERS = "older-members", CONFLICT, "Some members run an older release", None,
         "A member runs a release that would misread this deletion, restore, import or kind. Update all members, then repeat the request.";
     BODY_TOO_LARGE = "body-too-large", PAYLOAD_TOO_LARGE, "The body is too large", None,
