@@ -13,7 +13,7 @@ from urllib.parse import urlsplit
 
 # What happens to a request. A status is sent without asking the node. The node processes the others, and then the
 # response is lost, cut off, never sent, or lost after the function has run. Bytes are the body of a 200.
-# A pair is the type and the Retry-After of a node's 503.
+# A redirect leads to the node. A pair is the type and the Retry-After of a node's 503.
 Fault = int | bytes | tuple[str, int] | Literal["lose", "cut", "hang"] | Callable[[], object]
 
 
@@ -48,6 +48,11 @@ class Handler(BaseHTTPRequestHandler):
         self.server.clients.append(self.connection)
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         fault = self.server.faults.popleft() if self.server.faults else None
+        if isinstance(fault, int) and 300 <= fault < 400:
+            self.send_response(fault)
+            self.send_header("Location", f"http://{self.server.node}{self.path}")
+            self.end_headers()
+            return
         if isinstance(fault, int):
             return self.send_error(fault)
         if isinstance(fault, tuple):

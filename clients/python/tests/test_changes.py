@@ -105,6 +105,26 @@ class Feed(Case):
         self.assertIn("sweep", mirror.apply(self.limited(likes.changes(mirror.cursor, patience=timedelta(seconds=1)))))
         self.assertEqual(mirror.likes(), {("p", "like", "bob"), ("p", "like", "carl")})
 
+    def test_a_node_that_is_alone_is_left_for_one_that_is_not(self) -> None:
+        alone = self.node("--name", "c", "--cluster", "127.0.0.1:0")
+        linked, _ = self.cluster()
+        self.client(linked.url).like("p", "ann")
+        broken = self.proxy(linked)
+        broken.faults.append("lose")
+        likes = self.client(alone.url, broken.url, linked.url)
+        self.assertEqual([user for page in likes.changes() for user in users(page)], ["ann"])
+        self.assertEqual(likes.count("p")["likes"], 1)
+
+    def test_the_last_node_is_used_although_it_is_alone(self) -> None:
+        alone = self.node("--cluster", "127.0.0.1:0")
+        broken = self.proxy(alone)
+        broken.faults.extend([503] * 10)
+        likes = self.client(alone.url, broken.url)
+        likes.like("p", "ann")
+        for _ in range(3):
+            self.assertEqual([user for page in likes.changes() for user in users(page)], ["ann"])
+        self.assertEqual(len(broken.requests), 1, "the client searches with every request")
+
     def test_a_follower_waits_for_longer_than_the_timeout_and_still_retries(self) -> None:
         node = self.node()
         proxy = self.proxy(node)

@@ -72,9 +72,20 @@ class Failures(Case):
 
     def test_a_page_that_is_not_json_is_an_error(self) -> None:
         proxy = self.proxy(self.node())
-        proxy.faults.extend([200, 301, 404])
-        for _ in range(3):
+        proxy.faults.extend([200, 404])
+        for _ in range(2):
             self.assertRaisesRegex(Refused, "check that the URL", self.client(proxy.url).count, "p")
+
+    def test_a_redirect_is_an_error_that_names_its_target(self) -> None:
+        node = self.node()
+        proxy = self.proxy(node)
+        likes = self.client(proxy.url)
+        for status in [301, 302, 303, 307, 308]:
+            proxy.faults.append(status)
+            with self.assertRaisesRegex(Refused, f"{status} Redirect: .* {node.url}/v1/likes"):
+                likes.write([{"post": "p", "user": "ann"}])
+        self.assertEqual(len(proxy.requests), 5)
+        self.assertEqual(likes.count("p")["likes"], 0)
 
     def test_a_token_is_sent_and_never_shown(self) -> None:
         made = subprocess.run([binary(), "token", "like"], capture_output=True, text=True, check=True)

@@ -2,6 +2,8 @@
 
 from typing import Literal, NotRequired, TypedDict
 
+from .ids import Id
+
 
 class Like(TypedDict):
     """A user's like of a post. For a group, `choice` is the chosen kind, and `version` is even."""
@@ -20,6 +22,8 @@ class Written(Like):
 
     changed: NotRequired[bool]
     likes: NotRequired[int]
+    replaced: NotRequired[str]
+    """The user's other choice in the group, if this like has displaced one."""
 
 
 class Count(TypedDict):
@@ -96,8 +100,8 @@ class User(TypedDict):
 class Line(TypedDict):
     """A line of a bulk write or an export."""
 
-    post: str | int
-    user: str | int
+    post: Id
+    user: Id
     kind: NotRequired[str]
     liked: NotRequired[bool]
     seen: NotRequired[int]

@@ -1,6 +1,7 @@
 """The routes of the HTTP API as methods."""
 
 import json
+import os
 import ssl
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
@@ -10,13 +11,14 @@ from typing import Any, Literal, Self, TypeVar, cast
 from . import answers
 from .changes import Changes
 from .errors import Refused, Unavailable
+from .forks import PerProcess, require_process
+from .ids import Id, id_text, id_texts
 from .listing import Listing, Page
 from .stream import IDLE_TIMEOUT, Stream
 from .transport import Token, Transport, lines, target
 from .versions import Versions, group
 
 T = TypeVar("T")
-Id = str | int
 # A time, or how long ago. As text: "2026-03-01T00:00:00Z" or "24h".
 Moment = datetime | timedelta | str | None
 Order = Literal["newest", "oldest"]
@@ -33,12 +35,13 @@ ERRORS_MAX = 100
 
 
 class Likewise:
-    """A client of one cluster, which threads can share.
+    """A client of one cluster, which threads can share, and which keeps working after a fork.
 
     `urls` is a node or a load balancer, or several. `token` may be a function, which is called for each request.
     An attempt fails after `timeout` seconds of silence. Each URL is tried, and tried again for `retry_for` seconds.
     `tls` is for private authorities: `ssl.create_default_context(cafile=…)`.
 
+    The id of a post or a user is a string, an integer or a UUID. Anything else raises `TypeError`.
     In reads, `kind` may also be a group such as "vote:", or "*" for all kinds.
     Methods raise `Refused` or `Unavailable`.
     """
@@ -54,7 +57,7 @@ class Likewise:
         tls: ssl.SSLContext | None = None,
     ) -> None:
         self._transport = Transport([urls] if isinstance(urls, str) else urls, token, timeout, retry_for, tls)
-        self._versions = Versions(versions_max)
+        self._versions = PerProcess(lambda: Versions(versions_max))
 
     def __enter__(self) -> Self:
         return self
@@ -98,7 +101,7 @@ class Likewise:
         replay: bool = False,
         consistency: Consistency = None,
     ) -> answers.Written:
-        """Removes a like. The options are those of `like`."""
+        """Removes a like, or with a group such as "vote:" the user's choice. The options are those of `like`."""
         return self._click(post, user, kind, False, seen, replay, consistency)
 
     def _click(
@@ -106,8 +109,11 @@ class Likewise:
     ) -> answers.Written:
         if replay and seen is None:
             raise ValueError("replay=True needs `seen`; store the version together with the request")
-        key = (str(post), str(user), kind)
-        base = self._versions.seen(*key, liked) if seen is None else seen
+        key = (id_text(post), id_text(user), kind)
+        if seen is None and not liked and kind == group(kind):
+            # The user may have chosen through another client. The read brings the remembered version up to date.
+            self.state(post, user, kind=kind, consistency=consistency)
+        base = self._versions.get().seen(*key, liked) if seen is None else seen
         for _ in range(1 + RESENDS_MAX):
             try:
                 like: answers.Written = self.request(
@@ -121,9 +127,9 @@ class Likewise:
                 # A cluster that was restored or emptied would refuse the remembered version permanently.
                 problem = error.__cause__ or error
                 if isinstance(problem, Refused) and problem.type in ("/problems/behind", "/problems/seen-too-far"):
-                    self._versions.forget(*key)
+                    self._versions.get().forget(*key)
                 raise
-            self._versions.note(*key, like["version"])
+            self._versions.get().note(*key, like["version"])
             was_cleared = like["version"] > base + CLICKS_AHEAD_MAX
             is_still_wanted = seen is None or (was_cleared and not replay)
             if like["liked"] == liked or not is_still_wanted:
@@ -132,9 +138,12 @@ class Likewise:
         return like
 
     def write(self, likes: Iterable[answers.Line]) -> answers.BulkWritten:
-        """Writes many likes. Invalid lines are reported and skipped. Only lines with `seen` are safe to replay."""
+        """Writes many likes. Invalid lines are reported and skipped. Only lines with `seen` are safe to replay.
+
+        An id of a wrong type raises `TypeError`. Earlier lines may have been written by then.
+        """
         total: answers.BulkWritten = {"accepted": 0, "changed": 0, "void": 0, "rejected": 0, "errors": []}
-        for number, batch in enumerate(_batches(likes)):
+        for number, batch in enumerate(_batches(map(_with_text_ids, likes))):
             try:
                 part = self.request("POST", "likes", body=batch)
             except Refused as error:
@@ -149,16 +158,18 @@ class Likewise:
 
     def export(self) -> Iterator[answers.Line]:
         """Yields all likes and unlikes, for `write`. An export that breaks can't resume, and raises `Unavailable`."""
+        process = os.getpid()
         for line in lines(self._transport.send("GET", target(["export"], {}), idle=IDLE_TIMEOUT)):
             yield json.loads(line)
+            require_process(process, "export")
 
     def state(self, post: Id, user: Id, *, kind: str = "like", consistency: Consistency = None) -> answers.Like:
         """Whether a user likes a post, or the user's `choice` in a group."""
         like: answers.Like = self.request("GET", "posts", post, "likes", user, kind=kind, consistency=consistency)
         if "choice" in like:
-            self._versions.note(like["post"], like["user"], like["choice"], like["version"] - 1)
+            self._versions.get().note(like["post"], like["user"], like["choice"], like["version"] - 1)
         else:
-            self._versions.note(like["post"], like["user"], kind, like["version"])
+            self._versions.get().note(like["post"], like["user"], kind, like["version"])
         return like
 
     def count(self, post: Id, *, kind: str = "like", consistency: Consistency = None) -> answers.Count:
@@ -177,18 +188,19 @@ class Likewise:
         consistency: Consistency = None,
     ) -> list[answers.FeedPost]:
         """The counts of many posts, with the likes of `user`, the `newest` likers, and likers `among` some users."""
-        options = {"user": user, "kind": kind, "newest": newest, "among": None if among is None else _ids(among)}
+        user = None if user is None else id_text(user)
+        options = {"user": user, "kind": kind, "newest": newest, "among": None if among is None else id_texts(among)}
         body = {name: value for name, value in options.items() if value is not None}
         level = _level(consistency, is_local=kind == "*" or newest is not None or among is not None)
         feed: list[answers.FeedPost] = []
-        for batch in _batches(_ids(posts)):
+        for batch in _batches(id_texts(posts)):
             feed += self.request("POST", "query", body={"posts": batch, **body}, consistency=level)["posts"]
         if user is not None:
             is_several = kind in ("*", group(kind))
             for post in feed:
                 kinds: dict[str, answers.FeedKind] = post.get("kinds", {}) if is_several else {kind: post}
                 for name, like in kinds.items():
-                    self._versions.note(post["post"], str(user), name, like.get("version", 0))
+                    self._versions.get().note(post["post"], user, name, like.get("version", 0))
         return feed
 
     def likers(
@@ -278,10 +290,10 @@ class Likewise:
         after: str | None = None,
     ) -> Stream:
         """Streams the counts and changes of up to 100 posts, or of all. `user` adds that user's like to each count."""
-        ids = None if posts is None else _ids(posts)
+        ids = None if posts is None else id_texts(posts)
         if ids == []:
             raise ValueError("the list of posts is empty; name a post, or pass None for all posts")
-        query = {"post": ids, "kind": kind, "user": user, "changes": changes}
+        query = {"post": ids, "kind": kind, "user": None if user is None else id_text(user), "changes": changes}
         return Stream(self._transport, target(["events"], query), after)
 
     def changes(
@@ -331,10 +343,8 @@ def _level(consistency: Consistency, *, is_local: bool) -> Consistency:
     return "local" if consistency is None and is_local else consistency
 
 
-def _ids(ids: Iterable[Id]) -> list[str]:
-    if isinstance(ids, str):
-        raise TypeError(f"expected several ids, found the string {ids!r}; write [{ids!r}]")
-    return [str(one) for one in ids]
+def _with_text_ids(line: answers.Line) -> dict[str, object]:
+    return {name: id_text(value) if name in ("post", "user") else value for name, value in line.items()}
 
 
 def _batches(items: Iterable[T]) -> Iterator[list[T]]:

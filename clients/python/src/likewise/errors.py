@@ -11,8 +11,8 @@ class LikewiseError(Exception):
 class Refused(LikewiseError):
     """A response with an error status. `type`, such as "/problems/post-deleted", is stable; `detail` is for people."""
 
-    def __init__(self, status: int, body: bytes) -> None:
-        super().__init__(status, body)
+    def __init__(self, status: int, body: bytes, location: str | None = None) -> None:
+        super().__init__(status, body, location)
         try:
             problem = json.loads(body)
         except ValueError:
@@ -23,6 +23,9 @@ class Refused(LikewiseError):
         self.type: str = self.problem.get("type", "about:blank")
         self.title: str = self.problem.get("title", "Unexpected response")
         self.detail: str = self.problem.get("detail", "check that the URL leads to a Likewise node")
+        if 300 <= status < 400 and location:
+            self.title = "Redirect"
+            self.detail = f"the client follows no redirect; check that the URL is the final one, as in {location}"
 
     def __str__(self) -> str:
         return f"{self.status} {self.title}: {self.detail}"

@@ -1,6 +1,7 @@
 """Server-Sent Events that continue after a lost connection."""
 
 import json
+import os
 import random
 import threading
 from collections.abc import Iterator
@@ -11,6 +12,7 @@ from urllib3 import BaseHTTPResponse
 
 from .answers import Event
 from .errors import Unavailable
+from .forks import require_process
 from .transport import Transport, lines
 
 # Seconds of silence after which a connection counts as lost. Nodes send at least a comment every 15 s.
@@ -31,6 +33,7 @@ class Stream:
         self.last_id = after
         self._transport = transport
         self._target = target
+        self._process = os.getpid()
         self._closed = threading.Event()
         self._response = self._connect()
         self._reading = threading.Lock()
@@ -40,6 +43,7 @@ class Stream:
         return self
 
     def __next__(self) -> Event:
+        require_process(self._process, "stream")
         with self._reading:
             if self._closed.is_set():
                 raise StopIteration
@@ -53,6 +57,9 @@ class Stream:
 
     def close(self) -> None:
         """Ends the iteration, also if another thread is waiting for an event."""
+        # After a fork, a shutdown would cut the connection of the parent.
+        if self._process != os.getpid():
+            return
         self._closed.set()
         # The connection may be closed already.
         with suppress(OSError, RuntimeError, ValueError):

@@ -7,6 +7,7 @@ import ssl
 import threading
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from typing import Any
@@ -16,6 +17,8 @@ from urllib3 import BaseHTTPResponse, PoolManager, Timeout
 from urllib3.exceptions import HTTPError
 
 from .errors import LikewiseError, Refused, Unavailable
+from .forks import PerProcess
+from .ids import Id, id_text
 
 Token = str | Callable[[], str] | None
 
@@ -27,6 +30,10 @@ BACKOFF_MAX = 2.0
 CONNECTIONS_KEPT = 32
 # A line of a stream or an export has a few KiB at most.
 LINE_BYTES_MAX = 1 << 16
+# The header of a node that can reach no other node of its cluster, and so may lack new likes.
+ALONE = "Likewise-Alone"
+# Seconds between two searches for a node that is not alone. A search may take the timeouts of dead nodes.
+SEARCH_INTERVAL = 30.0
 
 
 @dataclass(frozen=True)
@@ -54,10 +61,13 @@ class Transport:
         self._token = token
         self._timeout = timeout
         self._retry_for = retry_for
-        self._pool = PoolManager(num_pools=len(urls), maxsize=CONNECTIONS_KEPT, retries=False, ssl_context=tls)
+        self._next_search = time.monotonic()
+        self._pool = PerProcess(
+            lambda: PoolManager(num_pools=len(urls), maxsize=CONNECTIONS_KEPT, retries=False, ssl_context=tls)
+        )
 
     def close(self) -> None:
-        self._pool.clear()
+        self._pool.get().clear()
 
     def json(self, method: str, target: str, body: object = None, *, poll: LongPoll | None = None) -> Any:
         """Sends a request, and returns the JSON of the response."""
@@ -80,6 +90,12 @@ class Transport:
         """Returns the first successful response. With `idle`, its body is unread, and may pause for that long."""
         data = None if body is None else json.dumps(body, ensure_ascii=False, separators=(",", ":")).encode()
         held = poll.wait if poll else 0
+
+        def attempt(index: int) -> BaseHTTPResponse:
+            if poll and poll.abandoned.is_set():
+                raise Unavailable(f"{method} {target} was abandoned")
+            return self._attempt(method, self._urls[index] + target, data, idle, last_id, held)
+
         # The time for which a node has held the request must not use up the time for retries.
         deadline = None if held else time.monotonic() + self._retry_for
         backoff = BACKOFF_MIN
@@ -87,16 +103,14 @@ class Transport:
             wait = backoff * random.uniform(0.5, 1)
             first = self._current
             for offset in range(len(self._urls)):
-                if poll and poll.abandoned.is_set():
-                    raise Unavailable(f"{method} {target} was abandoned")
                 index = (first + offset) % len(self._urls)
                 self._current = index
                 failure: Exception
                 try:
-                    response = self._attempt(method, self._urls[index] + target, data, idle, last_id, held)
+                    response = attempt(index)
                     if response.status < 300:
-                        return response
-                    failure = Refused(response.status, response.data)
+                        return self._prefer_linked(response, index, attempt)
+                    failure = Refused(response.status, response.data, response.headers.get("Location"))
                 except HTTPError as error:
                     failure = error
                     continue
@@ -114,6 +128,23 @@ class Transport:
             time.sleep(wait)
             backoff = min(2 * backoff, BACKOFF_MAX)
 
+    def _prefer_linked(
+        self, response: BaseHTTPResponse, index: int, attempt: Callable[[int], BaseHTTPResponse]
+    ) -> BaseHTTPResponse:
+        """If the node at `index` is alone, moves on to a node that is not, and returns the response of that one."""
+        if ALONE not in response.headers or time.monotonic() < self._next_search:
+            return response
+        for offset in range(1, len(self._urls)):
+            other = (index + offset) % len(self._urls)
+            with suppress(HTTPError):
+                better = attempt(other)
+                if better.status < 300 and ALONE not in better.headers:
+                    self._current = other
+                    return better
+        # The node may be the last one that runs, and then it has the best answer that there is.
+        self._next_search = time.monotonic() + SEARCH_INTERVAL
+        return response
+
     def _attempt(
         self, method: str, url: str, data: bytes | None, idle: float | None, last_id: str | None, held: float
     ) -> BaseHTTPResponse:
@@ -128,7 +159,7 @@ class Transport:
         if last_id:
             headers["Last-Event-ID"] = last_id
         timeout = Timeout(connect=self._timeout, read=idle or self._timeout + held)
-        return self._pool.request(
+        return self._pool.get().request(
             method, url, body=data, headers=headers, timeout=timeout, redirect=False, preload_content=idle is None
         )
 
@@ -149,11 +180,12 @@ def lines(response: BaseHTTPResponse) -> Iterator[bytes]:
         response.release_conn()
 
 
-def target(path: Sequence[str | int], query: Mapping[str, object]) -> str:
+def target(path: Sequence[Id], query: Mapping[str, object]) -> str:
     """The path below /v1 and the query of a request. Parameters that are None are left out."""
-    for part in path:
+    parts = [id_text(part) for part in path]
+    for part in parts:
         # URLs lose such parts, so an unlike could become the deletion of a post.
-        if part is None or part in ("", ".", ".."):
+        if part in ("", ".", ".."):
             raise ValueError(f"{part!r} can't be an id in a URL; use another id")
     pairs = [
         (name, _text(one))
@@ -161,7 +193,7 @@ def target(path: Sequence[str | int], query: Mapping[str, object]) -> str:
         for one in (value if isinstance(value, list) else [value])
         if one is not None
     ]
-    joined = "/v1/" + "/".join(quote(str(part), safe="") for part in path)
+    joined = "/v1/" + "/".join(quote(part, safe="") for part in parts)
     return f"{joined}?{urlencode(pairs, quote_via=quote)}" if pairs else joined
 
 

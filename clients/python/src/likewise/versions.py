@@ -39,6 +39,9 @@ class Versions:
             rounds, chosen, version = self._entries.get((post, user, group(kind) or kind), (0, kind, 0))
         if chosen == kind:
             return version
+        # A group has the version at the end of the round, whichever kind is chosen.
+        if kind == group(kind):
+            return 2 * rounds
         # A new choice starts a new round. An unlike stays behind the entry, so that it can't remove another choice.
         return 2 * rounds if liked else 2 * rounds - 2
 
