@@ -1,7 +1,7 @@
 // The JSON of the HTTP API. A response leaves out `kind` if it is `like`, and `at` if the time is unknown.
 
-/** The id of a post or a user. 42 and "42" are the same id. */
-export type Id = string | number;
+/** The id of a post or a user. 42 and "42" are the same id. A number must be a safe integer. */
+export type Id = string | number | bigint;
 
 /** A time, or a duration before now, such as "24h". */
 export type Time = Date | string;
@@ -35,6 +35,8 @@ export interface Written extends Like {
   changed?: boolean;
   /** The count of this kind after the write. */
   likes?: number;
+  /** The user's other choice in the group, if this like has displaced one. */
+  replaced?: string;
 }
 
 export interface Count {
@@ -119,6 +121,11 @@ export interface BulkLine {
   liked?: boolean;
   seen?: number;
   at?: Date | string;
+}
+
+export interface ExportedLine extends BulkLine {
+  post: string;
+  user: string;
 }
 
 export interface BulkWritten {

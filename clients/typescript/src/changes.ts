@@ -31,7 +31,9 @@ export async function* readChanges(connection: Connection, options: ChangesOptio
     let page: ChangesPage;
     try {
       const query = { after, limit, only, patience };
-      page = await connection.retry(() => requestPage(connection, query, isFollowing ? wait : 0, signal), signal);
+      const attempt = (node: number) => requestPage(connection, node, query, isFollowing ? wait : 0, signal);
+      ({ page } = await connection.retry(() => connection.preferLinked(attempt), signal));
+      signal?.throwIfAborted();
     } catch (error) {
       if (signal?.aborted) break;
       if (!(isFollowing && error instanceof LikewiseError && error.isTemporary)) throw error;
@@ -53,14 +55,15 @@ export async function* readChanges(connection: Connection, options: ChangesOptio
 }
 
 /** One attempt, whose time limit is longer by `wait`. */
-async function requestPage(connection: Connection, query: object, wait: number, signal?: AbortSignal): Promise<ChangesPage> {
+async function requestPage(connection: Connection, node: number, query: object, wait: number, signal?: AbortSignal) {
   const deadline = new Deadline(signal);
   deadline.start(Math.min(connection.timeout + wait, TIMER_MS_MAX));
   try {
-    const request = { method: "GET", path: "v1/changes", query: { ...query, wait: wait ? `${wait}ms` : null }, signal };
+    const request = { method: "GET", path: "v1/changes", query: { ...query, wait: wait ? `${wait}ms` : null }, node, signal };
     const { response, failed } = await connection.send(request, deadline.signal);
     const page: ChangesPage = await response.json().catch((cause) => Promise.reject(failed(cause)));
-    return { ...page, changes: page.changes.filter(({ type }) => TYPES.includes(type)) };
+    const changes = page.changes.filter(({ type }) => TYPES.includes(type));
+    return { page: { ...page, changes }, isAlone: response.headers.has("Likewise-Alone") };
   } finally {
     deadline.release();
   }

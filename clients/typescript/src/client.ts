@@ -3,7 +3,7 @@
 import type * as api from "./api.js";
 import type { Id } from "./api.js";
 import { readChanges } from "./changes.js";
-import { Connection, type LikewiseError, segment } from "./embedded/connection.js";
+import { Connection, type LikewiseError, idText, segment } from "./embedded/connection.js";
 import { streamEvents } from "./embedded/events.js";
 import { endOfRound, groupOf, isCleared } from "./embedded/kind.js";
 import { readExport } from "./export.js";
@@ -34,13 +34,15 @@ export class Likewise {
     return this.#write(post, user, true, options);
   }
 
+  /** Removes a like. With a group such as `vote:` as `kind`, it removes whichever choice the user has. */
   unlike(post: Id, user: Id, options: options.WriteOptions = {}): Promise<api.Written> {
     return this.#write(post, user, false, options);
   }
 
   /** Writes many likes in one request. Lines need their own `seen` to be safe against late duplicates. */
-  write(lines: readonly api.BulkLine[], options: options.Abortable = {}): Promise<api.BulkWritten> {
-    return this.#request("POST", "v1/likes", options, lines);
+  async write(lines: readonly api.BulkLine[], options: options.Abortable = {}): Promise<api.BulkWritten> {
+    const body = lines.map((line) => ({ ...line, post: idText(line.post), user: idText(line.user) }));
+    return this.#request("POST", "v1/likes", options, body);
   }
 
   /** Whether a user likes a post. With a group as `kind`, `choice` says which kind. */
@@ -57,7 +59,8 @@ export class Likewise {
     const { user, kind, newest, among, ...rest } = localIfAll(options);
     // Voters don't answer `among` and `newest`.
     if (among || newest) rest.consistency ??= "local";
-    return (await this.#request<api.Feed>("POST", "v1/query", rest, { posts, user, kind, newest, among })).posts;
+    const body = { posts: posts.map(idText), user: optionalId(user), kind, newest, among: among?.map(idText) };
+    return (await this.#request<api.Feed>("POST", "v1/query", rest, body)).posts;
   }
 
   /** The users who like a post, the newest like first. */
@@ -99,7 +102,7 @@ export class Likewise {
    * resumes without limit. It throws if a node refuses it, or if it can't connect at all.
    */
   async *events(options: options.StreamOptions = {}): AsyncGenerator<api.StreamEvent, void, undefined> {
-    const { posts, after, signal, onError, ...parameters } = options;
+    const { posts, user, after, signal, onError, ...parameters } = options;
     if (posts?.length === 0) throw new TypeError("`posts` is empty; name a post, or leave it out to stream all posts");
     let wasOpen = false;
     const onBreak = (error: LikewiseError | undefined, failures: number) => {
@@ -107,7 +110,7 @@ export class Likewise {
       if (!error.isTemporary || (!wasOpen && failures >= this.#connection.attempts)) throw error;
       onError?.(error);
     };
-    const query = { post: posts, ...parameters };
+    const query = { post: posts?.map(idText), user: optionalId(user), ...parameters };
     for await (const event of streamEvents(this.#connection, { query, after, signal, onBreak })) {
       wasOpen = true;
       yield event;
@@ -124,7 +127,7 @@ export class Likewise {
   }
 
   /** All likes and unlikes, as lines for `write`. An export that breaks off can't resume, and throws. */
-  export(options: options.Abortable = {}): AsyncGenerator<api.BulkLine, void, undefined> {
+  export(options: options.Abortable = {}): AsyncGenerator<api.ExportedLine, void, undefined> {
     return readExport(this.#connection, options.signal);
   }
 
@@ -194,6 +197,7 @@ export class Likewise {
   }
 }
 
+const optionalId = (id?: Id | null) => (id === undefined || id === null ? undefined : idText(id));
 const postPath = (post: Id) => `v1/posts/${segment(post)}`;
 const userPath = (user: Id) => `v1/users/${segment(user)}`;
 const likePath = (post: Id, user: Id) => `${postPath(post)}/likes/${segment(user)}`;

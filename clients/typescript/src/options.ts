@@ -22,7 +22,7 @@ export interface RequestOptions extends Abortable {
 }
 
 export interface KindOptions extends Abortable {
-  /** `like` by default. Reads also take `*` for all kinds, and a group such as `vote:`. */
+  /** `like` by default. Reads and `unlike` also take a group such as `vote:`, and reads take `*` for all kinds. */
   kind?: string;
 }
 

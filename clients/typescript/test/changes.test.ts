@@ -154,3 +154,24 @@ test("a feed that can't begin throws", async (t) => {
   await node.kill();
   await rejects(likes.changes({ follow: true }).next(), /no answer from/);
 });
+
+test("a node that is alone is left for one that is not", async (t) => {
+  const alone = await startNode(t, "--name", "c", "--cluster", "127.0.0.1:0");
+  const [, linked] = await startCluster(t);
+  await new Likewise(linked.url).like("p", "ann");
+  const broken = await startProxy(t, linked.url);
+  broken.faults = ["lose"];
+  const likes = new Likewise([alone.url, broken.url, linked.url]);
+  deepEqual(users(await collect(likes.changes())), ["ann"]);
+  equal((await likes.count("p")).likes, 1);
+});
+
+test("the last node is used although it is alone", async (t) => {
+  const alone = await startNode(t, "--cluster", "127.0.0.1:0");
+  const broken = await startProxy(t, alone.url);
+  broken.faults = Array(10).fill(503);
+  const likes = new Likewise([alone.url, broken.url]);
+  await likes.like("p", "ann");
+  for (let turn = 0; turn < 3; turn++) deepEqual(users(await collect(likes.changes())), ["ann"]);
+  equal(broken.requests.length, 1, "the client searches with every request");
+});

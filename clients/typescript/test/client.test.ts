@@ -3,7 +3,7 @@
 import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 
-import { Likewise, type StreamEvent } from "likewise";
+import { type Id, Likewise, type StreamEvent } from "likewise";
 
 import { collect, eventually, serve, startCluster, startNode, startProxy } from "./nodes.js";
 
@@ -32,6 +32,51 @@ test("ids and kinds arrive as they are", async (t) => {
   }
   await likes.like(42, 7);
   deepEqual(await likes.query([42], { user: 7 }), [{ post: "42", likes: 1, liked: true, version: 1 }]);
+});
+
+test("every method takes the same ids", async (t) => {
+  const { likes, proxy } = await start(t);
+  const calls = (id: Id) => [
+    () => likes.like(id, "ann"),
+    () => likes.unlike("p", id),
+    () => likes.write([{ post: id, user: "ann" }]),
+    () => likes.write([{ post: "p", user: id }]),
+    () => likes.query([id]),
+    () => likes.query(["p"], { user: id }),
+    () => likes.query(["p"], { among: [id] }),
+    () => likes.likers(id).page(),
+    () => likes.liked(id).page(),
+    () => next(likes.events({ posts: [id], signal: stop.signal }), "open"),
+    () => next(likes.events({ posts: ["p"], user: id, signal: stop.signal }), "open"),
+    ...(["count", "history", "user", "clearPost", "deletePost", "reopenPost", "clearUser", "eraseUser", "reopenUser"] as const).map(
+      (method) => () => likes[method](id),
+    ),
+  ];
+  const stop = new AbortController();
+  t.after(() => stop.abort());
+  for (const id of [2 ** 53, 1.5, NaN, true, {}, ["ann"], new Date()]) {
+    const message = id === 2 ** 53 ? /invalid id 9007199254740992: JavaScript rounds/ : /invalid id/;
+    for (const call of calls(id as Id)) await rejects(async () => call(), { name: "TypeError", message });
+  }
+  deepEqual(proxy.requests, []);
+  for (const id of [0, 2n ** 70n + 1n, "3f2b8c1e-5d4a-4b6f-9a7e-0c1d2e3f4a5b"]) {
+    equal((await likes.write([{ post: id, user: id }])).changed, 1);
+    equal((await likes.like(id, id)).changed, false);
+    const [post] = await likes.query([id], { user: id, among: [id] });
+    deepEqual([post.post, post.liked, post.among?.users], [`${id}`, true, [`${id}`]]);
+    for (const call of calls(id)) await call();
+  }
+});
+
+test("a redirect is an error that names its target", async (t) => {
+  const { node, likes, proxy } = await start(t);
+  for (const status of [301, 302, 303, 307, 308]) {
+    proxy.faults = [status];
+    const message = new RegExp(`redirects to ${node.url}/v1/likes`);
+    await rejects(likes.write([{ post: "p", user: "ann" }]), { status, message, isTemporary: false });
+  }
+  equal(proxy.requests.length, 5);
+  equal((await likes.count("p")).likes, 0);
 });
 
 test("bad input is refused before it is sent", async (t) => {

@@ -73,7 +73,7 @@ export async function serve(t: TestContext, listener: RequestListener): Promise<
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** What a proxy does to a request: answer with a status, forward it and lose the response, or never answer. */
+/** What a proxy does to a request: answer with a status (a redirect leads to the node), forward it and lose the response, or never answer. */
 export type Fault = number | "lose" | "hang";
 
 export interface Proxy {
@@ -83,6 +83,8 @@ export interface Proxy {
   target: string;
   /** Methods and paths, without the prefix and without CORS preflights. */
   requests: string[];
+  /** The paths of the CORS preflights. */
+  preflights: string[];
   /** The faults for the next requests that match `faulty`. */
   faults: Fault[];
   faulty: RegExp;
@@ -96,10 +98,14 @@ export async function startProxy(t: TestContext, target: string): Promise<Proxy>
     const { method, headers } = incoming;
     const path = incoming.url?.replace(/^\/likes\//, "/");
     const line = `${method} ${path}`;
-    if (method !== "OPTIONS") proxy.requests.push(line);
+    if (method === "OPTIONS") proxy.preflights.push(`${path}`);
+    else proxy.requests.push(line);
     const fault = method !== "OPTIONS" && proxy.faulty.test(line) ? proxy.faults.shift() : undefined;
     if (fault === "hang") return;
-    if (typeof fault === "number") return void outgoing.writeHead(fault, { "Access-Control-Allow-Origin": "*" }).end();
+    if (typeof fault === "number") {
+      if (fault >= 300 && fault < 400) outgoing.setHeader("Location", proxy.target + path);
+      return void outgoing.writeHead(fault, { "Access-Control-Allow-Origin": "*" }).end();
+    }
     const forwarded = request(proxy.target + path, { method, headers }, (response) => {
       if (fault === "lose") return void outgoing.destroy();
       if (path?.startsWith("/v1/events")) streams.add(outgoing);
@@ -111,6 +117,6 @@ export async function startProxy(t: TestContext, target: string): Promise<Proxy>
     incoming.pipe(forwarded);
   });
   const cutStreams = () => streams.forEach((stream) => stream.destroy());
-  const proxy: Proxy = { url: `${url}/likes`, target, requests: [], faults: [], faulty: /./, cutStreams };
+  const proxy: Proxy = { url: `${url}/likes`, target, requests: [], preflights: [], faults: [], faulty: /./, cutStreams };
   return proxy;
 }

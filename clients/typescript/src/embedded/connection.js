@@ -1,5 +1,5 @@
 // Requests to a cluster: tokens, time limits, retries and failover. Runs in browsers and in Node.js.
-/** @import { Problem, Token } from "../api.js" */
+/** @import { Id, Problem, Token } from "../api.js" */
 
 const ATTEMPTS = 6;
 const TIMEOUT_MS = 10_000;
@@ -8,6 +8,13 @@ const RETRY_MS_MIN = 300;
 const RETRY_MS_MAX = 8000;
 /** A request fails at once if the node asks for a longer wait. */
 const RETRY_AFTER_MS_MAX = 30_000;
+/** The time between two searches for a node that is not alone. A search may take the timeouts of dead nodes. */
+const SEARCH_MS = 30_000;
+/**
+ * Browsers reuse a CORS preflight only in the default mode, and the headers of a node keep their caches current.
+ * Servers have no `origin` and no preflights, and there frameworks such as Next.js cache in spite of the headers.
+ */
+const CACHE_MODE = "origin" in globalThis ? "default" : "no-store";
 
 /**
  * @typedef {object} Request
@@ -17,6 +24,8 @@ const RETRY_AFTER_MS_MAX = 30_000;
  * @property {unknown} [body] sent as JSON
  * @property {Record<string, string>} [headers]
  * @property {boolean} [keepalive] completes the request even if the user leaves the page
+ * @property {"no-store"} [cache] for a response that has no header against caching
+ * @property {number} [node] the place of a node in the list of URLs; by default, the node in use
  * @property {AbortSignal} [signal]
  */
 
@@ -47,6 +56,7 @@ export class Connection {
   #urls;
   #token;
   #current = 0;
+  #nextSearch = 0;
 
   /**
    * @param {string[]} urls absolute, each with a slash at the end
@@ -91,6 +101,30 @@ export class Connection {
   }
 
   /**
+   * Calls `attempt` for the node in use. A node that can reach no other node of its cluster may lack new likes. In that
+   * case, this moves on to a node that is not alone, and returns the answer of that one.
+   * @template {{ isAlone: boolean }} T
+   * @param {(node: number) => Promise<T>} attempt
+   * @returns {Promise<T>}
+   */
+  async preferLinked(attempt) {
+    const first = this.#current;
+    const answer = await attempt(first);
+    if (!answer.isAlone || performance.now() < this.#nextSearch) return answer;
+    for (let offset = 1; offset < this.#urls.length; offset++) {
+      const node = (first + offset) % this.#urls.length;
+      const better = await attempt(node).catch(() => null);
+      if (better && !better.isAlone) {
+        this.#current = node;
+        return better;
+      }
+    }
+    // The node may be the last one that runs, and then it has the best answer that there is.
+    this.#nextSearch = performance.now() + SEARCH_MS;
+    return answer;
+  }
+
+  /**
    * The wait after a failure. It doubles with each round through the nodes, and has jitter, so that a node that comes
    * back is not overloaded. A node that has not failed yet is tried at once.
    * @param {number} failures
@@ -128,12 +162,12 @@ export class Connection {
    * @param {AbortSignal} signal
    */
   async send(request, signal) {
-    const { method, path, query, body, keepalive } = request;
+    const { method, path, query, body, keepalive, cache = CACHE_MODE } = request;
     const headers = new Headers(request.headers);
     const token = await resolveToken(this.#token, signal);
     if (token) headers.set("Authorization", `Bearer ${token}`);
     if (body !== undefined) headers.set("Content-Type", "application/json");
-    const node = this.#current;
+    const node = request.node ?? this.#current;
     const url = new URL(path + queryString(query), this.#urls[node]);
     // Of several requests that fail at one node, each moves on to the same next node.
     const failOver = () => {
@@ -144,10 +178,10 @@ export class Connection {
       return new LikewiseError(`no answer from ${url.origin}: ${reasonOf(cause)}; check the URL and the node`, { cause });
     };
     /** @type {RequestInit} */
-    const options = { method, headers, body: JSON.stringify(body), keepalive, signal, cache: "no-store" };
+    const options = { method, headers, body: JSON.stringify(body), keepalive, signal, cache, redirect: "manual" };
     const response = await fetch(url, options).catch((cause) => Promise.reject(failed(cause)));
     if (response.ok) return { response, failed };
-    const error = await errorOf(response);
+    const error = redirectOf(response, url) ?? (await errorOf(response));
     // A rate limit is no reason to spread the load over the other nodes.
     if (error.isTemporary && error.status !== 429) failOver();
     throw error;
@@ -205,13 +239,26 @@ export async function pause(milliseconds, signal) {
 }
 
 /**
+ * An id as a node stores it. Every method turns its ids into text here, so an id means the same in each.
+ * @param {Id} id
+ */
+export function idText(id) {
+  if (typeof id === "string" || typeof id === "bigint" || Number.isSafeInteger(id)) return String(id);
+  if (Number.isInteger(id)) {
+    throw new TypeError(`invalid id ${id}: JavaScript rounds numbers of this size; keep the id in a string or a bigint`);
+  }
+  const shown = id && typeof id === "object" ? "of type object" : String(id);
+  throw new TypeError(`invalid id ${shown}; use a string or an integer`);
+}
+
+/**
  * An id as a segment of a path. A URL drops the segments `.` and `..`, which would turn the request into another one.
- * @param {string | number} id
+ * @param {Id} id
  */
 export function segment(id) {
-  const isId = typeof id === "string" ? !["", ".", ".."].includes(id) : Number.isSafeInteger(id);
-  if (!isId) throw new TypeError(`invalid id ${JSON.stringify(id)}; use an integer, or a string other than "", "." and ".."`);
-  return encodeURIComponent(id);
+  const text = idText(id);
+  if (["", ".", ".."].includes(text)) throw new TypeError(`invalid id "${text}"; use one other than "", "." and ".."`);
+  return encodeURIComponent(text);
 }
 
 /** @param {Record<string, unknown>} [query] */
@@ -241,6 +288,23 @@ function resolveToken(source, signal) {
     signal.addEventListener("abort", () => fail(signal.reason));
     Promise.resolve().then(source).then(done, fail);
   });
+}
+
+/**
+ * The error for a redirect. Following it can turn a write into a GET, whose answer would look like a success.
+ * @param {Response} response
+ * @param {URL} url
+ */
+function redirectOf(response, url) {
+  // A browser hides the status and the target of a redirect.
+  const location = response.headers.get("Location");
+  const isRedirect = response.type === "opaqueredirect" || (response.status < 400 && location !== null);
+  if (!isRedirect) return undefined;
+  response.body?.cancel().catch(() => {});
+  const message = `${url.origin} redirects to ${location ?? "another URL"}; give the client the final URL of the node`;
+  const error = new LikewiseError(message, { status: response.status });
+  error.isTemporary = false;
+  return error;
 }
 
 /** @param {Response} response */
