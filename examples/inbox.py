@@ -1,7 +1,7 @@
-"""Notifies the authors of the blog, once for each like.
+"""Notifies the authors of the blog, once for each like, however often its user toggles it.
 
 The answer to a click can't decide that: two nodes may both answer `changed: true` for one like.
-The change feed may have a like twice too, but with the same `id` and `version`.
+The change feed may have a like many times too, but always with the same `id`.
 """
 
 import sqlite3
@@ -15,7 +15,7 @@ from likewise.answers import Change
 
 TABLES = """
 CREATE TABLE IF NOT EXISTS feed AS SELECT NULL AS cursor, 0 + strftime('%s') AS first_start;
-CREATE TABLE IF NOT EXISTS notifications (id, version, post, user, PRIMARY KEY (id, version));
+CREATE TABLE IF NOT EXISTS notifications (id PRIMARY KEY, version, post, user);
 """
 RECENT = 24 * 60 * 60  # Seconds for which a like is news.
 
