@@ -158,6 +158,8 @@ test("a feed that can't begin throws", async (t) => {
 test("a node that is alone is left for one that is not", async (t) => {
   const alone = await startNode(t, "--name", "c", "--cluster", "127.0.0.1:0");
   const [, linked] = await startCluster(t);
+  // A node can be ready before it has a link.
+  await eventually(async () => ok(!(await fetch(`${linked.url}/v1/changes`)).headers.has("Likewise-Alone")));
   await new Likewise(linked.url).like("p", "ann");
   const broken = await startProxy(t, linked.url);
   broken.faults = ["lose"];
