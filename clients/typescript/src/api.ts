@@ -35,7 +35,7 @@ export interface Written extends Like {
   changed?: boolean;
   /** The count of this kind after the write. */
   likes?: number;
-  /** The user's other choice in the group, if this like has displaced one. */
+  /** The user's previous choice in the group, if this write has removed it. Only known with consistency `local`. */
   replaced?: string;
 }
 

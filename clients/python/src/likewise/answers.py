@@ -23,7 +23,7 @@ class Written(Like):
     changed: NotRequired[bool]
     likes: NotRequired[int]
     replaced: NotRequired[str]
-    """The user's other choice in the group, if this like has displaced one."""
+    """The user's previous choice in the group, if this write has removed it. Only known with consistency `local`."""
 
 
 class Count(TypedDict):

@@ -110,9 +110,6 @@ class Likewise:
         if replay and seen is None:
             raise ValueError("replay=True needs `seen`; store the version together with the request")
         key = (id_text(post), id_text(user), kind)
-        if seen is None and not liked and kind == group(kind):
-            # The user may have chosen through another client. The read brings the remembered version up to date.
-            self.state(post, user, kind=kind, consistency=consistency)
         base = self._versions.get().seen(*key, liked) if seen is None else seen
         for _ in range(1 + RESENDS_MAX):
             try:
