@@ -67,6 +67,16 @@ class Writes(Case):
         self.assertEqual(self.other.clear_post("p", kind="vote:"), 1)
         self.assertTrue(self.likes.like("p", "ann", kind="vote:up")["liked"])
 
+    def test_a_write_names_the_choice_that_it_removes_and_an_unlike_takes_a_group(self) -> None:
+        self.assertNotIn("replaced", self.likes.like("p", "ann", kind="vote:up"))
+        self.assertEqual(self.likes.like("p", "ann", kind="vote:down")["replaced"], "vote:up")
+        self.assertEqual(self.likes.unlike("p", "ann", kind="vote:")["replaced"], "vote:down")
+        self.assertEqual(len(self.between.requests), 3)
+        self.other.like("p", "ann", kind="vote:up")
+        self.assertTrue(self.likes.unlike("p", "ann", kind="vote:", seen=4)["liked"], "a late duplicate has won")
+        self.assertEqual(self.client(self.server.url).unlike("p", "ann", kind="vote:")["replaced"], "vote:up")
+        self.assertEqual(self.other.count("p", kind="vote:")["likes"], 0)
+
     def test_two_clients_that_take_turns_always_get_the_last_choice(self) -> None:
         steps = list(product([self.likes, self.other], ["vote:up", "vote:down"], [True, False]))
         for post, sequence in enumerate(product(steps[:4], steps, steps[:4])):

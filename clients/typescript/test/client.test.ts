@@ -124,6 +124,15 @@ test("a vote replaces the other one, in both directions", async (t) => {
   equal((await likes.count("p", { kind: "vote:" })).likes, 0);
 });
 
+test("a write names the choice that it removes, and an unlike takes a group", async (t) => {
+  const { likes } = await start(t);
+  equal((await likes.like("p", "ann", { kind: "vote:up" })).replaced, undefined);
+  equal((await likes.like("p", "ann", { kind: "vote:down" })).replaced, "vote:up");
+  equal((await likes.unlike("p", "ann", { kind: "vote:", seen: 2 })).liked, true, "a late duplicate has won");
+  equal((await likes.unlike("p", "ann", { kind: "vote:" })).replaced, "vote:down");
+  equal((await likes.count("p", { kind: "vote:" })).likes, 0);
+});
+
 test("a refusal is not retried, and other failures a limited number of times", async (t) => {
   const { likes, proxy } = await start(t);
   await likes.deletePost("p");
