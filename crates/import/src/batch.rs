@@ -18,13 +18,6 @@ pub struct Batch {
     pub numbers: Vec<u64>,
 }
 
-/// Why the pass over a file ends early.
-enum Stop {
-    Fault(Fault),
-    /// The sender takes no more batches, and has its own error.
-    SenderEnded,
-}
-
 /// Passes the requests for a file to `send`, until `send` returns `false`. Likes are written `again` by omitting their
 /// versions.
 ///
@@ -37,7 +30,8 @@ pub fn for_each_batch(
     send: &mut dyn FnMut(Batch) -> bool,
 ) -> Result<(), Fault> {
     let mut batch = Batch::default();
-    let read = look.for_each_line(source, Stop::Fault, |number, mut line: Line<'_>| {
+    // `Err(None)` means that the sender takes no more batches, and has its own error.
+    let read = look.for_each_line(source, Some, |number, mut line: Line<'_>| {
         if again {
             line.seen = None;
         }
@@ -46,14 +40,12 @@ pub fn for_each_batch(
         batch.numbers.push(number);
         let is_full = batch.lines.len() > REQUEST_BYTES_MAX - LINE_BYTES_MAX;
         if is_full && !send(std::mem::take(&mut batch)) {
-            return Err(Stop::SenderEnded);
+            return Err(None);
         }
         Ok(())
     });
-    match read {
-        Err(Stop::Fault(fault)) => return Err(fault),
-        Ok(()) if !batch.numbers.is_empty() => _ = send(batch),
-        Ok(()) | Err(Stop::SenderEnded) => {}
+    if read.is_ok() && !batch.numbers.is_empty() {
+        send(batch);
     }
-    Ok(())
+    read.err().flatten().map_or(Ok(()), Err)
 }

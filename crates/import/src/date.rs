@@ -3,6 +3,7 @@
 //! `jiff` parses all of them. This file only divides a text into date, time of day and zone, and lists their formats.
 
 use jiff::civil::{Date, Time};
+use jiff::fmt::strtime;
 use jiff::fmt::temporal::{DateTimeParser, Pieces};
 use jiff::tz::{Offset, TimeZone};
 use jiff::{SignedDuration, Timestamp};
@@ -24,22 +25,8 @@ const MONTH_FIRST: &[&str] = &["%m/%d/%Y", "%m-%d-%Y", "%m/%d/%y"];
 /// Formats of a time of day, without spaces.
 const CLOCKS: &[&str] = &["%H:%M:%S%.f", "%H:%M", "%I:%M:%S%.f%p", "%I:%M%p"];
 
-const WEEKDAYS: &[&str] = &[
-    "mon",
-    "tue",
-    "wed",
-    "thu",
-    "fri",
-    "sat",
-    "sun",
-    "monday",
-    "tuesday",
-    "wednesday",
-    "thursday",
-    "friday",
-    "saturday",
-    "sunday",
-];
+/// Formats of the day of the week, which adds nothing to a date.
+const WEEKDAY: &[&str] = &["%a", "%A"];
 
 /// Abbreviations of zones with their hours, which the database of zones can't look up. CST, IST and BST have several meanings.
 const ABBREVIATIONS: &[(i8, &[&str])] = &[
@@ -92,6 +79,9 @@ pub(crate) fn read(text: &str, order: DateOrder) -> Result<Option<Written>, Stri
             Some(zone) => {
                 format!("{zone} in {shown} is the name of several zones; write an offset")
             }
+            None if whole.len() == 5 && is_digits(whole) => {
+                format!("{shown} may be a spreadsheet's number of days; format the column as dates")
+            }
             None => format!("{shown} is not a time; write it like 2026-03-01T08:15:00Z"),
         }
     };
@@ -103,19 +93,21 @@ pub(crate) fn read_in_any_order(text: &str) -> Result<Option<Written>, String> {
     read(text, DateOrder::DayFirst).or_else(|_| read(text, DateOrder::MonthFirst))
 }
 
+/// Whether a short text has the numbers of a date, whatever its words are: a year and a day, or a date and a time of day.
+pub(crate) fn looks_like_date(text: &str) -> bool {
+    let numbers = || text.split(|it: char| !it.is_ascii_digit());
+    let has_year = numbers().any(|number| matches!(number.parse(), Ok(1990..=2099)));
+    let small = numbers().filter(|number| matches!(number.len(), 1 | 2)).count();
+    // Paths, versions and addresses have such numbers too, but no spaces.
+    let has_words = text.contains(' ') || !text.is_ascii();
+    has_words && text.chars().count() <= 50 && small >= if has_year { 1 } else { 4 }
+}
+
 /// Whether this stands for "unknown" without being a time up to 1970.
-fn is_placeholder(text: &str) -> bool {
-    const STARTS: &[&str] = &[
-        "0000-00-00",
-        "0001-01-01",
-        "1/1/0001",
-        "01/01/0001",
-        "9999-12-3",
-        "12/31/9999",
-        "31/12/9999",
-        "31.12.9999",
-    ];
-    STARTS.iter().any(|start| text.starts_with(start))
+pub(crate) fn is_placeholder(text: &str) -> bool {
+    const STARTS: &str =
+        "0000-00-00 0001-01-01 1/1/0001 01/01/0001 9999-12-3 12/31/9999 31/12/9999 31.12.9999";
+    (text.len() >= 8 && STARTS.split(' ').any(|start| text.starts_with(start)))
         || is_negative(text)
         || is_any(text, &["0", "-", "?", "unknown", "false", "infinity", "-infinity"])
 }
@@ -176,7 +168,7 @@ fn in_parts(text: &str, order: DateOrder) -> Option<Written> {
             clock += word;
         } else if (!clock.is_empty() && !is_digits(word)) || zone(word).is_some() {
             zones.push(word);
-        } else if !is_any(word, WEEKDAYS) && word != "at" {
+        } else if word != "at" && !WEEKDAY.iter().any(|it| strtime::parse(it, word).is_ok()) {
             date.push(word);
         }
     }

@@ -31,6 +31,11 @@ impl Doubt {
         self
     }
 
+    /// Names the row that the doubt is about.
+    pub(crate) fn about(self, unit: &str, number: u64) -> Self {
+        Self { problem: format!("{unit} {number}: {}", self.problem), ..self }
+    }
+
     /// The flags of the most likely choice.
     pub(crate) fn flags(&self) -> &[Flag] {
         self.remedies.first().map_or(&[], |(_, flags)| flags)
@@ -67,11 +72,8 @@ fn typed(command: &[String], flags: &[Flag]) -> String {
     }
     for (index, (name, value)) in flags.iter().enumerate() {
         if REPEATED.contains(name) || flags[..index].iter().all(|(other, _)| other != name) {
-            words.push(format!(
-                "{name}{}{}",
-                if value.starts_with('-') { "=" } else { " " },
-                quoted(value)
-            ));
+            let separator = if value.starts_with('-') { "=" } else { " " };
+            words.push(format!("{name}{separator}{}", quoted(value)));
         }
     }
     sanitized(&words.join(" "))

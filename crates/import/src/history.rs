@@ -7,7 +7,7 @@
 //! Only likes that have several rows take memory. The first pass finds them with a Bloom filter.
 
 use std::collections::HashMap;
-use std::hash::{BuildHasher, RandomState};
+use std::hash::{BuildHasher, Hash, RandomState};
 
 use likewise_state::value::Time;
 
@@ -21,13 +21,16 @@ const FILTER_BYTES_MAX: u64 = 64 << 20;
 /// The likes that can have several rows. Each takes about 50 bytes.
 const REPEATED_MAX: usize = 14_000_000;
 
+/// The likes whose rows are [compared](crate::repeats). Each takes about 100 bytes, and 4 for each ignored column.
+pub(crate) const COMPARED_MAX: usize = 500_000;
+
 /// The likes that may have several rows.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct History {
     hasher: RandomState,
-    /// Empty until the first row needs it.
     filter: Vec<u64>,
-    filter_words: usize,
+    /// By the hash of a like: digests of its last row, which are empty before its first one.
+    pub(crate) compared: HashMap<u64, Vec<u32>>,
     /// By a hash of post, group and user: what the rows so far have made of the like.
     repeated: HashMap<u64, Entry>,
 }
@@ -43,31 +46,24 @@ struct Entry {
 impl History {
     /// For a file of this size.
     pub(crate) fn new(bytes: u64) -> Self {
-        let filter_words = (bytes.clamp(64, FILTER_BYTES_MAX) / 8) as usize;
-        Self {
-            hasher: RandomState::new(),
-            filter: Vec::new(),
-            filter_words,
-            repeated: HashMap::new(),
-        }
+        let words = (bytes.clamp(64, FILTER_BYTES_MAX) / 8) as usize;
+        Self { filter: vec![0; words], ..Self::default() }
     }
 
     /// Notes a row in the first pass.
     pub(crate) fn note(&mut self, line: &Line<'_>, plan: &Plan) -> Result<(), Fault> {
-        if line.seen.is_some() || !(plan.has_unlikes || !line.liked || line.group() != line.kind())
-        {
-            return Ok(());
-        }
-        if self.filter.is_empty() {
-            self.filter = vec![0; self.filter_words];
-        }
-        let hash = self.hash(line);
+        let (hash, words) = (self.hash(line), self.filter.len());
         let bits = (0..4).fold(0, |bits, index| bits | 1 << (hash >> (6 * index) & 63));
-        let word = &mut self.filter[(hash >> 24) as usize % self.filter_words];
-        if *word & bits == bits {
+        let word = &mut self.filter[(hash >> 24) as usize % words];
+        let is_known = *word & bits == bits;
+        *word |= bits;
+        if is_known && self.compared.len() < COMPARED_MAX {
+            self.compared.insert(hash, Vec::new());
+        }
+        let can_change = plan.has_unlikes || !line.liked || line.group() != line.kind();
+        if is_known && can_change && line.seen.is_none() {
             self.repeated.insert(hash, Entry::default());
         }
-        *word |= bits;
         if self.repeated.len() > REPEATED_MAX {
             return Err(Fault(format!(
                 "more than {REPEATED_MAX} of its likes may have several rows; divide the file by posts"
@@ -110,7 +106,11 @@ impl History {
         Some(Line { seen: Some(seen.into()), ..line })
     }
 
-    fn hash(&self, line: &Line<'_>) -> u64 {
+    pub(crate) fn digest(&self, value: impl Hash) -> u32 {
+        self.hasher.hash_one(value) as u32
+    }
+
+    pub(crate) fn hash(&self, line: &Line<'_>) -> u64 {
         self.hasher.hash_one([&line.post, line.group(), &line.user])
     }
 }

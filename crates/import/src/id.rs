@@ -18,6 +18,9 @@ const LONG_DIGITS: usize = 18;
 /// So many long ids that all look rounded are no coincidence.
 const ROUNDED_MIN: usize = 3;
 
+/// How programs begin an object that they print into one cell.
+const OBJECTS: [&str; 5] = ["{\"", "{'", "[object ", "ObjectId(", "DBRef("];
+
 /// What the cells of a column look like. Words for no value are not counted.
 #[derive(Debug, Default)]
 pub(crate) struct Evidence {
@@ -169,7 +172,7 @@ impl Style {
         match cell.form {
             Form::Absent | Form::Null => return Err(format!("it has no {what}")),
             Form::Flag => return Err(format!("its {what} is neither a text nor an integer")),
-            Form::List => return Err(format!("its {what} is a list; {}", crate::json::JQ)),
+            Form::List => return Err(format!("its {what} is a list; {}", crate::json::jq("KEY"))),
             Form::Broken => return Err(broken(what, text)),
             Form::Bare | Form::Quoted | Form::Number if is_integer(text) => return Ok(text.into()),
             Form::Bare | Form::Quoted | Form::Number => {}
@@ -186,6 +189,8 @@ impl Style {
             Err(format!(
                 "its {what} has zero bytes, as a damaged file does; if they belong to it, add --ids exact"
             ))
+        } else if self.checks_text && OBJECTS.iter().any(|start| text.starts_with(start)) {
+            Err(format!("its {what} is an object; export only its id, or add --ids exact"))
         } else if is_missing {
             Err(format!("it has no {what}, only {text}; if that is an id, add --ids exact"))
         } else if self.checks_text && is_rounded(text) {

@@ -8,6 +8,7 @@ use std::fmt;
 use std::io::BufRead;
 
 use serde::de::{Deserializer, Error, MapAccess, Visitor};
+use serde_json::Result as Parsed;
 use serde_json::value::RawValue;
 
 use crate::Fault;
@@ -16,10 +17,6 @@ use crate::source::{Line, Text};
 
 /// The longest path of a column, in bytes. Longer ones are ignored, which also bounds the nesting.
 const PATH_BYTES_MAX: usize = 255;
-
-/// What to do with likes that are lists within objects.
-pub(crate) const JQ: &str =
-    "if it holds a list of likes, give each a line of its own, as with jq -c '.likes[]'";
 
 /// Reads objects.
 #[derive(Default)]
@@ -102,17 +99,16 @@ impl Objects {
         if row.len() == 0 { Err(EMPTY.to_owned()) } else { Ok(()) }
     }
 
-    fn add_object(&mut self, json: &str, row: &mut Row) -> serde_json::Result<()> {
+    fn add_object(&mut self, json: &str, row: &mut Row) -> Parsed<()> {
         let mut parser = serde_json::Deserializer::from_str(json);
         parser.deserialize_map(Members { objects: self, row })?;
         parser.end()
     }
 
-    fn add_member(&mut self, key: &str, json: &str, row: &mut Row) -> serde_json::Result<()> {
+    /// `is_value` says that the member stands for its whole object.
+    fn add_member(&mut self, key: &str, json: &str, is_value: bool, row: &mut Row) -> Parsed<()> {
         let parent = self.path.len();
-        // MongoDB wraps a value in its type, as in `{"$oid":"65e1"}`, and Firestore a time in its parts.
-        let is_wrapper =
-            parent > 0 && (key.starts_with('$') || matches!(key, "_seconds" | "seconds"));
+        let is_wrapper = parent > 0 && is_value;
         if !is_wrapper {
             self.path.extend([if parent > 0 { "." } else { "" }, key]);
         }
@@ -163,12 +159,19 @@ impl Objects {
 const EMPTY: &str = "it is empty";
 const INCOMPLETE: &str = "its JSON has no end, so the file is incomplete; export it again";
 
+/// What to do with likes that are a list under a key. A key that would need quotes in jq or in the shell is not shown.
+pub(crate) fn jq(key: &str) -> String {
+    let is_plain = key.chars().all(|it| it.is_ascii_alphanumeric() || "_.".contains(it));
+    let key = if is_plain { key } else { "KEY" };
+    format!("if it holds a list of likes, give each a line of its own, as with jq -c '.{key}[]'")
+}
+
 fn too_long() -> String {
-    format!("it is longer than {ROW_BYTES_MAX} bytes; {JQ}")
+    format!("it is longer than {ROW_BYTES_MAX} bytes; {}", jq("KEY"))
 }
 
 /// The text of a valid JSON string.
-fn string(json: &str) -> serde_json::Result<Cow<'_, str>> {
+fn string(json: &str) -> Parsed<Cow<'_, str>> {
     match json.bytes().any(|byte| byte == b'\\') {
         true => serde_json::from_str(json).map(Cow::Owned),
         false => Ok(json[1..json.len() - 1].into()),
@@ -221,9 +224,16 @@ impl<'de> Visitor<'de> for Members<'_> {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
-        while let Some((key, value)) = map.next_entry::<&RawValue, &RawValue>()? {
+        let (mut next, mut is_first) = (map.next_entry::<&RawValue, &RawValue>()?, true);
+        while let Some((key, value)) = next {
+            next = map.next_entry()?;
             let key = string(key.get()).map_err(A::Error::custom)?;
-            self.objects.add_member(&key, value.get(), self.row).map_err(A::Error::custom)?;
+            // MongoDB wraps a value in its type, as in `{"$oid":"65e1"}`. Of several members, only the id of a reference
+            // and the seconds of Firestore's time stand for the whole object.
+            let is_type = std::mem::take(&mut is_first) && next.is_none() && key.starts_with('$');
+            let is_value = is_type || matches!(&*key, "$id" | "_seconds" | "seconds");
+            let added = self.objects.add_member(&key, value.get(), is_value, self.row);
+            added.map_err(A::Error::custom)?;
         }
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! Reads likes from files, as databases and people export them. This crate knows nothing of nodes or HTTP.
 //!
 //! ```text
-//!                                 ┌─ look:  survey of the columns ──> plan, or doubts ──> preview
+//!                                 ┌─ look:  survey of the columns ──> plan, or doubts ──> repeats ──> preview
 //! file ──> source ──> rows ───────┤                                     │
 //!          UTF-8      table, json └─ then:  like ──> history ──> batch
 //! ```
@@ -35,6 +35,7 @@ pub mod preview;
 // From rows to likes.
 pub mod like;
 mod history;
+mod repeats;
 pub mod batch;
 
 /// What is wrong with a whole file, and what to do.

@@ -7,7 +7,6 @@ use std::ops::Bound::{Included, Unbounded};
 
 use jiff::Timestamp;
 
-use crate::Fault;
 use crate::doubt::refusal;
 use crate::history::History;
 use crate::layout::Layout;
@@ -18,6 +17,7 @@ use crate::rows::Rows;
 use crate::source::Source;
 use crate::summary::{Rejected, Summary};
 use crate::survey::Survey;
+use crate::{Fault, repeats};
 
 /// The rows that suggest the first plan.
 const FIRST_ROWS: u64 = 10_000;
@@ -28,7 +28,7 @@ pub struct Look {
     pub(crate) plan: Plan,
     pub(crate) pass: Pass,
     /// All passes judge times by the same clock.
-    now: Timestamp,
+    pub(crate) now: Timestamp,
 }
 
 /// The result of reading rows.
@@ -36,7 +36,7 @@ pub(crate) struct Pass {
     pub(crate) names: Vec<String>,
     pub(crate) survey: Survey,
     pub(crate) summary: Summary,
-    history: History,
+    pub(crate) history: History,
 }
 
 impl Look {
@@ -61,7 +61,8 @@ impl Look {
         if pass.summary.likes == 0 && !(plan.removes_likes && pass.summary.unlikes > 0) {
             return Err(pass.summary.without_likes(layout.unit()));
         }
-        Ok(Self { layout, plan, pass, now })
+        let mut look = Self { layout, plan, pass, now };
+        repeats::compare(&mut look, source)?.map_or(Ok(look), |it| Err(refusal(&[it], command)))
     }
 
     /// The rows that the first pass has rejected.

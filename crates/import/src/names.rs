@@ -4,7 +4,6 @@
 //! import wrong likes without an error.
 
 use crate::doubt::shortened;
-use crate::json::JQ;
 use crate::reading::Reading;
 use crate::template::{Column, Part, Template};
 use crate::words::{is_digits, simplified};
@@ -23,7 +22,7 @@ pub(crate) const AT: &[&[&str]] = &[
 ];
 
 /// The names that a message lists.
-const LISTED_MAX: usize = 50;
+pub(crate) const LISTED_MAX: usize = 50;
 
 /// Whether no row has more than one of these columns.
 pub(crate) type AreApart<'a> = &'a dyn Fn(&[usize]) -> bool;
@@ -95,13 +94,9 @@ impl<'a> Names<'a> {
         let similar = || self.plain.iter().position(|found| !plain.is_empty() && *found == plain);
         let numbered =
             || name.parse::<usize>().ok()?.checked_sub(1).filter(|&it| it < self.all.len());
-        if let Some(column) = exact.or_else(numbered).or_else(similar) {
-            return Ok(self.take(column));
-        }
-        let is_parent =
-            |found: &String| name.strip_prefix(found).is_some_and(|it| it.starts_with('.'));
-        let hint = if self.all.iter().any(is_parent) { format!("; {JQ}") } else { String::new() };
-        Err(format!("there is no column {name:?}; the columns are {}{hint}", listed(self.all)))
+        let missing =
+            || format!("there is no column {name:?}; the columns are {}", listed(self.all));
+        Ok(self.take(exact.or_else(numbered).or_else(similar).ok_or_else(missing)?))
     }
 
     /// Takes the only column that has one of these names.
@@ -140,11 +135,25 @@ impl<'a> Names<'a> {
         }
     }
 
+    /// A template as a flag has it.
+    pub(crate) fn flag(&self, template: &Template) -> String {
+        template.typed(|column| self.typed(column.0[0]))
+    }
+
+    /// The same with one more column before it.
+    pub(crate) fn prefixed(&self, column: &str, template: &Template) -> String {
+        let typed = self.flag(template);
+        match template.is_column() {
+            true => format!("{{{column}}}/{{{typed}}}"),
+            false => format!("{{{column}}}/{}", typed.strip_prefix('=').unwrap_or(&typed)),
+        }
+    }
+
     fn missing(&self, post: bool, user: bool) -> String {
         let (what, flags) = match (post, user) {
             (true, true) => ("the post and the user", "--post COLUMN and --user COLUMN"),
             (true, false) => ("the post", "--post COLUMN"),
-            _ => ("the user", "--user COLUMN"),
+            _ => ("the user", "--user COLUMN; a counter is no user, and can't be imported"),
         };
         if self.all.first().is_some_and(|name| name.ends_with(".0")) {
             return "it has one object for each column; write it with orient=\"records\""

@@ -4,7 +4,7 @@ use likewise_state::id::Kind;
 
 use crate::doubt::Doubt;
 use crate::id::Style;
-use crate::json::JQ;
+use crate::json::jq;
 use crate::layout::Layout;
 use crate::like::is_removal;
 use crate::names::{AT, Names};
@@ -21,7 +21,7 @@ mod suspects;
 const EXPORTED: [&str; 6] = ["post", "user", "liked", "seen", "kind", "at"];
 
 /// How rows become likes.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Plan {
     pub(crate) post: Template,
     pub(crate) user: Template,
@@ -70,9 +70,9 @@ impl Plan {
         reading: &Reading,
     ) -> Result<Self, Vec<Doubt>> {
         let mut planner = Planner::new(names, survey, reading).map_err(|problem| {
-            let has_list = survey.columns.iter().any(|column| column.has_list);
-            let needs_hint = has_list && !problem.ends_with(JQ);
-            vec![Doubt::new(if needs_hint { format!("{problem}; {JQ}") } else { problem })]
+            let lists = names.iter().zip(&survey.columns).find(|(_, column)| column.has_list);
+            let hint = lists.map(|(key, _)| format!("; {}", jq(key)));
+            vec![Doubt::new(problem + &hint.unwrap_or_default())]
         })?;
         planner.find_state();
         planner.find_kind();
@@ -91,11 +91,6 @@ impl Plan {
         let first = groups.next()?;
         first.filter(|_| groups.all(|group| group == first)).map(Kind::as_str)
     }
-
-    /// The columns whose text is part of a like.
-    fn text_columns(&self) -> impl Iterator<Item = usize> {
-        [&self.post, &self.user].into_iter().chain(&self.kind).flat_map(Template::indexes)
-    }
 }
 
 impl<'a> Planner<'a> {
@@ -106,26 +101,19 @@ impl<'a> Planner<'a> {
         let has = |name: &&str| all.iter().any(|found| found == name);
         let is_export =
             EXPORTED[..4].iter().all(has) && all.iter().all(|it| EXPORTED.contains(&&**it));
+        let deleted =
+            Result::from_iter(reading.deleted.iter().map(|it| Test::given(it, &mut names)));
         let plan = Plan {
             post,
             user,
             styles: vec![Style::default(); all.len()],
             at: reading.at.as_ref().map(|text| names.template(text)).transpose()?,
-            order: DateOrder::DayFirst,
             kind: reading.kind.as_ref().map(|text| names.template(text)).transpose()?,
             map: reading.map.clone(),
-            lowers: false,
             liked: reading.liked.as_ref().map(|text| Test::given(text, &mut names)).transpose()?,
-            has_unlikes: false,
-            removes_likes: false,
-            deleted: reading
-                .deleted
-                .iter()
-                .map(|it| Test::given(it, &mut names))
-                .collect::<Result<_, _>>()?,
-            seen: None,
+            deleted: deleted?,
             is_export,
-            ignored: Vec::new(),
+            ..Plan::default()
         };
         Ok(Self { plan, names, survey, doubts: Vec::new() })
     }
@@ -235,7 +223,8 @@ impl<'a> Planner<'a> {
     fn read_values(&mut self, layout: &Layout, reading: &Reading) {
         let Self { plan, names, survey, doubts } = self;
         let table = if let Layout::Table(table) = layout { Some(table) } else { None };
-        let is_used = |column: usize| plan.text_columns().any(|used| used == column);
+        let texts = || [&plan.post, &plan.user].into_iter().chain(&plan.kind);
+        let is_used = |column: usize| texts().flat_map(Template::indexes).any(|it| it == column);
         let unclear = table.iter().flat_map(|table| &table.doubts).filter(|it| is_used(it.0));
         doubts.extend(unclear.map(|(_, doubt)| doubt.clone()));
         let is_padded = table.is_some_and(|table| table.is_padded);

@@ -5,12 +5,14 @@ use likewise_api::wording::{counted, sanitized};
 use serde_json::{Map, Value, json};
 
 use crate::Fault;
+use crate::doubt::shortened;
 use crate::layout::Layout;
 use crate::look::Look;
-use crate::names::listed;
+use crate::names::{LISTED_MAX, listed};
 use crate::plan::Test;
 use crate::source::Source;
 use crate::summary::Summary;
+use crate::survey::Profile;
 use crate::template::Template;
 
 /// The kinds that the text lists.
@@ -24,12 +26,16 @@ pub fn text(look: &Look, source: &Source) -> Result<String, Fault> {
     let summary = &look.pass.summary;
     let mut lines = vec![(source.name.as_str(), form(look, source)?)];
     lines.extend(columns(look));
+    let values = with_few_values(look).map(|(name, it)| shortened(name) + " has " + &it.shown());
+    lines.extend(values.map(|text| ("ignored", text)));
     lines.extend(summary.examples.iter().map(|like| ("for example", example(like))));
     lines.push(("kinds", kinds(summary)));
-    lines.extend(
-        summary.times.map(|(first, last)| ("times", format!("{} to {}", At(first), At(last)))),
-    );
+    let span = |(first, last)| format!("{} to {}", At(first), At(last));
+    lines.extend(summary.times.map(|times| ("times", span(times))));
     lines.push(("rows", rows(summary)));
+    let bound = if summary.has_more_repeats { "at least " } else { "" };
+    lines.push(("rows that repeat an earlier row", format!("{bound}{}", summary.repeated)));
+    lines.push(("rows that displace an earlier row", format!("{bound}{}", summary.displaced)));
     let line = |(index, (label, text)): (usize, &(&str, String))| {
         format!("{}{}\n", if index > 0 { "  " } else { "" }, sanitized(&format!("{label}: {text}")))
     };
@@ -44,9 +50,11 @@ pub fn json(look: &Look, source: &Source) -> Result<Value, Fault> {
     let summary = &look.pass.summary;
     let columns =
         columns(look).into_iter().map(|(label, text)| (label.replace(" columns", ""), text.into()));
+    let values = with_few_values(look).map(|(name, it)| (name.clone(), json!(it.values)));
     Ok(json!({
         "form": form(look, source)?,
         "columns": Map::from_iter(columns),
+        "ignored_values": Map::from_iter(values),
         "examples": summary.examples,
         "kinds": summary.kinds,
         "earliest": summary.times.map(|(first, _)| At(first)),
@@ -55,6 +63,8 @@ pub fn json(look: &Look, source: &Source) -> Result<Value, Fault> {
         "undated": summary.undated,
         "unlikes": summary.unlikes,
         "left_out": summary.left_out,
+        "repeated": summary.repeated,
+        "displaced": summary.displaced,
         "rejected": summary.rejected.count,
         "errors": summary.rejected.json(),
     }))
@@ -112,6 +122,12 @@ fn columns(look: &Look) -> Vec<(&'static str, String)> {
     uses.into_iter()
         .filter_map(|(label, text)| Some((label, text.filter(|it| !it.is_empty())?)))
         .collect()
+}
+
+/// The ignored columns whose values can be listed, so that the user notices one that matters.
+fn with_few_values(look: &Look) -> impl Iterator<Item = (&String, &Profile)> {
+    let column = |&it: &usize| (&look.pass.names[it], &look.pass.survey.columns[it]);
+    look.plan.ignored.iter().map(column).filter(|(_, it)| it.has_codes()).take(LISTED_MAX)
 }
 
 fn example(like: &Value) -> String {

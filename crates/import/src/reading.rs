@@ -65,9 +65,10 @@ pub enum Quoting {
 }
 
 /// Whether `03/04/2024` is in April or in March.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum DateOrder {
     /// 3 April 2024
+    #[default]
     DayFirst,
     /// March 4, 2024
     MonthFirst,

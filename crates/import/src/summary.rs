@@ -26,6 +26,11 @@ pub(crate) struct Summary {
     pub(crate) left_out: u64,
     /// The likes without a time.
     pub(crate) undated: u64,
+    /// The rows that say the same as the previous row of their like, those that say something else, and whether there are
+    /// more than were compared.
+    pub(crate) repeated: u64,
+    pub(crate) displaced: u64,
+    pub(crate) has_more_repeats: bool,
     pub(crate) rejected: Rejected,
     /// The earliest and the latest time.
     pub(crate) times: Option<(Time, Time)>,

@@ -1,11 +1,17 @@
 //! What each column of a file holds, in a size that does not depend on the number of rows.
 
+use jiff::Timestamp;
+
+use crate::doubt::excerpt;
 use crate::row::{Cell, Form, Row};
 use crate::{date, id, words};
 
 /// The different values of a column that are kept, and the bytes of each. A column with more is no flag and no vote.
 const VALUES_MAX: usize = 32;
 const VALUE_BYTES_MAX: usize = 100;
+
+/// A column with more different values than this is no enumeration of votes or actions.
+const CODES_MAX: usize = 8;
 
 /// The values of a column that show whether it holds times.
 const TIMES_TRIED: u32 = 100;
@@ -23,15 +29,21 @@ pub(crate) struct Profile {
     /// The rows that have the column, and those that have a value in it.
     pub(crate) present: u64,
     pub(crate) filled: u64,
+    /// Those of them whose value is no placeholder, such as 0.
+    pub(crate) set: u64,
     /// The first different [values](Cell::value), and whether there are more.
     pub(crate) values: Vec<String>,
     pub(crate) has_more: bool,
+    /// Whether one of those values is in several rows.
+    pub(crate) has_repeats: bool,
     pub(crate) has_negative: bool,
     pub(crate) has_list: bool,
-    /// Of the first values that are no placeholders: how many are times, how many of those are not just digits, and the rest.
+    /// Of the first values that are no placeholders: how many there are, how many are times, how many are numbers that
+    /// can be a recent time, and how many look like dates.
+    tried: u32,
     times: u32,
+    recent_numbers: u32,
     written_times: u32,
-    other: u32,
     pub(crate) dates: date::Evidence,
     pub(crate) ids: id::Evidence,
 }
@@ -64,35 +76,61 @@ impl Profile {
         self.filled += 1;
         self.has_negative |= words::is_negative(value);
         self.dates.add(row, value);
-        let is_new = !self.has_more && self.values.iter().all(|known| known != value);
-        if is_new {
+        self.set += u64::from(!date::is_placeholder(value));
+        let is_known = !(self.has_more && self.has_repeats) && self.has(|known| known == value);
+        self.has_repeats |= is_known;
+        if !is_known && !self.has_more {
             self.has_more = self.values.len() == VALUES_MAX || value.len() > VALUE_BYTES_MAX;
             self.values.extend((!self.has_more).then(|| value.to_owned()));
         }
-        if (is_new || self.has_more) && self.times + self.other < TIMES_TRIED {
+        if !is_known && self.tried < TIMES_TRIED {
             self.try_time(value);
         }
     }
 
     fn try_time(&mut self, value: &str) {
-        match date::read_in_any_order(value) {
-            Ok(None) => {}
-            Ok(Some(_)) => {
-                self.times += 1;
-                self.written_times += u32::from(value.parse::<f64>().is_err());
-            }
-            Err(_) => self.other += 1,
+        let Some(time) = date::read_in_any_order(value).transpose() else { return };
+        self.tried += 1;
+        self.times += u32::from(time.is_ok());
+        // Seconds since 1970 have had ten digits since 2001, so a number of nine digits is more often an id.
+        let is_recent = |time: date::Written| value.len() != 9 && !time.is_future(Timestamp::now());
+        match value.parse::<f64>() {
+            Ok(_) => self.recent_numbers += u32::from(time.is_ok_and(is_recent)),
+            Err(_) => self.written_times += u32::from(time.is_ok() || date::looks_like_date(value)),
         }
     }
 
-    /// Whether most of its values can be times. Numbers can be that by chance.
+    /// Whether most of its values can be read as times. Numbers can be that by chance.
     pub(crate) const fn may_hold_times(&self) -> bool {
-        self.times > self.other
+        2 * self.times > self.tried
     }
 
-    /// Whether most of its values are written as times.
+    /// Whether most of its values are written as dates, in whatever language.
     pub(crate) const fn holds_times(&self) -> bool {
-        self.written_times > self.other
+        2 * self.written_times > self.tried
+    }
+
+    /// The same, or nearly all its values are numbers of recent times, and its simplified name does not call them ids.
+    pub(crate) fn has_dates(&self, name: &str) -> bool {
+        self.holds_times() || (10 * self.recent_numbers > 9 * self.tried && !name.ends_with("id"))
+    }
+
+    /// Whether the column of this simplified name and index only numbers the rows. A few values can't show that.
+    pub(crate) fn is_key(&self, name: &str, index: usize) -> bool {
+        let is_unique = self.has_more && !self.has_repeats;
+        matches!(name, "" | "id" | "uuid" | "pk" | "likeid" | "voteid")
+            || (is_unique && (index == 0 || name.ends_with("id")))
+    }
+
+    /// Whether it has only a few different values.
+    pub(crate) const fn has_codes(&self) -> bool {
+        !self.has_more && !self.has_list && self.filled > 0 && self.values.len() <= CODES_MAX
+    }
+
+    /// Its first values, for a message.
+    pub(crate) fn shown(&self) -> String {
+        let shown = Vec::from_iter(self.values.iter().take(CODES_MAX).map(|value| excerpt(value)));
+        shown.join(", ") + if self.has_codes() { "" } else { " and more" }
     }
 
     /// Whether it has values, and all pass a test.

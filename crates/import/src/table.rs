@@ -175,13 +175,14 @@ fn name(cell: Cell<'_>) -> &str {
     cell.text.trim_start_matches('\u{feff}').trim_ascii()
 }
 
-/// Whether a row has no values, or is one of those with which psql and mysql draw a table.
+/// Whether a row has no values, or is one of those with which psql, mysql and sqlcmd draw a table.
 fn is_filler(row: &Row) -> bool {
     let text = row.text().trim_ascii();
     let is_line = |byte| matches!(byte, b'-' | b'+' | b':' | b' ');
-    let count = text.strip_prefix('(');
-    let count = count.and_then(|it| it.strip_suffix(" rows)").or_else(|| it.strip_suffix(" row)")));
+    // The footer is in the user's language: `(2 rows)`, `(2 rows affected)`, `(2 Zeilen)`.
+    let footer = name(row.cell(0)).strip_prefix('(').filter(|it| it.len() + 1 == text.len());
+    let count = footer.and_then(|it| it.strip_suffix(')')?.split_once(' '));
     text.is_empty()
         || (text.bytes().all(is_line) && text.contains("---"))
-        || count.is_some_and(is_digits)
+        || count.is_some_and(|(number, _)| is_digits(number))
 }

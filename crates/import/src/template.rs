@@ -5,11 +5,11 @@ use std::borrow::Cow;
 use crate::row::{Cell, Form, Row};
 
 /// One column, or several of which each object has only one, such as `post` and `post_id` in joined files.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Column(pub(crate) Vec<usize>);
 
 /// Columns and the text between them, as in `{likeable_type}/{likeable_id}`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Template<C = Column>(pub(crate) Vec<Part<C>>);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,6 +53,11 @@ impl<C> Template<C> {
             Part::Column(column) => Some(column),
             Part::Text(_) => None,
         })
+    }
+
+    /// Whether it is one column without any text.
+    pub(crate) fn is_column(&self) -> bool {
+        matches!(self.0[..], [Part::Column(_)])
     }
 
     /// Whether a text can be a result, judging by its beginning.

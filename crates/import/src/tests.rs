@@ -13,6 +13,7 @@ mod forms;
 mod ids;
 mod meaning;
 mod order;
+mod values;
 
 #[derive(Parser)]
 struct Flags {

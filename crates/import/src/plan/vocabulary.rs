@@ -4,51 +4,46 @@
 #[derive(Clone, Copy)]
 pub(super) struct Words(&'static str);
 
-/// Names that are one of the stems with any affixes around it, as `isdeleted` and `deletedatutc` are.
+/// Names that are one of the first words with any of the second words around it, as `isdeleted` and `deletedatutc` are.
 #[derive(Clone, Copy)]
-pub(super) struct Forms {
-    stems: Words,
-    affixes: Words,
-}
+pub(super) struct Forms(&'static str, &'static str);
 
 // Names that the plan uses if the values fit.
 
-pub(super) const LIKED: Forms = forms("liked like", "is has flag");
-pub(super) const DELETED: Forms = forms(
+pub(super) const LIKED: Forms = Forms("liked like", "is has flag");
+pub(super) const DELETED: Forms = Forms(
     "deleted delete deletion del removed unliked discarded trashed revoked canceled cancelled retracted",
     AROUND_MARK,
 );
 pub(super) const REACTION: Forms =
-    forms("emoji reaction shortcode", "name type kind code key value emoji id");
-pub(super) const TIME: Forms = forms(TIME_WORDS, TIME_WORDS);
+    Forms("emoji reaction shortcode", "name type kind code key value emoji id");
+pub(super) const TIME: Forms = Forms(TIME_WORDS, TIME_WORDS);
 
 // Names that raise a doubt if the values fit.
 
-pub(super) const VOTE: Forms = forms(
+pub(super) const VOTE: Forms = Forms(
     "vote voted upvote upvoted up like liked positive helpful useful thumb thumbs direction dir polarity sign sentiment",
     AROUND_VOTE,
 );
 /// These hold votes only if they have values below zero, or nothing but 0 and 1.
 pub(super) const RATING: Forms =
-    forms("score rating value val weight point points likes", AROUND_VOTE);
+    Forms("score rating value val weight point points likes", AROUND_VOTE);
 pub(super) const DISLIKE: Forms =
-    forms("dislike disliked downvote downvoted down negative thumbsdown", AROUND_VOTE);
-pub(super) const STATE: Forms = forms(
+    Forms("dislike disliked downvote downvoted down negative thumbsdown", AROUND_DISLIKE);
+pub(super) const STATE: Forms = Forms(
     "status state active enabled valid visible action operation op event favorite favourite favorited starred",
     "is like vote flag type name id commit",
 );
 pub(super) const HIDDEN: Forms =
-    forms("hidden archived inactive expired expires validto validuntil", AROUND_MARK);
-pub(super) const COMMENT: Forms = forms("comment reply answer", "post is id");
-/// Parts of names of a mark of removal, and of a time; and the ends of other names of a time.
+    Forms("hidden archived inactive expired expires validto validuntil", AROUND_MARK);
+pub(super) const COMMENT: Words = Words("commentid replyid answerid iscomment isreply");
+/// Parts of names of a mark of removal, and of times that are known to be none.
 pub(super) const REMOVAL_PARTS: Words = Words("delet remov unlike cancel undo revok");
-pub(super) const TIME_PARTS: Words = Words("date time stamp epoch modified");
-pub(super) const TIME_ENDS: Words = Words("at on ts ms us utc");
+pub(super) const HARMLESS_PARTS: Words = Words("updat modif edit chang read seen view notif sync");
 /// Parts of names of what the user has done.
 pub(super) const ACTION_PARTS: Words = Words("like vote action favor star");
 /// Ends of names of the type of a thing, and what stands before them.
-pub(super) const TYPE_ENDS: Words = Words("typeid typename type kind");
-pub(super) const TABLE_ENDS: Words = Words("tablename table modelname model classname class");
+pub(super) const TYPE_ENDS: Words = Words("typeid typename type kind tablename table model class");
 pub(super) const THINGS: Words =
     Words("content target object subject item entity resource record model parent");
 
@@ -67,15 +62,12 @@ pub(super) const ENDED: Words = Words(
 
 const AROUND_MARK: &str = "is was soft flag at on date time stamp ts utc";
 const AROUND_VOTE: &str = "is has my user type typeid flag value score kind up vote weight";
+const AROUND_DISLIKE: &str = "is has my user type typeid flag value score kind vote weight count s";
 const TIME_WORDS: &str = "liked like voted vote reacted reaction favorited starred rated created create creation \
     inserted insert added published event date time stamp ts dt at on when utc gmt unix epoch ms us ns sec";
 
 /// The longest name that is searched for affixes, in bytes. It bounds the search.
 const NAME_BYTES_MAX: usize = 32;
-
-const fn forms(stems: &'static str, affixes: &'static str) -> Forms {
-    Forms { stems: Words(stems), affixes: Words(affixes) }
-}
 
 impl Words {
     pub(super) fn iter(self) -> impl Iterator<Item = &'static str> {
@@ -105,9 +97,9 @@ impl Words {
 
 impl Forms {
     pub(super) fn has(self, name: &str) -> bool {
-        let mut splits = self.stems.iter().filter_map(|stem| name.split_once(stem));
+        let (stems, affixes) = (Words(self.0), Words(self.1));
+        let mut splits = stems.iter().filter_map(|stem| name.split_once(stem));
         name.len() <= NAME_BYTES_MAX
-            && splits
-                .any(|(before, after)| self.affixes.compose(before) && self.affixes.compose(after))
+            && splits.any(|(before, after)| affixes.compose(before) && affixes.compose(after))
     }
 }

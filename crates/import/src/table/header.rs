@@ -15,6 +15,11 @@ const SEPARATORS: [&str; 5] = ["\t", ";", ",", "|", "::"];
 /// The rows in which a header is searched. Reports have a title or two above it.
 const HEADER_ROWS_MAX: usize = 20;
 
+const NO_SEPARATOR: &str =
+    "its first lines have no separator; separate the fields by commas, tabs, semicolons, | or ::";
+const QUOTED_ROWS: &str =
+    "each row is one field in quotes; import the file as it was before a spreadsheet saved it";
+
 /// The table as its beginning shows it. Whether it really has quotes is not known yet.
 pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
     let text = source.text()?;
@@ -41,12 +46,10 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
             }
         }
     }
+    let is_quoted_row = first.starts_with(b"\"") && first.iter().any(|it| b"\t;,|".contains(it));
     match (closest, faults.into_iter().next()) {
         ((0, _), Some(fault)) => Err(fault),
-        ((0 | 1, _), _) => Err(
-            "its first lines have no separator; separate the fields by commas, tabs, semicolons, | or ::"
-                .into(),
-        ),
+        ((0 | 1, _), _) => Err(if is_quoted_row { QUOTED_ROWS } else { NO_SEPARATOR }.into()),
         ((_, problem), _) if by_number => Err(Fault(problem)),
         ((_, problem), _) => Err(Fault(format!(
             "{problem}; without a header, give the numbers of the columns, as in --post 1 --user 2"

@@ -19,6 +19,7 @@ fn tables_are_read_as_people_save_them() {
         "'post','user'\n'a, b',7\n'c',8\n",
         "post::user\na, b::7\nc::8\n",
         "post|user\na, b|7\nc|8\n(2 rows)\n",
+        "post|user\n----|----\na, b|7\nc|8\n\n(2 Zeilen betroffen)\n",
         " post | user \n------+------\n a, b | 7\n c    | 8\n(2 rows)\n\n",
         "+------+------+\n| post | user |\n+------+------+\n| a, b | 7    |\n| c    | 8    |\n+------+------+\n",
         "post,user,note\n\"a, b\",7,\"two\nlines, with, commas\"\nc,8,\"nice\" one\n",

@@ -55,6 +55,10 @@ fn a_column_that_changes_nothing_is_ignored() {
         ("vote", "1 2 3 4 5"),
         ("notification_hidden", "1 0"),
         ("comment_id", " "),
+        ("like_count", "0 1 2"),
+        ("dislike_count", "0 1 2"),
+        ("ip", "3221225985 1709280900 192.0.2.1"),
+        ("path", "blog/2024/03/hello blog/2024/04/world"),
     ] {
         let all = Vec::from_iter((1..=values.split(' ').count()).map(|user| format!("p<{user}")));
         assert_eq!(likes(table(column, values), ""), all, "{column}");
@@ -80,8 +84,10 @@ fn a_doubt_prints_the_command_that_settles_it() {
         ("starred", "1 0", &["p<1"]),
         ("state", "on off", &["p<1"]),
         ("valid_to", "2099-01-01 2024-03-01", &["p<1"]),
-        ("is_comment", "0 1", &["0/p<1", "1/p<2"]),
-        ("table_name", "posts photos", &["posts/p<1", "photos/p<2"]),
+        ("is_comment", "0 1", &["p<1"]),
+        ("table_name", "posts comments", &["posts/p<1", "comments/p<2"]),
+        ("dislike_count", "0 1", &votes),
+        ("zeit", "1556668800000", &["p<1 2019-05-01"]),
         ("dateline", "1556668800", &["p<1 2019-05-01"]),
         ("type", "up down", &votes),
         ("is_dislike", "0 1", &votes),
@@ -95,7 +101,6 @@ fn a_doubt_prints_the_command_that_settles_it() {
         ("content", "👍 🎉", &["p<1 👍", "p<2 🎉"]),
         ("reaction_type", "1 2", &["p<1 1", "p<2 2"]),
         ("target_type", "Post Comment", &["Post/p<1", "Comment/p<2"]),
-        ("comment_id", "5 6", &["comment/5<1", "comment/6<2"]),
         ("comment_id", " 6", &["p<1"]),
         ("updated_at", "2019-05-01", &["p<1 2019-05-01"]),
     ] {

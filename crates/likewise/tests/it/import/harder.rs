@@ -27,9 +27,9 @@ fn has_result(result: &Value, case: &Value, ended: &Ended, likes: &[Value]) -> b
         && ended.stderr.contains(case["must_mention"].as_str().unwrap_or_default())
 }
 
-#[test]
-fn every_file_is_imported_rightly_or_refused() {
-    let files = Path::new(env!("CARGO_MANIFEST_DIR")).join("../import/tests/imports/harder");
+/// Checks all files of a folder, and returns those that have only their `also_right` result.
+fn check(folder: &str, count: usize) -> Vec<String> {
+    let files = Path::new(env!("CARGO_MANIFEST_DIR")).join("../import/tests/imports").join(folder);
     let cases: Value =
         serde_json::from_slice(&std::fs::read(files.join("expected.json")).unwrap()).unwrap();
     let mut only_refused = Vec::new();
@@ -53,9 +53,21 @@ fn every_file_is_imported_rightly_or_refused() {
                 has_result(&case["also_right"], case, &ended, &likes),
                 "{name}: {likes:?} {ended:?}"
             );
-            only_refused.push(name);
+            only_refused.push(name.clone());
         }
     }
-    assert_eq!(cases.as_object().unwrap().len(), 28);
-    assert_eq!(only_refused, ["likes-in-array.ndjson", "wrapped.json"]);
+    assert_eq!(cases.as_object().unwrap().len(), count);
+    only_refused.sort();
+    only_refused
+}
+
+#[test]
+fn every_file_is_imported_rightly_or_refused() {
+    assert_eq!(check("harder", 28), ["likes-in-array.ndjson", "wrapped.json"]);
+}
+
+#[test]
+fn files_are_judged_by_their_values() {
+    let only_refused = ["custom-emoji.csv", "rows-in-quotes.csv", "time-serial.csv"];
+    assert_eq!(check("by-values", 11), only_refused);
 }

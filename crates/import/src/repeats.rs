@@ -1,0 +1,79 @@
+//! Compares the rows that would become one like. Where they differ, the plan has probably missed what tells them apart.
+//!
+//! This needs no names of columns, so it works in any language. It takes one more pass, unless the
+//! [history](crate::history) knows that every like has only one row.
+
+use crate::Fault;
+use crate::doubt::{Doubt, excerpt};
+use crate::history::COMPARED_MAX;
+use crate::like::Line;
+use crate::look::{Look, Pass};
+use crate::names::{LISTED_MAX, Names};
+use crate::plan::Plan;
+use crate::rows::Rows;
+use crate::source::Source;
+use crate::words::is_digits;
+
+/// The user that WordPress and many forums give to every guest.
+const GUEST: &str = "0";
+
+/// Counts the rows that repeat or displace an earlier one, and stops at the first one that raises a doubt.
+pub(crate) fn compare(look: &mut Look, source: &Source) -> Result<Option<Doubt>, Fault> {
+    let Look { layout, plan, pass: Pass { names, survey, summary, history }, now } = look;
+    let (names, mut earlier) = (Names::new(names), std::mem::take(&mut history.compared));
+    summary.has_more_repeats = earlier.len() == COMPARED_MAX;
+    // A double click gives two rows with different keys and times, which are still one like.
+    let is_key = |column: usize| survey.columns[column].is_key(&names.plain[column], column);
+    let is_timeless = |&column: &usize| !survey.columns[column].has_dates(&names.plain[column]);
+    let columns = Vec::from_iter(plan.ignored.iter().copied().filter(is_timeless).take(LISTED_MAX));
+    let mut rows = Rows::new(source, layout)?;
+    while !earlier.is_empty()
+        && let Some(row) = rows.next()?
+    {
+        let Ok(Some(line)) = plan.read(row, *now) else { continue };
+        let Some(last) = earlier.get_mut(&history.hash(&line)) else { continue };
+        let cells = columns.iter().map(|&column| history.digest(row.cell(column).value()));
+        let state = history.digest((line.kind(), line.liked));
+        let before = std::mem::replace(last, Vec::from_iter(cells.chain([state])));
+        let Some(is_repeat) = before.last().map(|&it| it == state) else { continue };
+        summary.repeated += u64::from(is_repeat);
+        summary.displaced += u64::from(!is_repeat);
+        let differing = (columns.iter().enumerate())
+            .filter(|&(at, &it)| before[at] != last[at] && (line.user == GUEST || !is_key(it)))
+            .map(|(_, &column)| names.typed(column));
+        let doubt = match is_repeat {
+            true => merged(&line, &Vec::from_iter(differing), plan, &names),
+            false => displaced(&line, plan, &names),
+        };
+        if let Some(doubt) = doubt.filter(|_| line.liked) {
+            return Ok(Some(doubt.about(layout.unit(), row.number)));
+        }
+    }
+    Ok(None)
+}
+
+/// The doubt about a row that repeats a like, if it differs from the earlier row in any columns.
+fn merged(line: &Line<'_>, columns: &[String], plan: &Plan, names: &Names<'_>) -> Option<Doubt> {
+    let (column, all, user) = (columns.last()?, columns.join(","), names.flag(&plan.user));
+    let like = format!("post {} by {user} {}", excerpt(&line.post), excerpt(&line.user));
+    let problem = format!("it would repeat the like of {like}, although it differs in {all}");
+    let mut doubt = Doubt::new(problem);
+    if line.user == GUEST && plan.user.is_column() {
+        doubt = doubt.remedy("to leave out guests", [("--deleted", format!("{user}={GUEST}"))]);
+    }
+    let doubt = doubt
+        .remedy("if they are different posts", [("--post", names.prefixed(column, &plan.post))])
+        .remedy("if they are different users", [("--user", names.prefixed(column, &plan.user))])
+        .remedy("if they are different reactions", [("--kind", column.clone())]);
+    Some(doubt.remedy("if they are one like", [("--ignore", all)]))
+}
+
+/// The doubt about a choice that displaces another, if its colon is only that of a custom emoji: `mxc://…` or `name:ID`.
+fn displaced(line: &Line<'_>, plan: &Plan, names: &Names<'_>) -> Option<Doubt> {
+    let kind = plan.kind.as_ref().filter(|it| it.is_column() && plan.map.is_empty())?;
+    let (group, choice) = line.kind().split_at(line.group().len());
+    let is_emoji = choice.starts_with("//") || (is_digits(choice) && choice.len() > 16);
+    let problem = format!("it would displace a reaction, because a user has one kind in {group}");
+    let longer = [("--kind", format!("emoji/{{{}}}", names.flag(kind)))];
+    (is_emoji && !plan.is_export).then(|| Doubt::new(problem).remedy("to keep both", longer))
+}

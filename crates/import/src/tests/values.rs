@@ -1,0 +1,100 @@
+//! Doubts that the values raise, whatever the columns are called.
+
+use super::*;
+use crate::preview;
+
+fn plan(file: &str) -> (String, Value) {
+    let source = Source::of_bytes(file.as_bytes(), None);
+    let look = Look::at(&source, &Reading::default(), &[]).unwrap();
+    (preview::text(&look, &source).unwrap(), preview::json(&look, &source).unwrap())
+}
+
+#[test]
+fn rows_of_one_like_must_not_differ_in_an_ignored_column() {
+    for column in ["site_id", "comment_id", "Bereich", "種類"] {
+        let table = format!("{column},post,user\n5,p,7\n5,q,7\n6,p,7\n");
+        let cause = format!(
+            "line 4: it would repeat the like of post \"p\" by user \"7\", although it differs in {column}"
+        );
+        assert_eq!(as_advised(&table, "", &cause), ["5/p<7", "5/q<7", "6/p<7"]);
+        assert_eq!(likes(&table, &format!("--ignore {column}")), ["p<7", "q<7", "p<7"]);
+    }
+    let guests = "id,post,user\n1,p,7\n2,p,0\n3,p,0\n";
+    assert_eq!(as_advised(guests, "", "by user \"0\", although it differs in id"), ["p<7"]);
+}
+
+#[test]
+fn double_clicks_and_logs_raise_no_doubt() {
+    let clicks =
+        "post,user,id,at,changed\np,7,1,2024-03-01,2024-03-01\np,7,2,2024-03-02,2024-03-02\n";
+    assert_eq!(likes(clicks, "").len(), 2);
+    let numbered = String::from_iter((0..50).map(|row| format!("{row},p,{}\n", 1 + row / 2)));
+    assert_eq!(likes(format!("Nummer,post,user\n{numbered}"), "").len(), 50);
+    let log = "post,user,action,device\np,7,like,web\np,7,unlike,ios\np,7,like,tv\n";
+    assert_eq!(likes(log, "").len(), 3);
+}
+
+#[test]
+fn a_custom_emoji_does_not_displace_another() {
+    for group in ["mxc://chat.example/", "party:11111111111111111"] {
+        let table = format!("post,user,emoji\np,7,{group}1\np,7,{group}2\n");
+        let expected = [1, 2].map(|last| format!("p<7 emoji/{group}{last}"));
+        assert_eq!(as_advised(&table, "", "line 3: it would displace a reaction"), expected);
+    }
+}
+
+#[test]
+fn the_plan_counts_repeats_and_shows_few_values() {
+    let (text, json) =
+        plan("post,user,kind,via\np,7,v:a,web\np,7,v:a,web\np,7,v:b,web\np,7,v:a,web\np,8,,ios\n");
+    assert!(text.contains("\n  ignored: via has \"web\", \"ios\"\n"), "{text}");
+    assert!(text.ends_with("repeat an earlier row: 1\n  rows that displace an earlier row: 2\n"));
+    assert_eq!((&json["repeated"], &json["displaced"]), (&1.into(), &2.into()));
+    assert_eq!(json["ignored_values"], serde_json::json!({ "via": ["web", "ios"] }));
+    let many = String::from_iter((0..9).map(|row| format!("p,{row},{row}\n")));
+    assert!(!plan(&format!("post,user,via\n{many}")).0.contains("ignored: "));
+}
+
+#[test]
+fn dates_are_noticed_in_any_language() {
+    for date in [
+        "1 mars 2024 à 08:15",
+        "1 de marzo de 2024",
+        "2024年3月1日",
+        "1 марта 2024 г.",
+        "01-MÄR-24 08.15.00",
+    ] {
+        let table = format!("post,user,x\np,7,{date}\n");
+        refused(&table, "", "all likes would be from today");
+        assert_eq!(likes(&table, "--ignore x"), ["p<7"]);
+    }
+}
+
+#[test]
+fn a_second_time_that_is_mostly_empty_may_mark_removal() {
+    let table = |name: &str, none: &str, time: &str| {
+        format!("post,user,at,{name}\np,1,2024-03-01,{none}\np,2,2024-03-01,{time}\n")
+    };
+    for (none, time) in [("", "2024-03-02"), ("0", "1709371800"), ("NULL", "2 mars 2024")] {
+        let found = as_advised(&table("retiré", none, time), "", "column retiré has");
+        assert_eq!(found, ["p<1 2024-03-01"]);
+        for harmless in ["updated_at", "read_at", "notified_at"] {
+            assert_eq!(likes(table(harmless, none, time), "").len(), 2);
+        }
+    }
+    assert_eq!(likes(table("geändert", "2024-03-02", "2024-03-03"), "").len(), 2);
+    let unnamed = "post,user,weg,seit\np,1,,2024-03-01\np,2,2024-03-02,2024-03-01\n";
+    assert_eq!(as_advised(unnamed, "", "column weg has"), ["p<1 2024-03-01"]);
+}
+
+#[test]
+fn an_object_is_no_id() {
+    let json = |user: &str| format!("{{\"post\":1,\"user\":{user}}}");
+    assert_eq!(likes(json(r#"{"$id":{"$oid":"a7"},"$ref":"users","$db":"app"}"#), ""), ["1<a7"]);
+    refused(json(r#"{"$binary":"AAE=","$type":"03"}"#), "", "user.$binary, user.$type");
+    for cell in [r#""{""id"": 7}""#, "{'id': 7}", "[object Object]", "ObjectId(a7)"] {
+        refused(format!("post,user\n1,{cell}\n"), "", "its user is an object");
+    }
+    assert_eq!(likes("post,user\n1,{0A-7}\n", ""), ["1<{0A-7}"]);
+    refused(r#"{"it's":[{"post":1}]}"#, "", "jq -c '.KEY[]'");
+}
