@@ -21,27 +21,31 @@ use shards::ShardCommand;
 /// The commands that talk to a node.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Like a post
+    /// Like a post as a user
+    ///
+    /// Posts and users are ids that you choose. You don't have to create them first.
     Like(WriteArgs),
-    /// Remove a like
+    /// Remove a user's like from a post
     Unlike(WriteArgs),
     /// Show how many likes posts have
     Count(CountArgs),
     /// List the users who like a post
     Users(UsersArgs),
-    /// List the posts that a user likes, the newest like first
+    /// List the posts that a user likes, newest like first
     Likes(LikesArgs),
-    /// List the likes that the posts with a prefix have received, the newest first
+    /// List the likes of all posts with an id prefix, such as one author's posts
     Received(ReceivedArgs),
-    /// Add up the likes of the posts with a prefix, such as those of an author
+    /// Count the likes of all posts with an id prefix, such as one author's posts
     Total(TotalArgs),
-    /// Show how many likes a post got in each day, or in other steps
+    /// Show how many likes a post got each day, hour or week
     History(HistoryArgs),
-    /// Delete a post with its likes; later likes are refused
+    /// Delete a post: remove its likes, and refuse new ones
     Delete(DeleteArgs),
-    /// Erase a user with all likes; later likes are refused
+    /// Erase a user: remove the user's likes and id, and refuse new likes
     Erase(EraseArgs),
-    /// Show members, rates and the most liked posts live; print a list of posts when not in a terminal
+    /// Show a live view of the nodes, the request rates and the most liked posts
+    ///
+    /// If the output is not a terminal, the command prints the most liked posts once.
     Top(TopArgs),
     /// Print likes and unlikes as they happen
     Watch(WatchArgs),
@@ -51,23 +55,23 @@ pub enum Command {
     Mirror(MirrorArgs),
     /// Import likes from a file: CSV, JSON, or one from `export`
     Import(ImportArgs),
-    /// Export all likes to an NDJSON file
+    /// Export all likes to a file, with one JSON object per line
     Export(ExportArgs),
     /// Save all likes to a compact file with checksums, or with --follow every change as well
     Backup(BackupArgs),
     /// Merge a backup into a cluster; it never undoes newer changes and is safe to repeat
     Restore(RestoreArgs),
-    /// Measure the throughput and latency of a node; writes likes to posts named `bench-…`
+    /// Measure the throughput and latency of a node, by liking posts named `bench-…`
     Bench(BenchArgs),
-    /// Check whether a node is ready; the exit code is 0 if it is
+    /// Check whether a node is ready for requests, and exit with code 0 if it is
     Health(NodeArgs),
-    /// Show the members of a cluster and their states
+    /// List the nodes of a cluster, and show whether they are up and in sync
     Members(MembersArgs),
-    /// Make a node leave its cluster cleanly, and stop it
+    /// Stop the node at --url cleanly, after it has sent its last changes to its peers
     Leave(NodeArgs),
-    /// Remove a member that is down or has left, and will not come back
+    /// Remove a stopped node that won't return from the cluster's list of members
     Forget(ForgetArgs),
-    /// List, open or close shards, while clients go on
+    /// List, add or remove shards, which divide the posts between groups of nodes
     #[command(subcommand)]
     Shard(ShardCommand),
 }
@@ -76,14 +80,15 @@ pub enum Command {
 #[derive(Clone, Debug, clap::Args)]
 #[command(next_help_heading = "Connection")]
 pub struct NodeArgs {
-    /// URL of the node, or of several nodes separated by commas: if one is down or refuses a request for now, the next one
-    /// is asked
+    /// URL of the node. Except for `health` and `leave`, you can give several URLs separated by commas. The command
+    /// then tries the next node when one is unavailable
     #[arg(long, env = "LIKEWISE_URL", default_value = "http://127.0.0.1:8080")]
     pub url: String,
-    /// File with the CA certificates (PEM) to trust for an https:// node; public CAs unless set
+    /// File with the CA certificates (PEM) to trust for an https:// URL. By default, the command trusts the public CAs
     #[arg(long, env = "LIKEWISE_CA_FILE", value_name = "FILE")]
     pub ca_file: Option<PathBuf>,
-    /// File with the client token; alternatively, set LIKEWISE_TOKEN to the token itself
+    /// File with a token from `likewise token`, if the node requires one. You can also set LIKEWISE_TOKEN to the token
+    /// itself
     #[arg(long, env = "LIKEWISE_TOKEN_FILE", value_name = "FILE")]
     pub token_file: Option<PathBuf>,
 }
@@ -91,11 +96,11 @@ pub struct NodeArgs {
 /// The consistency of a request.
 #[derive(Clone, Debug, clap::Args)]
 pub struct ConsistencyArgs {
-    /// Consistency: local (this node), quorum (a majority of the voters, for one like) or linearizable (a majority,
-    /// for whole posts); the node's default unless set
+    /// Consistency level: `local` needs no voters. `quorum` (for single likes) and `linearizable` (also for counts and
+    /// lists) wait for a majority of the nodes in `serve --voters`. The default is the node's own setting
     #[arg(long, value_name = "LEVEL")]
     pub consistency: Option<String>,
-    /// How long to wait for the voters, such as 500ms or 2s
+    /// How long a `quorum` or `linearizable` request waits for that majority, such as 500ms or 2s
     #[arg(long, value_name = "TIME")]
     pub timeout: Option<String>,
 }
@@ -103,14 +108,15 @@ pub struct ConsistencyArgs {
 /// `likewise like` and `likewise unlike`
 #[derive(Debug, clap::Args)]
 pub struct WriteArgs {
-    /// The post
+    /// Id of the post
     pub post: String,
-    /// The user
+    /// Id of the user
     pub user: String,
-    /// Version of the like that you last saw; makes it safe to repeat the command at any time
+    /// Version of the like from the last response, or 0 for the first like. With this version, a late retry of the
+    /// command can't undo a newer like or unlike
     #[arg(long, value_name = "VERSION")]
     pub seen: Option<u64>,
-    /// Kind of the like
+    /// Kind of the like, such as `bookmark` or `vote:up`
     #[arg(long, default_value = "like")]
     pub kind: String,
     /// Print the node's answer as JSON
@@ -127,15 +133,16 @@ pub struct WriteArgs {
 /// `likewise delete`
 #[derive(Debug, clap::Args)]
 pub struct DeleteArgs {
-    /// The post
+    /// Id of the post
     pub post: String,
-    /// Only remove the likes of one kind; the post takes new ones at once
+    /// Clear the post instead of deleting it: remove its likes of one kind, and keep accepting new likes
     #[arg(long)]
     pub likes: bool,
-    /// With --likes: the kind or group to remove [default: like]
+    /// With --likes: the kind to remove, or a group of kinds such as `vote:` [default: like]
     #[arg(long, requires = "likes")]
     pub kind: Option<String>,
-    /// Take likes again, after the post was deleted; `likewise restore --anew` also brings its likes back
+    /// Accept new likes for a deleted post again. Its earlier likes stay removed, unless you bring them back from a
+    /// backup with `likewise restore --anew`
     #[arg(long, alias = "undo", conflicts_with = "likes")]
     pub reopen: bool,
     /// Print the node's answer as JSON
@@ -152,16 +159,16 @@ pub struct DeleteArgs {
 /// `likewise erase`
 #[derive(Debug, clap::Args)]
 pub struct EraseArgs {
-    /// The user
+    /// Id of the user
     pub user: String,
-    /// Only remove the likes, of all kinds; the user can like posts again at once
+    /// Clear the user instead of erasing the user: remove the user's likes of all kinds, and keep accepting new likes
     #[arg(long)]
     pub likes: bool,
-    /// Let the user like posts again, after an erasure; the earlier likes stay removed
+    /// Let an erased user like posts again. The earlier likes stay removed
     #[arg(long, alias = "undo", conflicts_with = "likes")]
     pub reopen: bool,
-    /// Wait until no member has the id on its disk, which takes up to a day (--erase-within of the nodes); erases
-    /// the user again if a reopening arrives meanwhile
+    /// Wait until no node has the user's id on its disk. That takes up to a day, or the time that `serve
+    /// --erase-within` sets. If the user is reopened meanwhile, the command erases the user again
     #[arg(long, conflicts_with_all = ["likes", "reopen"])]
     pub wait: bool,
     /// Print the node's answer as JSON
@@ -178,7 +185,7 @@ pub struct EraseArgs {
 /// `likewise export`
 #[derive(Debug, clap::Args)]
 pub struct ExportArgs {
-    /// The file, or `-` for standard output
+    /// The file to write, or `-` for standard output
     pub file: PathBuf,
     /// The node.
     #[command(flatten)]
@@ -191,7 +198,7 @@ pub struct BenchArgs {
     /// Number of concurrent connections
     #[arg(long, default_value_t = 64, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..=10_000))]
     pub connections: u32,
-    /// Duration in seconds for each kind of request
+    /// How many seconds to measure each type of request
     #[arg(long, default_value_t = 5, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..=3_600))]
     pub seconds: u32,
     /// The node.
@@ -213,7 +220,7 @@ pub struct MembersArgs {
 /// `likewise forget`
 #[derive(Debug, clap::Args)]
 pub struct ForgetArgs {
-    /// Name of the member, or its id if the name is not unique
+    /// Name of the node, as `likewise members` shows it. If two nodes have that name, give the id of the node
     pub name: String,
     /// The node.
     #[command(flatten)]

@@ -11,10 +11,10 @@ pub struct DemoArgs {
     /// Divide the posts between this number of shards
     #[arg(long, value_name = "COUNT", conflicts_with = "playground", value_parser = clap::value_parser!(u32).range(2..=16))]
     pub shards: Option<u32>,
-    /// Serve a web page to cut and heal links, and to pause, kill and restart nodes
+    /// Serve a web page on which you can cut the network between nodes, and pause, kill and restart nodes
     #[arg(long)]
     pub playground: bool,
-    /// Address of the playground; other machines can't reach it
+    /// Address of the playground's web page, which must be on 127.0.0.1 or another loopback address
     #[arg(long, requires = "playground", default_value = "127.0.0.1:8090", value_name = "ADDRESS", value_parser = loopback)]
     pub http: SocketAddr,
 }

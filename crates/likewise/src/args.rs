@@ -8,7 +8,9 @@ use clap_complete::Shell;
 use likewise_access::permission::Permission;
 use likewise_demo::args::DemoArgs;
 
-use crate::config::settings::{HEADINGS, Settings};
+use crate::config::settings::Settings;
+
+mod help;
 
 /// The version and, in a release, its commit.
 pub const VERSION: &str = env!("LIKEWISE_VERSION");
@@ -17,8 +19,9 @@ const EXAMPLES: &str = "\
 Examples:
   likewise serve                  Run a node at http://127.0.0.1:8080
   likewise like hello ann         Like the post `hello` as the user `ann`
-  likewise count hello            Show how many likes it has
+  likewise count hello            Show how many likes the post has
   likewise demo --playground      Try out a cluster of three nodes in a browser
+  likewise help count             Show the help of a command, as `likewise count --help` does
 
 Exit codes:
   0  Success
@@ -26,7 +29,15 @@ Exit codes:
   2  Invalid arguments or settings
   3  The node can't be reached";
 
-/// A distributed likes service without a leader. Each like counts once, on every node, even if it is sent twice.
+const TOKEN_EXAMPLE: &str = "\
+Example:
+  # Write the token to `web.token`, and add its hash to `tokens`
+  (umask 077; likewise token like --name web > web.token 2>> tokens)
+  likewise serve --tokens-file tokens
+  likewise like hello ann --token-file web.token";
+
+/// Likewise stores and counts likes, on one server or on a cluster. A like counts once, even if a client sends it
+/// twice.
 #[derive(Debug, Parser)]
 #[command(name = "likewise", version, long_version = VERSION, after_help = EXAMPLES)]
 pub struct Args {
@@ -38,23 +49,29 @@ pub struct Args {
 /// The commands.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Run a node
+    /// Run a node, which is one Likewise server
     Serve(Box<ServeArgs>),
     /// The client commands.
     #[command(flatten)]
     Client(Box<likewise_cli::args::Command>),
-    /// Create the secret key of a cluster
+    /// Create the secret key that the nodes of a cluster share
     Keygen(KeygenArgs),
-    /// Create a client token; prints the token, and on standard error its line for the tokens file
+    /// Create a token that gives a client access
+    ///
+    /// The command prints the token, which you give to the client. On standard error, it prints a line with the hash of
+    /// the token. Add that line to the file that `likewise serve --tokens-file` names.
+    #[command(after_help = TOKEN_EXAMPLE)]
     Token(TokenArgs),
-    /// Run a cluster on this machine to try it out; its data is deleted at the end
+    /// Run a temporary cluster on this machine, to try Likewise out
+    ///
+    /// The demo deletes its data when it stops.
     Demo(DemoArgs),
-    /// Check the data folder of a stopped node, or save what is readable in it
+    /// Check the data folder of a stopped node, or rescue likes from a damaged one
     #[command(subcommand)]
     Data(DataCommand),
-    /// Print the completions of this command line for a shell
+    /// Print a script that sets up tab completion in your shell
     Completions {
-        /// The shell.
+        /// The shell that you use.
         shell: Shell,
     },
 }
@@ -62,14 +79,18 @@ pub enum Command {
 /// `likewise data`
 #[derive(Debug, Subcommand)]
 pub enum DataCommand {
-    /// Read the whole folder, and report what is damaged and what is lost; the exit code is 1 if anything is
+    /// Check a data folder for damage, and exit with code 1 if there is any
+    ///
+    /// The report lists the damaged files, and the data that is lost.
     Check(FolderArgs),
-    /// Write a backup of all that is readable, and report what is lost
+    /// Write a backup of the likes that are still readable in a damaged data folder
+    ///
+    /// The report lists the data that is lost. Use `likewise restore` to load the backup into a node.
     Salvage {
         /// The folder.
         #[command(flatten)]
         from: FolderArgs,
-        /// The backup to write, outside the folder; - for standard output
+        /// The backup file to write, or `-` for standard output. The file must be outside the data folder
         file: PathBuf,
         /// Replace the file if it exists
         #[arg(long)]
@@ -80,7 +101,7 @@ pub enum DataCommand {
 /// The arguments that the commands of `likewise data` share.
 #[derive(Debug, clap::Args)]
 pub struct FolderArgs {
-    /// The data folder, which is never changed
+    /// The data folder of a stopped node. The command only reads the folder
     pub folder: PathBuf,
     /// Print the report as JSON
     #[arg(long)]
@@ -90,7 +111,8 @@ pub struct FolderArgs {
 /// `likewise serve`
 #[derive(Debug, clap::Args)]
 pub struct ServeArgs {
-    /// TOML file with settings, named like the flags below; flags and variables override it
+    /// TOML file with settings. Its keys are the names of the flags, as in `http = "127.0.0.1:8080"`. Flags and
+    /// environment variables override the file
     #[arg(long, env = "LIKEWISE_CONFIG", value_name = "FILE")]
     pub config: Option<PathBuf>,
     /// Stop cleanly when standard input ends, so that a node does not outlive the process that started it
@@ -107,9 +129,9 @@ pub struct ServeArgs {
 /// `likewise keygen`
 #[derive(Debug, clap::Args)]
 pub struct KeygenArgs {
-    /// The file to create, readable by its owner only; prints the key unless given
+    /// The file to create, which only its owner can read. Without a file, the command prints the key
     pub file: Option<PathBuf>,
-    /// Succeed without a change if the file already has a valid key
+    /// If the file already has a valid key, keep that key instead of failing
     #[arg(long, requires = "file")]
     pub keep: bool,
 }
@@ -117,11 +139,12 @@ pub struct KeygenArgs {
 /// `likewise token`
 #[derive(Debug, clap::Args)]
 pub struct TokenArgs {
-    /// What the token allows. like, for back ends, is write without deleting and exporting; write includes read; admin
-    /// includes all
+    /// What the token allows. `read` allows all reads. `like` is for back ends: it allows liking, unliking, and all
+    /// reads except the export and the change feed. `write` allows all of that, and also deleting posts and erasing
+    /// users. `admin` also allows backups and managing the cluster
     #[arg(value_name = "PERMISSION", value_parser = PossibleValuesParser::new(Permission::ALL.map(Permission::as_str)).map(named_permission))]
     pub permission: Permission,
-    /// Name of the client in logs
+    /// Name of the client, which the nodes show in their logs
     #[arg(long, value_name = "NAME")]
     pub name: Option<String>,
 }
@@ -139,22 +162,10 @@ impl Args {
     }
 }
 
-/// The command line. The help of `serve` shows the actual defaults of the settings.
+/// The command line, with its help.
 #[must_use]
 pub fn command() -> clap::Command {
-    let defaults = Settings::defaults().table();
-    Args::command().mut_subcommand("serve", |serve| {
-        let mut heading = None;
-        serve.mut_args(|arg| {
-            let Some(long) = arg.get_long().map(str::to_owned) else { return arg };
-            heading = HEADINGS.iter().find(|(first, _)| *first == long).or(heading);
-            let arg = arg.help_heading(heading.map(|(_, heading)| *heading));
-            let Some(value) = defaults.get(&long) else { return arg };
-            let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-            let help = arg.get_help().map(ToString::to_string).unwrap_or_default();
-            arg.help(format!("{help} [default: {value}]")).hide_env_values(true)
-        })
-    })
+    help::group_commands(Args::command().mut_subcommand("serve", help::describe_settings))
 }
 
 /// The completions of the command line for a shell.

@@ -10,10 +10,11 @@ pub struct TimeArgs {
     /// Begin with the oldest like
     #[arg(long)]
     pub oldest: bool,
-    /// Only likes from then on: how long ago, such as 24h, or a time
+    /// List only the likes since this time. Give a duration before now, such as 24h, or a time such as
+    /// 2026-03-01T08:15:00Z
     #[arg(long, value_name = "TIME")]
     pub since: Option<String>,
-    /// Only likes before then
+    /// List only the likes before this time, which has the same format as --since
     #[arg(long, value_name = "TIME")]
     pub until: Option<String>,
 }
@@ -21,13 +22,14 @@ pub struct TimeArgs {
 /// `likewise count`
 #[derive(Debug, clap::Args)]
 pub struct CountArgs {
-    /// The posts
+    /// Ids of the posts
     #[arg(required = true, value_name = "POST")]
     pub posts: Vec<String>,
-    /// Kind of the likes, a group such as vote:, or * for all kinds
+    /// Kind of the likes, such as `bookmark`. You can also give a group of kinds such as `vote:`, or `'*'` for all
+    /// kinds
     #[arg(long, default_value = "like")]
     pub kind: String,
-    /// Wait until each post has exactly this many likes, and fail after 10 s
+    /// Wait until each post has exactly this many likes, and fail if that takes more than 10 seconds
     #[arg(long, value_name = "COUNT")]
     pub expect: Option<u64>,
     /// Print one JSON object per line
@@ -44,15 +46,16 @@ pub struct CountArgs {
 /// `likewise likes`
 #[derive(Debug, clap::Args)]
 pub struct LikesArgs {
-    /// The user
+    /// Id of the user
     pub user: String,
-    /// Only posts whose ids begin with this
+    /// List only the posts whose ids begin with this text
     #[arg(long)]
     pub prefix: Option<String>,
     /// The times.
     #[command(flatten)]
     pub times: TimeArgs,
-    /// Kind of the likes, a group such as vote:, or * for all kinds
+    /// Kind of the likes, such as `bookmark`. You can also give a group of kinds such as `vote:`, or `'*'` for all
+    /// kinds
     #[arg(long, default_value = "like")]
     pub kind: String,
     /// Print one JSON object per line, with the time of each like
@@ -66,7 +69,7 @@ pub struct LikesArgs {
 /// `likewise users`
 #[derive(Debug, clap::Args)]
 pub struct UsersArgs {
-    /// The post
+    /// Id of the post
     pub post: String,
     /// Begin with the newest like, and show the time of each
     #[arg(long, conflicts_with = "oldest")]
@@ -74,7 +77,8 @@ pub struct UsersArgs {
     /// The times.
     #[command(flatten)]
     pub times: TimeArgs,
-    /// Kind of the likes, a group such as vote:, or * for all kinds
+    /// Kind of the likes, such as `bookmark`. You can also give a group of kinds such as `vote:`, or `'*'` for all
+    /// kinds
     #[arg(long, default_value = "like")]
     pub kind: String,
     /// Print each user as a JSON string, which also escapes line breaks
@@ -91,12 +95,14 @@ pub struct UsersArgs {
 /// `likewise received`
 #[derive(Debug, clap::Args)]
 pub struct ReceivedArgs {
-    /// The beginning of the ids of the posts, up to a `/`, such as ann/; all posts unless given
+    /// Prefix of the ids of the posts, which must end in a slash. For example, `ann/` selects the posts `ann/1` and
+    /// `ann/2`. The default is all posts
     pub prefix: Option<String>,
     /// The times.
     #[command(flatten)]
     pub times: TimeArgs,
-    /// Kind of the likes, a group such as vote:, or * for all kinds
+    /// Kind of the likes, such as `bookmark`. You can also give a group of kinds such as `vote:`, or `'*'` for all
+    /// kinds
     #[arg(long, default_value = "like")]
     pub kind: String,
     /// Print one JSON object per line
@@ -110,9 +116,11 @@ pub struct ReceivedArgs {
 /// `likewise total`
 #[derive(Debug, clap::Args)]
 pub struct TotalArgs {
-    /// The beginning of the ids of the posts, up to a `/`, such as ann/; all posts unless given
+    /// Prefix of the ids of the posts, which must end in a slash. For example, `ann/` selects the posts `ann/1` and
+    /// `ann/2`. The default is all posts
     pub prefix: Option<String>,
-    /// Kind of the likes, a group such as vote:, or * for all kinds
+    /// Kind of the likes, such as `bookmark`. You can also give a group of kinds such as `vote:`, or `'*'` for all
+    /// kinds
     #[arg(long, default_value = "like")]
     pub kind: String,
     /// Print the node's answer as JSON
@@ -126,18 +134,20 @@ pub struct TotalArgs {
 /// `likewise history`
 #[derive(Debug, clap::Args)]
 pub struct HistoryArgs {
-    /// The post
+    /// Id of the post
     pub post: String,
-    /// When the history begins: how long ago, or a time [default: 30d]
+    /// When the history begins. Give a duration before now, such as 24h, or a time such as 2026-03-01T08:15:00Z
+    /// [default: 30d]
     #[arg(long, value_name = "TIME")]
     pub since: Option<String>,
-    /// Length of a step, such as 1h or 1w [default: 1d]
+    /// Period that each line of the history covers, such as 1h or 1w [default: 1d]
     #[arg(long, value_name = "TIME")]
     pub step: Option<String>,
-    /// Time zone, such as Europe/Berlin, for local days and for weeks from Monday
+    /// Time zone, such as Europe/Berlin. With a time zone, days begin at local midnight, and weeks begin on Monday
     #[arg(long, value_name = "ZONE")]
     pub tz: Option<String>,
-    /// Kind of the likes, a group such as vote:, or * for all kinds
+    /// Kind of the likes, such as `bookmark`. You can also give a group of kinds such as `vote:`, or `'*'` for all
+    /// kinds
     #[arg(long, default_value = "like")]
     pub kind: String,
     /// Print one JSON object per line
@@ -151,19 +161,21 @@ pub struct HistoryArgs {
 /// `likewise top`
 #[derive(Debug, clap::Args)]
 pub struct TopArgs {
-    /// Number of posts [default: 100, or 10 in a list]
+    /// Number of posts to show [default: 100 in the live view, 10 in a printed list]
     #[arg(long, value_name = "COUNT")]
     pub limit: Option<u32>,
-    /// Count only the likes given since then: how long ago, such as 24h, or a time; prints a list once
+    /// Count only the likes since this time, and print the list once. Give a duration before now, such as 24h, or a
+    /// time such as 2026-03-01T08:15:00Z
     #[arg(long, value_name = "TIME")]
     pub since: Option<String>,
-    /// Only posts whose ids begin with this; prints a list once
+    /// Include only the posts whose ids begin with this text, and print the list once
     #[arg(long)]
     pub prefix: Option<String>,
-    /// Kind of the likes, a group such as vote:, or * for all kinds
+    /// Kind of the likes, such as `bookmark`. You can also give a group of kinds such as `vote:`, or `'*'` for all
+    /// kinds
     #[arg(long, default_value = "like")]
     pub kind: String,
-    /// Print a list of posts once and exit, as when not in a terminal
+    /// Print the most liked posts once, instead of showing the live view
     #[arg(long)]
     pub once: bool,
     /// Print the list once, as one JSON object per line
@@ -180,10 +192,11 @@ pub struct TopArgs {
 /// `likewise watch`
 #[derive(Debug, clap::Args)]
 pub struct WatchArgs {
-    /// The posts to watch, up to 100; all posts unless given
+    /// Ids of up to 100 posts to watch. The default is all posts
     #[arg(value_name = "POST")]
     pub posts: Vec<String>,
-    /// Kind of the likes, a group such as vote:, or * for all kinds
+    /// Kind of the likes, such as `bookmark`. You can also give a group of kinds such as `vote:`, or `'*'` for all
+    /// kinds
     #[arg(long, default_value = "like")]
     pub kind: String,
     /// Print only the counts of the given posts

@@ -7,20 +7,27 @@ use super::NodeArgs;
 /// `likewise shard`
 #[derive(Debug, Subcommand)]
 pub enum ShardCommand {
-    /// Show the shards, what their nodes hold, and what moves
+    /// List the shards, the amount of data on their nodes, and the moves in progress
     List(ListArgs),
-    /// Give a shard its share of the posts; start its nodes first, with `serve --shard NAME --join …`
+    /// Add a shard: move a share of the posts to it
+    ///
+    /// Start the nodes of the new shard first, with `likewise serve --shard NAME --join ADDRESS`. The cluster keeps
+    /// serving requests during the move.
     Open(OpenArgs),
-    /// Move the posts of a shard to the others; stop its nodes when that is over
+    /// Remove a shard: move its posts to the other shards
+    ///
+    /// Stop the nodes of the shard only after the move has ended. The cluster keeps serving requests during the move.
     Close(ChangeArgs),
-    /// Fail if any shard but these has posts or is to get any; run it before you remove nodes
+    /// Check that the cluster uses only the named shards, before you remove other nodes
+    ///
+    /// The command fails if any other shard has posts, or is about to receive posts.
     Check(CheckArgs),
 }
 
 /// `likewise shard check`
 #[derive(Debug, clap::Args)]
 pub struct CheckArgs {
-    /// Names of the shards that stay
+    /// Names of the shards that you want to keep
     #[arg(required = true, value_delimiter = ',')]
     pub names: Vec<String>,
     /// The node.
@@ -31,7 +38,7 @@ pub struct CheckArgs {
 /// `likewise shard list`
 #[derive(Debug, clap::Args)]
 pub struct ListArgs {
-    /// Print the answer of the node as JSON
+    /// Print the node's answer as JSON
     #[arg(long)]
     pub json: bool,
     /// The node.
@@ -42,7 +49,8 @@ pub struct ListArgs {
 /// `likewise shard open`
 #[derive(Debug, clap::Args)]
 pub struct OpenArgs {
-    /// Nodes of the shard that must have a post before other shards drop it [default: 2, or 1 if it has one node]
+    /// How many nodes of this shard must have a post before the other shards delete their copies of the post [default:
+    /// 2, or 1 if the shard has one node]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
     pub copies: Option<u8>,
     /// The shard, and how to open it.
@@ -55,13 +63,13 @@ pub struct OpenArgs {
 pub struct ChangeArgs {
     /// Name of the shard
     pub name: String,
-    /// Wait until the posts have moved, and the old nodes have dropped them
+    /// Wait until the posts have moved, and the old nodes have deleted their copies
     #[arg(long)]
     pub wait: bool,
-    /// Change nothing; show what would move, and the memory of each node afterwards
+    /// Change nothing, but show how much would move, and how much memory each node would then use
     #[arg(long, conflicts_with = "wait")]
     pub dry_run: bool,
-    /// Go ahead even if the estimate says that a node would then refuse new likes
+    /// Move the posts even if a node is estimated to run out of memory for new likes
     #[arg(long)]
     pub ignore_memory: bool,
     /// The node.

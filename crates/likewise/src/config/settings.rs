@@ -17,23 +17,24 @@ use crate::config::error::ConfigError;
 #[derive(Clone, Debug, Default, PartialEq, Eq, clap::Args, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Settings {
-    /// Name of this node, unique in its cluster; a data folder keeps the first name it had
+    /// Unique name of this node. A data folder keeps the name of the node that created it
     #[arg(long, env = "LIKEWISE_NAME", value_name = "NAME")]
     pub name: Option<String>,
 
-    /// Address to serve HTTP on; port 0 picks a free port
+    /// IP address and port for clients. Use 0.0.0.0:8080 to accept clients from other machines. Port 0 picks a free
+    /// port
     #[arg(long, env = "LIKEWISE_HTTP", value_name = "ADDRESS")]
     pub http: Option<String>,
 
-    /// Address to serve Redis clients on, such as 127.0.0.1:6380; off unless set
+    /// IP address and port for Redis clients, such as 127.0.0.1:6380. By default, the node does not serve Redis clients
     #[arg(long, env = "LIKEWISE_REDIS", value_name = "ADDRESS")]
     pub redis: Option<String>,
 
-    /// Data folder; created if it does not exist
+    /// Folder that stores the likes. The node creates the folder if it does not exist
     #[arg(long, env = "LIKEWISE_DATA", value_name = "FOLDER")]
     pub data: Option<PathBuf>,
 
-    /// Keep all data in memory and write nothing to disk, regardless of --data
+    /// Write nothing to disk, and ignore --data. The node loses its likes when it stops
     #[arg(
         long,
         env = "LIKEWISE_IN_MEMORY",
@@ -45,22 +46,24 @@ pub struct Settings {
     )]
     pub in_memory: Option<bool>,
 
-    /// When likes are synced to disk: before they are acknowledged (always), every 100 ms (interval) or when the
-    /// operating system decides (never)
+    /// When the node syncs writes to disk: `always` syncs before each response, `interval` syncs every 100 ms, and
+    /// `never` leaves it to the operating system. With the last two, a power failure can lose the latest likes
     #[arg(long, env = "LIKEWISE_DURABILITY", value_name = "WHEN")]
     pub durability: Option<String>,
 
-    /// Time until no file has the id of an erased user any more, such as 24h; the node writes three snapshots in that time
+    /// How soon the id of an erased user must be gone from the node's files. The node writes three snapshots of its
+    /// likes in that time, so a short time means more disk writes
     #[arg(long, env = "LIKEWISE_ERASE_WITHIN", value_name = "TIME")]
     pub erase_within: Option<String>,
 
-    /// How long the journal keeps changes for consumers of the change feed, up to 1 GiB; one that is away for longer gets a
-    /// replay. At most half of erase-within, and that unless set
+    /// How long the node keeps changes for readers of the change feed, such as `likewise mirror`. The node keeps at
+    /// most 1 GiB of changes. A reader that stays away for longer has to read all likes again. The default, and the
+    /// maximum, is half of --erase-within
     #[arg(long, env = "LIKEWISE_KEEP_CHANGES", value_name = "TIME")]
     pub keep_changes: Option<String>,
 
-    /// Memory limit, such as 4GiB; new likes are refused from three quarters of it on. Unless set, 90% of what the
-    /// cgroup, the data limit and the machine allow
+    /// Memory limit, such as 4GiB. The node refuses new likes when it uses 75% of the limit. The default is 90% of the
+    /// memory of the machine, the container or `ulimit -d`, whichever is lowest
     #[arg(long, env = "LIKEWISE_MEMORY_MAX", value_name = "SIZE")]
     pub memory_max: Option<String>,
 
@@ -68,42 +71,47 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_CLUSTER_NAME", value_name = "NAME")]
     pub cluster_name: Option<String>,
 
-    /// Address for other nodes, UDP and TCP, such as 10.0.0.1:9293; the node runs alone unless set
+    /// IP address and port for other nodes, such as 10.0.0.1:9293. The node uses both TCP and UDP on this port. Without
+    /// this setting, the node runs alone
     #[arg(long, env = "LIKEWISE_CLUSTER", value_name = "ADDRESS")]
     pub cluster: Option<String>,
 
-    /// Address at which other nodes reach this one, if it differs from --cluster
+    /// Address at which other nodes reach this node, if it differs from --cluster, as in a container or behind NAT
     #[arg(long, env = "LIKEWISE_ADVERTISE", value_name = "HOST:PORT")]
     pub advertise: Option<String>,
 
-    /// Address at which clients reach this node, as shown in the list of members
+    /// Address at which clients reach this node, which the list of members shows
     #[arg(long, env = "LIKEWISE_ADVERTISE_HTTP", value_name = "HOST:PORT")]
     pub advertise_http: Option<String>,
 
-    /// Node to join. A host name can resolve to many nodes, and is resolved again for each attempt. Can be repeated
+    /// The --cluster addresses of nodes to join, separated by commas. All nodes can have the same list. A host name can
+    /// resolve to many nodes, and the node resolves the name again for each attempt
     #[arg(long, env = "LIKEWISE_JOIN", value_name = "HOST:PORT", value_delimiter = ',')]
     pub join: Option<Vec<String>>,
 
-    /// Nodes of the cluster, or of this shard, including this one. A node without data serves no likes until it has met
-    /// the others and has caught up
+    /// Nodes to wait for when starting without data. The number includes this node, and counts only the nodes of its
+    /// shard. The node serves no likes until it has met that many nodes and has copied their likes. Use 3 with three or
+    /// more nodes
     #[arg(long, env = "LIKEWISE_EXPECT_NODES", value_name = "COUNT")]
     pub expect_nodes: Option<u32>,
 
-    /// Zones that must have a write on disk before it is acknowledged, from 1 to 8 and the same on all nodes. A node that
-    /// reaches fewer zones refuses writes. Use 2 with three nodes
+    /// Zones that must store a write before it succeeds. Use the same number, from 1 to 8, on all nodes. With 2, the
+    /// loss of one zone loses no acknowledged like. A node that reaches too few zones refuses writes. Use 2 with three
+    /// nodes
     #[arg(long, env = "LIKEWISE_MIN_COPIES", value_name = "COUNT")]
     pub min_copies: Option<u32>,
 
-    /// Failure domain of this node, such as its rack or its availability zone; nodes of one zone count as one copy. Unless
-    /// set, the node is a zone of its own
+    /// Rack or data center; by default, each node is its own zone. Nodes of one zone can fail together, so they count
+    /// as one copy of a write
     #[arg(long, env = "LIKEWISE_ZONE", value_name = "NAME")]
     pub zone: Option<String>,
 
-    /// File with the secret key of the cluster, the same on all nodes; `likewise keygen` creates one
+    /// File with the key that all nodes share, from `likewise keygen`. The key encrypts the traffic between the nodes,
+    /// and keeps other machines out
     #[arg(long, env = "LIKEWISE_CLUSTER_KEY_FILE", value_name = "FILE")]
     pub cluster_key_file: Option<PathBuf>,
 
-    /// Accept other machines without a cluster key: anyone who reaches the port can then change all data
+    /// Run a cluster without a key. Anyone who can reach the --cluster port can then change all data
     #[arg(
         long,
         env = "LIKEWISE_INSECURE",
@@ -115,65 +123,71 @@ pub struct Settings {
     )]
     pub insecure: Option<bool>,
 
-    /// Names of the shards with which a new cluster begins, the same list on all nodes and for good. Each shard is a group
-    /// of nodes that holds a part of the posts. `likewise shard` opens and closes shards later [default: one shard, 0]
+    /// Names of the shards of a new cluster, separated by commas. A shard is a group of nodes that holds a part of the
+    /// posts, for likes that outgrow one machine. Give all nodes the same list, and never change it; use `likewise
+    /// shard` to add and remove shards later [default: one shard, named 0]
     #[arg(long, env = "LIKEWISE_SHARDS", value_name = "NAME", value_delimiter = ',')]
     pub shards: Option<Vec<String>>,
 
-    /// The shard of this node. It holds nothing until that shard is open [default: 0]
+    /// Name of the shard that this node belongs to. The node of a new shard holds no posts until you run `likewise
+    /// shard open` [default: 0]
     #[arg(long, env = "LIKEWISE_SHARD", value_name = "NAME")]
     pub shard: Option<String>,
 
-    /// Names of the voters, the same on all nodes, ideally three or five. Quorum and linearizable requests need a
-    /// majority of them. Can be repeated
+    /// Names of the nodes that confirm `quorum` and `linearizable` requests, separated by commas. Such a request needs
+    /// a majority of these nodes, so list three or five, and give all nodes the same list. Most applications need no
+    /// voters
     #[arg(long, env = "LIKEWISE_VOTERS", value_name = "NAME", value_delimiter = ',')]
     pub voters: Option<Vec<String>>,
 
-    /// Default for requests: local, quorum or linearizable
+    /// Consistency level of requests that name none: `local`, `quorum` or `linearizable`. The last two need --voters
     #[arg(long, env = "LIKEWISE_CONSISTENCY", value_name = "LEVEL")]
     pub consistency: Option<String>,
 
-    /// File with client tokens, one per line; `likewise token` creates one. Without this, --jwks-file, --jwks-url,
-    /// --public and --anonymous, clients can do everything without a token
+    /// File of accepted tokens; by default, clients need no token. The file has a line from `likewise token` for each
+    /// client. Unless you set this file, --jwks-file, --jwks-url, --public or --anonymous, any client can do everything
     #[arg(long, env = "LIKEWISE_TOKENS_FILE", value_name = "FILE")]
     pub tokens_file: Option<PathBuf>,
 
-    /// File with the public keys (JWK Set) of a JWT issuer; its users can read the likes of posts and write their own
+    /// File with the public keys (JWK Set) of your identity provider. Users with a JWT from that provider can read the
+    /// likes of posts, and write their own likes
     #[arg(long, env = "LIKEWISE_JWKS_FILE", value_name = "FILE")]
     pub jwks_file: Option<PathBuf>,
 
-    /// URL of these keys, as identity providers publish them; the node fetches them again when they change
+    /// URL at which your identity provider publishes its public keys (JWK Set). Use it instead of --jwks-file. The node
+    /// fetches the keys again when they change
     #[arg(long, env = "LIKEWISE_JWKS_URL", value_name = "URL", hide_env_values = true)]
     pub jwks_url: Option<String>,
 
-    /// PEM file with the certificates of the authorities to trust for --jwks-url, in place of the public ones
+    /// File with the CA certificates (PEM) to trust for --jwks-url, instead of the public CAs
     #[arg(long, env = "LIKEWISE_JWKS_CA_FILE", value_name = "FILE")]
     pub jwks_ca_file: Option<PathBuf>,
 
-    /// Required issuer (`iss`) of JWTs; not checked unless set
+    /// Issuer (`iss`) that JWTs must have. By default, the node does not check the issuer
     #[arg(long, env = "LIKEWISE_JWT_ISSUER", value_name = "TEXT")]
     pub jwt_issuer: Option<String>,
 
-    /// Audience (`aud`) that JWTs must have; of several, one is enough. Unless set, JWTs with an audience are refused.
-    /// Can be repeated
+    /// Audience (`aud`) that JWTs must have. If you repeat the flag, a JWT needs one of the audiences. By default, the
+    /// node refuses JWTs that have an audience
     #[arg(long, env = "LIKEWISE_JWT_AUDIENCE", value_name = "TEXT", value_delimiter = ',')]
     #[serde(default, deserialize_with = "crate::config::access::one_or_many")]
     pub jwt_audience: Option<Vec<String>>,
 
-    /// Claim that has the audience, if not `aud`: `client_id` for access tokens of Amazon Cognito
+    /// Claim that holds the audience, if it is not `aud`. Use `client_id` for the access tokens of Amazon Cognito
     #[arg(long, env = "LIKEWISE_JWT_AUDIENCE_CLAIM", value_name = "NAME")]
     pub jwt_audience_claim: Option<String>,
 
-    /// Claim that has the user's id, a string or an integer, if not `sub`
+    /// Claim that holds the user's id, if it is not `sub`. The id can be a string or an integer
     #[arg(long, env = "LIKEWISE_JWT_USER_CLAIM", value_name = "NAME")]
     pub jwt_user_claim: Option<String>,
 
-    /// What clients without a token can read: the counts of posts (counts), or also who likes them (likers). Everything
-    /// else then needs a token
+    /// What clients can read without a token: `counts` allows the counts of posts, and `likers` also allows the users
+    /// who like a post. Everything else then needs a token
     #[arg(long, env = "LIKEWISE_PUBLIC", value_name = "WHAT")]
     pub public: Option<String>,
 
-    /// Let anyone get a user id and a token from POST /v1/visitors, to like without an account. Turns access control on
+    /// Let readers like posts without an account. A browser gets a user id and a token from POST /v1/visitors. This
+    /// setting turns access control on, so your back end then needs a token too
     #[arg(
         long,
         env = "LIKEWISE_ANONYMOUS",
@@ -185,61 +199,67 @@ pub struct Settings {
     )]
     pub anonymous: Option<bool>,
 
-    /// File with the secret that signs these tokens; `likewise keygen` creates one. Unless set, the secret comes from
-    /// --cluster-key-file, or on a single node from the data folder
+    /// File with the secret that signs anonymous tokens, from `likewise keygen`. By default, a cluster derives the
+    /// secret from --cluster-key-file, and a single node keeps one in its data folder
     #[arg(long, env = "LIKEWISE_ANONYMOUS_SECRET_FILE", value_name = "FILE")]
     pub anonymous_secret_file: Option<PathBuf>,
 
-    /// Anonymous visitors that one client address (for IPv6, one /64 network) can create on this node in a day, or at once
+    /// Anonymous user ids that one IP address can get from this node in a day. An IPv6 /64 network counts as one
+    /// address
     #[arg(long, env = "LIKEWISE_ANONYMOUS_PER_DAY", value_name = "COUNT")]
     pub anonymous_per_day: Option<u32>,
 
-    /// Prefix of the posts that visitors can like, such as blog/; all posts unless set. Can be repeated
+    /// Let visitors like only the posts whose ids begin with this prefix, such as blog/. A visitor is a client with a
+    /// JWT, an anonymous token or no token. Can be repeated
     #[arg(long, env = "LIKEWISE_VISITOR_PREFIXES", value_name = "PREFIX", value_delimiter = ',')]
     pub visitor_prefixes: Option<Vec<String>>,
 
-    /// Kind of which visitors see only counts and their own likes; also a group such as `vote:`, or * for all. Can be
-    /// repeated
+    /// Hide from visitors which other users gave likes of this kind. Visitors still see the counts and their own likes.
+    /// The value can also be a group such as `vote:`, or * for all kinds. Can be repeated
     #[arg(long, env = "LIKEWISE_PRIVATE_KINDS", value_name = "KIND", value_delimiter = ',')]
     pub private_kinds: Option<Vec<String>>,
 
-    /// Kind that clients can write, or a group such as `vote:` with all its choices; all kinds unless set. Can be repeated
+    /// Accept only likes of this kind, or of a group such as `vote:`. List the default kind `like` too if you use it.
+    /// By default, the node accepts all kinds. Can be repeated
     #[arg(long, env = "LIKEWISE_KINDS", value_name = "KIND", value_delimiter = ',')]
     pub kinds: Option<Vec<String>>,
 
-    /// Likes and unlikes that one visitor can send to this node in a day, or at once
+    /// Likes and unlikes that one visitor can send to this node in a day. A visitor is a client with a JWT, an
+    /// anonymous token or no token
     #[arg(long, env = "LIKEWISE_VISITOR_CHANGES_PER_DAY", value_name = "COUNT")]
     pub visitor_changes_per_day: Option<u32>,
 
-    /// Time of this node that the lists, queries and streams of one visitor can take in a minute, or at once
+    /// Time in each minute that this node may spend on the lists, queries and streams of one visitor
     #[arg(long, env = "LIKEWISE_VISITOR_WORK_PER_MINUTE", value_name = "TIME")]
     pub visitor_work_per_minute: Option<String>,
 
-    /// Kinds that one visitor can add to a post
+    /// Different kinds of likes that one visitor can add to a post
     #[arg(long, env = "LIKEWISE_VISITOR_KINDS_MAX", value_name = "COUNT")]
     pub visitor_kinds_max: Option<u32>,
 
-    /// Requests in progress of one visitor, and as many Redis connections
+    /// HTTP requests that one visitor can have in progress. The visitor can also open as many Redis connections
     #[arg(long, env = "LIKEWISE_VISITOR_REQUESTS_MAX", value_name = "COUNT")]
     pub visitor_requests_max: Option<u32>,
 
-    /// Streams of changes of one visitor, and as many streams of counts
+    /// Event streams that one visitor can have open. Streams of changes and streams of counts each have this limit
     #[arg(long, env = "LIKEWISE_VISITOR_STREAMS_MAX", value_name = "COUNT")]
     pub visitor_streams_max: Option<u32>,
 
-    /// Maximum number of client connections; further ones get status 503
+    /// Maximum number of client connections. Further clients get status 503
     #[arg(long, env = "LIKEWISE_CONNECTIONS_MAX", value_name = "COUNT")]
     pub connections_max: Option<u32>,
 
-    /// Memory for unfinished requests and unread responses of all clients; up to 64MiB unless set
+    /// Memory for the unfinished requests and the unread responses of all clients. The default is a sixteenth of the
+    /// memory limit, but at least 8MiB and at most 64MiB
     #[arg(long, env = "LIKEWISE_BUFFERS_MAX", value_name = "SIZE")]
     pub buffers_max: Option<String>,
 
-    /// How long a client connection may be idle; must be longer than load balancers keep theirs
+    /// How long a client connection may be idle before the node closes it. Use a longer time than the idle timeout of
+    /// your load balancer
     #[arg(long, env = "LIKEWISE_IDLE_TIMEOUT", value_name = "TIME")]
     pub idle_timeout: Option<String>,
 
-    /// File with the TLS certificate and its chain (PEM); reloaded when it changes, and on SIGHUP
+    /// File with the TLS certificate and its chain (PEM). The node reloads the file when it changes, and on SIGHUP
     #[arg(long, env = "LIKEWISE_TLS_CERTIFICATE_FILE", value_name = "FILE")]
     pub tls_certificate_file: Option<PathBuf>,
 
@@ -247,20 +267,22 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_TLS_KEY_FILE", value_name = "FILE")]
     pub tls_key_file: Option<PathBuf>,
 
-    /// Web origin whose pages can use this node, such as https://shop.example, or * for all. Can be repeated
+    /// Web origin whose pages can call this node from a browser, such as https://shop.example, or * for all origins.
+    /// Can be repeated
     #[arg(long, env = "LIKEWISE_CORS_ORIGINS", value_name = "ORIGIN", value_delimiter = ',')]
     pub cors_origins: Option<Vec<String>>,
 
-    /// Requests per second from one client address (for IPv6, one /64 network); further ones get status 429. A bulk
-    /// request counts as one
+    /// Requests per second that one IP address can send. Further requests get status 429. An IPv6 /64 network counts as
+    /// one address, and a bulk write counts as one request. By default, there is no limit
     #[arg(long, env = "LIKEWISE_RATE_LIMIT", value_name = "COUNT")]
     pub rate_limit: Option<u32>,
 
-    /// Requests that a client can send at once; the same as --rate-limit unless set
+    /// Requests that one IP address can send in a burst. The default is the value of --rate-limit
     #[arg(long, env = "LIKEWISE_RATE_LIMIT_BURST", value_name = "COUNT")]
     pub rate_limit_burst: Option<u32>,
 
-    /// Address or network of a proxy, such as 10.0.0.0/8, whose X-Forwarded-For header is trusted. Can be repeated
+    /// IP address or network of your proxy, such as 10.0.0.0/8. For requests from there, the node takes the client's
+    /// address from the header X-Forwarded-For. Can be repeated
     #[arg(long, env = "LIKEWISE_TRUSTED_PROXIES", value_name = "NETWORK", value_delimiter = ',')]
     pub trusted_proxies: Option<Vec<String>>,
 
@@ -280,7 +302,8 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_CONNECTION_AGE_MAX", value_name = "TIME")]
     pub connection_age_max: Option<String>,
 
-    /// How long to keep serving after a stop signal while /readyz reports "not ready", so that load balancers can react
+    /// How long the node keeps serving after a stop signal. Meanwhile /readyz reports "not ready", so that load
+    /// balancers stop sending requests
     #[arg(long, env = "LIKEWISE_DRAIN_DELAY", value_name = "TIME")]
     pub drain_delay: Option<String>,
 
@@ -288,23 +311,26 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_LOG_FORMAT", value_name = "FORMAT")]
     pub log_format: Option<String>,
 
-    /// Log level (error, warn, info, debug or trace), or a filter such as `info,likewise::node=debug`
+    /// Log level: error, warn, info, debug or trace. You can also give a filter such as `info,likewise::node=debug`
     #[arg(long, env = "LIKEWISE_LOG", value_name = "FILTER")]
     pub log: Option<String>,
 
-    /// OpenTelemetry collector for traces (OTLP over HTTP), such as http://127.0.0.1:4318; off unless set
+    /// OpenTelemetry collector that receives traces (OTLP over HTTP), such as http://127.0.0.1:4318. By default, the
+    /// node records no traces
     #[arg(long, env = "LIKEWISE_TRACE_ENDPOINT", value_name = "URL")]
     pub trace_endpoint: Option<String>,
 
-    /// Share of requests that start a trace, from 0 to 1; requests that are part of a trace always continue it
+    /// Share of the requests that start a trace, from 0 to 1. A request that is already part of a trace always
+    /// continues that trace
     #[arg(long, env = "LIKEWISE_TRACE_RATIO", value_name = "RATIO")]
     pub trace_ratio: Option<Ratio>,
 }
 
 /// The headings of the help, each with its first setting.
-pub(crate) const HEADINGS: [(&str, &str); 8] = [
+pub(crate) const HEADINGS: [(&str, &str); 9] = [
     ("name", "Node"),
     ("cluster-name", "Cluster"),
+    ("shards", "Shards"),
     ("voters", "Consistency"),
     ("tokens-file", "Access control"),
     ("public", "Public pages"),

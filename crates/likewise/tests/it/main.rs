@@ -13,6 +13,7 @@ mod middleware;
 mod redis;
 mod config;
 mod cli;
+mod help;
 mod import;
 mod watch;
 mod changes;

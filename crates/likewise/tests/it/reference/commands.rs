@@ -1,5 +1,6 @@
 //! The page of commands, from the definition of the command line.
 
+use clap::builder::PossibleValue;
 use clap::{Arg, Command};
 
 use super::{check_page, row};
@@ -47,7 +48,8 @@ fn table<'a>(arguments: impl Iterator<Item = &'a Arg>) -> String {
         }
         if argument.get_action().takes_values() {
             let values = argument.get_possible_values();
-            let names: Vec<&str> = values.iter().map(|value| value.get_name()).collect();
+            let shown = values.iter().filter(|value| !value.is_hide_set());
+            let names: Vec<&str> = shown.map(PossibleValue::get_name).collect();
             if !names.is_empty() && !argument.is_hide_possible_values_set() {
                 help += &format!(" [values: {}]", names.join(", "));
             }
@@ -72,7 +74,7 @@ fn section(command: &mut Command) -> String {
         text += &format!("\n{about}\n");
     }
     text += &table(command.get_arguments().filter(|it| !is_of_connection(it)));
-    if let Some(more) = command.get_after_help() {
+    if let Some(more) = command.get_after_long_help().or(command.get_after_help()) {
         text += &format!("\n```text\n{more}\n```\n");
     }
     text
