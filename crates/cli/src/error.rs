@@ -24,7 +24,7 @@ pub enum ClientError {
     #[error(transparent)]
     Consumer(#[from] ConsumerError),
     /// The connection could not be opened, or was lost.
-    #[error("can't reach {url}: {source}; {}", connection_remedy(url))]
+    #[error("can't reach {url}: {source}; {}", connection_remedy(url, source))]
     Unreachable {
         /// The URL of the node.
         url: String,
@@ -32,7 +32,7 @@ pub enum ClientError {
         source: ureq::Error,
     },
     /// The node refused the request.
-    #[error("{detail} (status {}){}", status.as_u16(), token_remedy(*status))]
+    #[error("{detail} (status {}){}", status.as_u16(), refusal_remedy(*status))]
     Refused {
         /// The status.
         status: StatusCode,
@@ -84,7 +84,7 @@ pub enum ClientError {
     },
     /// A shard that is to be removed is still needed.
     #[error(
-        "shard {0} still holds slots; run `likewise shard close {0} --wait` before you remove its nodes"
+        "shard {0} is still in use; run `likewise shard close {0} --wait` before you remove its nodes"
     )]
     ShardInUse(String),
     /// It is unknown what a member holds.
@@ -174,17 +174,25 @@ impl ClientError {
     }
 }
 
-fn connection_remedy(url: &str) -> &'static str {
-    match url.starts_with("https://") {
-        true => "check --url, and --ca-file if the node has a certificate of a private CA",
-        false => "start a node with `likewise serve`, or set its URL with --url",
+fn connection_remedy(url: &str, error: &ureq::Error) -> &'static str {
+    if url.starts_with("https://") {
+        "check --url, which must begin with http:// if the node has no TLS; add --ca-file if the node has a \
+         certificate of a private CA"
+    } else if matches!(error, ureq::Error::Protocol(_)) {
+        "this port does not answer in HTTP; set --url to the node's --http address, with https:// if the node has TLS"
+    } else {
+        "start a node with `likewise serve`, or set its URL with --url"
     }
 }
 
-fn token_remedy(status: StatusCode) -> &'static str {
+/// The remedy on the command line, where the node's own remedy is for clients of the HTTP API.
+fn refusal_remedy(status: StatusCode) -> &'static str {
     match status {
         StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {
             "; set a client token with --token-file or LIKEWISE_TOKEN"
+        }
+        StatusCode::GONE => {
+            "; on the command line, run `likewise delete POST --reopen` or `likewise erase USER --reopen`"
         }
         _ => "",
     }

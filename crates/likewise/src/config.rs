@@ -27,6 +27,7 @@ use crate::config::settings::Settings;
 
 pub mod settings;
 pub mod error;
+mod syntax;
 mod home;
 mod size;
 mod access;

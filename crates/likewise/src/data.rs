@@ -36,7 +36,9 @@ pub enum DataError {
     )]
     Damaged(PathBuf),
     /// The folder is not a data folder.
-    #[error("{0} has no journal and no snapshot; name the folder that the node has as --data")]
+    #[error(
+        "{0} is not a data folder, because it has no journal and no snapshot; give the folder of `likewise serve --data`"
+    )]
     NoData(PathBuf),
     /// A node runs on the folder.
     #[error(

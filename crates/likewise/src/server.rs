@@ -82,17 +82,18 @@ impl Server {
         let mut reloader = Reloader::new().map_err(StartError::Signal)?;
         let tls = config.edge.tls.clone().map(|files| tls::watch(files, &mut reloader));
         let tls = tls.transpose().map_err(StartError::Tls)?;
-        let bind = |address| move |source| StartError::Bind { address, source };
-        let listener = listen(config.http).map_err(bind(config.http))?;
-        let address = listener.local_addr().map_err(bind(config.http))?;
-        let redis = config.redis.map(|address| listen(address).map_err(bind(address)));
+        let bind = |setting, address| move |source| StartError::Bind { setting, address, source };
+        let listener = listen(config.http).map_err(bind("http", config.http))?;
+        let address = listener.local_addr().map_err(bind("http", config.http))?;
+        let redis = config.redis.map(|address| listen(address).map_err(bind("redis", address)));
         let redis = redis.transpose()?;
         let mut access = Access::load(&config.access, &mut reloader).map_err(StartError::Access)?;
         let secret = secret(&config)?;
         warn_of_open_cluster(&config, &secret);
         let bound = match &config.cluster {
             Some(cluster) => {
-                let sockets = Sockets::bind(cluster.bind).await.map_err(bind(cluster.bind))?;
+                let sockets =
+                    Sockets::bind(cluster.bind).await.map_err(bind("cluster", cluster.bind))?;
                 // Before the data folder is touched, because this fails if the setting is wrong.
                 let advertise = advertised(cluster, sockets.address).await?;
                 Some((cluster, sockets, advertise))

@@ -9,11 +9,14 @@ use crate::config::error::{ConfigError, invalid};
 use crate::config::settings::Settings;
 use crate::config::{ClusterConfig, address};
 
+/// The remedy for a setting that works only in a cluster.
+pub(super) const SET_CLUSTER: &str =
+    "set cluster too, as in --cluster 10.0.0.1:9293, so that other nodes can connect to this node";
+
 /// How to reach other nodes, if `cluster` is set.
 pub(super) fn cluster(settings: &Settings) -> Result<Option<ClusterConfig>, ConfigError> {
     let join = settings.join.clone().unwrap_or_default();
     let Some(bind) = &settings.cluster else {
-        let remedy = "set cluster too, the address for other nodes";
         let key_file = settings.cluster_key_file.as_ref().map(|file| file.display().to_string());
         let dependent = [
             ("advertise", settings.advertise.clone()),
@@ -22,19 +25,21 @@ pub(super) fn cluster(settings: &Settings) -> Result<Option<ClusterConfig>, Conf
             ("cluster-key-file", key_file),
         ];
         let first = dependent.into_iter().find_map(|(setting, value)| Some((setting, value?)));
-        return first.map_or(Ok(None), |(setting, value)| Err(invalid(setting, value, remedy)));
+        return first
+            .map_or(Ok(None), |(setting, value)| Err(invalid(setting, value, SET_CLUSTER)));
     };
     let bind = address("cluster", bind)?;
     let key_file = settings.cluster_key_file.clone();
     if !bind.ip().is_loopback() && key_file.is_none() && settings.insecure != Some(true) {
         let remedy = "other machines can reach this address, so the cluster needs a key: create one with \
-             `likewise keygen FILE`, copy it to all nodes and set cluster-key-file; or set insecure if only \
+             `likewise keygen FILE`, copy it to all nodes and set --cluster-key-file; or set --insecure if only \
              trusted machines can reach the port";
         return Err(invalid("cluster", bind, remedy));
     }
     let advertise = settings.advertise.clone();
     if bind.ip().is_unspecified() && advertise.is_none() {
-        let remedy = "this means all addresses of the machine; set advertise to the one that other nodes use";
+        let remedy = "this means all addresses of the machine; set advertise to the address that other nodes should \
+                      connect to, as in --advertise 10.0.0.1:9293";
         return Err(invalid("cluster", bind, remedy));
     }
     for (setting, value) in
@@ -67,7 +72,7 @@ pub(super) fn expect_nodes(settings: &Settings) -> Result<usize, ConfigError> {
         return Err(invalid("expect-nodes", nodes, &format!("use 1 to {PEERS_MAX}")));
     }
     if nodes > 1 && settings.cluster.is_none() {
-        return Err(invalid("expect-nodes", nodes, "set cluster too, the address for other nodes"));
+        return Err(invalid("expect-nodes", nodes, SET_CLUSTER));
     }
     Ok(nodes)
 }

@@ -3,6 +3,7 @@
 use likewise_journal::journal::Durability;
 use likewise_replica::cluster::copies::{CopySettings, Storage};
 
+use crate::config::cluster::SET_CLUSTER;
 use crate::config::error::{ConfigError, invalid};
 use crate::config::name;
 use crate::config::settings::Settings;
@@ -30,7 +31,7 @@ pub(super) fn copies(
             refuse(&format!("use 1 to {MIN_COPIES_MAX}"))
         }
         _ if min_copies > 1 && settings.cluster.is_none() => {
-            refuse("set cluster too, the address for other nodes; a single node has only one copy")
+            refuse(&format!("{SET_CLUSTER}; a single node has only one copy"))
         }
         Storage::Memory if min_copies > 1 => {
             refuse("unset in-memory, because only a write on disk counts as a copy")

@@ -12,6 +12,7 @@ use likewise_server::consistency::Consistency;
 use serde::{Deserialize, Serialize};
 
 use crate::config::error::ConfigError;
+use crate::config::syntax;
 
 /// The settings of `likewise serve` as typed. Any of them can be missing, and none is validated.
 #[derive(Clone, Debug, Default, PartialEq, Eq, clap::Args, Serialize, Deserialize)]
@@ -395,7 +396,7 @@ impl Settings {
         toml::from_str(text).map_err(|error| ConfigError::Parse {
             file: file.to_owned(),
             line: error.span().map(|span| text[..span.start].matches('\n').count() + 1),
-            problem: error.message().replace('\n', ", "),
+            problem: syntax::explain(&error.message().replace('\n', ", ")),
         })
     }
 

@@ -3,6 +3,7 @@
 use likewise_replica::cluster::shard::{ONLY_SHARD, OwnShard, Shards};
 use likewise_replica::cluster::voters::Voters;
 
+use crate::config::cluster::SET_CLUSTER;
 use crate::config::error::{ConfigError, invalid};
 use crate::config::name;
 use crate::config::settings::Settings;
@@ -22,8 +23,8 @@ pub(super) fn own_shard(
         drop(name("shards", shard.clone())?);
     }
     if settings.cluster.is_none() {
-        let remedy = "set cluster too, the address for other nodes; a single node holds everything";
-        return Err(invalid(setting, value, remedy));
+        let remedy = format!("{SET_CLUSTER}; a single node can't have shards");
+        return Err(invalid(setting, value, &remedy));
     }
     if voters.is_some() {
         let remedy = "unset voters: quorum and linearizable requests are not offered with shards, because each shard \
@@ -32,6 +33,6 @@ pub(super) fn own_shard(
     }
     let list = settings.shards.clone().map(Shards::new).transpose();
     let list = list.map_err(|error| invalid("shards", value.clone(), &error.to_string()))?;
-    let remedy = "set shard too, the one of these that this node belongs to";
+    let remedy = "set shard too, to say which of these shards this node belongs to";
     Ok(OwnShard { list, shard: shard.ok_or_else(|| invalid("shards", value, remedy))?.into() })
 }

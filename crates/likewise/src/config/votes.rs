@@ -5,6 +5,7 @@ use likewise_journal::store::STORE_NAME;
 use likewise_replica::cluster::voters::Voters;
 use likewise_server::consistency::Consistency;
 
+use crate::config::cluster::SET_CLUSTER;
 use crate::config::error::{ConfigError, invalid};
 use crate::config::settings::Settings;
 use crate::config::{Config, name};
@@ -51,9 +52,7 @@ impl Config {
     pub fn check_voters(&self, name: &str) -> Result<(), ConfigError> {
         let Some(voters) = &self.voters else { return Ok(()) };
         if self.cluster.is_none() && voters.names() != [name] {
-            let remedy = format!(
-                "set cluster too, the address for other nodes; or list only this node, {name:?}"
-            );
+            let remedy = format!("{SET_CLUSTER}; or list only this node, {name:?}");
             return Err(invalid("voters", voters.names().join(","), &remedy));
         }
         let is_voter = voters.number(name).is_some();

@@ -1,5 +1,6 @@
 //! Why a node could not start or shut down. Each message says what to do.
 
+use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
@@ -23,10 +24,10 @@ pub enum StartError {
     )]
     Joining(#[source] std::io::Error),
     /// An address can't be bound.
-    #[error(
-        "can't listen on {address}: {source}; choose another address with --http or --cluster, or stop what uses it"
-    )]
+    #[error("can't listen on {address}: {source}; {}", bind_remedy(setting, source))]
     Bind {
+        /// The setting that has the address.
+        setting: &'static str,
         /// The address.
         address: SocketAddr,
         /// The error of the system.
@@ -133,4 +134,15 @@ pub enum StartError {
     /// An `OTEL_*` variable has an unsupported value.
     #[error("tracing can't start: {0}; correct the OTEL_* variable, or leave trace-endpoint out")]
     Traces(#[source] ExportError),
+}
+
+fn bind_remedy(setting: &str, error: &std::io::Error) -> String {
+    match error.kind() {
+        ErrorKind::AddrInUse => {
+            format!("stop the process that uses this port, or choose another port with --{setting}")
+        }
+        ErrorKind::AddrNotAvailable => format!("set --{setting} to an IP address of this machine"),
+        ErrorKind::PermissionDenied => format!("choose a port above 1023 with --{setting}"),
+        _ => format!("choose another address with --{setting}"),
+    }
 }

@@ -251,6 +251,29 @@ fn no_command_takes_a_redirect_for_success() {
 }
 
 #[test]
+fn a_refused_like_of_a_deleted_post_names_the_command_that_reopens_the_post() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = node(folder.path());
+    output(&node.url, &["delete", "p"]);
+    let refused = run(&node.url, &["like", "p", "ann"]);
+    assert!(refused.stderr.contains("`likewise delete POST --reopen`"), "{refused:?}");
+}
+
+#[test]
+fn a_port_with_another_protocol_is_not_reported_as_a_stopped_node() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    std::thread::spawn(move || {
+        let (mut stream, _) = listener.accept().unwrap();
+        let mut request = BufReader::new(&stream).lines();
+        request.find(|line| line.as_ref().unwrap().is_empty());
+        stream.write_all(b"-ERR unknown command\r\n").unwrap();
+    });
+    let ended = run(&format!("http://{address}"), &["health"]);
+    assert!(ended.stderr.contains("this port does not answer in HTTP"), "{ended:?}");
+}
+
+#[test]
 fn an_interrupted_export_leaves_no_file() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();

@@ -145,6 +145,30 @@ fn an_unknown_key_is_reported_with_its_file() {
 }
 
 #[test]
+fn a_mistake_in_the_file_is_reported_with_a_short_remedy() {
+    for (text, expected) in [
+        ("in_memory = true", "unknown setting `in_memory`; did you mean `in-memory`?"),
+        ("port = 8080", "unknown setting `port`; `likewise serve --help` lists all settings"),
+        ("http = 8080", "write the value as text in quotes"),
+        ("join = 'a:1'", "write a list in square brackets, such as [\"a\", \"b\"]"),
+    ] {
+        let problem = problem(text);
+        assert!(problem.ends_with(expected), "{text}: {problem}");
+    }
+}
+
+#[test]
+fn a_port_that_is_in_use_is_reported_with_its_flag() {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let taken = listener.local_addr().unwrap().to_string();
+    for flag in ["--http", "--redis", "--cluster"] {
+        let output = serve(&["--in-memory", flag, &taken], &[("LIKEWISE_HTTP", "127.0.0.1:0")]);
+        let message = String::from_utf8(output.stderr).unwrap();
+        assert!(message.ends_with(&format!("choose another port with {flag}\n")), "{message}");
+    }
+}
+
+#[test]
 fn a_missing_or_malformed_file_is_reported() {
     let missing = Config::load(&Settings::default(), Some(Path::new("/not/there"))).unwrap_err();
     let message = missing.to_string();
