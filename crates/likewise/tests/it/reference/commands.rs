@@ -74,7 +74,7 @@ fn section(command: &mut Command) -> String {
         text += &format!("\n{about}\n");
     }
     text += &table(command.get_arguments().filter(|it| !is_of_connection(it)));
-    if let Some(more) = command.get_after_long_help().or(command.get_after_help()) {
+    if let Some(more) = command.get_after_long_help().or_else(|| command.get_after_help()) {
         text += &format!("\n```text\n{more}\n```\n");
     }
     text
