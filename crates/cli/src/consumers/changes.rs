@@ -8,6 +8,7 @@ use crate::consumers::changes::cursor_file::CursorFile;
 use crate::consumers::changes::output::Output;
 use crate::consumers::feed::{Feed, Page, Position};
 use crate::error::ClientError;
+use crate::error::consumer::ConsumerError;
 
 mod cursor_file;
 mod output;
@@ -20,12 +21,16 @@ pub(crate) fn run(args: &ChangesArgs) -> Result<(), ClientError> {
     let position = Position::at(saved.or_else(|| args.from_now.then(|| "now".to_owned())));
     let failed = || ClientError::file("write to standard output");
     let mut output = Output::open().map_err(failed())?;
+    let would_lose_lines = file.is_some() && output.is_discarded();
     for page in prefetch(feed, position, args.follow) {
         let page = page.map_err(|error| match &file {
             Some(file) => file.explain(error),
             None => error,
         })?;
         let lines = String::from_iter(page.changes()?.iter().flat_map(|item| [item.get(), "\n"]));
+        if would_lose_lines && !lines.is_empty() {
+            return Err(ConsumerError::DiscardedOutput.into());
+        }
         if !output.deliver(&lines).map_err(failed())? {
             break;
         }

@@ -156,6 +156,25 @@ fn lines_that_no_reader_has_taken_are_printed_again() {
 }
 
 #[test]
+fn the_cursor_does_not_pass_lines_for_a_closed_or_discarded_output() {
+    let feed = Feed::start();
+    let run = |redirection: &str| {
+        let script = format!(r#""$0" changes --from-now --cursor-file "$1" {redirection}"#);
+        let mut shell = binary::without_settings(Command::new("sh"));
+        shell.args(["-c", &script]).arg(binary::path()).arg(&feed.file);
+        shell.env("LIKEWISE_URL", &feed.node.url).output().unwrap()
+    };
+    assert!(run(">/dev/null").status.success(), "a run without lines loses nothing");
+    feed.like("bob");
+    for redirection in [">&-", ">/dev/null"] {
+        let Output { status, stderr, .. } = run(redirection);
+        assert_eq!(status.code(), Some(1));
+        assert!(String::from_utf8(stderr).unwrap().contains("standard output is closed"));
+    }
+    assert_eq!(feed.items(&[]), ["count 2", "like bob"]);
+}
+
+#[test]
 fn a_killed_command_leaves_whole_lines_in_a_full_pipe() {
     let feed = Feed::start();
     let likes = (0..2_000).map(|user| format!("p,{user}\n"));

@@ -3,7 +3,7 @@
 use std::fs::{File, FileType};
 use std::io::{self, Write};
 use std::os::fd::AsFd;
-use std::os::unix::fs::FileTypeExt;
+use std::os::unix::fs::{FileTypeExt, MetadataExt};
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::{ioctl_fionread, retry_on_intr};
@@ -24,6 +24,12 @@ impl Output {
     pub(super) fn open() -> io::Result<Self> {
         let file = File::from(io::stdout().as_fd().try_clone_to_owned()?);
         Ok(Self { kind: file.metadata()?.file_type(), file })
+    }
+
+    /// Whether the output is `/dev/null`. That is also what Rust opens in place of an output that was closed.
+    pub(super) fn is_discarded(&self) -> bool {
+        let devices = self.file.metadata().ok().zip(std::fs::metadata("/dev/null").ok());
+        self.kind.is_char_device() && devices.is_some_and(|(own, null)| own.rdev() == null.rdev())
     }
 
     /// Writes lines, and waits until a file has them on disk, or the reader of a pipe has taken them. Returns `false` if the
