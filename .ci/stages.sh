@@ -82,7 +82,7 @@ stage_clusters() {
 }
 
 stage_mirror() {
-    from_debian :postgresql
+    from_debian :postgresql :pgbouncer
     use_optimized_binary
     test_workspace --test mirror
 }

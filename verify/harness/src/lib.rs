@@ -15,6 +15,7 @@ pub mod cluster;
 pub mod growing;
 pub mod demo;
 pub mod postgres;
+pub mod pgbouncer;
 pub mod mirror;
 pub mod client;
 pub mod view;

@@ -143,18 +143,19 @@ impl Postgres {
     /// # Errors
     /// The message of `psql`.
     pub fn try_query(&self, database: &str, statements: &str) -> Result<Vec<String>, String> {
-        let mut psql = self.command("psql");
-        psql.env("PGCLIENTENCODING", "UTF8").args([
-            "-XAtqw",
-            "-c",
-            statements,
-            &self.url(database),
-        ]);
-        let output = psql.stdin(Stdio::null()).output().unwrap();
+        let mut psql = self.psql(&self.url(database));
+        let output = psql.args(["-c", statements]).stdin(Stdio::null()).output().unwrap();
         match output.status.success() {
             true => Ok(String::from_utf8(output.stdout).unwrap().lines().map(Into::into).collect()),
             false => Err(String::from_utf8_lossy(&output.stderr).into_owned()),
         }
+    }
+
+    /// The command `psql` for an address. It prints only rows, and ends at the first error.
+    pub fn psql(&self, address: &str) -> Command {
+        let mut psql = self.command("psql");
+        psql.env("PGCLIENTENCODING", "UTF8").args(["-XAtqw", "-vON_ERROR_STOP=1", "-d", address]);
+        psql
     }
 
     /// A program of PostgreSQL, under the account of the server.
@@ -194,7 +195,7 @@ fn programs() -> Option<PathBuf> {
 }
 
 /// The user and group id of the server, if this process runs as root.
-fn account() -> Option<(u32, u32)> {
+pub(crate) fn account() -> Option<(u32, u32)> {
     if !geteuid().is_root() {
         return None;
     }

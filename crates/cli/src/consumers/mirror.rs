@@ -1,7 +1,7 @@
 //! `likewise mirror`: keeps tables of PostgreSQL equal to the cluster.
 //!
 //! Each page is applied in one transaction with its cursor, so the tables are the only state. After any failure of the
-//! database, a new *session* connects, takes the lock and continues from the saved cursor.
+//! database, a new *session* connects, takes the lease and continues from the saved cursor.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -13,6 +13,7 @@ use crate::args::consumers::MirrorArgs;
 use crate::consumers::feed::{Feed, Page, Position};
 use crate::consumers::mirror::batch::{Batch, Charset};
 use crate::consumers::mirror::database::Database;
+use crate::consumers::mirror::failure::Nature;
 use crate::consumers::mirror::progress::Progress;
 use crate::consumers::mirror::settings::Settings;
 use crate::consumers::mirror::tables::Tables;
@@ -22,22 +23,34 @@ use crate::error::consumer::{ConsumerError, of_saved_cursor};
 use crate::output::note;
 use crate::signals;
 
+mod address;
+mod service_file;
 mod settings;
 mod password_file;
 mod tls;
+mod failure;
 mod database;
+mod transaction;
+mod lease;
 mod batch;
 mod tables;
 mod progress;
 
-/// The least time between two commits that only save the cursor. They keep it from expiring, tell monitoring that the mirror
-/// is alive, and notice changed tables and lost connections.
+/// The least time between two commits that only save the cursor. They keep it from expiring, renew the lease, tell monitoring
+/// that the mirror is alive, and notice changed tables and lost connections.
 const IDLE_COMMIT_INTERVAL: Duration = Duration::from_secs(9);
+
+/// How long a mirror that ends tries to release its lease. If that fails, the lease runs out.
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What outlasts a session.
 struct Mirror<'a> {
     args: &'a MirrorArgs,
     database: Database,
+    /// The name of this process in the lease.
+    holder: String,
+    /// The tables of the present session, once it has the lease.
+    tables: Option<Tables>,
     /// Each session has its own, because the request of a failed one may still wait for a change.
     feed: Arc<Mutex<Feed>>,
     retries: Retries,
@@ -55,6 +68,8 @@ pub(crate) fn run(args: &MirrorArgs) -> Result<(), ClientError> {
     let mut mirror = Mirror {
         args,
         database: settings.and_then(Database::of).map_err(ConsumerError::Settings)?,
+        holder: format!("{:x}", lease::random_number()),
+        tables: None,
         feed: feed_of(args)?,
         retries: Retries::new(!args.once),
         progress: Progress::new(Instant::now()),
@@ -71,6 +86,10 @@ pub(crate) fn run(args: &MirrorArgs) -> Result<(), ClientError> {
             () = stopped => Ok(()),
         }
     });
+    if let Some(tables) = &mut mirror.tables {
+        let _ = runtime
+            .block_on(async { tokio::time::timeout(RELEASE_TIMEOUT, tables.release()).await });
+    }
     // A request to a node may still be waiting.
     runtime.shutdown_background();
     ended
@@ -94,28 +113,44 @@ impl Mirror<'_> {
                 return Err(error);
             };
             let wait = self.retries.fail(&format!("PostgreSQL at {target}: {problem}"));
-            tokio::time::sleep(wait.ok_or(error)?).await;
+            let wait = wait.ok_or(error)?;
+            self.tables = None;
+            tokio::time::sleep(wait).await;
             self.feed = feed_of(self.args)?;
         }
     }
 
     async fn session(&mut self) -> Result<(), ClientError> {
-        let mut tables = Tables::open(&self.database, self.args).await?;
-        let mut fetching = self.fetch(Position::at(tables.cursor.clone()), tables.charset);
+        let tables = Tables::open(&self.database, self.args, &self.holder).await?;
+        let tables = self.tables.insert(tables);
+        let mut fetching = fetch(&self.feed, Position::at(tables.cursor.clone()), tables.charset);
         let mut committed: Option<Instant> = None;
         loop {
             let fetched = fetching.await.expect("a panic aborts the process");
             let (page, batch) = fetched.map_err(|error| {
-                let table = &tables.names.cursor;
+                let table = &tables.lease.table;
                 let remedy = format!("run `DELETE FROM {table}` to replace what the tables hold");
                 of_saved_cursor(error, table, &remedy)
             })?;
             // The node prepares the next page while the database works.
-            fetching = self.fetch(page.end(), tables.charset);
+            fetching = fetch(&self.feed, page.end(), tables.charset);
             let is_last = self.args.once && page.has_caught_up();
             let is_due = committed.is_none_or(|time| time.elapsed() >= IDLE_COMMIT_INTERVAL);
             if batch.items > 0 || is_due || is_last {
-                tables.commit(&batch, &page).await?;
+                // The database has answered, so even `--once` has patience with a conflict on its first page.
+                let mut conflicts = Retries::new(!self.args.once);
+                conflicts.succeed();
+                while let Err(mut failure) = tables.commit(&batch, &page).await {
+                    if failure.nature != Nature::Conflict {
+                        return Err(self.database.error(failure).into());
+                    }
+                    let problem = format!("giving way to another transaction: {}", failure.problem);
+                    let Some(wait) = conflicts.fail(&problem) else {
+                        failure.nature = Nature::Lasting;
+                        return Err(self.database.error(failure).into());
+                    };
+                    tokio::time::sleep(wait).await;
+                }
                 committed = Some(Instant::now());
                 if batch.items > 0 || page.has_caught_up() {
                     self.retries.succeed();
@@ -129,18 +164,18 @@ impl Mirror<'_> {
             }
         }
     }
+}
 
-    /// Fetches and converts a page on another thread.
-    fn fetch(
-        &self,
-        position: Position,
-        charset: Charset,
-    ) -> JoinHandle<Result<(Page, Batch), ClientError>> {
-        let feed = Arc::clone(&self.feed);
-        tokio::task::spawn_blocking(move || {
-            let page = feed.lock().fetch(&position)?;
-            let batch = Batch::of(&page, charset)?;
-            Ok((page, batch))
-        })
-    }
+/// Fetches and converts a page on another thread.
+fn fetch(
+    feed: &Arc<Mutex<Feed>>,
+    position: Position,
+    charset: Charset,
+) -> JoinHandle<Result<(Page, Batch), ClientError>> {
+    let feed = Arc::clone(feed);
+    tokio::task::spawn_blocking(move || {
+        let page = feed.lock().fetch(&position)?;
+        let batch = Batch::of(&page, charset)?;
+        Ok((page, batch))
+    })
 }

@@ -1,4 +1,4 @@
-//! How the mirror connects: its lock, reconnects, passwords and TLS.
+//! How the mirror connects: its lease, reconnects, passwords and TLS.
 
 use std::fs::Permissions;
 use std::net::TcpListener;
@@ -80,6 +80,33 @@ fn a_second_mirror_waits_and_takes_over() {
 }
 
 #[test]
+fn a_frozen_mirror_loses_its_lease_and_a_killed_one_loses_it_at_once() {
+    let site = Site::start();
+    let mut first = site.follow(&["--rows"]);
+    first.wait_for_log("caught up");
+    let mut second = site.follow(&["--rows"]);
+    second.wait_for_log("waiting to take over");
+    first.process.signal(Signal::STOP);
+    let move_end = |seconds: i32| {
+        let end = format!("(split_part(files, ';', 4)::bigint + {seconds})::text");
+        site.postgres.query(&format!(
+            "UPDATE likewise_cursor SET files = regexp_replace(files, '[0-9]+$', {end})"
+        ));
+    };
+    // This stands for the 30 s that the lease lasts.
+    move_end(-30);
+    site.put("posts/p/likes/ann");
+    site.wait_until_equal();
+    first.process.signal(Signal::CONT);
+    first.wait_for_log("waiting to take over");
+    second.process.signal(Signal::STOP);
+    move_end(3600);
+    drop(second);
+    site.put("posts/p/likes/bob");
+    site.wait_until_equal();
+}
+
+#[test]
 fn the_mirror_waits_for_the_database_and_for_the_node() {
     let mut site = Site::start();
     site.postgres.kill();
@@ -143,6 +170,41 @@ fn a_server_that_does_not_answer_is_given_up() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("postgres://app@{}/app?connect_timeout=1", silent.local_addr().unwrap());
     expect(&site, &[&address], &[], 1, "no answer within");
+}
+
+#[test]
+fn each_host_has_its_own_timeout_and_password() {
+    let site = site_with("host all app 127.0.0.1/32 scram-sha-256", &[], &[]);
+    let silent = TcpListener::bind("127.0.0.1:0").unwrap();
+    let (first, second) = (silent.local_addr().unwrap(), site.postgres.address);
+    let address = format!("postgres://app@{first},{second}/postgres?connect_timeout=2");
+    let escaped = PASSWORD.replace('\\', "\\\\").replace(':', "\\:");
+    write(&site, ".pgpass", &format!("{first}:*:app:wrong\n{second}:*:app:{escaped}\n"));
+    expect(&site, &[&address], &[], 0, "caught up");
+}
+
+#[test]
+fn the_mirror_takes_the_addresses_that_psql_takes() {
+    let [certificate, key] = signed("db.test", &authority("ours"));
+    let site = site_with(
+        "hostnossl all app 127.0.0.1/32 trust\nhostssl all signed 127.0.0.1/32 trust",
+        &["ssl=on"],
+        &[("server.crt", &certificate), ("server.key", &key)],
+    );
+    let (server, port) = (site.postgres.address, site.postgres.address.port());
+    let url = format!("postgres://app@{server}/postgres");
+    for address in [
+        format!("host=127.0.0.1 port = {port} user='app' dbname=postgres"),
+        format!("{url}?target_session_attrs=primary&gssencmode=disable&client_encoding=UTF8"),
+        format!("{url}?application_name=mirror@shop&sslcompression=0"),
+        format!("{url}?user=signed&sslmode=allow"),
+        format!("{url}?user=signed&ssl=true&sslsni=0&ssl_min_protocol_version=TLSv1.3"),
+    ] {
+        let psql = site.postgres.psql(&address).args(["-c", "SELECT"]).output().unwrap();
+        assert!(psql.status.success(), "{psql:?}");
+        expect(&site, &[&address], &[], 0, "caught up");
+    }
+    expect(&site, &[&format!("{url}?sslmode=require")], &[], 1, "pg_hba.conf");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Tests of `likewise mirror` with real nodes and a real PostgreSQL, which must be installed.
+//! Tests of `likewise mirror` with real nodes and a real PostgreSQL and PgBouncer, which must be installed.
 
 #![expect(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 
@@ -7,5 +7,6 @@ mod contents;
 mod tables;
 mod connections;
 mod manual;
+mod guest;
 mod drill;
 mod moving;

@@ -6,10 +6,15 @@ use crate::site::Site;
 
 const MANUAL: &str = include_str!("../../../../docs/building/mirror.md");
 
+/// The blocks of SQL, in the order of the page.
+pub(crate) fn statements() -> [&'static str; 6] {
+    let blocks = MANUAL.split("```sql\n").skip(1).map(|rest| rest.split_once("```").unwrap().0);
+    Vec::from_iter(blocks).try_into().unwrap()
+}
+
 #[test]
 fn the_statements_of_the_manual_do_what_it_says() {
-    let blocks = MANUAL.split("```sql\n").skip(1).map(|rest| rest.split_once("```").unwrap().0);
-    let [table, sort, trigger, copy, lag, replay] = Vec::from_iter(blocks).try_into().unwrap();
+    let [table, sort, trigger, copy, lag, replay] = statements();
     let site = Site::start();
     site.postgres.query(table);
     site.postgres.query("INSERT INTO posts VALUES (1, 'one'), (2, 'two'), (3, 'three')");

@@ -1,123 +1,119 @@
-//! Connects to PostgreSQL, and tells the errors that pass from those that need an operator.
+//! Connects to the first server of an address that accepts writes.
 
-use std::error::Error as _;
-use std::io;
 use std::time::Duration;
 
-use likewise_api::wording::sanitized;
+use tokio::net::lookup_host;
+use tokio_postgres::config::{Host, LoadBalanceHosts, SslMode, TargetSessionAttrs};
+use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Config, Error};
 use tokio_postgres_rustls::MakeRustlsConnect;
 
+use crate::consumers::mirror::failure::{self, Failure, Nature};
 use crate::consumers::mirror::settings::Settings;
-use crate::consumers::mirror::tls;
+use crate::consumers::mirror::{lease, tls};
 use crate::error::consumer::ConsumerError;
-
-/// The settings of each session.
-///
-/// A commit need not wait for the disk: a crash loses a page together with its cursor. A sweep may take longer than the
-/// application's statements may. The timeouts release the locks of a mirror that has frozen or vanished.
-const SESSION: &str = "
-    SET synchronous_commit = off;
-    SET default_transaction_isolation = 'read committed';
-    SET statement_timeout = 0;
-    SET jit = off;
-    SET idle_in_transaction_session_timeout = '60s';
-    SET tcp_keepalives_idle = 10;
-    SET tcp_keepalives_interval = 5;
-    SET tcp_keepalives_count = 3;
-    SET tcp_user_timeout = '30s';
-";
-
-const CHECK_SERVER: &str = "check the address, and that the server is running";
 
 /// A database that can be connected to.
 pub(super) struct Database {
-    config: Config,
-    tls: MakeRustlsConnect,
+    servers: Vec<Server>,
     /// The hosts, ports and name, for messages.
     pub(super) target: String,
 }
 
+/// One host of the address. The driver would give all hosts one password, and would wait for a login without a limit.
+struct Server {
+    config: Config,
+    tls: MakeRustlsConnect,
+    /// The mode to try if the server refuses that of `config`.
+    fallback: Option<SslMode>,
+    target: String,
+}
+
 impl Database {
     pub(super) fn of(settings: Settings) -> Result<Self, String> {
-        let parsed = settings.for_driver().parse::<Config>();
-        let mut config = parsed.map_err(|error| describe(&error))?;
-        let (mode, tls) = tls::configure(&settings)?;
-        config.ssl_mode(mode);
-        Ok(Self { config, tls: MakeRustlsConnect::new(tls), target: settings.target() })
+        let servers = settings.of_each_host()?.into_iter().map(|settings| Server::of(&settings));
+        let mut servers = servers.collect::<Result<Vec<_>, _>>()?;
+        if servers.iter().any(|it| it.config.get_load_balance_hosts() == LoadBalanceHosts::Random) {
+            servers.sort_by_cached_key(|_| lease::random_number());
+        }
+        Ok(Self { servers, target: settings.target() })
     }
 
     /// Opens a connection. Dropping the client closes it.
-    pub(super) async fn connect(&self) -> Result<Client, ConsumerError> {
-        // The driver's timeout covers only TCP, for each host. The login gets as much again.
-        let attempts = self.config.get_hosts().len() as u32 + 1;
-        let each = self.config.get_connect_timeout().copied().unwrap_or(Duration::MAX);
-        let timeout = each.saturating_mul(attempts);
-        let connecting = async {
-            let (client, connection) = self.config.connect(self.tls.clone()).await?;
-            // The next statement reports a failure of the connection.
-            tokio::spawn(connection);
-            client.batch_execute(SESSION).await?;
-            Ok(client)
-        };
-        match tokio::time::timeout(timeout, connecting).await {
-            Ok(connected) => connected.map_err(|error| self.failed(&error)),
-            Err(_) => Err(self.error(format!("no answer within {timeout:?}"), CHECK_SERVER, true)),
+    pub(super) async fn connect(&self) -> Result<Client, Failure> {
+        let mut failures = Vec::new();
+        for server in &self.servers {
+            match server.connect().await {
+                Ok(client) => return Ok(client),
+                Err(failure) if self.servers.len() == 1 => return Err(failure),
+                Err(failure) => {
+                    let problem = format!("{}: {}", server.target, failure.problem);
+                    failures.push(Failure { problem, ..failure });
+                }
+            }
         }
+        let problem = Vec::from_iter(failures.iter().map(|it| it.problem.as_str())).join("; ");
+        // Another attempt is worthwhile as long as any host may come back.
+        let mildest = failures.into_iter().min_by_key(|it| it.nature == Nature::Lasting);
+        Err(Failure { problem, ..mildest.expect("there is a host") })
     }
 
-    /// Explains an error of the driver.
-    pub(super) fn failed(&self, error: &Error) -> ConsumerError {
-        let (remedy, is_transient) = match error.code() {
-            Some(state) => judge_refusal(state.code()),
-            None => judge_failure(error),
-        };
-        self.error(describe(error), remedy, is_transient)
-    }
-
-    pub(super) fn error(
-        &self,
-        problem: String,
-        remedy: &'static str,
-        is_transient: bool,
-    ) -> ConsumerError {
+    /// Adds the name of the database to a failure.
+    pub(super) fn error(&self, Failure { problem, remedy, nature }: Failure) -> ConsumerError {
+        let is_transient = nature != Nature::Lasting;
         ConsumerError::Database { target: self.target.clone(), problem, remedy, is_transient }
     }
 }
 
-/// The remedy for an SQLSTATE, and whether the error is transient.
-fn judge_refusal(state: &str) -> (&'static str, bool) {
-    match (state.get(..2).unwrap_or_default(), state) {
-        // A lost connection, a deadlock, a lack of resources, a lock timeout, a restart, an I/O error; a primary that has become a
-        // standby, or has ended an idle transaction; a dropped table, which the next session creates.
-        ("08" | "40" | "53" | "57" | "58", _) | (_, "55P03" | "25006" | "25P03" | "42P01") => {
-            ("see the log of the server, and start again", true)
+impl Server {
+    fn of(settings: &Settings) -> Result<Self, String> {
+        let parsed = settings.for_driver().parse::<Config>();
+        let mut config = parsed.map_err(|error| failure::describe(&error))?;
+        let ((mode, fallback), tls) = tls::configure(settings)?;
+        config.ssl_mode(mode).target_session_attrs(TargetSessionAttrs::ReadWrite);
+        Ok(Self { config, tls: MakeRustlsConnect::new(tls), fallback, target: settings.target() })
+    }
+
+    /// Tries each IP address of the host, each with the whole `connect_timeout`.
+    async fn connect(&self) -> Result<Client, Failure> {
+        let timeout = self.config.get_connect_timeout().copied().unwrap_or(Duration::MAX);
+        let ([Host::Tcp(name)], []) = (self.config.get_hosts(), self.config.get_hostaddrs()) else {
+            return Failure::unless_within(timeout, self.log_in(self.config.clone())).await;
+        };
+        let mut failure = None;
+        for address in Failure::unless_within(timeout, lookup_host((name.as_str(), 0))).await? {
+            let mut config = self.config.clone();
+            config.hostaddr(address.ip());
+            match Failure::unless_within(timeout, self.log_in(config)).await {
+                Ok(client) => return Ok(client),
+                // The server has refused the login, and its other addresses would only hide that.
+                Err(refusal) if refusal.nature == Nature::Lasting => return Err(refusal),
+                Err(other) => failure = Some(other),
+            }
         }
-        ("28", _) => ("check the user, the password, sslmode and the server's pg_hba.conf", false),
-        ("3D", _) => ("create the database, or correct its name", false),
-        ("3F", _) => ("choose a schema with --schema", false),
-        (_, "42501") => ("grant that to the user, or choose another --schema", false),
-        _ => ("check the triggers and constraints on the mirror's tables, and start again", false),
+        Err(failure.unwrap_or_else(|| Failure::unreachable(format!("{name} has no IP address"))))
     }
-}
 
-/// The same for an error that the server has not sent.
-fn judge_failure(error: &Error) -> (&'static str, bool) {
-    let cause = error.source().and_then(|source| source.downcast_ref::<io::Error>());
-    if cause.and_then(io::Error::get_ref).is_some_and(|inner| inner.is::<rustls::Error>()) {
-        ("check sslmode, sslrootcert, and that the server's certificate names the host", false)
-    } else if cause.is_some() || error.is_closed() {
-        (CHECK_SERVER, true)
-    } else {
-        ("check the address, sslmode, and the password in PGPASSWORD or ~/.pgpass", false)
+    async fn log_in(&self, mut config: Config) -> Result<Client, Error> {
+        // A rule of pg_hba.conf may allow only connections with TLS, or only those without it. PgBouncer refuses the
+        // latter as a violation of the protocol.
+        let is_refused = |error: &Error| {
+            let states =
+                [SqlState::INVALID_AUTHORIZATION_SPECIFICATION, SqlState::PROTOCOL_VIOLATION];
+            failure::is_of_tls(error) || error.code().is_some_and(|state| states.contains(state))
+        };
+        let (client, connection) = match (config.connect(self.tls.clone()).await, self.fallback) {
+            (Err(first), Some(mode)) if is_refused(&first) => {
+                let second = config.ssl_mode(mode).connect(self.tls.clone()).await;
+                // The attempt with TLS has the more telling refusal.
+                let was_plain = mode == SslMode::Disable;
+                second
+                    .map_err(|error| if was_plain && is_refused(&error) { first } else { error })?
+            }
+            (connected, _) => connected?,
+        };
+        // The next statement reports a failure of the connection.
+        tokio::spawn(connection);
+        Ok(client)
     }
-}
-
-/// The error in one line. It leaves out the server's details, which quote rows.
-fn describe(error: &Error) -> String {
-    sanitized(&match (error.as_db_error(), error.source()) {
-        (Some(refusal), _) => format!("{} (SQLSTATE {})", refusal.message(), refusal.code().code()),
-        (None, Some(cause)) => format!("{error}: {cause}"),
-        (None, None) => error.to_string(),
-    })
 }

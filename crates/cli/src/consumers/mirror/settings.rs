@@ -1,16 +1,15 @@
-//! The settings of a connection, from an address and the `PG*` variables, with the names and the precedence of libpq.
-//!
-//! The driver's own parser reads no variables, and knows no settings for certificates.
+//! The settings of a connection, from an address, a service and the `PG*` variables, with the names and the precedence of
+//! libpq.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use percent_encoding::percent_decode_str;
-
-use crate::consumers::mirror::password_file;
+use crate::consumers::mirror::address::{self, Pairs};
+use crate::consumers::mirror::{password_file, service_file};
 
 /// The supported settings, each with its variable if it has one.
-const SETTINGS: [(&str, Option<&str>); 23] = [
+const SETTINGS: [(&str, Option<&str>); 29] = [
+    ("service", Some("PGSERVICE")),
     ("host", Some("PGHOST")),
     ("hostaddr", Some("PGHOSTADDR")),
     ("port", Some("PGPORT")),
@@ -20,6 +19,7 @@ const SETTINGS: [(&str, Option<&str>); 23] = [
     ("passfile", Some("PGPASSFILE")),
     ("options", Some("PGOPTIONS")),
     ("application_name", Some("PGAPPNAME")),
+    ("fallback_application_name", None),
     ("connect_timeout", Some("PGCONNECT_TIMEOUT")),
     ("target_session_attrs", Some("PGTARGETSESSIONATTRS")),
     ("load_balance_hosts", Some("PGLOADBALANCEHOSTS")),
@@ -29,6 +29,10 @@ const SETTINGS: [(&str, Option<&str>); 23] = [
     ("sslrootcert", Some("PGSSLROOTCERT")),
     ("sslcert", Some("PGSSLCERT")),
     ("sslkey", Some("PGSSLKEY")),
+    ("sslsni", Some("PGSSLSNI")),
+    ("ssl_min_protocol_version", Some("PGSSLMINPROTOCOLVERSION")),
+    ("sslcertmode", None),
+    ("gssencmode", None),
     ("keepalives", None),
     ("keepalives_idle", None),
     ("keepalives_interval", None),
@@ -36,12 +40,31 @@ const SETTINGS: [(&str, Option<&str>); 23] = [
     ("tcp_user_timeout", None),
 ];
 
-/// The defaults that differ from those of the driver. They skip standbys, and notice a vanished server within 30 s.
-const DEFAULTS: [(&str, &str); 8] = [
-    ("port", "5432"),
+/// The settings of which the mirror can honor only these values. It always looks for a server that accepts writes.
+const LIMITED: [(&str, &[&str]); 4] = [
+    ("target_session_attrs", &["read-write", "primary", "any", "prefer-standby"]),
+    ("ssl_min_protocol_version", &["TLSv1.2", "TLSv1.3", "TLSv1.1", "TLSv1"]),
+    ("sslcertmode", &["allow"]),
+    ("gssencmode", &["disable", "prefer"]),
+];
+
+/// The settings of libpq that make no difference to the mirror. One that demands a check, such as `sslcrl`, must not be here.
+const IGNORED: [&str; 8] = [
+    "client_encoding",
+    "sslcompression",
+    "sslpassword",
+    "ssl_max_protocol_version",
+    "max_protocol_version",
+    "krbsrvname",
+    "gsslib",
+    "gssdelegation",
+];
+
+/// The defaults that differ from those of the driver. They notice a vanished server within 30 s.
+const DEFAULTS: [(&str, &str); 7] = [
+    ("port", PORT),
     ("application_name", "likewise mirror"),
     ("connect_timeout", "10"),
-    ("target_session_attrs", "read-write"),
     ("keepalives_idle", "10"),
     ("keepalives_interval", "5"),
     ("keepalives_count", "3"),
@@ -56,26 +79,28 @@ const FILES: [(&str, &str); 4] = [
     ("sslkey", ".postgresql/postgresql.key"),
 ];
 
+const PORT: &str = "5432";
+
 /// Where the packages of most systems put the socket of the server.
 const SOCKET_FOLDER: &str = "/var/run/postgresql";
 
-/// The remedy for an address that can't be parsed. No error quotes the address, whose password may be in any part of it.
-const FORM: &str = "write it like postgres://user:password@host:5432/name, with %40 for @, %2F for /, %3F for ?, \
-                    %26 for & and %25 for % in a password";
-
 /// Values by the name of their setting. It has no `Debug`, so that nothing can print the password.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Settings(BTreeMap<&'static str, String>);
 
 impl Settings {
-    /// Reads the settings. The address overrides the variables, and those override the defaults.
+    /// Reads the settings. The address overrides the service, that overrides the variables, and those override the defaults.
     pub(super) fn read(
         address: Option<&str>,
         variable: impl Fn(&str) -> Option<String>,
     ) -> Result<Self, String> {
         let mut settings = Self::default();
         if let Some(address) = address {
-            settings.parse(address.trim())?;
+            settings.add(address::parse(address.trim()).ok_or(address::INVALID)?)?;
+        }
+        settings.complete("service", variable("PGSERVICE"));
+        if let Some(service) = settings.get("service") {
+            settings.add(service_file::load(service, &variable)?)?;
         }
         for (name, source) in SETTINGS {
             settings.complete(name, source.and_then(&variable));
@@ -87,6 +112,16 @@ impl Settings {
                         or set PGHOST and PGDATABASE"
                 .to_owned());
         }
+        for (name, values) in LIMITED {
+            if let Some(value) = settings.get(name).filter(|value| !values.contains(value)) {
+                return Err(format!(
+                    "the mirror does not support {name}={value}; use {}",
+                    values[0]
+                ));
+            }
+        }
+        let fallback = settings.0.remove("fallback_application_name");
+        settings.complete("application_name", fallback);
         for (name, value) in DEFAULTS {
             settings.complete(name, Some(value.to_owned()));
         }
@@ -95,14 +130,45 @@ impl Settings {
             settings
                 .complete(name, file.filter(|it| it.exists()).map(|it| it.display().to_string()));
         }
-        let local = if Path::new(SOCKET_FOLDER).exists() { SOCKET_FOLDER } else { "localhost" };
-        settings.complete("host", Some(settings.get("hostaddr").unwrap_or(local).to_owned()));
+        let host = settings.get("hostaddr").unwrap_or_else(|| local_host());
+        settings.complete("host", Some(host.to_owned()));
         settings.complete("user", variable("USER"));
         settings.complete("dbname", settings.get("user").map(str::to_owned));
-        if settings.get("password").is_none() {
-            settings.complete("password", settings.saved_password());
-        }
         Ok(settings)
+    }
+
+    /// Divides the settings into those of each host, with its own port and its own password from the password file.
+    pub(super) fn of_each_host(&self) -> Result<Vec<Self>, String> {
+        let list = |name| Vec::from_iter(self.get(name).into_iter().flat_map(|it| it.split(',')));
+        let (hosts, addresses, ports) = (list("host"), list("hostaddr"), list("port"));
+        if ![0, hosts.len()].contains(&addresses.len()) || ![1, hosts.len()].contains(&ports.len())
+        {
+            let count = hosts.len();
+            return Err(format!(
+                "there are {count} hosts; give as many values of port and hostaddr"
+            ));
+        }
+        let of_host = |(index, &host): (usize, &&str)| {
+            let mut settings = self.clone();
+            settings.0.retain(|name, _| !["host", "hostaddr", "port"].contains(name));
+            let (address, port) = (addresses.get(index).copied(), ports[index % ports.len()]);
+            // An empty item of a list stands for the default.
+            for (name, value) in [
+                ("hostaddr", address),
+                ("host", Some(host)),
+                ("host", address),
+                ("host", Some(local_host())),
+                ("port", Some(port)),
+                ("port", Some(PORT)),
+            ] {
+                settings.complete(name, value.map(str::to_owned));
+            }
+            if settings.get("password").is_none() {
+                settings.complete("password", settings.saved_password());
+            }
+            settings
+        };
+        Ok(hosts.iter().enumerate().map(of_host).collect())
     }
 
     pub(super) fn get(&self, name: &str) -> Option<&str> {
@@ -120,7 +186,8 @@ impl Settings {
         let mut text = String::new();
         for (&name, value) in &self.0 {
             let name = match name {
-                "passfile" | "sslmode" | "sslrootcert" | "sslcert" | "sslkey" => continue,
+                "service" | "passfile" | "target_session_attrs" | "gssencmode" => continue,
+                name if name.starts_with("ssl") && name != "sslnegotiation" => continue,
                 "keepalives_count" => "keepalives_retries",
                 name => name,
             };
@@ -136,59 +203,37 @@ impl Settings {
         }
     }
 
-    /// The password for the first host.
+    /// The password for the only host.
     fn saved_password(&self) -> Option<String> {
-        let first = |name| self.get(name).and_then(|list| list.split(',').next());
-        let host = first("host").filter(|&host| host != SOCKET_FOLDER).unwrap_or("localhost");
-        let login = [host, first("port")?, self.get("dbname")?, self.get("user")?];
+        let host = self.get("host").filter(|&host| host != SOCKET_FOLDER).unwrap_or("localhost");
+        let login = [host, self.get("port")?, self.get("dbname")?, self.get("user")?];
         password_file::load(Path::new(self.get("passfile")?), login)
     }
 
-    /// Parses `postgres://user:password@host:port,host:port/name?setting=value`. All parts are optional.
-    fn parse(&mut self, address: &str) -> Result<(), String> {
-        let invalid = || format!("the address can't be parsed; {FORM}");
-        let decoded = |text: &str| match percent_decode_str(text).decode_utf8() {
-            Ok(text) => Ok(Some(text.into_owned())),
-            Err(_) => Err(invalid()),
-        };
-        let schemes = ["postgres://", "postgresql://"];
-        let rest = schemes.iter().find_map(|it| address.strip_prefix(it)).ok_or_else(invalid)?;
-        let (authority, rest) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
-        if rest.contains('@') {
-            return Err(invalid());
-        }
-        let (path, query) = rest.split_once('?').unwrap_or((rest, ""));
-        // The parameters come first, because they override the other parts.
-        for parameter in query.split('&').filter(|parameter| !parameter.is_empty()) {
-            let (name, value) = parameter.split_once('=').ok_or_else(invalid)?;
+    /// Completes the settings with those of an address or a service.
+    fn add(&mut self, pairs: Pairs) -> Result<(), String> {
+        let mut added = BTreeMap::new();
+        let mut previous = String::new();
+        for (name, value) in pairs {
             match SETTINGS.iter().find(|(known, _)| *known == name) {
-                Some((name, _)) => self.complete(name, decoded(value)?),
-                // The name may be the rest of the password.
-                None if self.get("password").is_some() => return Err(invalid()),
+                Some((known, _)) => drop(added.insert(*known, value)),
+                None if IGNORED.contains(&name.as_str()) => {}
+                // The name may be a part of the password.
+                None if previous.ends_with("password") || value.contains('@') => {
+                    return Err(address::INVALID.to_owned());
+                }
                 None => return Err(format!("unsupported parameter {name:?}; remove it")),
             }
+            previous = name;
         }
-        let (login, servers) = authority.rsplit_once('@').unwrap_or(("", authority));
-        let (user, password) = login.split_once(':').unwrap_or((login, ""));
-        let (hosts, ports): (Vec<_>, Vec<_>) = servers.split(',').map(host_and_port).unzip();
-        if ports.iter().any(|port| !port.is_empty() && port.parse::<u16>().is_err()) {
-            return Err(invalid());
-        }
-        self.complete("user", decoded(user)?);
-        self.complete("password", decoded(password)?);
-        self.complete("host", decoded(&hosts.join(","))?);
-        self.complete("port", ports.iter().any(|it| !it.is_empty()).then(|| ports.join(",")));
-        self.complete("dbname", decoded(path.trim_start_matches('/'))?);
+        added.into_iter().for_each(|(name, value)| self.complete(name, Some(value)));
         Ok(())
     }
 }
 
-/// Splits `host:port` or `[::1]:port`. The port may be missing.
-fn host_and_port(server: &str) -> (&str, &str) {
-    match server.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
-        Some((host, port)) => (host, port.trim_start_matches(':')),
-        None => server.split_once(':').unwrap_or((server, "")),
-    }
+/// The host of an address that names none.
+fn local_host() -> &'static str {
+    if Path::new(SOCKET_FOLDER).exists() { SOCKET_FOLDER } else { "localhost" }
 }
 
 #[cfg(test)]
@@ -212,12 +257,36 @@ mod tests {
             (Some("postgres://a%40b:x@y:%2F@[::1]:8/a%20b"), ["::1:8/a b", "a@b", "x@y:/"]),
             (Some("postgres://a:1,b/app?user=ann&password=%26"), ["a,b:1,/app", "ann", "&"]),
             (Some("postgres://db/app?host=/tmp&port=9"), ["/tmp:9/app", "u", "p"]),
+            (Some("postgres://db:8/app?user=x&user=ann@shop"), ["db:8/app", "ann@shop", "p"]),
+            (Some("postgres://ann:a?b@db?application_name=a@b"), ["db:7/ann", "ann", "a?b"]),
+            (Some("postgres://ann@db:8/a@b?ssl=true"), ["db:8/a@b", "ann", "p"]),
+            (Some(r"host=x host = db password='a \'b' user=a\ b"), ["db:7/a b", "a b", "a 'b"]),
+            (Some("app"), ["h:7/app", "u", "p"]),
         ] {
             let settings = read(address, &variables).unwrap();
             let [user, password] = ["user", "password"].map(|name| settings.get(name).unwrap());
             assert_eq!([&settings.target(), user, password], expected);
         }
         assert!(read(None, &[("PGUSER", "u")]).err().unwrap().contains("no database"));
+    }
+
+    #[test]
+    fn a_service_ranks_between_the_address_and_the_variables() {
+        let home = tempfile::tempdir().unwrap();
+        let text = "[a]\nuser=no\n\n[shop]\r\n# Production\nhost=db\nport=8\n[z]\ndbname=no\n";
+        std::fs::write(home.path().join(".pg_service.conf"), text).unwrap();
+        let home = home.path().to_str().unwrap();
+        let variables = [("HOME", home), ("PGSYSCONFDIR", home), ("PGHOST", "h"), ("PGUSER", "u")];
+        assert_eq!(read(Some("service=shop port=9"), &variables).unwrap().target(), "db:9/u");
+        assert!(read(Some("service=other"), &variables).err().unwrap().contains("[other]"));
+    }
+
+    #[test]
+    fn a_demand_that_the_mirror_can_not_meet_is_refused() {
+        for demand in ["gssencmode=require", "sslcrl=revoked.pem", "target_session_attrs=standby"] {
+            let error = read(Some(&format!("host=db {demand}")), &[]).err().unwrap();
+            assert!(error.contains(demand.split('=').next().unwrap()), "{error}");
+        }
     }
 
     #[test]
@@ -233,10 +302,14 @@ mod tests {
     fn errors_show_no_part_of_a_password() {
         for address in [
             "mysql://ann:secret@db",
-            "host=db password=secret",
+            "host=db password='secret",
+            "host=db password=a secret",
+            "host=db password=a secret=1",
+            "ann:secret@db/app?sslmode=require",
             "postgres://ann:secret/secret@db/app",
             "postgres://ann:12/secret@db/app",
-            "postgres://ann:secret?secret=1@db/app",
+            "postgres://ann:12/a?secret=1@db/app",
+            "postgres://db?password=secret@secret",
             "postgres://ann:secret",
             "postgres://ann:secret%ff@db",
             "postgres://db?password=a&secret=1",

@@ -20,6 +20,9 @@ use crate::consumers::mirror::settings::Settings;
 /// The value of `sslrootcert` that stands for the public CAs.
 const PUBLIC_CAS: &str = "system";
 
+/// The driver's mode for the first attempt to log in, and for a second one if the server refuses the first.
+type Modes = (SslMode, Option<SslMode>);
+
 /// Checks as much of the server's certificate as `sslmode` asks for.
 #[derive(Debug)]
 struct Verifier {
@@ -37,13 +40,17 @@ struct Roots {
 }
 
 /// Whether to use TLS, and its configuration.
-pub(super) fn configure(settings: &Settings) -> Result<(SslMode, ClientConfig), String> {
+pub(super) fn configure(settings: &Settings) -> Result<(Modes, ClientConfig), String> {
     let provider = Arc::new(ring::default_provider());
-    let (mode, roots, checks_name) = choose(settings.get("sslmode"), settings.get("sslrootcert"))?;
+    let (modes, roots, checks_name) = choose(settings.get("sslmode"), settings.get("sslrootcert"))?;
     let roots = roots.map(Roots::load).transpose()?;
     let algorithms = provider.signature_verification_algorithms;
+    let versions = match settings.get("ssl_min_protocol_version") {
+        Some("TLSv1.3") => &[&rustls::version::TLS13][..],
+        _ => rustls::DEFAULT_VERSIONS,
+    };
     let builder = ClientConfig::builder_with_provider(provider)
-        .with_safe_default_protocol_versions()
+        .with_protocol_versions(versions)
         .expect("ring supports the default versions")
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(Verifier { roots, checks_name, algorithms }));
@@ -55,30 +62,31 @@ pub(super) fn configure(settings: &Settings) -> Result<(SslMode, ClientConfig), 
         (None, _) => builder.with_no_client_auth(),
     };
     config.alpn_protocols = vec![b"postgresql".to_vec()];
+    config.enable_sni = settings.get("sslsni") != Some("0");
     // A server offers no TLS on its socket file.
-    let is_socket = |hosts: &str| hosts.split(',').all(|host| host.starts_with('/'));
-    let is_local =
-        settings.get("host").is_some_and(is_socket) && settings.get("hostaddr").is_none();
-    Ok((if is_local { SslMode::Disable } else { mode }, config))
+    let is_local = settings.get("host").is_some_and(|host| host.starts_with('/'))
+        && settings.get("hostaddr").is_none();
+    Ok((if is_local { (SslMode::Disable, None) } else { modes }, config))
 }
 
-/// What `sslmode` means: the driver's mode, the roots that must have signed the certificate, and whether it must name the host.
+/// What `sslmode` means: the driver's modes, the roots that must have signed the certificate, and whether it must name the host.
 fn choose<'a>(
     mode: Option<&str>,
     roots: Option<&'a str>,
-) -> Result<(SslMode, Option<&'a str>, bool), String> {
+) -> Result<(Modes, Option<&'a str>, bool), String> {
     match (mode, roots) {
         (Some("verify-full"), _) | (None, Some(PUBLIC_CAS)) => {
-            Ok((SslMode::Require, roots.or(Some(PUBLIC_CAS)), true))
+            Ok(((SslMode::Require, None), roots.or(Some(PUBLIC_CAS)), true))
         }
         (Some("verify-ca"), None) | (Some(_), Some(PUBLIC_CAS)) => {
             Err("a certificate of a public CA proves nothing without its name; \
                  use sslmode=verify-full, or set sslrootcert to the file of your CA"
                 .to_owned())
         }
-        (Some("verify-ca" | "require"), _) => Ok((SslMode::Require, roots, false)),
-        (Some("prefer" | "allow") | None, _) => Ok((SslMode::Prefer, None, false)),
-        (Some("disable"), _) => Ok((SslMode::Disable, None, false)),
+        (Some("verify-ca" | "require"), _) => Ok(((SslMode::Require, None), roots, false)),
+        (Some("prefer") | None, _) => Ok(((SslMode::Prefer, Some(SslMode::Disable)), None, false)),
+        (Some("allow"), _) => Ok(((SslMode::Disable, Some(SslMode::Prefer)), None, false)),
+        (Some("disable"), _) => Ok(((SslMode::Disable, None), None, false)),
         (Some(other), _) => Err(format!(
             "unknown sslmode {other:?}; use disable, prefer, require, verify-ca or verify-full"
         )),

@@ -1,0 +1,122 @@
+//! The transactions of a mirror, which share the database with those of the application.
+//!
+//! A pooler gives the connection to another client after each transaction, so no setting and no lock outlasts one.
+//!
+//! The mirror also gives way in a conflict. A transaction that has waited `deadlock_timeout` for a lock looks for a
+//! deadlock, and fails if it finds one. So the mirror waits for locks only while its own transaction is younger than that.
+
+use std::time::{Duration, Instant};
+
+use tokio_postgres::types::{ToSql, Type};
+use tokio_postgres::{Client, Error, IsolationLevel, Row};
+
+use crate::consumers::mirror::failure::Failure;
+
+/// The settings of each transaction.
+///
+/// A commit need not wait for the disk: a crash loses a page together with its cursor. A sweep may take longer than the
+/// application's transactions may; `transaction_timeout` exists since PostgreSQL 17. The other timeouts release the locks of
+/// a mirror that has frozen or vanished.
+const SETTINGS: &str = "
+    SET LOCAL synchronous_commit = off;
+    SET LOCAL jit = off;
+    SET LOCAL idle_in_transaction_session_timeout = '20s';
+    SET LOCAL tcp_keepalives_idle = 10;
+    SET LOCAL tcp_keepalives_interval = 5;
+    SET LOCAL tcp_keepalives_count = 3;
+    SET LOCAL tcp_user_timeout = '30s';
+    SELECT set_config('transaction_timeout', '0', true)
+    WHERE current_setting('transaction_timeout', true) IS NOT NULL;
+";
+
+/// Lets statements take any time, but not wait for a lock. PostgreSQL has no shorter timeout than a millisecond.
+const NO_WAITING: &str = "SET LOCAL statement_timeout = 0; SET LOCAL lock_timeout = 1";
+
+/// The longest time in which a transaction waits for locks, and so delays those that wait for its own.
+const WAITING_MAX: Duration = Duration::from_millis(500);
+
+/// How long the server may take to begin a transaction. Then it counts as frozen, and the mirror connects again.
+const BEGIN_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The values of `$1`, `$2` and so on.
+pub(super) type Parameters<'a> = [(&'a (dyn ToSql + Sync), Type)];
+
+/// A connection, with the settings of the server that its transactions depend on.
+pub(super) struct Connection {
+    client: Client,
+    waiting: Duration,
+    /// `off` makes a statement fail if a policy could hide rows from it. An operator can set `on` for the mirror's user.
+    row_security: String,
+}
+
+/// Whether a transaction waits for locks.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Waits {
+    Never,
+    /// It waits at first, and a statement that takes longer than that fails.
+    Briefly,
+}
+
+/// An open transaction. Dropping it rolls it back.
+pub(super) struct Transaction<'a> {
+    inner: tokio_postgres::Transaction<'a>,
+    waits_until: Option<Instant>,
+}
+
+impl Connection {
+    pub(super) async fn of(client: Client) -> Result<Self, Error> {
+        let query = "
+            SELECT (SELECT setting::int FROM pg_settings WHERE name = 'deadlock_timeout'),
+                   CASE WHEN source IN ('user', 'database user', 'client') THEN setting ELSE 'off' END
+            FROM pg_settings WHERE name = 'row_security'";
+        let row = client.query_typed_one(query, &[]).await?;
+        let deadlock_timeout = Duration::from_millis(row.get::<_, i32>(0).unsigned_abs().into());
+        // The other half is a margin for the network and for a busy server.
+        let waiting = WAITING_MAX.min(deadlock_timeout / 2);
+        Ok(Self { client, waiting, row_security: row.get(1) })
+    }
+
+    pub(super) async fn begin(&mut self, waits: Waits) -> Result<Transaction<'_>, Failure> {
+        let builder =
+            self.client.build_transaction().isolation_level(IsolationLevel::ReadCommitted);
+        let inner = Failure::unless_within(BEGIN_TIMEOUT, builder.start()).await?;
+        let row_security = &self.row_security;
+        let settings = format!("{NO_WAITING}; SET LOCAL row_security = {row_security}; {SETTINGS}");
+        inner.batch_execute(&settings).await?;
+        let waits_until = (waits == Waits::Briefly).then(|| Instant::now() + self.waiting);
+        Ok(Transaction { inner, waits_until })
+    }
+}
+
+impl Transaction<'_> {
+    /// Executes a statement, and returns how many rows it has changed.
+    ///
+    /// No statement is prepared: it would stay on the connection, and a plan for a table that was empty would read all of it.
+    pub(super) async fn execute(
+        &self,
+        statement: &str,
+        parameters: &Parameters<'_>,
+    ) -> Result<u64, Error> {
+        if let Some(end) = self.waits_until {
+            let limits = match end.saturating_duration_since(Instant::now()).as_millis() {
+                0 => NO_WAITING.to_owned(),
+                left => format!("SET LOCAL lock_timeout = 0; SET LOCAL statement_timeout = {left}"),
+            };
+            self.inner.batch_execute(&limits).await?;
+        }
+        self.inner.execute_typed(statement, parameters).await
+    }
+
+    /// Runs a query that has one row.
+    pub(super) async fn row(&self, query: &str, parameters: &Parameters<'_>) -> Result<Row, Error> {
+        self.inner.query_typed_one(query, parameters).await
+    }
+
+    pub(super) async fn commit(self) -> Result<(), Error> {
+        if self.waits_until.is_some() {
+            // Deferred triggers run in the commit, where `statement_timeout` does not apply.
+            self.inner.batch_execute(NO_WAITING).await?;
+        }
+        self.inner.commit().await
+    }
+}

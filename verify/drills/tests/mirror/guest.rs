@@ -1,0 +1,163 @@
+//! The mirror beside an application: behind its pooler, and with its locks, policies and triggers.
+
+use std::io::Write;
+use std::process::Stdio;
+
+use likewise_harness::log::Log;
+use likewise_harness::mirror::Mirror;
+use likewise_harness::pgbouncer::PgBouncer;
+use likewise_harness::postgres::Postgres;
+use likewise_harness::process::Process;
+use rustix::process::Signal;
+use serde_json::json;
+
+use crate::manual;
+use crate::site::{Site, open_folder, run_once};
+
+/// A session of the application. It ends at its first error.
+struct Application {
+    psql: Process,
+    log: Log,
+}
+
+impl Application {
+    /// Begins a transaction, and waits until a statement in it has run.
+    fn begin(site: &Site, statement: &str) -> Self {
+        let mut psql = site.postgres.psql(&site.postgres.url("postgres"));
+        psql.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped());
+        let log = Log::default();
+        let mut application = Self { psql: Process::start(&mut psql, &log).unwrap(), log };
+        application.send(&format!("BEGIN; {statement}; SET LOCAL application_name = ready"));
+        let ready = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'ready'";
+        site.wait_for_rows(ready, &["1"]);
+        application
+    }
+
+    fn send(&mut self, statements: &str) {
+        writeln!(self.psql.stdin().unwrap(), "{statements};").unwrap();
+    }
+
+    /// Runs the rest of the transaction, which must succeed.
+    fn commit(mut self, statement: &str) {
+        self.send(&format!("{statement}; COMMIT;\n\\quit\n"));
+        assert!(self.psql.wait().success(), "{}", self.log.from(0).join("\n"));
+    }
+}
+
+/// Adds the table `posts` with 20 rows, and the counter column of the manual.
+fn add_counter_column(site: &Site) {
+    let [table, _, trigger, ..] = manual::statements();
+    site.postgres.query(&format!("{table} {trigger}"));
+    site.postgres.query("INSERT INTO posts SELECT generate_series(1, 20), 'title'");
+}
+
+#[test]
+fn the_mirror_works_through_a_transaction_pooler_and_leaves_nothing_on_the_connection() {
+    let folder = open_folder();
+    let settings = ["statement_timeout=50s", "default_transaction_isolation=serializable"];
+    let site = Site::with(Postgres::start(folder.path(), &settings), folder);
+    let pooler = PgBouncer::start(site.folder.path(), &site.postgres);
+    let url = pooler.url("postgres");
+    let connection = || {
+        let query = "SELECT pg_backend_pid(); SELECT name, setting FROM pg_settings;
+                     SELECT objid FROM pg_locks WHERE locktype = 'advisory';
+                     TABLE pg_prepared_statements";
+        let output = site.postgres.psql(&url).args(["-c", query]).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    };
+    let before = connection();
+    let follow = || Mirror::start(site.command().args([&url, "--rows"]));
+    let mut first = follow();
+    first.wait_for_log("caught up");
+    let mut second = follow();
+    second.wait_for_log("waiting to take over");
+    site.put("posts/p/likes/ann");
+    site.wait_until_equal();
+    assert_eq!(connection(), before);
+    assert!(!second.log().contains("mirroring"));
+    first.process.signal(Signal::TERM);
+    assert!(first.process.wait().success());
+    site.delete("users/ann");
+    site.wait_until_equal();
+    second.process.signal(Signal::TERM);
+    assert!(second.process.wait().success());
+    assert_eq!(site.postgres.query("SELECT files LIKE '%;%' FROM likewise_cursor"), ["f"]);
+
+    let mut misled = Mirror::start(site.command().arg(pooler.url("other")));
+    assert_eq!(misled.process.wait().code(), Some(1), "{}", misled.log());
+}
+
+#[test]
+fn the_mirror_gives_way_to_a_transaction_that_locks_posts_in_another_order() {
+    let site = Site::start();
+    let mut mirror = site.follow(&[]);
+    mirror.wait_for_log("caught up");
+    add_counter_column(&site);
+    let application = Application::begin(&site, "UPDATE posts SET title = 'new' WHERE id = 9");
+    site.write((1..=20).map(|post| json!({ "post": post.to_string(), "user": "ann" })));
+    mirror.wait_for_log("giving way");
+    application.commit("UPDATE posts SET title = 'new'");
+    site.wait_for_rows("SELECT sum(like_count) FROM posts", &["20"]);
+}
+
+#[test]
+fn a_policy_that_could_hide_posts_from_the_trigger_is_an_error_until_it_is_approved() {
+    let site = Site::start();
+    site.postgres.query("CREATE ROLE mirror LOGIN; GRANT CREATE ON SCHEMA public TO mirror");
+    let run = || run_once(site.command().arg(site.postgres.url("postgres") + "?user=mirror"));
+    assert_eq!(run().0, 0);
+    add_counter_column(&site);
+    site.postgres.query(
+        "GRANT SELECT, UPDATE ON posts TO mirror; ALTER TABLE posts ENABLE ROW LEVEL SECURITY",
+    );
+    site.put("posts/1/likes/ann");
+    let (code, log) = run();
+    assert!(code == 1 && log.contains("BYPASSRLS"), "{log}");
+    site.postgres.query("CREATE POLICY everything ON posts TO mirror USING (true)");
+    site.postgres.query(&log.split('`').nth(1).unwrap().replace("name", "mirror"));
+    assert_eq!(run().0, 0);
+    assert_eq!(site.postgres.query("SELECT sum(like_count) FROM posts"), ["1"]);
+}
+
+#[test]
+fn a_timeout_is_retried_and_a_table_that_a_trigger_lacks_ends_the_mirror() {
+    let site = Site::start();
+    let mut mirror = site.follow(&[]);
+    mirror.wait_for_log("caught up");
+    // 25P04 is the SQLSTATE of `transaction_timeout`, which PostgreSQL has since version 17.
+    site.postgres.query(
+        "CREATE SEQUENCE calls;
+         CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+             IF nextval('calls') = 1 THEN RAISE SQLSTATE '25P04'; END IF;
+             DELETE FROM missing;
+         END $$;
+         CREATE TRIGGER fail AFTER INSERT ON likewise_counts FOR EACH ROW EXECUTE FUNCTION fail()",
+    );
+    site.put("posts/p/likes/ann");
+    mirror.wait_for_log("(SQLSTATE 25P04); retrying");
+    mirror.wait_for_log("(SQLSTATE 42P01); check the triggers");
+    assert_eq!(mirror.process.wait().code(), Some(1));
+}
+
+#[test]
+fn tables_of_release_0_3_0_are_continued_once_its_lock_is_gone_and_need_no_owner() {
+    let site = Site::start();
+    site.catch_up(&[]);
+    site.postgres.query(
+        "UPDATE likewise_cursor SET files = (
+             SELECT oid || '/' || relfilenode FROM pg_class WHERE relname = 'likewise_counts');
+         CREATE ROLE mirror LOGIN;
+         GRANT SELECT, INSERT, UPDATE, DELETE ON likewise_counts, likewise_cursor TO mirror",
+    );
+    let key = "('x' || encode(sha256('public.likewise_cursor'), 'hex'))::bit(64)::bigint";
+    let old = Application::begin(&site, &format!("SELECT pg_advisory_lock({key})"));
+    let mut mirror =
+        Mirror::start(site.command().arg(site.postgres.url("postgres") + "?user=mirror"));
+    mirror.wait_for_log("waiting to take over");
+    site.put("posts/p/likes/ann");
+    old.commit("SELECT");
+    mirror.wait_for_log("caught up");
+    site.wait_for_rows("SELECT likes FROM likewise_counts", &["1"]);
+    assert!(!mirror.log().contains("replaying"));
+}
