@@ -14,8 +14,8 @@
 //!
 //! Header: varint length and text of the cluster's name, and of the node's name; varints: milliseconds since 1970,
 //! posts, likes, users. Footer: varints: blocks, entries, likes, milliseconds since 1970; 32 bytes of SHA-256; in a
-//! piece of a continuous backup, varint length and text of a cursor. Later releases may append fields to both, which this
-//! release ignores.
+//! piece of a continuous backup, varint length and text of a cursor, and its [origin](crate::origin). Later releases may
+//! append fields to both, which this release ignores.
 
 use likewise_state::codec::{DecodeCause, DecodeError, Reader, put_varint};
 

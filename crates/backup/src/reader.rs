@@ -10,6 +10,7 @@ use crate::format::{
     BLOCK_ENTRIES_MAX, BLOCK_PLAIN_BYTES_MAX, FRAME_HEAD_BYTES, Footer, FrameKind, Header, MAGIC,
     PREAMBLE_BYTES, STORED_BYTES_MAX, VERSION, checksum,
 };
+use crate::origin::Origin;
 
 /// An incremental reader: [`Self::push`] each piece, then call [`Self::next_part`] until it returns
 /// `None`. Call [`Self::finish`] at the end. Holds one frame and the last piece in memory.
@@ -58,11 +59,21 @@ impl Part {
     /// The cursor of the change feed, if this is the footer of a piece of a continuous backup.
     #[must_use]
     pub fn cursor(&self) -> Option<&str> {
+        self.after_cursor().map(|(cursor, _)| cursor)
+    }
+
+    /// The origin, if this is the footer of a piece that has one.
+    #[must_use]
+    pub fn origin(&self) -> Option<Origin> {
+        Origin::decode(&mut self.after_cursor()?.1).ok()
+    }
+
+    fn after_cursor(&self) -> Option<(&str, codec::Reader<'_>)> {
         let Content::Footer(footer) = &self.content else { return None };
         let appended = self.bytes.get(FRAME_HEAD_BYTES + footer.encode().len()..)?;
         let mut reader = codec::Reader::new(appended);
         let len = reader.varint().ok()?;
-        std::str::from_utf8(reader.bytes(len).ok()?).ok()
+        Some((std::str::from_utf8(reader.bytes(len).ok()?).ok()?, reader))
     }
 }
 

@@ -10,6 +10,7 @@ use sha2::{Digest, Sha256};
 use crate::format::{
     BLOCK_ENTRIES_MAX, BLOCK_PLAIN_BYTES, Footer, FrameKind, Header, frame, preamble,
 };
+use crate::origin::Origin;
 
 /// The compression level. Higher levels take ten times as long and save at most a fifth.
 pub(crate) const LEVEL: u8 = 1;
@@ -58,23 +59,29 @@ impl Writer {
     /// Returns the last bytes. `now` is in milliseconds since 1970.
     #[must_use]
     pub fn finish(self, now: u64) -> Vec<u8> {
-        self.finish_with_cursor(now, "")
+        self.finish_with(now, &[])
     }
 
-    /// Like [`Self::finish`], for a piece of a continuous backup. Its footer has the cursor of the change feed.
+    /// Like [`Self::finish`], for a piece of a continuous backup. Its footer has the cursor of the change feed, and
+    /// the origin.
     ///
     /// # Panics
     /// If the cursor is longer than a block.
     #[must_use]
-    pub fn finish_with_cursor(mut self, now: u64, cursor: &str) -> Vec<u8> {
+    pub fn finish_piece(self, now: u64, cursor: &str, origin: &Origin) -> Vec<u8> {
+        let mut appended = Vec::new();
+        put_varint(&mut appended, cursor.len() as u64);
+        appended.extend_from_slice(cursor.as_bytes());
+        origin.encode(&mut appended);
+        self.finish_with(now, &appended)
+    }
+
+    fn finish_with(mut self, now: u64, appended: &[u8]) -> Vec<u8> {
         let mut bytes = self.flush().unwrap_or_default();
         self.footer.ended = now;
         self.footer.sum = self.hash.finalize().into();
         let mut payload = self.footer.encode();
-        if !cursor.is_empty() {
-            put_varint(&mut payload, cursor.len() as u64);
-            payload.extend_from_slice(cursor.as_bytes());
-        }
+        payload.extend_from_slice(appended);
         bytes.extend_from_slice(&frame(FrameKind::Footer, payload.len(), &payload));
         bytes
     }

@@ -4,8 +4,12 @@
 //! commands, and `anew` undoes a deletion. The format is in `likewise_backup`.
 //!
 //! A continuous backup is a `target` with `series` of `piece`s. `follow` writes them, and a restore reads a `selection`.
+//! The `catalog` tells both which cluster a series is from.
 
 pub mod keep;
+mod parallel;
+mod spool;
+mod anonymous;
 mod s3;
 pub(crate) mod take;
 pub(crate) mod restore;
@@ -13,5 +17,7 @@ mod anew;
 mod piece;
 mod target;
 mod series;
+mod members;
+mod catalog;
 mod selection;
 mod follow;

@@ -63,6 +63,12 @@ pub struct RestoreArgs {
     /// With --until: don't repeat the erasures of users after that time, so that their likes come back
     #[arg(long, requires = "until")]
     pub skip_erasures: bool,
+    /// The cluster to restore, if several have written to the target at the same time; the error lists their ids
+    #[arg(long, value_name = "ID", value_parser = cluster_id)]
+    pub cluster_id: Option<u64>,
+    /// Succeed without restoring if there is no backup yet; a damaged or unreadable backup is still an error
+    #[arg(long)]
+    pub if_exists: bool,
     /// Only verify the backup and summarize it, without a node
     #[arg(long)]
     pub check: bool,
@@ -86,6 +92,13 @@ pub struct RestoreArgs {
 fn duration(text: &str) -> Result<Duration, String> {
     let time = humantime::parse_duration(text).ok().filter(|time| time.as_millis() > 0);
     time.ok_or_else(|| "use a time of at least 1ms, such as 5s, 12h or 7d".to_owned())
+}
+
+fn cluster_id(text: &str) -> Result<u64, String> {
+    let id = u64::from_str_radix(text, 16);
+    id.map_err(|_| {
+        "use an id that `likewise restore --check` has listed, such as 9f2c41e07be05d90".to_owned()
+    })
 }
 
 /// Parses a time with an offset, or how long ago it was.

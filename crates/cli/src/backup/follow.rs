@@ -6,8 +6,8 @@
 
 use std::fmt::Display;
 use std::io::{self, Write};
-use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver};
+use std::sync::{Arc, Once};
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
@@ -17,7 +17,9 @@ use ureq::http::StatusCode;
 
 use crate::args::NodeArgs;
 use crate::args::backup::{BackupArgs, FollowArgs};
-use crate::backup::series::Series;
+use crate::backup::catalog::{Catalog, Cluster};
+use crate::backup::members::Members;
+use crate::backup::s3;
 use crate::backup::target::Target;
 use crate::client::failover::{Backoff, Failover};
 use crate::error::ClientError;
@@ -36,6 +38,9 @@ use metrics::Metrics;
 /// A failure that lasts is logged this often.
 const LOG_INTERVAL: Duration = Duration::from_secs(60);
 
+/// How long a running follower repeats a request to S3. Then it logs and counts the failure, and begins again.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
+
 /// What the threads share.
 struct Follower {
     target: Target,
@@ -44,6 +49,8 @@ struct Follower {
     metrics: Arc<Metrics>,
     /// The series that gets the changes. There is none before the first full backup, or if it can't be continued.
     current: Mutex<Option<Appender>>,
+    /// Logs the reminder of the secret of anonymous visitors.
+    reminder: Once,
 }
 
 /// The failures in a row of one task.
@@ -64,20 +71,19 @@ pub(super) fn run(args: &BackupArgs) -> Result<(), ClientError> {
         return Err(ClientError::Usage(problem.to_owned()));
     }
     let mut nodes = Failover::of(&args.node)?;
-    let target = Target::create(&args.file)?;
+    let target = Target::create(&args.file, RETRY_TIMEOUT)?;
     let follower = Arc::new(Follower {
         metrics: Arc::new(Metrics::new(&target.to_string())),
         target,
         settings: args.settings.clone(),
         node: args.node.clone(),
         current: Mutex::new(None),
+        reminder: Once::new(),
     });
-    let latest = Series::latest(&follower.target, Timestamp::MAX)?;
-    if let Some(latest) = &latest {
-        follower.metrics.resume(latest);
-        *follower.current.lock() = Appender::resume(latest)?;
-    }
-    let full = FullBackups::new(Arc::clone(&follower), latest.map(|latest| latest.name))?;
+    // A failure ends the process here, so the requests are repeated as long as those of any command.
+    let at_start = Target::create(&args.file, s3::RETRY_TIMEOUT)?;
+    let catalog = Catalog::read(&at_start)?;
+    follower.metrics.resume(catalog.latest(None));
 
     let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build();
     let runtime = runtime.map_err(ClientError::file("start a thread"))?;
@@ -92,11 +98,54 @@ pub(super) fn run(args: &BackupArgs) -> Result<(), ClientError> {
         signal.await;
         stop.send(Ok(())).is_ok()
     });
+    let Some(members) = follower.wait_for_members(&mut nodes, &ended)? else { return Ok(()) };
+    let full = follower.resume(&catalog, &members)?;
+    drop(catalog);
     std::thread::spawn(move || end.send(Err(full.run())).is_ok());
     follower.follow(&mut nodes, &ended)
 }
 
 impl Follower {
+    /// `None` if a signal comes before a node answers.
+    fn wait_for_members(
+        &self,
+        nodes: &mut Failover,
+        ended: &Receiver<Result<(), ClientError>>,
+    ) -> Result<Option<Members>, ClientError> {
+        let mut failures = Failures::default();
+        loop {
+            let wait = match Members::ask(nodes) {
+                Ok(members) => return Ok(Some(members)),
+                Err(error) => failures.judge(&self.metrics, "saving changes", Err(error))?,
+            };
+            if ended.recv_timeout(wait).is_ok() {
+                return Ok(None);
+            }
+        }
+    }
+
+    /// Continues the series that earlier followers of the same cluster have left.
+    fn resume(
+        self: &Arc<Self>,
+        catalog: &Catalog<'_>,
+        members: &Members,
+    ) -> Result<FullBackups, ClientError> {
+        let own = catalog.own(members);
+        if catalog.clusters.iter().any(|other| own.is_none_or(|own| own.is_rival(other))) {
+            log(format!(
+                "warning: {} has series of another cluster; unless this cluster has replaced that one, give each a \
+                 target of its own",
+                self.target
+            ));
+        }
+        let latest = own.and_then(Cluster::latest);
+        self.metrics.resume(latest.map(|(_, series)| series));
+        if let (Some(own), Some((era, series))) = (own, latest) {
+            *self.current.lock() = Appender::resume(series, own.origin(*era, members))?;
+        }
+        FullBackups::new(Arc::clone(self), catalog, members)
+    }
+
     /// Appends changes until a signal or the other thread ends it.
     fn follow(
         &self,

@@ -10,8 +10,11 @@
 
 use std::fmt;
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use ring::digest::{SHA256, digest};
+
+/// How far the clocks of two followers may differ. A time that is further ahead proves that a clock is or was wrong.
+const CLOCK_DIFFERENCE_MAX: SignedDuration = SignedDuration::from_secs(10);
 
 /// What the name of a piece says. Pieces are ordered by time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -58,6 +61,14 @@ impl fmt::Display for Piece {
 pub(super) fn id_of(bytes: &[u8]) -> u64 {
     let sum = digest(&SHA256, bytes);
     u64::from_be_bytes(*sum.as_ref().first_chunk().expect("SHA-256 has 32 bytes"))
+}
+
+pub(super) fn is_future(time: Timestamp) -> bool {
+    time.duration_since(Timestamp::now()) > CLOCK_DIFFERENCE_MAX
+}
+
+pub(super) fn millisecond(since_1970: i64) -> Timestamp {
+    Timestamp::from_millisecond(since_1970).unwrap_or(Timestamp::MAX)
 }
 
 /// A time for a name: in milliseconds, and without colons.

@@ -15,14 +15,16 @@ use serde_json::{Value, json};
 
 use crate::args::backup::RestoreArgs;
 use crate::backup::anew;
+use crate::backup::anonymous::Anonymous;
 use crate::backup::piece::Piece;
-use crate::backup::s3::S3;
 use crate::backup::s3::transfer::Download;
+use crate::backup::s3::{RETRY_TIMEOUT, S3};
 use crate::backup::selection::Selection;
 use crate::backup::take::{open, sentence, summary, unread};
 use crate::backup::target::Target;
 use crate::client::Client;
 use crate::error::ClientError;
+use crate::error::target::TargetError;
 use crate::output::{note, print};
 use crate::transfer::{BLOCK_BYTES, is_dash, progress};
 
@@ -36,7 +38,7 @@ const REQUEST_BYTES: usize = 1 << 20;
 /// If the file can't be read or is damaged, or the node can't be reached or rejects the request.
 pub(crate) fn run(args: &RestoreArgs) -> Result<(), ClientError> {
     if is_dash(&args.file) {
-        refuse_until(args)?;
+        refuse_flags_of_targets(args)?;
         if !args.check {
             // Standard input can be read only once.
             let problem = "can't restore from standard input, because a backup is verified before it is restored; use a file";
@@ -47,12 +49,13 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), ClientError> {
     }
     let client = if args.check { None } else { Some(Client::of(&args.node)?) };
     let client = client.as_ref();
-    match S3::of(&args.file)? {
-        Some(s3) => match s3.size()? {
+    match S3::of(&args.file, RETRY_TIMEOUT)? {
+        Some(s3) => match s3.size_unless_prefix()? {
             Some(size) => from_file(args, client, Download::begin(s3, size), Some(size)),
             None => from_target(args, client, &Target::S3(Box::new(s3))),
         },
         None if args.file.is_dir() => from_target(args, client, &Target::Folder(args.file.clone())),
+        None if args.if_exists && matches!(args.file.try_exists(), Ok(false)) => report_none(args),
         None => {
             let file = open(&args.file)?;
             let size = file.metadata().ok().map(|metadata| metadata.len());
@@ -68,7 +71,7 @@ fn from_file(
     mut file: impl Read + Seek,
     size: Option<u64>,
 ) -> Result<(), ClientError> {
-    refuse_until(args)?;
+    refuse_flags_of_targets(args)?;
     let name = args.file.display().to_string();
     let piece = args.file.file_name().and_then(|name| Piece::parse(name.to_str()?));
     if piece.is_some() && !args.check {
@@ -109,7 +112,13 @@ fn from_target(
     target: &Target,
 ) -> Result<(), ClientError> {
     // An erasure may be the very mistake that `--user` undoes.
-    let selection = Selection::of(target, args.until, !args.skip_erasures && args.user.is_empty())?;
+    let repeats_erasures = !args.skip_erasures && args.user.is_empty();
+    let selection = match Selection::of(target, args.cluster_id, args.until, repeats_erasures) {
+        Err(ClientError::Target(TargetError::Empty { .. })) if args.if_exists => {
+            return report_none(args);
+        }
+        selection => selection?,
+    };
     if let Some(client) = client.filter(|_| args.anew) {
         return anew::run(args, client, |visit| {
             selection.for_each_entry(|entry, value| {
@@ -118,7 +127,12 @@ fn from_target(
             })
         });
     }
-    selection.for_each_entry(|_, _| Ok(()))?;
+    let mut anonymous = Anonymous::default();
+    selection.for_each_entry(|entry, _| {
+        anonymous.look_at(entry);
+        Ok(())
+    })?;
+    anonymous.remind();
     let (summary, sentence) = (selection.summary(), selection.sentence());
     let Some(client) = client else { return report_check(args, &summary, &sentence) };
     let mut sent = Sent::new(client, ProgressBar::hidden());
@@ -129,14 +143,25 @@ fn from_target(
     sent.report(args, summary, &sentence)
 }
 
-fn refuse_until(args: &RestoreArgs) -> Result<(), ClientError> {
-    match args.until {
-        None => Ok(()),
-        Some(_) => Err(ClientError::Usage(format!(
-            "{} is a single backup; remove --until, or name the target of `likewise backup --follow`",
-            args.file.display()
-        ))),
-    }
+fn refuse_flags_of_targets(args: &RestoreArgs) -> Result<(), ClientError> {
+    let flag = match (args.until, args.cluster_id) {
+        (Some(_), _) => "--until",
+        (_, Some(_)) => "--cluster-id",
+        (None, None) => return Ok(()),
+    };
+    Err(ClientError::Usage(format!(
+        "{} is a single backup; remove {flag}, or name the target of `likewise backup --follow`",
+        args.file.display()
+    )))
+}
+
+fn report_none(args: &RestoreArgs) -> Result<(), ClientError> {
+    print(match args.json {
+        true => format!("{}\n", json!({ "exists": false })),
+        false => {
+            format!("there is no backup at {} yet, so nothing was restored\n", args.file.display())
+        }
+    })
 }
 
 fn report_check(args: &RestoreArgs, summary: &Value, sentence: &str) -> Result<(), ClientError> {
@@ -168,10 +193,12 @@ pub(super) fn for_each_part(
     }
 }
 
-/// Checks a whole backup, using little memory, and returns its header and footer.
+/// Checks a whole backup, using little memory, and returns its header and footer. It tells the user if a secret is needed too.
 pub(super) fn check(name: &str, input: &mut impl Read) -> Result<(Header, Footer), ClientError> {
     let (mut header, mut footer) = (Header::default(), Footer::default());
+    let mut anonymous = Anonymous::default();
     for_each_part(name, input, |part| {
+        anonymous.look_into(&part.content);
         match part.content {
             Content::Header(found) => header = found,
             Content::Footer(found) => footer = found,
@@ -179,6 +206,7 @@ pub(super) fn check(name: &str, input: &mut impl Read) -> Result<(Header, Footer
         }
         Ok(())
     })?;
+    anonymous.remind();
     Ok((header, footer))
 }
 

@@ -3,24 +3,24 @@
 use std::path::Path;
 use std::time::Duration;
 
-use futures_util::{StreamExt, TryStreamExt, stream};
-use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey};
+use object_store::aws::AmazonS3;
 use object_store::path::Path as Key;
-use object_store::{ObjectStore, ObjectStoreExt, RetryConfig};
+use object_store::{BackoffConfig, ObjectStore, ObjectStoreExt, RetryConfig};
 use tokio::runtime::{Builder, Runtime};
-use ureq::http::Uri;
 
+use crate::backup::parallel;
 use crate::error::ClientError;
 use crate::error::target::TargetError;
 
+mod variables;
 mod transport;
 pub(super) mod transfer;
 
-/// How often a failed request is repeated.
-const RETRIES_MAX: usize = 5;
+/// How long a command repeats a failed request. Amazon refuses a request 15 minutes after it was signed.
+pub(super) const RETRY_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// The time after which a failed request is not repeated any more.
-const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
+/// The longest wait before a request is repeated.
+const BACKOFF_MAX: Duration = Duration::from_secs(10);
 
 /// An object or a prefix in a bucket. Its methods take names below that, or `""` for the object itself.
 pub(super) struct S3 {
@@ -33,20 +33,19 @@ pub(super) struct S3 {
 
 impl S3 {
     /// The location that an `s3://` address names, or `None` for any other path. It sends no request.
-    pub(super) fn of(path: &Path) -> Result<Option<Self>, ClientError> {
+    pub(super) fn of(path: &Path, retry_timeout: Duration) -> Result<Option<Self>, ClientError> {
         let Some(address) = path.to_str().and_then(|path| path.strip_prefix("s3://")) else {
             return Ok(None);
         };
         let (bucket, key) = parse(address)?;
         let address = format!("s3://{}", address.trim_end_matches('/'));
-        let retry = RetryConfig {
-            max_retries: RETRIES_MAX,
-            retry_timeout: RETRY_TIMEOUT,
-            ..RetryConfig::default()
-        };
-        let builder = AmazonS3Builder::from_env().with_bucket_name(bucket).with_retry(retry);
-        check_endpoints(&builder)?;
-        let store = builder.with_http_connector(transport::Transport::new()?).build();
+        let backoff = BackoffConfig { max_backoff: BACKOFF_MAX, ..BackoffConfig::default() };
+        let retry = RetryConfig { backoff, max_retries: usize::MAX, retry_timeout };
+        let variables = variables::Variables::of_process();
+        // Not all stores can delete several objects with one request.
+        let builder = variables.builder()?.with_disable_bulk_delete(true);
+        let builder = builder.with_bucket_name(bucket).with_retry(retry);
+        let store = builder.with_http_connector(transport::Transport::new(variables)?).build();
         let store = store.map_err(failed(format!("use {address}")))?;
         // Requests block the threads of their callers. The worker only runs the timers between retries.
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_time().build();
@@ -70,6 +69,29 @@ impl S3 {
         Ok(found.map(|object| object.size).filter(|&size| size > 0))
     }
 
+    /// Like [`Self::size`], for an address that may be a prefix. A policy for `likes/*` forbids to look up `likes` itself.
+    pub(super) fn size_unless_prefix(&self) -> Result<Option<u64>, ClientError> {
+        match self.size() {
+            Err(error)
+                if is_denied(&error) && (!self.list("")?.is_empty() || !self.is_listed()) =>
+            {
+                Ok(None)
+            }
+            result => result,
+        }
+    }
+
+    /// Whether the prefix above may be listed, and has the object.
+    fn is_listed(&self) -> bool {
+        let mut parts = Vec::from_iter(self.key.parts());
+        parts.pop();
+        let listed =
+            self.runtime.block_on(self.store.list_with_delimiter(Some(&Key::from_iter(parts))));
+        listed.is_ok_and(|listed| {
+            listed.objects.iter().any(|it| it.location == self.key && it.size > 0)
+        })
+    }
+
     /// The names of the prefixes and objects directly below `folder`.
     pub(super) fn list(&self, folder: &str) -> Result<Vec<String>, ClientError> {
         let listed = self.runtime.block_on(self.store.list_with_delimiter(Some(&self.at(folder))));
@@ -91,12 +113,14 @@ impl S3 {
         written.map(drop).map_err(self.failed("write", name))
     }
 
-    /// Deletes objects in `folder`, up to a thousand with each request.
+    /// Deletes objects in `folder`, a few at a time.
     pub(super) fn delete(&self, folder: &str, names: &[String]) -> Result<(), ClientError> {
-        let keys =
-            Vec::from_iter(names.iter().map(|name| Ok(self.at(&format!("{folder}/{name}")))));
-        let deleted = self.store.delete_stream(stream::iter(keys).boxed());
-        let deleted = self.runtime.block_on(deleted.try_for_each(|_| async { Ok(()) }));
+        let delete = |name: &String| {
+            optional(
+                self.runtime.block_on(self.store.delete(&self.at(&format!("{folder}/{name}")))),
+            )
+        };
+        let deleted = parallel::map(names, &delete).try_for_each(|result| result.map(drop));
         deleted.map_err(self.failed("delete", folder))
     }
 
@@ -131,22 +155,10 @@ fn parse(address: &str) -> Result<(&str, Key), ClientError> {
     Ok((bucket, key))
 }
 
-/// Refuses endpoints that the library would panic at, or show with their password.
-fn check_endpoints(builder: &AmazonS3Builder) -> Result<(), ClientError> {
-    for (variable, key) in [
-        ("AWS_ENDPOINT_URL", AmazonS3ConfigKey::Endpoint),
-        ("AWS_ENDPOINT_URL_S3", AmazonS3ConfigKey::S3Endpoint),
-    ] {
-        let Some(url) = builder.get_config_value(&key) else { continue };
-        let is_http =
-            url.parse().is_ok_and(|url: Uri| matches!(url.scheme_str(), Some("http" | "https")));
-        if !is_http || url.contains('@') {
-            return Err(ClientError::Usage(format!(
-                "invalid {variable}; use a URL without credentials, such as https://s3.example.org:9000"
-            )));
-        }
-    }
-    Ok(())
+/// Whether S3 has refused access to an object.
+pub(super) fn is_denied(error: &ClientError) -> bool {
+    let ClientError::Target(TargetError::S3 { source, .. }) = error else { return false };
+    matches!(**source, object_store::Error::PermissionDenied { .. })
 }
 
 fn optional<T>(result: object_store::Result<T>) -> object_store::Result<Option<T>> {
@@ -172,18 +184,6 @@ mod tests {
         for address in ["", "/a", "b/a//c", "b/../c", "id:hunter2@b/a", "host:9000/b"] {
             let error = parse(address).unwrap_err().to_string();
             assert!(error.starts_with("invalid") && !error.contains("hunter2"), "{error}");
-        }
-    }
-
-    #[test]
-    fn an_endpoint_is_an_http_url_without_credentials() {
-        let check = |url| check_endpoints(&AmazonS3Builder::new().with_endpoint(url));
-        assert!(check("http://127.0.0.1:9000").is_ok());
-        for url in
-            ["", "localhost:9000", "ftp://localhost", "http://a b", "http://id:hunter2@localhost"]
-        {
-            let error = check(url).unwrap_err().to_string();
-            assert!(error.contains("AWS_ENDPOINT_URL") && !error.contains("hunter2"), "{error}");
         }
     }
 }

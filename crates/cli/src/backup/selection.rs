@@ -1,27 +1,20 @@
 //! The pieces of a target that a restore needs for the state at some time.
 
-use std::thread;
-
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use likewise_api::wording::counted;
 use likewise_state::entry::Entry;
 use likewise_state::floor::{Floor, is_closed};
 use likewise_state::value::Value;
 use serde_json::json;
 
+use crate::backup::catalog::{AGE_EXPECTED_MAX, Catalog};
+use crate::backup::parallel;
 use crate::backup::piece::Piece;
-use crate::backup::series::{Series, SeriesName};
+use crate::backup::series::Series;
 use crate::backup::target::Target;
 use crate::error::ClientError;
-use crate::error::target::TargetError;
 use crate::output::note;
 use crate::transfer::progress;
-
-/// How many pieces are fetched at once, and held in memory. Most are so small that the round trip is all their cost.
-const PIECES_IN_FLIGHT_MAX: usize = 8;
-
-/// A restore point that is this much older than `--until` gets a warning. An idle follower writes one each minute.
-const AGE_EXPECTED_MAX: SignedDuration = SignedDuration::from_mins(2);
 
 pub(super) struct Selection<'a> {
     /// The pieces of one series up to the requested time.
@@ -36,19 +29,20 @@ impl<'a> Selection<'a> {
     /// Selects the state at `until` or the latest one, and checks that none of its pieces is missing.
     pub(super) fn of(
         target: &'a Target,
+        cluster: Option<u64>,
         until: Option<Timestamp>,
         repeats_erasures: bool,
     ) -> Result<Self, ClientError> {
         let end = until.unwrap_or(Timestamp::MAX);
-        let Some(mut state) = Series::latest(target, end)? else {
-            return Err(why_none(target, end)?.into());
-        };
+        let catalog = Catalog::read(target)?;
+        let (cluster, state) = catalog.choose(cluster, end)?;
+        let mut state = state.clone();
         state.check(end)?;
         state.pieces.retain(|piece| piece.time <= end);
         let point = state.point(end).expect("the latest series has a restore point");
         let mut later = None;
         if until.is_some() && repeats_erasures {
-            later = Series::latest(target, Timestamp::MAX)?;
+            later = catalog.latest(Some(cluster)).cloned();
         }
         if let Some(later) = &mut later {
             later.check(Timestamp::MAX)?;
@@ -100,16 +94,6 @@ impl<'a> Selection<'a> {
     }
 }
 
-/// Why a target has no restore point up to `until`.
-fn why_none(target: &Target, until: Timestamp) -> Result<TargetError, ClientError> {
-    for name in SeriesName::all(target)? {
-        if let Some(earliest) = Series::list(target, name)?.points().next() {
-            return Ok(TargetError::TooEarly { target: target.to_string(), until, earliest });
-        }
-    }
-    Ok(TargetError::Empty { target: target.to_string() })
-}
-
 /// Whether an entry says that a user is erased, or was erased and then reopened.
 const fn is_erasure(entry: Entry<'_>, value: Value) -> bool {
     let is_of_user = matches!(entry, Entry::Floor(Floor::User(_) | Floor::Pseudonym(..)));
@@ -121,23 +105,13 @@ fn read(
     mut visit: impl FnMut(Entry<'_>, Value) -> Result<(), ClientError>,
 ) -> Result<(), ClientError> {
     let bar = progress(None);
-    let read = series.pieces.chunks(PIECES_IN_FLIGHT_MAX).try_for_each(|pieces| {
-        pieces.iter().zip(fetch(series, pieces)).try_for_each(|(piece, bytes)| {
-            let bytes = bytes?;
-            bar.inc(bytes.len() as u64);
-            series.for_each_entry(piece, &bytes, &mut visit)
-        })
+    let fetch = |piece: &Piece| series.read(piece);
+    let mut fetched = series.pieces.iter().zip(parallel::map(&series.pieces, &fetch));
+    let read = fetched.try_for_each(|(piece, bytes)| {
+        let bytes = bytes?;
+        bar.inc(bytes.len() as u64);
+        series.for_each_entry(piece, &bytes, &mut visit)
     });
     bar.finish_and_clear();
     read
-}
-
-fn fetch(series: &Series<'_>, pieces: &[Piece]) -> Vec<Result<Vec<u8>, ClientError>> {
-    thread::scope(|scope| {
-        let threads = Vec::from_iter(pieces.iter().map(|piece| scope.spawn(|| series.read(piece))));
-        threads
-            .into_iter()
-            .map(|thread| thread.join().expect("a panic aborts the process"))
-            .collect()
-    })
 }

@@ -7,15 +7,20 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use jiff::{SignedDuration, Timestamp};
+use likewise_backup::origin::Origin;
 use likewise_backup::reader::{Content, Part};
 use likewise_state::entry::Entry;
 use likewise_state::value::Value;
 
 use crate::backup::piece::{Piece, compact, id_of};
 use crate::backup::restore::for_each_part;
+use crate::backup::s3::is_denied;
 use crate::backup::target::Target;
 use crate::error::ClientError;
 use crate::error::target::TargetError;
+
+/// After so many unreadable pieces at the end of a series, its origin counts as unknown.
+const UNREADABLE_PIECES_MAX: usize = 8;
 
 /// The folder of a series, such as `20260301T081500.123Z_9f2c41e0`. Names are ordered by time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,6 +37,17 @@ pub(super) struct Series<'a> {
     pub(super) name: SeriesName,
     /// Ordered by time.
     pub(super) pieces: Vec<Piece>,
+}
+
+/// What a piece says besides its entries.
+#[derive(Clone, Default)]
+pub(super) struct Ending {
+    /// The cursor that continues after the piece.
+    pub(super) cursor: String,
+    /// The default if the piece records none.
+    pub(super) origin: Origin,
+    /// The name of the node that the follower has read from.
+    pub(super) node: String,
 }
 
 impl SeriesName {
@@ -72,21 +88,6 @@ impl<'a> Series<'a> {
         let mut second = list()?;
         second.pieces.retain(|piece| piece.time <= first.end());
         Ok(second)
-    }
-
-    /// The series with the latest restore point up to `until`.
-    pub(super) fn latest(
-        target: &'a Target,
-        until: Timestamp,
-    ) -> Result<Option<Self>, ClientError> {
-        let mut latest: Option<Self> = None;
-        for name in SeriesName::all(target)?.into_iter().filter(|name| name.begun <= until) {
-            let series = Self::list(target, name)?;
-            if series.point(until) > latest.as_ref().and_then(|latest| latest.point(until)) {
-                latest = Some(series);
-            }
-        }
-        Ok(latest)
     }
 
     /// The times of the restore points, the oldest first. There is none before the full backup is complete.
@@ -146,14 +147,29 @@ impl<'a> Series<'a> {
         })
     }
 
-    /// The cursor that continues after a piece.
-    pub(super) fn cursor(&self, piece: &Piece) -> Result<String, ClientError> {
-        let mut cursor = String::new();
+    pub(super) fn ending(&self, piece: &Piece) -> Result<Ending, ClientError> {
+        let mut ending = Ending::default();
         for_each_part(&format!("{self}/{piece}"), &mut &self.read(piece)?[..], |part: Part| {
-            cursor.push_str(part.cursor().unwrap_or_default());
+            if let Content::Header(header) = &part.content {
+                ending.node.clone_from(&header.node);
+            }
+            ending.cursor.push_str(part.cursor().unwrap_or_default());
+            ending.origin = part.origin().unwrap_or_default();
             Ok(())
         })?;
-        Ok(cursor)
+        Ok(ending)
+    }
+
+    /// The ending of the last piece, or of an earlier one if that is damaged or was moved to an archive.
+    pub(super) fn last_readable(&self) -> Result<Option<Ending>, ClientError> {
+        for piece in self.pieces.iter().rev().take(UNREADABLE_PIECES_MAX) {
+            match self.ending(piece) {
+                Err(ClientError::Target(TargetError::Broken { .. })) => {}
+                Err(error) if is_denied(&error) => {}
+                result => return result.map(Some),
+            }
+        }
+        Ok(None)
     }
 
     /// Deletes the pieces, and what killed followers have left of others. The last go first, so that an interruption

@@ -9,11 +9,13 @@ use likewise_backup::reader::{Content, Reader};
 use serde_json::{Value, json};
 
 use crate::args::backup::BackupArgs;
+use crate::backup::anonymous::Anonymous;
 use crate::backup::follow;
 use crate::backup::keep::PendingFile;
 use crate::backup::restore::check;
-use crate::backup::s3::S3;
 use crate::backup::s3::transfer::Upload;
+use crate::backup::s3::{RETRY_TIMEOUT, S3};
+use crate::backup::spool::Spool;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::output::print;
@@ -32,7 +34,7 @@ pub(crate) fn run(args: &BackupArgs) -> Result<(), ClientError> {
     if is_dash(&args.file) {
         return to_standard_output(&client);
     }
-    let (header, footer) = match S3::of(&args.file)? {
+    let (header, footer) = match S3::of(&args.file, RETRY_TIMEOUT)? {
         Some(s3) => to_s3(&client, &s3, args.force)?,
         None => to_file(&client, args)?,
     };
@@ -85,21 +87,25 @@ fn to_standard_output(client: &Client) -> Result<(), ClientError> {
     output.flush().map_err(failed())
 }
 
-/// Checks a backup while passing it to `write`.
+/// Checks a backup, and passes it to `write`, which may be slow.
 fn download(
     client: &Client,
-    mut write: impl FnMut(&[u8]) -> Result<(), ClientError>,
+    write: impl FnMut(&[u8]) -> Result<(), ClientError>,
 ) -> Result<(Header, Footer), ClientError> {
     let mut input = client.stream("/v1/backup")?;
     let (bar, mut reader, mut header) = (progress(None), Reader::default(), Header::default());
-    let mut wrong = None;
+    let (mut wrong, mut spool, mut anonymous) = (None, Spool::new(write), Anonymous::default());
     copy(client, &mut input, &bar, |piece| {
-        wrong = wrong.take().or_else(|| read_on(&mut reader, piece, &mut header).err());
-        write(piece)
+        wrong =
+            wrong.take().or_else(|| read_on(&mut reader, piece, &mut header, &mut anonymous).err());
+        spool.write(piece)
     })?;
     bar.finish_and_clear();
     let footer = wrong.map_or_else(|| reader.finish(), Err);
-    Ok((header, footer.map_err(|error| incomplete(client, &error))?))
+    let footer = footer.map_err(|error| incomplete(client, &error))?;
+    spool.drain()?;
+    anonymous.remind();
+    Ok((header, footer))
 }
 
 fn incomplete(client: &Client, error: &BackupError) -> ClientError {
@@ -111,9 +117,15 @@ pub(crate) fn unread(file: &str) -> impl FnOnce(io::Error) -> ClientError + use<
     ClientError::file(format!("read {file}"))
 }
 
-fn read_on(reader: &mut Reader, piece: &[u8], header: &mut Header) -> Result<(), BackupError> {
+fn read_on(
+    reader: &mut Reader,
+    piece: &[u8],
+    header: &mut Header,
+    anonymous: &mut Anonymous,
+) -> Result<(), BackupError> {
     reader.push(piece);
     while let Some(part) = reader.next_part()? {
+        anonymous.look_into(&part.content);
         if let Content::Header(found) = part.content {
             *header = found;
         }

@@ -5,6 +5,7 @@ use std::fs::DirBuilder;
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use crate::backup::keep::PendingFile;
 use crate::backup::s3::S3;
@@ -21,8 +22,8 @@ pub(super) enum Target {
 
 impl Target {
     /// The target at a path or an `s3://` address. A folder is created if it does not exist.
-    pub(super) fn create(path: &Path) -> Result<Self, ClientError> {
-        if let Some(s3) = S3::of(path)? {
+    pub(super) fn create(path: &Path, retry_timeout: Duration) -> Result<Self, ClientError> {
+        if let Some(s3) = S3::of(path, retry_timeout)? {
             return Ok(Self::S3(Box::new(s3)));
         }
         create_folder(path)?;

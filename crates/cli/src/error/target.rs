@@ -33,6 +33,26 @@ pub enum TargetError {
         /// The time of the oldest state.
         earliest: Timestamp,
     },
+    /// The target has series of clusters that ran at the same time, or none of the requested cluster.
+    #[error("{target} has {problem}; choose one of these:{choices}")]
+    WhichCluster {
+        /// The target.
+        target: String,
+        /// Why the user must choose.
+        problem: String,
+        /// A line for each cluster.
+        choices: String,
+    },
+    /// The nodes are not those that a series is from.
+    #[error(
+        "the node at {url} is not of the cluster that wrote the series {series}; check --url, or wait for a new full backup if you have replaced the cluster"
+    )]
+    OtherCluster {
+        /// The URL of the node.
+        url: String,
+        /// The name of the series.
+        series: String,
+    },
     /// A piece is missing or damaged.
     #[error(
         "the piece {piece} is {problem}; put it back from a copy, or restore what precedes it with \

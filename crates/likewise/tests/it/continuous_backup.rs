@@ -13,6 +13,10 @@ use crate::cli::{output, run, run_with_input};
 mod follower;
 mod damage;
 mod shards;
+mod clusters;
+mod clocks;
+mod scripts;
+mod stores;
 
 /// A node with a data folder, and a target that does not exist yet.
 struct Site {

@@ -11,8 +11,8 @@ const PREFIXES: [&str; 2] = ["likewise_", "process_"];
 /// Keywords that precede a list of labels.
 const LISTS: [&str; 4] = ["by", "without", "on", "ignoring"];
 
-/// Labels that Prometheus adds to every metric.
-const OF_TARGETS: [&str; 2] = ["job", "instance"];
+/// Labels that Prometheus adds to every metric. It adds `namespace` only in Kubernetes.
+const OF_TARGETS: [&str; 3] = ["job", "instance", "namespace"];
 
 /// The names in a query.
 #[derive(Debug, Default, PartialEq, Eq)]

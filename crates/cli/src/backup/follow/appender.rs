@@ -5,12 +5,15 @@ use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 use likewise_api::headers::{MORE, NEXT, REPLAYING, UNAVAILABLE};
+use likewise_backup::origin::Origin;
 use likewise_backup::reader::Content;
 use likewise_backup::writer::Writer;
 
 use super::{Follower, is_invalid, log};
 use crate::args::backup::FollowArgs;
-use crate::backup::piece::{Piece, id_of};
+use crate::backup::anonymous::{Anonymous, REMINDER};
+use crate::backup::members::Members;
+use crate::backup::piece::{Piece, id_of, is_future, millisecond};
 use crate::backup::restore::for_each_part;
 use crate::backup::series::{Series, SeriesName};
 use crate::client::encoded;
@@ -39,6 +42,9 @@ const START: &str = "start";
 /// The end of a series.
 pub(super) struct Appender {
     pub(super) series: SeriesName,
+    origin: Origin,
+    /// Whether the node that has answered last is of another cluster.
+    pub(super) is_foreign: bool,
     last: Option<Piece>,
     /// The cursor of the last piece, or one that only empty pages lead to from there.
     cursor: String,
@@ -53,6 +59,7 @@ pub(super) struct Appender {
 pub(super) struct Draft {
     bytes: Vec<u8>,
     entries: u64,
+    anonymous: Anonymous,
     /// When its last page had arrived.
     time: Timestamp,
     /// The headers of its last page.
@@ -64,21 +71,37 @@ pub(super) struct Draft {
 
 impl Appender {
     /// A new series.
-    pub(super) fn begin() -> Self {
+    pub(super) fn begin(origin: Origin) -> Self {
         let begun = millisecond(Timestamp::now().as_millisecond());
         let series = SeriesName { begun, random: RandomState::new().hash_one(()) as u32 };
-        Self { series, last: None, cursor: START.into(), written: None, unavailable: String::new() }
+        Self::after(series, origin, None, START.into())
+    }
+
+    const fn after(
+        series: SeriesName,
+        origin: Origin,
+        last: Option<Piece>,
+        cursor: String,
+    ) -> Self {
+        Self {
+            series,
+            origin,
+            is_foreign: false,
+            last,
+            cursor,
+            written: None,
+            unavailable: String::new(),
+        }
     }
 
     /// Continues after the last piece. `None` if the series is broken.
-    pub(super) fn resume(series: &Series<'_>) -> Result<Option<Self>, ClientError> {
+    pub(super) fn resume(series: &Series<'_>, origin: Origin) -> Result<Option<Self>, ClientError> {
         let Some(&last) = series.pieces.last() else { return Ok(None) };
         let checked = series.check(Timestamp::MAX).map_err(ClientError::from);
-        match checked.and_then(|()| series.cursor(&last)) {
-            Ok(cursor) => {
+        match checked.and_then(|()| series.ending(&last)) {
+            Ok(ending) => {
                 log(format!("continuing {series} from {:.3}", last.time));
-                let (series, unavailable) = (series.name, String::new());
-                Ok(Some(Self { series, last: Some(last), cursor, written: None, unavailable }))
+                Ok(Some(Self::after(series.name, origin, Some(last), ending.cursor)))
             }
             Err(error @ ClientError::Target(TargetError::Broken { .. })) => {
                 log(format!("a new full backup is needed: {error}"));
@@ -88,21 +111,33 @@ impl Appender {
         }
     }
 
+    /// Whether it has times of the future. Its further pieces must come after those, so their times are wrong too.
+    pub(super) fn is_ahead(&self) -> bool {
+        self.last.is_some_and(|last| is_future(last.time))
+    }
+
     /// Reads pages until the feed has no more, the piece is full or `--interval` has passed. `None` if the cluster does
     /// not accept the cursor, which ends the series.
     pub(super) fn fetch(
-        &self,
+        &mut self,
         nodes: &mut Failover,
         settings: &FollowArgs,
     ) -> Result<Option<Draft>, ClientError> {
         let started = Instant::now();
         let mut draft = Draft { cursor: self.cursor.clone(), ..Draft::default() };
-        let mut writer = None;
+        let (mut writer, mut checked) = (None, String::new());
         loop {
             let (after, patience) = (encoded(&draft.cursor), settings.patience.as_millis());
             let path =
                 format!("/v1/backup?after={after}&limit={PAGE_ENTRIES}&patience={patience}ms");
-            match nodes.get(&path, Duration::ZERO) {
+            let page = nodes.get(&path, Duration::ZERO).and_then(|page| {
+                if page.url != checked {
+                    self.check_cluster(Members::ask(nodes)?)?;
+                    checked.clone_from(&page.url);
+                }
+                Ok(page)
+            });
+            match page {
                 Ok(page) => draft.add(&mut writer, &page)?,
                 // The pages so far may be the last that the cluster gives. The next fetch reports the error.
                 Err(_) if writer.is_some() => break,
@@ -119,8 +154,18 @@ impl Appender {
         }
         let writer = writer.expect("a page has a header");
         let ended = draft.time.as_millisecond().unsigned_abs();
-        draft.bytes.extend(writer.finish_with_cursor(ended, &draft.cursor));
+        draft.bytes.extend(writer.finish_piece(ended, &draft.cursor, &self.origin));
         Ok(Some(draft))
+    }
+
+    /// Fails unless one of the members was a member before. A copy of the cluster would accept the cursor too.
+    fn check_cluster(&mut self, Members { url, ids, .. }: Members) -> Result<(), ClientError> {
+        self.is_foreign = !ids.iter().any(|id| self.origin.nodes.contains(id));
+        if self.is_foreign {
+            return Err(TargetError::OtherCluster { url, series: self.series.to_string() }.into());
+        }
+        self.origin.nodes = ids;
+        Ok(())
     }
 
     /// Writes the piece unless it says nothing new, and returns how long to wait from the start of its fetch.
@@ -147,6 +192,9 @@ impl Appender {
             follower.target.write(&self.series.to_string(), &piece.to_string(), draft.bytes)?;
             follower.metrics.count_piece(&piece, bytes);
             (self.last, self.written) = (Some(piece), Some(Instant::now()));
+        }
+        if draft.anonymous.0 {
+            follower.reminder.call_once(|| log(REMINDER));
         }
         if draft.unavailable != self.unavailable {
             log(match draft.unavailable.as_str() {
@@ -185,6 +233,7 @@ impl Draft {
         self.time = Timestamp::now();
         self.unavailable = header(UNAVAILABLE).unwrap_or_default().to_owned();
         for_each_part(&format!("from {}", page.url), &mut &page.body[..], |part| {
+            self.anonymous.look_into(&part.content);
             match (part.content, writer.as_mut()) {
                 (Content::Header(header), None) => {
                     let (begun, bytes) = Writer::begin(&header);
@@ -201,8 +250,4 @@ impl Draft {
             Ok(())
         })
     }
-}
-
-fn millisecond(since_1970: i64) -> Timestamp {
-    Timestamp::from_millisecond(since_1970).unwrap_or(Timestamp::MAX)
 }

@@ -3,10 +3,13 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 
 use super::appender::Appender;
 use super::{Failures, Follower, log, sample};
+use crate::backup::catalog::{Catalog, Cluster};
+use crate::backup::members::Members;
+use crate::backup::piece::is_future;
 use crate::backup::series::{Series, SeriesName};
 use crate::client::failover::Failover;
 use crate::error::ClientError;
@@ -24,28 +27,31 @@ const EXPIRY_INTERVAL: Duration = Duration::from_secs(600);
 pub(super) struct FullBackups {
     follower: Arc<Follower>,
     nodes: Failover,
-    /// The latest series whose full backup is complete.
+    /// The latest series of this cluster whose full backup is complete.
     complete: Option<SeriesName>,
     /// Whether it has lost pieces.
     is_broken: bool,
     /// The series whose full backup is being written.
     next: Option<Appender>,
+    /// The series whose likes the cluster must have for that one.
+    reference: Option<SeriesName>,
 }
 
 impl FullBackups {
     /// Continues a full backup that an earlier process has begun, if there is one.
     pub(super) fn new(
         follower: Arc<Follower>,
-        complete: Option<SeriesName>,
+        catalog: &Catalog<'_>,
+        members: &Members,
     ) -> Result<Self, ClientError> {
+        let own = catalog.own(members);
+        let complete = own.and_then(Cluster::latest).map(|(_, series)| series.name);
         let mut next = None;
-        if let Some(newest) =
-            SeriesName::all(&follower.target)?.pop().filter(|&it| Some(it) > complete)
+        if let Some(own) = own
+            && let Some((era, newest)) = own.series.iter().max_by_key(|(era, it)| (*era, it.name))
+            && newest.points().next().is_none()
         {
-            let series = Series::list(&follower.target, newest)?;
-            if series.points().next().is_none() {
-                next = Appender::resume(&series)?;
-            }
+            next = Appender::resume(newest, own.origin(*era, members))?;
         }
         Ok(Self {
             nodes: Failover::of(&follower.node)?,
@@ -53,6 +59,7 @@ impl FullBackups {
             complete,
             is_broken: false,
             next,
+            reference: reference(catalog, members),
         })
     }
 
@@ -94,21 +101,28 @@ impl FullBackups {
         let next = match &mut self.next {
             Some(next) => next,
             None => {
-                sample::compare(follower, &mut self.nodes, self.complete)?;
-                let next = self.next.insert(Appender::begin());
+                let members = Members::ask(&mut self.nodes)?;
+                let catalog = Catalog::read(&follower.target)?;
+                self.reference = reference(&catalog, &members);
+                sample::compare(follower, &mut self.nodes, self.reference)?;
+                let next = self.next.insert(Appender::begin(catalog.next_origin(&members)));
                 log(format!("beginning the full backup {}/{}", follower.target, next.series));
                 next
             }
         };
-        let Some(draft) = next.fetch(&mut self.nodes, &follower.settings)? else {
-            self.next = None;
-            return Ok(POLL_INTERVAL);
+        let draft = match next.fetch(&mut self.nodes, &follower.settings) {
+            Ok(Some(draft)) => draft,
+            Err(error) if !next.is_foreign => return Err(error),
+            ended => {
+                self.next = None;
+                return ended.map(|_| POLL_INTERVAL);
+            }
         };
         if !draft.is_point() {
             return next.store(draft, follower);
         }
         // Again, because the cluster may have been replaced during the replay.
-        sample::compare(follower, &mut self.nodes, self.complete)?;
+        sample::compare(follower, &mut self.nodes, self.reference)?;
         next.store(draft, follower)?;
         let series = next.series;
         *follower.current.lock() = self.next.take();
@@ -122,7 +136,7 @@ impl FullBackups {
         let due = ago(self.follower.settings.full_every);
         self.is_broken
             || self.complete.is_none_or(|series| series.begun <= due)
-            || self.follower.current.lock().is_none()
+            || self.follower.current.lock().as_ref().is_none_or(|it| it.is_foreign || it.is_ahead())
     }
 
     /// Deletes the series that ended more than `--keep` ago, but only if a later one is complete and has all its pieces.
@@ -137,23 +151,65 @@ impl FullBackups {
             log(format!("a new full backup is needed: {complete} has lost pieces"));
             return Ok(());
         };
-        let limit = point.min(ago(self.follower.settings.keep));
+        let keep = self.follower.settings.keep;
+        let (limit, complete) = (point.min(ago(keep)), complete.name);
         let next = self.next.as_ref().map(|next| next.series);
-        for name in SeriesName::all(target)? {
-            if name.begun >= limit || name == complete.name || Some(name) == next {
-                continue;
+        let is_spare = |name| name != complete && Some(name) != next;
+        // The catalog takes many more requests than this search, which seldom finds anything.
+        let mut has_candidate = false;
+        for name in SeriesName::all(target)?.into_iter().filter(|&name| is_spare(name)) {
+            if name.begun < limit || is_future(name.begun) {
+                let end = Series::list(target, name)?.end();
+                has_candidate |= end < limit || is_future(end);
             }
-            let series = Series::list(target, name)?;
-            if series.end() < limit {
-                series.delete()?;
-                // Some servers list a prefix for a while after its last object is gone.
-                if !series.pieces.is_empty() {
-                    log(format!("deleted {series}, which ended at {:.3}", series.end()));
-                }
+        }
+        if !has_candidate {
+            return Ok(());
+        }
+        // The clock of a node must agree, because a follower whose clock is ahead would delete all older series.
+        let clock = Members::ask(&mut self.nodes)?.clock;
+        let clock = clock.and_then(|it| it.checked_add(SignedDuration::from_secs(1)).ok());
+        let limit =
+            clock.map_or(limit, |it| limit.min(it.checked_sub(keep).unwrap_or(Timestamp::MIN)));
+        let catalog = Catalog::read(target)?;
+        for series in expired(&catalog, complete, limit).filter(|it| is_spare(it.name)) {
+            series.delete()?;
+            // Some servers list a prefix for a while after its last object is gone.
+            if !series.pieces.is_empty() {
+                log(format!("deleted {series}, which ended at {:.3}", series.end()));
             }
         }
         Ok(())
     }
+}
+
+/// The series that ended before `limit`, apart from those of rivals of the cluster that `complete` is from. A series that
+/// claims to end in the future has ended when a later era began.
+fn expired<'a>(
+    catalog: &'a Catalog<'a>,
+    complete: SeriesName,
+    limit: Timestamp,
+) -> impl Iterator<Item = &'a Series<'a>> {
+    let own = catalog
+        .clusters
+        .iter()
+        .find(|it| it.series.iter().any(|(_, series)| series.name == complete));
+    let clusters =
+        catalog.clusters.iter().filter(move |it| own.is_some_and(|own| !own.is_rival(it)));
+    clusters.flat_map(move |cluster| {
+        let begun = cluster.series.iter().filter(|(_, series)| series.name.begun < limit);
+        let era_at_limit = begun.map(|&(era, _)| era).max().unwrap_or_default();
+        let ended = cluster.series.iter().filter(move |(era, series)| {
+            series.end() < limit || (is_future(series.end()) && *era < era_at_limit)
+        });
+        ended.map(|(_, series)| series)
+    })
+}
+
+/// The latest series of the cluster, or else that of the cluster that it replaces.
+fn reference(catalog: &Catalog<'_>, members: &Members) -> Option<SeriesName> {
+    let own = catalog.own(members).and_then(Cluster::latest).map(|(_, series)| series);
+    own.or_else(|| catalog.latest(None)).map(|series| series.name)
 }
 
 fn ago(time: Duration) -> Timestamp {

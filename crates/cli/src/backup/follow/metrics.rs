@@ -16,7 +16,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 
 use super::log;
-use crate::backup::piece::Piece;
+use crate::backup::piece::{Piece, is_future};
 use crate::backup::series::Series;
 use crate::error::ClientError;
 
@@ -52,17 +52,20 @@ impl Metrics {
     }
 
     /// Takes the times from the target, so that a restart does not hide an old backup.
-    pub(super) fn resume(&self, latest: &Series<'_>) {
+    pub(super) fn resume(&self, latest: Option<&Series<'_>>) {
         let mut values = self.values.lock();
-        values.full = latest.points().next().unwrap_or_default();
-        values.point = latest.points().next_back().unwrap_or_default();
+        let points = || latest.into_iter().flat_map(Series::points).filter(|&it| !is_future(it));
+        values.full = points().next().unwrap_or_default();
+        values.point = points().next_back().unwrap_or_default();
     }
 
     pub(super) fn count_piece(&self, piece: &Piece, bytes: usize) {
         let mut values = self.values.lock();
         values.bytes += bytes as u64;
         if piece.is_point {
-            values.point = values.point.max(piece.time);
+            // A time of the future would hide later failures.
+            let time = values.point.max(piece.time);
+            values.point = if is_future(time) { Timestamp::now() } else { time };
         }
     }
 

@@ -1,38 +1,65 @@
 //! Sends the requests of `object_store` with `ureq`, which the program has anyway, and whose root certificates are
 //! compiled in. A request blocks its thread.
 
-use std::time::Duration;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use http_body_util::BodyExt;
+use md5::{Digest, Md5};
 use object_store::ClientOptions;
 use object_store::client::{
     HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpService,
 };
-use ureq::http::{Method, Request};
-use ureq::{Agent, AsSendBody};
+use parking_lot::Mutex;
+use ureq::http::{HeaderValue, Method, Request, StatusCode};
+use ureq::{Agent, AsSendBody, Proxy};
 
+use super::variables::Variables;
 use crate::client::trust::Trust;
 use crate::error::ClientError;
+use crate::output::note;
 
-/// How long opening a connection may take.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long finding the server may take, and how long opening a connection may take.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long the server may take to start its response.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
+/// How long a connection may be silent. A request has no other time limit, so a slow transfer goes on.
+const SILENCE_MAX: Duration = Duration::from_secs(20);
 
-/// How long a whole request may take: a part of an upload at 1 Mbit/s.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(150);
+/// The slowest upload, in bytes a second. Buffers and proxies can take a whole body at once, and the connection is then
+/// silent until they have passed it on.
+const UPLOAD_RATE_MIN: u32 = 16 << 10;
+
+/// After so many failures, a server that has never answered is not asked again, because its address is probably wrong.
+const FIRST_FAILURES_MAX: usize = 5;
+
+/// Failures that are retried are reported this often.
+const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The largest response in bytes, several times the largest piece. A longer one is an error.
 const RESPONSE_BYTES_MAX: u64 = 64 << 20;
 
-#[derive(Clone, Debug)]
-pub(super) struct Transport(Agent);
+#[derive(Clone)]
+pub(super) struct Transport {
+    agent: Agent,
+    variables: Arc<Variables>,
+}
+
+/// The requests to one server: S3, or the service for credentials.
+#[derive(Debug)]
+struct Server {
+    transport: Transport,
+    has_answered: AtomicBool,
+    failures: AtomicUsize,
+    warned: Mutex<Option<Instant>>,
+}
 
 impl Transport {
-    pub(super) fn new() -> Result<Self, ClientError> {
-        let bundle = std::env::var_os("AWS_CA_BUNDLE").filter(|file| !file.is_empty());
+    pub(super) fn new(variables: Variables) -> Result<Self, ClientError> {
+        let bundle = variables.get("AWS_CA_BUNDLE");
         let trust = bundle.map_or(Trust::PublicCas, |file| Trust::File(file.into()));
         let tls = trust.tls_config().map_err(|error| match error {
             ClientError::File { what, source } => {
@@ -44,43 +71,96 @@ impl Transport {
             .http_status_as_error(false)
             .max_redirects(0)
             .tls_config(tls)
-            .timeout_connect(Some(CONNECT_TIMEOUT))
-            .timeout_recv_response(Some(RESPONSE_TIMEOUT))
-            .timeout_global(Some(REQUEST_TIMEOUT));
-        Ok(Self(config.build().into()))
+            .timeout_resolve(Some(CONNECT_TIMEOUT))
+            .timeout_connect(Some(CONNECT_TIMEOUT));
+        Ok(Self { agent: config.build().into(), variables: Arc::new(variables) })
     }
 
-    fn send(&self, mut request: Request<impl AsSendBody>) -> Result<HttpResponse, ureq::Error> {
-        // Plain HTTP goes to a server nearby, or to the service for credentials. A proxy must see neither.
-        if request.uri().scheme_str() == Some("http") {
-            request = self.0.configure_request(request).proxy(None).build();
-        }
-        let (head, body) = self.0.run(request)?.into_parts();
+    fn send(
+        &self,
+        request: Request<impl AsSendBody>,
+        proxy: Option<Proxy>,
+        body_bytes: usize,
+    ) -> Result<ureq::http::Response<Vec<u8>>, ureq::Error> {
+        let silence = Some(SILENCE_MAX + Duration::from_secs(body_bytes as u64) / UPLOAD_RATE_MIN);
+        let request = self.agent.configure_request(request).proxy(proxy);
+        let request = request.timeout_per_read(silence).timeout_per_write(silence).build();
+        let (mut head, body) = self.agent.run(request)?.into_parts();
         let mut body = body.into_with_config().limit(RESPONSE_BYTES_MAX).read_to_vec()?;
         if !head.status.is_success() {
             body = reason(&String::from_utf8_lossy(&body)).into_bytes();
+            // Amazon reports a stalled upload with the status 400, which the library would not retry.
+            if body.starts_with(b"RequestTimeout") {
+                head.status = StatusCode::REQUEST_TIMEOUT;
+            }
         }
-        Ok(HttpResponse::from_parts(head, body.into()))
+        Ok(ureq::http::Response::from_parts(head, body))
+    }
+}
+
+impl std::fmt::Debug for Transport {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Transport").finish_non_exhaustive()
     }
 }
 
 impl HttpConnector for Transport {
     fn connect(&self, _: &ClientOptions) -> object_store::Result<HttpClient> {
-        Ok(HttpClient::new(self.clone()))
+        Ok(HttpClient::new(Server {
+            transport: self.clone(),
+            has_answered: AtomicBool::new(false),
+            failures: AtomicUsize::new(0),
+            warned: Mutex::new(None),
+        }))
+    }
+}
+
+impl Server {
+    /// Tells the user why nothing seems to happen.
+    fn warn(&self, problem: &str) {
+        let mut warned = self.warned.lock();
+        if warned.is_none_or(|warned| warned.elapsed() >= WARNING_INTERVAL) {
+            note(&format!("warning: a request to S3 is repeated: {problem}"));
+            *warned = Some(Instant::now());
+        }
     }
 }
 
 #[async_trait]
-impl HttpService for Transport {
+impl HttpService for Server {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        let (head, body) = request.into_parts();
+        let (mut head, body) = request.into_parts();
         let body = body.collect().await?.to_bytes();
+        // The library gives up at the kind `Unknown`. It retries `Request`, which is safe for all requests of this program.
+        let proxy = self.transport.variables.proxy(&head.uri);
+        let proxy = proxy.map_err(|error| HttpError::new(HttpErrorKind::Unknown, error))?;
+        if head.method == Method::PUT {
+            // Object Lock requires a checksum. Some stores refuse the newer ones, but all know this one.
+            let sum = HeaderValue::try_from(STANDARD.encode(Md5::digest(&body)));
+            head.headers.insert("content-md5", sum.expect("base64 is valid in a header"));
+        }
         let sent = match head.method {
-            Method::PUT | Method::POST => self.send(Request::from_parts(head, &body[..])),
-            _ => self.send(Request::from_parts(head, ())),
+            Method::PUT | Method::POST => {
+                self.transport.send(Request::from_parts(head, &body[..]), proxy, body.len())
+            }
+            _ => self.transport.send(Request::from_parts(head, ()), proxy, 0),
         };
-        // The library retries this kind, which is safe for all requests of this program.
-        sent.map_err(|error| HttpError::new(HttpErrorKind::Request, error))
+        let response = sent.map_err(|error| {
+            if self.has_answered.load(Ordering::Relaxed) {
+                self.warn(&error.to_string());
+            } else if self.failures.fetch_add(1, Ordering::Relaxed) + 1 >= FIRST_FAILURES_MAX {
+                return HttpError::new(HttpErrorKind::Unknown, error);
+            }
+            HttpError::new(HttpErrorKind::Request, error)
+        })?;
+        self.has_answered.store(true, Ordering::Relaxed);
+        let status = response.status();
+        if status.is_server_error()
+            || matches!(status, StatusCode::TOO_MANY_REQUESTS | StatusCode::REQUEST_TIMEOUT)
+        {
+            self.warn(&format!("{status} {:?}", String::from_utf8_lossy(response.body())));
+        }
+        Ok(response.map(Into::into))
     }
 }
 

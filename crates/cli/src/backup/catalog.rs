@@ -1,0 +1,206 @@
+//! The series of a target, sorted by the cluster that each is from.
+//!
+//! A cluster that began after another one had ended has replaced it. Clusters that ran at the same time are *rivals*,
+//! such as production and a staging copy with the same settings. No follower touches the series of a rival, and only
+//! the user can choose between rivals.
+
+use std::collections::BTreeSet;
+use std::fmt::Write;
+
+use jiff::{SignedDuration, Timestamp};
+use likewise_backup::origin::Origin;
+
+use crate::backup::members::Members;
+use crate::backup::piece::{is_future, millisecond};
+use crate::backup::series::{Ending, Series, SeriesName};
+use crate::backup::target::Target;
+use crate::error::ClientError;
+use crate::error::target::TargetError;
+
+/// The oldest that the last restore point before some time should be. An idle follower writes one each minute.
+pub(super) const AGE_EXPECTED_MAX: SignedDuration = SignedDuration::from_mins(2);
+
+pub(super) struct Catalog<'a> {
+    target: &'a Target,
+    pub(super) clusters: Vec<Cluster<'a>>,
+}
+
+/// The series of one cluster. Those that record no origin have the id 0 and the era 0.
+pub(super) struct Cluster<'a> {
+    pub(super) id: u64,
+    since: Timestamp,
+    nodes: BTreeSet<u64>,
+    /// The names of the nodes that the followers have read from.
+    names: BTreeSet<String>,
+    /// Each with its [era](Origin::era), ordered by name.
+    pub(super) series: Vec<(u64, Series<'a>)>,
+}
+
+impl<'a> Catalog<'a> {
+    /// Lists all series, and reads the last piece of each.
+    pub(super) fn read(target: &'a Target) -> Result<Self, ClientError> {
+        let mut all = Vec::new();
+        for name in SeriesName::all(target)? {
+            let series = Series::list(target, name)?;
+            all.push((series.last_readable()?, series));
+        }
+        // A series without a readable piece goes with its neighbor, so that a restore reports the damage.
+        let mut ending = all.iter().find_map(|(ending, _)| ending.clone()).unwrap_or_default();
+        let mut catalog = Self { target, clusters: Vec::new() };
+        for (own, series) in all {
+            ending = own.unwrap_or(ending);
+            catalog.add(series, &ending);
+        }
+        Ok(catalog)
+    }
+
+    fn add(&mut self, series: Series<'a>, Ending { origin, node, .. }: &Ending) {
+        let begun = series.name.begun;
+        let is_same = |it: &Cluster<'_>| {
+            it.id == origin.cluster || it.has_any(&origin.nodes, std::slice::from_ref(node))
+        };
+        let index = self.clusters.iter().position(is_same).unwrap_or(self.clusters.len());
+        if index == self.clusters.len() {
+            let since = if origin.since == 0 {
+                begun
+            } else {
+                begun.min(millisecond(origin.since.cast_signed()))
+            };
+            let (nodes, names) = (BTreeSet::new(), BTreeSet::new());
+            self.clusters.push(Cluster {
+                id: origin.cluster,
+                since,
+                nodes,
+                names,
+                series: Vec::new(),
+            });
+        }
+        let cluster = &mut self.clusters[index];
+        cluster.nodes.extend(&origin.nodes);
+        cluster.names.insert(node.clone());
+        cluster.series.push((origin.era, series));
+    }
+
+    /// The cluster that these nodes are, if it has series.
+    pub(super) fn own(&self, members: &Members) -> Option<&Cluster<'a>> {
+        self.clusters.iter().find(|cluster| cluster.has_any(&members.ids, &members.names))
+    }
+
+    /// The origin of a series that these nodes begin now.
+    pub(super) fn next_origin(&self, members: &Members) -> Origin {
+        let Some(own) = self.own(members) else {
+            // Two followers that begin at once choose the same id.
+            let cluster = members.ids.iter().copied().min().unwrap_or_default();
+            let since = Timestamp::now().as_millisecond().cast_unsigned();
+            return Origin { cluster, since, era: 0, nodes: members.ids.clone() };
+        };
+        let (era, end) = own.end();
+        own.origin(era.saturating_add(is_future(end).into()), members)
+    }
+
+    /// The series with the latest restore point, among those of all clusters but the rivals of `of`.
+    pub(super) fn latest(&self, of: Option<&Cluster<'_>>) -> Option<&Series<'a>> {
+        let clusters = self.clusters.iter().filter(|it| !of.is_some_and(|of| of.is_rival(it)));
+        clusters
+            .filter_map(Cluster::latest)
+            .map(|(_, series)| series)
+            .max_by_key(|it| it.point(Timestamp::MAX))
+    }
+
+    /// The series to restore for the state at `until`, and its cluster: the one with this id, or else the latest one.
+    pub(super) fn choose(
+        &self,
+        id: Option<u64>,
+        until: Timestamp,
+    ) -> Result<(&Cluster<'a>, &Series<'a>), TargetError> {
+        let target = self.target.to_string();
+        let named =
+            Vec::from_iter(self.clusters.iter().filter(|it| id.is_none_or(|id| id == it.id)));
+        if let Some(id) = id.filter(|_| named.is_empty() && !self.clusters.is_empty()) {
+            let problem = format!("no series of the cluster {id:016x}");
+            return Err(TargetError::WhichCluster {
+                target,
+                problem,
+                choices: choices(self.clusters.iter()),
+            });
+        }
+        let states = Vec::from_iter(named.iter().filter_map(|&it| Some((it, it.at(until)?))));
+        let Some(&(cluster, series)) = states.iter().max_by_key(|(_, series)| series.point(until))
+        else {
+            let all = named.iter().flat_map(|it| &it.series).map(|(_, series)| series);
+            if let Some(earliest) = all.clone().filter_map(|it| it.points().next()).min() {
+                return Err(TargetError::TooEarly { target, until, earliest });
+            }
+            // A target that has lost pieces must not pass for one without a backup.
+            all.into_iter().try_for_each(|series| series.check(Timestamp::MAX))?;
+            return Err(TargetError::Empty { target });
+        };
+        let rivals =
+            Vec::from_iter(states.iter().map(|&(it, _)| it).filter(|it| it.is_rival(cluster)));
+        if !rivals.is_empty() {
+            let problem = "series of clusters that ran at the same time".to_owned();
+            let choices = choices(rivals.into_iter().chain([cluster]));
+            return Err(TargetError::WhichCluster { target, problem, choices });
+        }
+        Ok((cluster, series))
+    }
+}
+
+impl<'a> Cluster<'a> {
+    /// Whether it has one of these nodes. Names count only if there are no ids to compare.
+    fn has_any(&self, ids: &[u64], names: &[String]) -> bool {
+        match ids.is_empty() || self.nodes.is_empty() {
+            true => names.iter().any(|name| self.names.contains(name)),
+            false => ids.iter().any(|id| self.nodes.contains(id)),
+        }
+    }
+
+    pub(super) fn origin(&self, era: u64, members: &Members) -> Origin {
+        let since = self.since.as_millisecond().cast_unsigned();
+        Origin { cluster: self.id, since, era, nodes: members.ids.clone() }
+    }
+
+    /// The series with the latest restore point, and its era.
+    pub(super) fn latest(&self) -> Option<&(u64, Series<'a>)> {
+        let points =
+            self.series.iter().filter_map(|it| Some(((it.0, it.1.point(Timestamp::MAX)?), it)));
+        points.max_by_key(|&(order, _)| order).map(|(_, it)| it)
+    }
+
+    /// The series with the state at `until`. A later era wins unless it has no restore point near that time.
+    fn at(&self, until: Timestamp) -> Option<&Series<'a>> {
+        if until == Timestamp::MAX {
+            return self.latest().map(|(_, series)| series);
+        }
+        let points = self.series.iter().filter_map(|(era, it)| Some((*era, it.point(until)?, it)));
+        let last = points.clone().map(|(_, point, _)| point).max()?;
+        let near = points.filter(|&(_, point, _)| last.duration_since(point) <= AGE_EXPECTED_MAX);
+        near.max_by_key(|&(era, point, _)| (era, point)).map(|(_, _, series)| series)
+    }
+
+    /// The last era, and the time of its last piece.
+    fn end(&self) -> (u64, Timestamp) {
+        self.series.iter().map(|(era, series)| (*era, series.end())).max().unwrap_or_default()
+    }
+
+    pub(super) fn is_rival(&self, other: &Cluster<'_>) -> bool {
+        self.id != other.id && self.since <= other.end().1 && other.since <= self.end().1
+    }
+}
+
+/// A line for each cluster, with all that helps to recognize it.
+fn choices<'a>(clusters: impl Iterator<Item = &'a Cluster<'a>>) -> String {
+    let mut text = String::new();
+    for cluster in clusters {
+        let Cluster { id, since, names, nodes, series } = cluster;
+        let series = Vec::from_iter(series.iter().map(|(_, it)| it.name.to_string())).join(", ");
+        let ids = Vec::from_iter(nodes.iter().map(|id| format!("{id:016x}"))).join(", ");
+        let (names, end) = (Vec::from_iter(names), cluster.end().1);
+        write!(
+            text,
+            "\n  --cluster-id {id:016x}: ran from {since:.0} to {end:.0}; node names {names:?}; node ids [{ids}]; series {series}"
+        )
+        .expect("a string takes any text");
+    }
+    text
+}
