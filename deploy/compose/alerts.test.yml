@@ -184,6 +184,8 @@ tests:
         values: "0+90x60"
       - series: 'likewise_http_requests_total{job="likewise", instance="b:8080", route="/readyz", method="GET", status="5xx"}'
         values: "0+90x60"
+      - series: 'likewise_http_requests_total{job="likewise", instance="b:8080", route="/readyz/reads", method="GET", status="5xx"}'
+        values: "0+90x60"
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="LikewiseErrors", alertstate="firing"})
         eval_time: 12m
@@ -267,17 +269,39 @@ tests:
       - eval_time: 25m
         alertname: LikewiseBackupOld
         exp_alerts:
-          - exp_labels: {severity: critical, target: stuck}
+          - exp_labels: {severity: critical, instance: b, target: stuck}
             exp_annotations:
               summary: stuck has had no restore point for five minutes
               description: &backup-old >-
                 If all nodes are lost now, so are the changes since. The log of `likewise backup --follow` says whether
                 it waits for the nodes, a shard or the target. The alert also fires until the first full backup is
-                complete.
+                complete, and if the clock of the follower is wrong.
           - exp_labels: {severity: critical, target: gone}
             exp_annotations:
               summary: gone has had no restore point for five minutes
               description: *backup-old
+
+  - name: a healthy follower hides no failure of another one whose target has the same name
+    interval: 1m
+    input_series:
+      - {series: 'likewise_backup_last_success_timestamp_seconds{instance="healthy", target="t"}', values: "0+60x70"}
+      - {series: 'likewise_backup_last_success_timestamp_seconds{instance="stuck", target="t"}', values: "1x70"}
+      - {series: 'likewise_backup_last_success_timestamp_seconds{instance="ahead", target="t"}', values: "99999x70"}
+      - {series: 'likewise_backup_last_success_timestamp_seconds{namespace="gone", target="t"}', values: "0 stale"}
+      - {series: 'likewise_backup_failures_total{instance="healthy", target="t"}', values: "0x49 3x20"}
+      - series: 'likewise_backup_failures_total{instance="keeps-all", target="t"}'
+        values: "0x9 1x9 2x9 3x9 4x9 5x9 6x10"
+      - {series: 'likewise_backup_failures_total{job="shop", instance="down", target="t"}', values: "0 stale"}
+      - {series: 'up{job="shop", instance="down"}', values: "1 0x69"}
+    promql_expr_test:
+      - expr: count by (alertname, instance, namespace) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="LikewiseBackupOld", instance="stuck"}', value: 1}
+          - {labels: '{alertname="LikewiseBackupOld", instance="ahead"}', value: 1}
+          - {labels: '{alertname="LikewiseBackupOld", namespace="gone"}', value: 1}
+          - {labels: '{alertname="LikewiseBackupFails", instance="keeps-all"}', value: 1}
+          - {labels: '{alertname="LikewiseBackupDown", instance="down"}', value: 1}
 
   - name: a follower that never starts is reported, and so is a cluster that lacks likes for long
     interval: 1m

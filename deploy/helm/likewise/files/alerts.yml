@@ -298,8 +298,8 @@ groups:
     rules:
       - alert: LikewiseErrors
         expr: |
-          sum by (job, instance) (rate(likewise_http_requests_total{status="5xx", route!="/readyz"}[5m]))
-            / sum by (job, instance) (rate(likewise_http_requests_total{route!="/readyz"}[5m])) > 0.01
+          sum by (job, instance) (rate(likewise_http_requests_total{status="5xx", route!~"/readyz.*"}[5m]))
+            / sum by (job, instance) (rate(likewise_http_requests_total{route!~"/readyz.*"}[5m])) > 0.01
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -382,18 +382,41 @@ groups:
   - name: likewise-backup
     rules:
       - alert: LikewiseBackupOld
-        # The last value of a follower that is gone counts for a day, and that of its successor replaces it.
-        expr: time() - max by (target) (last_over_time(likewise_backup_last_success_timestamp_seconds[1d])) > 300
+        # Each follower that runs is judged alone, because two clusters may have targets of the same name. The last value
+        # of a follower that is gone counts for a day, unless it has a successor.
+        expr: |
+          abs(time() - likewise_backup_last_success_timestamp_seconds) > 300
+            or (
+              time() - max by (job, namespace, target) (
+                last_over_time(likewise_backup_last_success_timestamp_seconds[1d])
+              ) > 300
+              unless on (job, namespace, target) likewise_backup_last_success_timestamp_seconds
+            )
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.target }} has had no restore point for five minutes"
           description: >-
             If all nodes are lost now, so are the changes since. The log of `likewise backup --follow` says whether it
-            waits for the nodes, a shard or the target. The alert also fires until the first full backup is complete.
+            waits for the nodes, a shard or the target. The alert also fires until the first full backup is complete,
+            and if the clock of the follower is wrong.
+
+      - alert: LikewiseBackupFails
+        # The follower tries to delete old backups every ten minutes. A lack of likes has an alert of its own.
+        expr: increase(likewise_backup_failures_total[15m]) > 0 unless likewise_backup_cluster_lacks_likes == 1
+        for: 45m
+        labels: {severity: warning}
+        annotations:
+          summary: "the backup to {{ $labels.target }} keeps failing"
+          description: >-
+            Changes may still be saved, while new full backups fail or old ones can't be deleted. Then the target
+            grows, and erased ids stay in it. The log of `likewise backup --follow` has the error.
 
       - alert: LikewiseBackupDown
-        expr: up{job="likewise-backup"} == 0
+        # A follower is a target with its metrics in the last week, whatever the name of the job.
+        expr: >-
+          up == 0 and on (job, instance)
+          (last_over_time(likewise_backup_failures_total[1w]) or up{job="likewise-backup"})
         for: 5m
         labels: {severity: critical}
         annotations:
