@@ -8,7 +8,7 @@ use likewise_harness::node::Node;
 use likewise_harness::random::Random;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
-use super::seaweed::{SECRET, Seaweed};
+use super::seaweed::{READER, SECRET, Seaweed};
 
 fn empty_node() -> Node {
     Node::start("unused".as_ref(), &["--in-memory"])
@@ -79,6 +79,32 @@ fn old_series_are_deleted_from_s3() {
     let refused = s3.run(&["restore", "--check", "s3://likes", "--until", &early]);
     assert!(String::from_utf8_lossy(&refused.stderr).contains("has no state of"), "{refused:?}");
     assert_eq!(restored_digest(&s3, "s3://likes/"), digest(&node));
+}
+
+#[test]
+fn a_restore_needs_only_the_rights_to_list_and_read_its_prefix() {
+    let (s3, node, restored) = (Seaweed::start(), empty_node(), empty_node());
+    for target in ["s3://likes/other", "s3://likes/production"] {
+        let follower = Follower::start(s3.command(), target, &node.url, &["--interval", "50ms"]);
+        follower.wait_until_saved(&node.url);
+    }
+    let as_reader = |arguments: &[&str]| {
+        let mut command = s3.command();
+        command.env("AWS_ACCESS_KEY_ID", READER).args(arguments).args(["--url", &restored.url]);
+        command.output().unwrap()
+    };
+    // The server enforces the policy.
+    for forbidden in [
+        ["restore", "s3://likes/other"],
+        ["restore", "s3://likes"],
+        ["backup", "s3://likes/production/a"],
+    ] {
+        let ended = as_reader(&forbidden);
+        assert!(String::from_utf8_lossy(&ended.stderr).contains("403"), "{ended:?}");
+    }
+    let ended = as_reader(&["restore", "s3://likes/production"]);
+    assert!(ended.status.success(), "{ended:?}");
+    assert_eq!(digest(&restored), digest(&node));
 }
 
 #[test]

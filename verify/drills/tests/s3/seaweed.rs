@@ -15,6 +15,9 @@ use tempfile::TempDir;
 
 pub(crate) const SECRET: &str = "secret-of-the-test";
 
+/// The access key that may only list and read what is below `s3://likes/production/`.
+pub(crate) const READER: &str = "reader";
+
 /// A server with the bucket `likes`.
 pub(crate) struct Seaweed {
     endpoint: String,
@@ -27,8 +30,11 @@ impl Seaweed {
         let folder = tempfile::tempdir().unwrap();
         let credentials = [json!({ "accessKey": "likewise", "secretKey": SECRET })];
         let user = json!({ "name": "likewise", "credentials": credentials, "actions": ["Read", "Write", "List"] });
+        let credentials = [json!({ "accessKey": READER, "secretKey": SECRET })];
+        let actions = ["Read:likes/production/*", "List:likes/production/*"];
+        let reader = json!({ "name": READER, "credentials": credentials, "actions": actions });
         let mut config = std::fs::File::create(folder.path().join("s3.json")).unwrap();
-        write!(config, "{}", json!({ "identities": [user] })).unwrap();
+        write!(config, "{}", json!({ "identities": [user, reader] })).unwrap();
 
         let mut command = Command::new("weed");
         command.current_dir(&folder).args([
