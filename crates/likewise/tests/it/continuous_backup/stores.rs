@@ -154,5 +154,5 @@ fn throttling_and_a_stalled_upload_only_delay_a_command() {
         _ => None,
     });
     let node = empty_node();
-    bucket.assert_prints(&["backup", "s3://b/one", "--url", &node.url], 0, "SlowDown");
+    bucket.assert_prints(&["backup", "s3://b/one", "--url", &node.url], 0, "repeated: 503");
 }
