@@ -207,6 +207,7 @@ impl Gossip {
             && self.shared.node.is_catching_up()
             && self.awaited_mate.replace(mate.identity.node) != Some(mate.identity.node)
         {
+            self.shared.node.await_mate();
             let member = mate.identity.node;
             tracing::warn!(
                 %member,

@@ -28,6 +28,7 @@ pub struct Status {
 pub(super) struct Readiness {
     draining: AtomicBool,
     expected_peers: AtomicUsize,
+    awaits_mate: AtomicBool,
     pub(super) has_met_peers: AtomicBool,
     pub(super) had_peers_before: AtomicBool,
     pub(super) caught_up: AtomicBool,
@@ -107,6 +108,9 @@ impl Node {
             let scope = if self.has_shards() { " for this shard" } else { "" };
             why += &format!(", and expect-nodes is {nodes}{scope}");
         }
+        if self.0.readiness.awaits_mate.load(Ordering::Relaxed) {
+            why += ", and it waits for the likes of a member of its shard that was down";
+        }
         Some(format!("catching up with the cluster: {why}"))
     }
 
@@ -130,15 +134,22 @@ impl Node {
         self.0.turns.events.send(Event::Input(Input::Joining { peers }));
     }
 
+    /// Keeps the node from serving likes until it has caught up, because a member of its shard that is down may have them.
+    pub(crate) fn await_mate(&self) {
+        self.0.readiness.awaits_mate.store(true, Ordering::Relaxed);
+    }
+
     /// Whether the node has met the peers that it expects.
     pub(crate) fn has_met_peers(&self) -> bool {
         !self.is_joining() || self.0.readiness.has_met_peers.load(Ordering::Relaxed)
     }
 
-    /// Whether the node is new, expects peers, and has not caught up with them. Its counts would be false zeros.
+    /// Whether the node is new, knows that it has peers, and has not caught up with them. Its counts would be false zeros.
     #[must_use]
     pub fn is_joining(&self) -> bool {
-        self.is_catching_up() && self.0.readiness.expected_peers.load(Ordering::Relaxed) > 0
+        let Readiness { expected_peers, awaits_mate, .. } = &self.0.readiness;
+        self.is_catching_up()
+            && (expected_peers.load(Ordering::Relaxed) > 0 || awaits_mate.load(Ordering::Relaxed))
     }
 
     /// Whether the node has no room for the changes of peers, while a peer goes on.

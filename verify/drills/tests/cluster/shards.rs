@@ -159,6 +159,8 @@ fn an_empty_node_does_not_answer_for_its_shard_while_the_other_node_is_down() {
         }
         std::thread::sleep(Duration::from_millis(200));
     }
+    let (status, body) = fetch(&format!("{}/v1/total", b2.url)).unwrap();
+    assert!(status == 503 && body.contains("waits for the likes of a member"), "{body}");
     b1.restart();
     wait_until_formed(&nodes.iter().collect::<Vec<_>>());
     for node in &nodes {
