@@ -47,5 +47,8 @@ pub fn for_each_batch(
     if read.is_ok() && !batch.numbers.is_empty() {
         send(batch);
     }
-    read.err().flatten().map_or(Ok(()), Err)
+    match read {
+        Err(Some(fault)) => Err(fault),
+        Ok(()) | Err(None) => Ok(()),
+    }
 }

@@ -105,9 +105,9 @@ pub(crate) fn looks_like_date(text: &str) -> bool {
 
 /// Whether this stands for "unknown" without being a time up to 1970.
 pub(crate) fn is_placeholder(text: &str) -> bool {
-    const STARTS: &str =
-        "0000-00-00 0001-01-01 1/1/0001 01/01/0001 9999-12-3 12/31/9999 31/12/9999 31.12.9999";
-    (text.len() >= 8 && STARTS.split(' ').any(|start| text.starts_with(start)))
+    const EARLIEST: [&str; 4] = ["0000-00-00", "0001-01-01", "1/1/0001", "01/01/0001"];
+    const LATEST: [&str; 4] = ["9999-12-3", "12/31/9999", "31/12/9999", "31.12.9999"];
+    EARLIEST.iter().chain(&LATEST).any(|start| text.starts_with(start))
         || is_negative(text)
         || is_any(text, &["0", "-", "?", "unknown", "false", "infinity", "-infinity"])
 }

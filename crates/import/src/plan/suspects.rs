@@ -38,7 +38,8 @@ impl Planner<'_> {
             if it.values.filled == 0 || it.values.has_list {
                 continue;
             }
-            let rules = [Self::vote, Self::state, Self::removal, Self::thing, Self::time];
+            let rules =
+                [Self::vote, Self::state, Self::removal, Self::thing, Self::comment, Self::time];
             let doubt = rules.iter().find_map(|rule| rule(self, &it));
             let doubt = doubt.or_else(|| self.reaction(&it).filter(|_| reading.kind.is_none()));
             let ignore = [("--ignore", it.typed)];
@@ -152,6 +153,14 @@ impl Planner<'_> {
         ((is_of_user || is_of_post) && !it.has_like()).then(|| {
             doubt.remedy("to keep them apart", [(flag, self.names.prefixed(&it.typed, ids))])
         })
+    }
+
+    /// A column such as `comment_id` that every row has. Repeats show it only if a user has liked two comments of one post.
+    fn comment(&self, it: &Suspect<'_>) -> Option<Doubt> {
+        let of_comments = [("--post", format!("comment/{{{}}}", it.typed))];
+        let doubt = it.doubt("so the rows may be likes of comments");
+        (COMMENT.has(it.name) && it.values.set == self.survey.rows)
+            .then(|| doubt.remedy("to import the likes of comments", of_comments))
     }
 
     /// A column that looks like dates, while no like would have a time.

@@ -101,6 +101,7 @@ fn a_doubt_prints_the_command_that_settles_it() {
         ("content", "👍 🎉", &["p<1 👍", "p<2 🎉"]),
         ("reaction_type", "1 2", &["p<1 1", "p<2 2"]),
         ("target_type", "Post Comment", &["Post/p<1", "Comment/p<2"]),
+        ("comment_id", "5 6", &["comment/5<1", "comment/6<2"]),
         ("comment_id", " 6", &["p<1"]),
         ("updated_at", "2019-05-01", &["p<1 2019-05-01"]),
     ] {
