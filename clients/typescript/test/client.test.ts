@@ -68,15 +68,19 @@ test("every method takes the same ids", async (t) => {
   }
 });
 
-test("a redirect is an error that names its target", async (t) => {
-  const { node, likes, proxy } = await start(t);
+test("a write stays a write when it is redirected", async (t) => {
+  const { likes, proxy } = await start(t);
   for (const status of [301, 302, 303, 307, 308]) {
-    proxy.faults = [status];
-    const message = new RegExp(`redirects to ${node.url}/v1/likes`);
-    await rejects(likes.write([{ post: "p", user: "ann" }]), { status, message, isTemporary: false });
+    proxy.faults = [status, status];
+    equal((await likes.write([{ post: `p${status}`, user: "ann" }])).changed, 1);
+    equal((await likes.count(`p${status}`)).likes, 1);
   }
-  equal(proxy.requests.length, 5);
-  equal((await likes.count("p")).likes, 0);
+});
+
+test("a write that is redirected to another page is an error that names the page", async (t) => {
+  const url = await serve(t, (_, response) => response.writeHead(302, { Location: "/login" }).end());
+  const error = { status: 302, message: /redirects to \/login/, isTemporary: false };
+  await rejects(new Likewise(url).write([{ post: "p", user: "ann" }]), error);
 });
 
 test("bad input is refused before it is sent", async (t) => {

@@ -10,8 +10,9 @@ use jiff::Timestamp;
 use likewise_api::problem::ProblemDocument;
 use likewise_api::writes::BulkAnswer;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use ureq::http::{HeaderMap, Response, StatusCode, header};
-use ureq::{Agent, Body, BodyReader};
+use ureq::http::{HeaderMap, Response, StatusCode};
+use ureq::typestate::WithoutBody;
+use ureq::{Agent, Body, BodyReader, RequestBuilder};
 
 use crate::args::NodeArgs;
 use crate::client::answer::Answer;
@@ -22,6 +23,7 @@ use crate::error::{ClientError, excerpt};
 pub mod answer;
 pub mod failover;
 pub mod metrics_text;
+mod redirects;
 mod retry_after;
 mod token;
 pub(crate) mod trust;
@@ -88,8 +90,9 @@ impl Client {
         let mut config = Agent::config_builder()
             .http_status_as_error(false)
             .proxy(None)
-            // After a redirect, a write would become a GET and look successful, and a login page would look like a node.
+            // Only `reading` raises this limit.
             .max_redirects(0)
+            .middleware(redirects::check_target)
             .tls_config(trust.tls_config()?)
             .timeout_connect(Some(CONNECT_TIMEOUT))
             .timeout_recv_response(Some(ANSWER_TIMEOUT));
@@ -116,7 +119,7 @@ impl Client {
     /// # Errors
     /// If the node can't be reached or refuses the request.
     pub fn get(&self, path: &str) -> Result<Answer, ClientError> {
-        self.json(|| self.agent.get(self.at(path)).call())
+        self.json(|| self.reading(path).call())
     }
 
     /// PUT without a body, answered by JSON.
@@ -165,8 +168,7 @@ impl Client {
     /// # Errors
     /// If the node can't be reached or refuses the request.
     pub fn stream(&self, path: &str) -> Result<impl Read + use<>, ClientError> {
-        let response =
-            self.retry_unless("/problems/not-ready", || self.agent.get(self.at(path)).call())?;
+        let response = self.retry_unless("/problems/not-ready", || self.reading(path).call())?;
         Ok(self.accepted(response)?.into_body().into_reader())
     }
 
@@ -177,7 +179,7 @@ impl Client {
     /// If the node can't be reached or refuses the request.
     pub fn events(&self, path: &str, id: Option<&str>) -> Result<BodyReader<'static>, ClientError> {
         let response = self.with_retries(|| {
-            let request = self.agent.get(self.at(path));
+            let request = self.reading(path);
             let request = request.config().timeout_recv_body(Some(STREAM_TIMEOUT)).build();
             match id {
                 Some(id) => request.header("last-event-id", id).call(),
@@ -192,7 +194,7 @@ impl Client {
     /// # Errors
     /// If the node can't be reached or refuses the request.
     pub fn once(&self, path: &str) -> Result<String, ClientError> {
-        self.whole(self.agent.get(self.at(path)).call())
+        self.whole(self.reading(path).call())
     }
 
     /// Like [`Self::once`], with a timeout for the whole answer.
@@ -200,7 +202,7 @@ impl Client {
     /// # Errors
     /// If the node does not answer in time, or refuses the request.
     pub fn within(&self, timeout: Duration, path: &str) -> Result<String, ClientError> {
-        let request = self.agent.get(self.at(path)).config().timeout_global(Some(timeout)).build();
+        let request = self.reading(path).config().timeout_global(Some(timeout)).build();
         self.whole(request.call())
     }
 
@@ -216,6 +218,11 @@ impl Client {
         }
         let text = self.text(&mut response)?;
         Err(refused(response.status(), response.headers(), &text))
+    }
+
+    /// Begins a GET, which is the only request that [follows redirects](redirects).
+    fn reading(&self, path: &str) -> RequestBuilder<WithoutBody> {
+        self.agent.get(self.at(path)).config().max_redirects(redirects::REDIRECTS_MAX).build()
     }
 
     fn at(&self, path: &str) -> String {
@@ -343,14 +350,7 @@ pub fn encoded(id: &str) -> String {
 /// The error for a refusal, with the detail of its problem document, or else the text of the answer.
 fn refused(status: StatusCode, headers: &HeaderMap, text: &str) -> ClientError {
     if status.is_redirection() {
-        let location = headers.get(header::LOCATION).and_then(|it| it.to_str().ok());
-        // The query of a login page may contain secrets.
-        let location = location.and_then(|it| it.split('?').next()).unwrap_or_default();
-        let detail = format!(
-            "the server redirects to {:?}, and commands don't follow redirects; set --url to the address at which the node itself answers",
-            excerpt(location)
-        );
-        return ClientError::Refused { status, detail };
+        return ClientError::Refused { status, detail: redirects::explanation(headers) };
     }
     let document = serde_json::from_str::<ProblemDocument>(text);
     let detail = document.map_or_else(|_| excerpt(text), |document| document.detail);

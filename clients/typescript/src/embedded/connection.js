@@ -8,6 +8,7 @@ const RETRY_MS_MIN = 300;
 const RETRY_MS_MAX = 8000;
 /** A request fails at once if the node asks for a longer wait. */
 const RETRY_AFTER_MS_MAX = 30_000;
+const REDIRECTS_MAX = 10;
 /** The time between two searches for a node that is not alone. A search may take the timeouts of dead nodes. */
 const SEARCH_MS = 30_000;
 /**
@@ -178,8 +179,8 @@ export class Connection {
       return new LikewiseError(`no answer from ${url.origin}: ${reasonOf(cause)}; check the URL and the node`, { cause });
     };
     /** @type {RequestInit} */
-    const options = { method, headers, body: JSON.stringify(body), keepalive, signal, cache, redirect: "manual" };
-    const response = await fetch(url, options).catch((cause) => Promise.reject(failed(cause)));
+    const options = { method, headers, body: JSON.stringify(body), keepalive, signal, cache };
+    const response = await fetchWithSameMethod(url, path, options).catch((cause) => Promise.reject(failed(cause)));
     if (response.ok) return { response, failed };
     const error = redirectOf(response, url) ?? (await errorOf(response));
     // A rate limit is no reason to spread the load over the other nodes.
@@ -291,7 +292,28 @@ function resolveToken(source, signal) {
 }
 
 /**
- * The error for a redirect. Following it can turn a write into a GET, whose answer would look like a success.
+ * Fetches, and follows redirects. `fetch` itself can turn a redirected write into a GET, whose answer would look like a
+ * success. So this repeats a write at the new address, if the redirect is visible and leads to the same route.
+ * @param {URL} url
+ * @param {string} path The end of the URL's path, which names the route.
+ * @param {RequestInit} options
+ */
+async function fetchWithSameMethod(url, path, options) {
+  if (options.method === "GET") return fetch(url, options);
+  const headers = new Headers(options.headers);
+  for (let redirects = 0; ; redirects++) {
+    const response = await fetch(url, { ...options, headers, redirect: "manual" });
+    const location = response.status >= 300 && response.status < 400 ? response.headers.get("Location") : null;
+    const target = location === null ? null : new URL(location, url);
+    if (!target?.pathname.endsWith(path) || target.search !== url.search || redirects === REDIRECTS_MAX) return response;
+    response.body?.cancel().catch(() => {});
+    if (target.origin !== url.origin) headers.delete("Authorization");
+    url = target;
+  }
+}
+
+/**
+ * The error for a redirect that was not followed.
  * @param {Response} response
  * @param {URL} url
  */

@@ -133,7 +133,7 @@ impl Backoff {
 }
 
 fn fetch(client: &Client, path: &str, timeout: Duration) -> Result<Fetched, ClientError> {
-    let request = client.agent.get(client.at(path)).config().timeout_global(Some(timeout)).build();
+    let request = client.reading(path).config().timeout_global(Some(timeout)).build();
     let (head, body) = request.call().map_err(|source| client.unreachable(source))?.into_parts();
     let body = body.into_with_config().limit(ANSWER_BYTES_MAX).read_to_vec();
     let body = body.map_err(|source| client.unreachable(source))?;

@@ -67,7 +67,7 @@ impl Token {
     }
 }
 
-/// Adds the token to each request.
+/// Adds the token to each request, but not to redirected ones.
 impl Middleware for Token {
     fn handle(
         &self,

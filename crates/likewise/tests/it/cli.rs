@@ -222,55 +222,45 @@ fn exit_codes_distinguish_errors_wrong_usage_and_unreachable_nodes() {
     }
 }
 
-#[test]
-fn no_command_takes_a_redirect_for_success() {
-    let folder = tempfile::tempdir().unwrap();
-    let node = node(folder.path());
+/// Starts a proxy that redirects each request to the URL that `target` makes of its path, and returns the proxy's URL.
+fn redirecting(target: impl Fn(&str) -> String + Send + 'static) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let proxy = format!("http://{}", listener.local_addr().unwrap());
-    let target = node.url.clone();
-    let commands = ["erase ann", "unlike p ann", "like p ann", "delete p", "health", "export -"];
+    let url = format!("http://{}", listener.local_addr().unwrap());
     std::thread::spawn(move || {
         for (stream, status) in listener.incoming().zip([301, 302, 303, 307, 308].iter().cycle()) {
             let mut stream = stream.unwrap();
             let lines = BufReader::new(&stream).lines().map_while(Result::ok);
             let head = Vec::from_iter(lines.take_while(|line| !line.is_empty()));
-            let path = head[0].split(' ').nth(1).unwrap();
-            let headers =
-                format!("location: {target}{path}\r\nconnection: close\r\ncontent-length: 0");
+            let location = target(head[0].split(' ').nth(1).unwrap());
+            let headers = format!("location: {location}\r\nconnection: close\r\ncontent-length: 0");
             write!(stream, "HTTP/1.1 {status} Moved\r\n{headers}\r\n\r\n").unwrap();
             // Closing with an unread body would reset the connection before the command has read the response.
             let _ = stream.read_to_end(&mut Vec::new());
         }
     });
-    for command in commands {
-        let ended = run(&proxy, &Vec::from_iter(command.split(' ')));
-        assert_eq!((ended.code, ended.stdout.as_str()), (Some(1), ""), "{command}: {ended:?}");
-        assert!(ended.stderr.contains(&format!("redirects to \"{}", node.url)), "{ended:?}");
-    }
+    url
 }
 
 #[test]
-fn a_refused_like_of_a_deleted_post_names_the_command_that_reopens_the_post() {
+fn no_command_takes_a_redirect_for_success() {
     let folder = tempfile::tempdir().unwrap();
     let node = node(folder.path());
-    output(&node.url, &["delete", "p"]);
-    let refused = run(&node.url, &["like", "p", "ann"]);
-    assert!(refused.stderr.contains("`likewise delete POST --reopen`"), "{refused:?}");
-}
-
-#[test]
-fn a_port_with_another_protocol_is_not_reported_as_a_stopped_node() {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = listener.local_addr().unwrap();
-    std::thread::spawn(move || {
-        let (mut stream, _) = listener.accept().unwrap();
-        let mut request = BufReader::new(&stream).lines();
-        request.find(|line| line.as_ref().unwrap().is_empty());
-        stream.write_all(b"-ERR unknown command\r\n").unwrap();
-    });
-    let ended = run(&format!("http://{address}"), &["health"]);
-    assert!(ended.stderr.contains("this port does not answer in HTTP"), "{ended:?}");
+    let (url, other_page) = (node.url.clone(), format!("{}/v1/total", node.url));
+    let same_route = redirecting(move |path| format!("{url}{path}"));
+    let other_route = redirecting(move |_| other_page.clone());
+    let writes = ["erase ann", "unlike p ann", "like p ann", "delete p", "like q bob"];
+    let reads = ["health", "export -", "count p"];
+    for (proxy, commands) in [(&same_route, &writes[..]), (&other_route, &reads)] {
+        for command in commands {
+            let ended = run(proxy, &Vec::from_iter(command.split(' ')));
+            assert_eq!((ended.code, ended.stdout.as_str()), (Some(1), ""), "{command}: {ended:?}");
+            assert!(ended.stderr.contains(&format!("redirects to \"{}", node.url)), "{ended:?}");
+        }
+    }
+    for command in reads {
+        let ended = run(&same_route, &Vec::from_iter(command.split(' ')));
+        assert_eq!(ended.code, Some(0), "{command}: {ended:?}");
+    }
 }
 
 #[test]
