@@ -143,7 +143,7 @@ impl KeyFile {
                 Some(name) if name.starts_with('#') => continue,
                 Some(name @ ("key" | "digests")) => name,
                 // The error does not quote the word: if the line lost its beginning, that word is the secret.
-                Some(_) => return Err(wrong("begins with neither key, digests nor #: correct it, or generate a new file with `likewise keygen`".to_owned())),
+                Some(_) => return Err(wrong("is not a line of a key file, which starts with `key`, `digests` or `#`; copy the file again from another node, or make the key of a new cluster with `likewise keygen`".to_owned())),
             };
             let key = value(words.next(), words.next()).map_err(|found| {
                 wrong(format!("should be the word {name}, a space and 64 hexadecimal digits, but {found}; copy the line again"))

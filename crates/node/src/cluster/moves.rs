@@ -88,7 +88,10 @@ pub enum ChangeError {
          --shard {shard}, another --zone and --durability always, and repeat this"
     )]
     TooFewZones { shard: Shard, zones: usize, min_copies: usize },
-    #[error("no node of shard {0} answers, and it has slots to give; start one, and repeat this")]
+    #[error(
+        "shard {0} has slots to give that no reachable node serves; start its nodes that are down, or, if their likes are lost, \
+         run `likewise forget` for them at a node of that shard; then repeat this"
+    )]
     NoSource(Shard),
     #[error(
         "{node} of shard {shard} would use about {}, and refuses likes from {} on{}; raise its memory-max, open another shard \

@@ -43,7 +43,7 @@ fn an_invalid_file_is_reported_with_the_line_and_a_remedy() {
         (format!("{digests}\nkey {}x", &KEY[1..]), "other characters among the digits"),
         (format!("{digests}\nkey {KEY} {KEY}"), "something follows the digits"),
         (format!("{digests}\nkey"), "nothing follows the word"),
-        (format!("{digests}\n{KEY}"), "line 2 begins with neither"),
+        (format!("{digests}\n{KEY}"), "line 2 is not a line of a key file"),
     ] {
         let problem = problem(&text);
         assert!(problem.contains(expected), "{problem}");
