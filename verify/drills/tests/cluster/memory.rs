@@ -109,6 +109,9 @@ fn a_node_smaller_than_its_peer_says_that_it_is_behind() {
     });
     get(&format!("{}/readyz/reads", large.url)).unwrap();
     assert!(likes(&small) < acknowledged);
+    let backup =
+        |query| agent(TIMEOUT).get(format!("{}/v1/backup{query}", small.url)).call().unwrap();
+    assert_eq!(["", "?rescue=true"].map(|query| backup(query).status().as_u16()), [503, 200]);
     small.kill();
     small.restart();
     small.kill();

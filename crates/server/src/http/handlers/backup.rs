@@ -20,13 +20,19 @@ use tokio::time::timeout;
 
 use crate::api::Api;
 use crate::http::handlers::changes::pages::{self, AFTER, ENTRIES, PATIENCE, WAIT};
-use crate::http::request::parameter::parameters;
+use crate::http::request::parameter::{Form, Parameter, parameters, query};
 use crate::http::request::parameters::Parameters;
 use crate::http::response::download::Download;
 use crate::http::response::error::ApiError;
 use crate::limits::BACKUPS_MAX;
 
-parameters!(ToRead: AFTER.about("`start`, or the last `Likewise-Next`, for one page of a continuous backup"), ENTRIES, WAIT, PATIENCE);
+const RESCUE: Parameter = query(
+    "rescue",
+    Form::Boolean,
+    "`true` to get what this node has, even if the node knows that it lacks likes",
+);
+
+parameters!(ToRead: AFTER.about("`start`, or the last `Likewise-Next`, for one page of a continuous backup"), ENTRIES, WAIT, PATIENCE, RESCUE);
 
 /// Downloads a backup of all likes and unlikes.
 ///
@@ -52,7 +58,9 @@ pub(crate) async fn read(State(api): State<Api>, uri: Uri) -> Result<Response, A
     if let Some(other) = [ENTRIES, WAIT, PATIENCE].iter().find(|it| parameters.text(it).is_some()) {
         return Err(other.error("is only for pages; add after=start, or omit it"));
     }
-    check_complete(&api)?;
+    if !parameters.is_set(&RESCUE)? {
+        check_complete(&api)?;
+    }
     let Ok(permit) = api.backups.clone().try_acquire_owned() else {
         return Err(ApiError::TooMany { what: "backups", max: BACKUPS_MAX });
     };
@@ -97,15 +105,12 @@ async fn page<const N: usize>(
         .into_response())
 }
 
-/// Fails if this node may lack many likes: a copy of it would look complete. A node whose disk has failed is exempt,
-/// because a copy may be the only way to rescue its likes.
+/// Fails if this node may lack many likes: a copy of it would look complete.
 pub(super) fn check_complete(api: &Api) -> Result<(), ApiError> {
     let Some(why) = api.node.why_incomplete() else { return Ok(()) };
-    if !api.node.status().writable {
-        return Ok(());
-    }
     Err(ApiError::NotReady(format!(
-        "this node may lack likes ({why}); retry when it is ready, or use another node"
+        "this node may lack likes ({why}); retry when it is ready, use another node, or get what it has \
+         from /v1/backup?rescue=true"
     )))
 }
 

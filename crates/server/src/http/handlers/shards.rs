@@ -136,12 +136,10 @@ pub(crate) async fn close(State(api): State<Api>, uri: Uri) -> Result<Response, 
 }
 
 fn options<const N: usize>(parameters: &Parameters<'_, N>) -> Result<Options, ApiError> {
-    let is_set = |parameter: &Parameter| match parameters.text(parameter) {
-        None | Some("false") => Ok(false),
-        Some("true") => Ok(true),
-        Some(other) => Err(parameter.invalid(other, "true or false")),
-    };
-    Ok(Options { is_dry_run: is_set(&DRY_RUN)?, ignores_memory: is_set(&IGNORE_MEMORY)? })
+    Ok(Options {
+        is_dry_run: parameters.is_set(&DRY_RUN)?,
+        ignores_memory: parameters.is_set(&IGNORE_MEMORY)?,
+    })
 }
 
 fn answer(survey: Result<Survey, ChangeError>) -> Result<Response, ApiError> {

@@ -100,6 +100,15 @@ impl<'a, const N: usize> Parameters<'a, N> {
         self.values[index.expect("handlers only read parameters that they declare")].as_deref()
     }
 
+    /// A parameter that is false unless it is given.
+    pub(crate) fn is_set(&self, parameter: &Parameter) -> Result<bool, ApiError> {
+        match self.text(parameter) {
+            None | Some("false") => Ok(false),
+            Some("true") => Ok(true),
+            Some(other) => Err(parameter.invalid(other, "true or false")),
+        }
+    }
+
     pub(crate) fn post(&self) -> Result<PostId<'_>, ApiError> {
         Ok(PostId::new(self.text(&POST).unwrap_or_default())?)
     }
@@ -163,7 +172,7 @@ impl<'a, const N: usize> Parameters<'a, N> {
         if let Some(ago) = ago {
             return Ok(Some(now().saturating_sub(ago)));
         }
-        let valid = "how long ago, such as 24h or 30d, or a time between 1970 and 2106, such as 2026-03-01T08:15:00Z, with %2B for the plus sign of an offset";
+        let valid = "how long ago, such as 24h or 30d, or a time between 1970 and 2106, such as 2026-03-01T08:15:00Z";
         let At(time) = At::parse(text).map_err(|_| parameter.invalid(text, valid))?;
         Ok(Some(time.seconds()))
     }

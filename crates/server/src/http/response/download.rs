@@ -6,8 +6,6 @@
 use std::io;
 
 use axum::body::Body;
-use axum::http::HeaderValue;
-use axum::http::header::CONTENT_TYPE;
 use axum::response::Response;
 use bytes::Bytes;
 use futures_util::stream::{StreamExt, poll_fn};
@@ -32,9 +30,7 @@ impl Download {
             })
         });
         // Without `fuse`, a poll after the end would find the queue closed, and report an error.
-        let mut response = Response::new(Body::from_stream(pieces.fuse()));
-        response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
-        (Self(sender), response)
+        (Self(sender), super::uncached(media_type, Body::from_stream(pieces.fuse())))
     }
 
     /// Waits until the client has taken the piece before.
