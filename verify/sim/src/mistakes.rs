@@ -342,6 +342,11 @@ pub const MISTAKES: &[Mistake] = &[
         seed: MOVING + 137,
         found_by: CONSUMER,
     },
+    Mistake {
+        name: "a node that has missed a reopening drops an unlike",
+        seed: 19,
+        found_by: &[CLICK],
+    },
     // Copies and zones.
     Mistake { name: "one disk is enough", seed: COPIES, found_by: &[CLICK] },
     Mistake {

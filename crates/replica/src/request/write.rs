@@ -361,6 +361,8 @@ impl Writes {
             target.map_err(|why| refusal = Some(why)).ok()
         };
         let raised = state.write_with(like, target, on_change);
+        mistake!("a node that has missed a reopening drops an unlike" =>
+            if raised.deleted.is_some() && !change.likes() { return Ok(raised) });
         match raised.deleted {
             Some(_) if change.has_seen_past(raised.before.length()) => Err(Refusal::Behind),
             Some(deleted) if change.likes() => Err(deleted.into()),
