@@ -152,7 +152,7 @@ impl Replication {
 
     /// The membership has reported the other members.
     pub(crate) fn set_members(&mut self, members: BTreeSet<NodeId>) {
-        self.peers.members = members;
+        self.peers.set_members(members);
         self.old_deletions.members_changed(&self.peers);
     }
 

@@ -175,6 +175,11 @@ impl EventLoop {
         let had_peers_before = self.node.0.readiness.had_peers_before.load(Ordering::Relaxed);
         let changes = self.replica.unshared_changes(had_peers_before);
         if changes == 0 {
+            if had_peers_before && !self.replica.has_had_link() {
+                tracing::warn!(
+                    "this node has reached no peer since its start, so it may have likes that no peer has: keep its data folder"
+                );
+            }
             return;
         }
         let consequence = match self.writer {

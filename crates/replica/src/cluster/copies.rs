@@ -17,6 +17,13 @@ pub struct CopySettings {
     pub storage: Storage,
 }
 
+impl CopySettings {
+    /// Whether a copy at this node can replace one at `other`. A copy in memory can't replace one on a disk.
+    pub(crate) fn can_replace(&self, other: &Self) -> bool {
+        self.storage != Storage::Memory || other.storage == Storage::Memory
+    }
+}
+
 impl Default for CopySettings {
     /// What a node of release 0.3.0 counts as. Such a node tells none of these settings.
     fn default() -> Self {

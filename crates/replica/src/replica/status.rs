@@ -77,6 +77,12 @@ impl Replica {
         self.replication.peers.unshared_changes(had_peers_before)
     }
 
+    /// Whether this node has had a link to any peer since its start.
+    #[must_use]
+    pub const fn has_had_link(&self) -> bool {
+        self.replication.peers.has_had_link()
+    }
+
     /// Voters and their requests as this node sees them, if there are voters. O(voters).
     #[must_use]
     pub fn quorum_status(&self) -> Option<QuorumStatus> {

@@ -95,6 +95,8 @@ pub(crate) struct Peers {
 pub(crate) struct Receiver {
     pub(crate) link: LinkId,
     is_same_shard: bool,
+    /// False for a peer that has no disk, if this node has one.
+    keeps_entries: bool,
     wanted: Wanted,
     pub(crate) outbox: Outbox,
     copying: Copying,
@@ -245,6 +247,7 @@ impl Peers {
         let receiver = Receiver {
             link,
             is_same_shard,
+            keeps_entries: peer.copies.can_replace(&self.copy_settings),
             wanted: Wanted::all_if(is_same_shard),
             outbox,
             copying: self.begin_copying(peer),

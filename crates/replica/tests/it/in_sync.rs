@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use likewise_replica::cluster::member::NodeId;
+use likewise_replica::input::Input;
 
 use crate::cluster::Cluster;
 
@@ -97,6 +98,20 @@ fn only_changes_of_own_clients_that_no_peer_has_are_unshared() {
     assert_eq!(unshared(&cluster), 40, "a link alone proves nothing");
     cluster.run_until("node 1 has confirmed them", |cluster| unshared(cluster) == 0);
     assert_eq!(cluster.nodes[1].likes(), 55);
+}
+
+#[test]
+fn changes_are_unshared_again_when_the_peer_that_had_them_is_forgotten() {
+    let mut cluster = Cluster::connected(2);
+    cluster.run_for(START_TIME);
+    (0..10).for_each(|user| cluster.like(0, 1, user));
+    cluster.run_until("node 1 has confirmed them", |cluster| {
+        unshared(cluster) == 0 && cluster.nodes[1].likes() == 10
+    });
+    cluster.disconnect(0, 1);
+    assert_eq!(unshared(&cluster), 0);
+    cluster.handle(0, Input::Members(Default::default()));
+    assert_eq!(unshared(&cluster), 10);
 }
 
 #[test]

@@ -100,6 +100,9 @@ fn a_node_that_stops_with_likes_that_no_peer_has_says_how_many() {
     assert!(node.stop().success());
     let warning = node.wait_for_log("no peer has confirmed");
     assert!(warning.contains("WARN") && warning.contains("changes=100"), "{warning}");
+    node.restart();
+    assert!(node.stop().success());
+    node.wait_for_log("has reached no peer since its start");
 }
 
 #[test]

@@ -5,7 +5,7 @@
 //!
 //! The changes of this node's own clients are also counted apart, because only these can be lost together with the node.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::cluster::member::NodeId;
 use crate::limits::PROGRESS_PEERS_MAX;
@@ -19,9 +19,9 @@ pub(crate) struct Progress {
     received: BTreeMap<NodeId, u64>,
     /// How many of the changes came from peers.
     of_peers: u64,
-    /// How many of the others, which clients have made, are known to be at some peer. `None` until this was first noted for
-    /// a peer of this shard, at the latest when its link closes.
-    shared: Option<u64>,
+    /// How many of the others, which clients have made, each member of this shard is known to have.
+    shared: BTreeMap<NodeId, u64>,
+    has_had_peer: bool,
 }
 
 impl Progress {
@@ -37,19 +37,27 @@ impl Progress {
     }
 
     /// A peer of this shard lacks at most the last changes of clients. `None` if it may lack all.
-    pub(crate) fn shared_all_but(&mut self, last: Option<u64>) {
-        let shared = last.map_or(0, |last| (self.changes - self.of_peers).saturating_sub(last));
-        self.shared = self.shared.max(Some(shared));
+    pub(crate) fn shared_all_but(&mut self, node: NodeId, last: Option<u64>) {
+        self.has_had_peer = true;
+        if let Some(last) = last {
+            let shared = self.shared.entry(node).or_default();
+            *shared = (self.changes - self.of_peers).saturating_sub(last).max(*shared);
+        }
+    }
+
+    /// What a node that is no longer a member has confirmed is lost with it.
+    pub(crate) fn set_members(&mut self, members: &BTreeSet<NodeId>) {
+        self.shared.retain(|node, _| members.contains(node));
     }
 
     /// Whether the progress of a peer of this shard has ever been noted.
     pub(crate) const fn has_had_peer(&self) -> bool {
-        self.shared.is_some()
+        self.has_had_peer
     }
 
     /// How many changes of clients no peer is known to have.
     pub(crate) fn unshared(&self) -> u64 {
-        self.changes - self.of_peers - self.shared.unwrap_or(0)
+        self.changes - self.of_peers - self.shared.values().max().unwrap_or(&0)
     }
 
     /// A peer has all changes up to now, except for the last ones.

@@ -1,6 +1,6 @@
 //! What operators see of peers and repair.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::readiness::{CATCHING_UP, STALLED};
@@ -83,10 +83,10 @@ impl PeerStatus {
 }
 
 impl Receiver {
-    /// At most how many entries the peer lacks, if that is known.
+    /// At most how many entries the peer lacks, if that is known. A peer that does not keep them counts as lacking all.
     fn lacking(&self) -> Option<u64> {
         let is_known = self.pending_rounds == 0 && !self.outbox.is_transferring();
-        is_known.then(|| self.outbox.entries() as u64)
+        (is_known && self.keeps_entries).then(|| self.outbox.entries() as u64)
     }
 }
 
@@ -135,7 +135,7 @@ impl Peers {
         for (&node, receiver) in &self.receivers {
             if receiver.pending_rounds == 0 && receiver.is_same_shard {
                 self.progress.received_all_but(node, receiver.outbox.entries() as u64);
-                self.progress.shared_all_but(receiver.lacking());
+                self.progress.shared_all_but(node, receiver.lacking());
             }
         }
     }
@@ -143,15 +143,24 @@ impl Peers {
     /// Remembers how many changes of clients a peer has, because that is no longer known once its link has broken.
     pub(super) fn note_shared(&mut self, node: NodeId) {
         if let Some(receiver) = self.receivers.get(&node).filter(|it| it.is_same_shard) {
-            self.progress.shared_all_but(receiver.lacking());
+            self.progress.shared_all_but(node, receiver.lacking());
         }
+    }
+
+    pub(crate) fn set_members(&mut self, members: BTreeSet<NodeId>) {
+        self.progress.set_members(&members);
+        self.members = members;
+    }
+
+    pub(crate) const fn has_had_link(&self) -> bool {
+        self.first_link.is_some()
     }
 
     /// See [`Replica::unshared_changes`](crate::replica::Replica::unshared_changes).
     pub(crate) fn unshared_changes(&self, had_peers_before: bool) -> u64 {
         let has_had_peer = self.progress.has_had_peer() || self.of_this_shard().next().is_some();
         // A node that has met only other shards is the only one of its own, as far as it knows.
-        let is_cut_off = had_peers_before && self.first_link.is_none();
+        let is_cut_off = had_peers_before && !self.has_had_link();
         if !has_had_peer && !is_cut_off {
             return 0;
         }

@@ -14,7 +14,7 @@ use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
 use super::{Heard, Moving};
-use crate::cluster::copies::{CopySettings, Storage, count_zones};
+use crate::cluster::copies::{CopySettings, count_zones};
 use crate::cluster::member::NodeId;
 use crate::cluster::shard::Shard;
 use crate::limits::{HANDOVER_TIME_MAX, MOVE_RETRY_INTERVAL};
@@ -67,10 +67,10 @@ impl Moving {
         {
             return [zones, own.min_copies];
         }
-        // A copy in memory can't replace one on a disk.
-        let is_copy =
-            |it: &&CopySettings| it.storage != Storage::Memory || own.storage == Storage::Memory;
-        [settings.into_iter().filter(is_copy).count(), self.placement.map().copies(owner)]
+        [
+            settings.into_iter().filter(|it| it.can_replace(own)).count(),
+            self.placement.map().copies(owner),
+        ]
     }
 
     /// The slots that can be handed over to a shard: this node serves them, and each taker serves them too and was sent
