@@ -173,7 +173,11 @@ impl<'a, const N: usize> Parameters<'a, N> {
             return Ok(Some(now().saturating_sub(ago)));
         }
         let valid = "how long ago, such as 24h or 30d, or a time between 1970 and 2106, such as 2026-03-01T08:15:00Z";
-        let At(time) = At::parse(text).map_err(|_| parameter.invalid(text, valid))?;
+        // A query turns a plus sign into a space.
+        let hint =
+            if text.contains(' ') { ", with %2B for the plus sign of an offset" } else { "" };
+        let invalid = |_| parameter.invalid(text, format_args!("{valid}{hint}"));
+        let At(time) = At::parse(text).map_err(invalid)?;
         Ok(Some(time.seconds()))
     }
 
