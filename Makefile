@@ -9,7 +9,7 @@ KEY := deploy/kubernetes/base/cluster.key
 
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
-.PHONY: help run reload down local compose image lab package manifests test verify lint screenshots hooks
+.PHONY: help run reload down local compose image lab package wheels manifests test verify lint screenshots hooks
 
 help: ## List what can be made
 	@sed -n 's/^\([a-z]*\):.*## \(.*\)/  \1 \2/p' Makefile | awk '{ name = $$1; $$1 = ""; printf "  %-13s%s\n", name, $$0 }'
@@ -39,8 +39,11 @@ lab: ## Make the lab, a web page that runs the protocol in a browser. Once befor
 	$(CARGO_FOR_WASM) build --profile lab --target wasm32-unknown-unknown --package likewise-lab --lib
 	cargo run --quiet --example page -- target/wasm32-unknown-unknown/lab/likewise_lab.wasm target/lab/likewise.html
 
-package: ## Make the files of a release: archive, Debian package, SBOM and checksums
+package: ## Make the files of a release: archive, Debian package, Python wheels, SBOM and checksums
 	deploy/package/build
+
+wheels: ## Make only the Python wheels, one with the client and one with the command `likewise`
+	deploy/package/wheels
 
 manifests: ## Render the Kubernetes files and the chart into target/rendered, and validate them
 	.ci/manifests

@@ -5,7 +5,7 @@
 # are selected by their target. `cargo test` and `cargo test --workspace` share features: see verify/harness/Cargo.toml.
 
 # In the order in which they run: first those that need the least compiling.
-change=(hooks dependencies lint test smoke examples clients clusters mirror imports drills s3 pages verify counts simulator searches)
+change=(hooks dependencies lint test smoke examples clients wheels clusters mirror imports drills s3 pages verify counts simulator searches)
 release=(manifests proxies generated-clients redis-clients http2-clients benchmarks update package image kubernetes sweep)
 # These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
 computing=(counts simulator searches sweep)
@@ -13,7 +13,7 @@ computing=(counts simulator searches sweep)
 # Compiles for a stage while earlier ones run.
 build_ahead() {
     case $1 in
-        smoke | examples | clients | clusters | mirror | imports | drills | s3) use_optimized_binary ;;
+        smoke | examples | clients | wheels | clusters | mirror | imports | drills | s3) use_optimized_binary ;;
         pages) use_optimized_binary && .ci/lab ;;
         update) .ci/previous-release && .ci/previous-release 0.2.0 ;;
         kubernetes) .ci/previous-release ;;
@@ -74,6 +74,8 @@ stage_smoke() { .ci/smoke; }
 stage_examples() { use_optimized_binary; .ci/examples; }
 
 stage_clients() { use_optimized_binary; .ci/clients; }
+
+stage_wheels() { use_optimized_binary; .ci/wheels; }
 
 stage_clusters() {
     install_for_nodes

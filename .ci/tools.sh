@@ -7,7 +7,8 @@
 #
 # Only Debian's packages change the machine, and need root or sudo. The others are kept in target/tools.
 
-tools_folder=${LIKEWISE_TOOLS:-$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)/target/tools}
+checkout=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+tools_folder=${LIKEWISE_TOOLS:-$checkout/target/tools}
 mkdir -p "$tools_folder"
 
 # npm takes only versions from before this day, so a new release of an indirect dependency cannot break a check.
@@ -71,6 +72,18 @@ python_environment() {
     python3 -c 'import ensurepip' 2>/dev/null || from_debian :python3-venv
     python3 -m venv "$1" && "$1/bin/pip" install --quiet --disable-pip-version-check "${@:2}"
 }
+
+# `install_wheels FOLDER PACKAGE...` makes a virtual environment with the Python client, the command `likewise` and these
+# other packages. It builds the wheels from LIKEWISE_BINARY, unless LIKEWISE_WHEELS names a folder that has them.
+install_wheels() {
+    local wheels=${LIKEWISE_WHEELS:-$1/wheels}
+    python_environment "$1" pip "${@:2}"
+    [ -n "${LIKEWISE_WHEELS:-}" ] || PATH=$1/bin:$PATH "$checkout/deploy/package/wheels" "$wheels" >/dev/null
+    without_rust "$1" pip install --quiet --disable-pip-version-check "$wheels"/*.whl
+}
+
+# `without_rust FOLDER COMMAND...` runs a command with only the programs of that virtual environment on PATH.
+without_rust() { env -u LIKEWISE_BINARY PATH="$1/bin" "${@:2}"; }
 
 require_installer() {
     command -v "$1" >/dev/null && return

@@ -32,7 +32,7 @@ jobs:
         include:
           - stages: hooks dependencies lint manifests
           - stages: test verify simulator searches sweep
-          - stages: smoke examples clients clusters mirror imports drills s3 pages counts
+          - stages: smoke examples clients wheels clusters mirror imports drills s3 pages counts
           - stages: proxies generated-clients redis-clients http2-clients benchmarks package image
           - stages: update
     steps:
