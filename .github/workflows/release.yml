@@ -1,0 +1,167 @@
+# Builds, checks and publishes a release for a tag. Started by hand, it does the same but publishes nothing.
+# docs/internals/releasing.md lists the settings that it needs.
+name: Release
+
+on:
+  push:
+    tags: ["v[0-9]+.[0-9]+.[0-9]+"]
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  build:
+    name: build for ${{ matrix.architecture }}
+    runs-on: ${{ matrix.machine }}
+    container:
+      # The binary needs a glibc no newer than the one that it was built with, so this is the oldest system that we support.
+      image: rust:1.95.0-bookworm
+      # The check of the Debian package makes namespaces.
+      options: --privileged --init
+    timeout-minutes: 90
+    strategy:
+      matrix:
+        include:
+          - { architecture: amd64, machine: ubuntu-24.04 }
+          - { architecture: arm64, machine: ubuntu-24.04-arm }
+    env:
+      ARCHITECTURE: ${{ matrix.architecture }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - if: github.event_name == 'push'
+        run: deploy/package/check-tag "$GITHUB_REF_NAME"
+      - uses: ./.github/actions/prepare
+      - run: .ci/package "target/builds/files/$ARCHITECTURE"
+      - run: deploy/package/image-files "target/builds/image/$ARCHITECTURE"
+      # An artifact would lose the modes of the files and the empty folder `data`.
+      - run: tar --create --file "target/$ARCHITECTURE.tar" --directory target builds
+      - uses: actions/upload-artifact@v4
+        with:
+          name: build-${{ matrix.architecture }}
+          path: target/${{ matrix.architecture }}.tar
+
+  collect:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: build-*
+      - run: for archive in build-*/*.tar; do tar --extract --file "$archive"; done
+      - run: deploy/package/collect files builds/files/*
+      # A trial, so that nothing is published if the image can't be built.
+      - run: sudo deploy/package/push-image "dir:$RUNNER_TEMP/image" builds/image/*
+      - uses: actions/upload-artifact@v4
+        with:
+          name: files
+          path: files
+
+  # Each destination has a job of its own. That job has only its own credentials, and can be repeated alone.
+  github:
+    if: github.event_name == 'push'
+    needs: collect
+    runs-on: ubuntu-24.04
+    environment: release
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: files
+          path: files
+      - run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes "CHANGELOG.md lists the changes." files/*
+        env:
+          GH_REPO: ${{ github.repository }}
+          GH_TOKEN: ${{ github.token }}
+
+  image:
+    if: github.event_name == 'push'
+    needs: collect
+    runs-on: ubuntu-24.04
+    environment: release
+    timeout-minutes: 15
+    env:
+      IMAGE: ${{ vars.IMAGE }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: build-*
+      - run: for archive in build-*/*.tar; do tar --extract --file "$archive"; done
+      - run: |
+          : "${IMAGE:?set this variable to the name of the image, with its registry and without a tag}"
+          sudo buildah login --username "$IMAGE_USER" --password-stdin "${IMAGE%%/*}" <<<"$IMAGE_TOKEN"
+        env:
+          IMAGE_USER: ${{ vars.IMAGE_USER }}
+          IMAGE_TOKEN: ${{ secrets.IMAGE_TOKEN }}
+      - run: sudo deploy/package/push-image "docker://$IMAGE:${GITHUB_REF_NAME#v}" builds/image/*
+
+  pypi:
+    if: github.event_name == 'push'
+    needs: collect
+    runs-on: ubuntu-24.04
+    environment: release
+    timeout-minutes: 15
+    permissions:
+      # PyPI trusts this workflow, so it needs no secret.
+      id-token: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: files
+          path: files
+      - run: mkdir dist && mv files/*.whl dist
+      - uses: pypa/gh-action-pypi-publish@release/v1
+        with:
+          # So that a repeated job uploads the remaining wheels.
+          skip-existing: true
+
+  npm:
+    if: github.event_name == 'push'
+    needs: collect
+    runs-on: ubuntu-24.04
+    environment: release
+    timeout-minutes: 15
+    steps:
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - uses: actions/download-artifact@v4
+        with:
+          name: files
+          path: files
+      - run: |
+          registry=$(npm config get registry)
+          npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
+          npm publish ./files/*.tgz
+        env:
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+
+  crates:
+    if: github.event_name == 'push'
+    needs: collect
+    runs-on: ubuntu-24.04
+    container: rust:1.95.0-bookworm
+    environment: release
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      # .ci/package has built the crates from their published form. Here, no build script may run and see the token.
+      - run: cargo publish --workspace --locked --no-verify
+        env:
+          CARGO_REGISTRY_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN }}
