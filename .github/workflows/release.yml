@@ -13,7 +13,7 @@ permissions:
 jobs:
   build:
     name: build for ${{ matrix.architecture }}
-    runs-on: ${{ matrix.machine }}
+    runs-on: ubuntu-24.04${{ matrix.architecture == 'arm64' && '-arm' || '' }}
     container:
       # The binary needs a glibc no newer than the one that it was built with, so this is the oldest system that we support.
       image: rust:1.95.0-bookworm
@@ -22,9 +22,7 @@ jobs:
     timeout-minutes: 90
     strategy:
       matrix:
-        include:
-          - { architecture: amd64, machine: ubuntu-24.04 }
-          - { architecture: arm64, machine: ubuntu-24.04-arm }
+        architecture: [amd64, arm64]
     env:
       ARCHITECTURE: ${{ matrix.architecture }}
     steps:
