@@ -13,8 +13,9 @@ from urllib.parse import urlsplit
 
 # What happens to a request. A status is sent without asking the node. The node processes the others, and then the
 # response is lost, cut off, never sent, or lost after the function has run. Bytes are the body of a 200.
+# "drip" is a response whose bytes keep coming, too slowly to ever end.
 # A redirect leads to the node. A pair is the type and the Retry-After of a node's 503.
-Fault = int | bytes | tuple[str, int] | Literal["lose", "cut", "hang"] | Callable[[], object]
+Fault = int | bytes | tuple[str, int] | Literal["lose", "cut", "hang", "drip"] | Callable[[], object]
 
 
 class Proxy(ThreadingHTTPServer):
@@ -73,6 +74,11 @@ class Handler(BaseHTTPRequestHandler):
                 fault()
             elif fault == "hang":
                 self.server.closed.wait()
+            elif fault == "drip":
+                self.send_response(200)
+                self.end_headers()
+                while not self.server.closed.wait(0.02):
+                    self.wfile.write(b" ")
             elif fault != "lose":
                 self.send_response(response.status)
                 if fault == "cut":

@@ -3,6 +3,7 @@
 import json
 import os
 import ssl
+import threading
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 from itertools import islice
@@ -10,6 +11,7 @@ from typing import Any, Literal, Self, TypeVar, cast
 
 from . import answers
 from .changes import Changes
+from .deadline import Deadline
 from .errors import Refused, Unavailable
 from .forks import PerProcess, require_process
 from .ids import Id, id_text, id_texts
@@ -39,6 +41,8 @@ class Likewise:
 
     `urls` is a node or a load balancer, or several. `token` may be a function, which is called for each request.
     An attempt fails after `timeout` seconds of silence. Each URL is tried, and tried again for `retry_for` seconds.
+    With `deadline`, a call raises `Unavailable` after that many seconds at the latest, retries included. Each page of a
+    list counts as one call. `events`, `changes` and `export` are meant to run for long, so they have no deadline.
     `tls` is for private authorities: `ssl.create_default_context(cafile=…)`.
 
     The id of a post or a user is a string, an integer or a UUID. Anything else raises `TypeError`.
@@ -53,9 +57,13 @@ class Likewise:
         token: Token = None,
         timeout: float = 5,
         retry_for: float = 10,
+        deadline: float | None = None,
         versions_max: int = 10_000,
         tls: ssl.SSLContext | None = None,
     ) -> None:
+        if deadline is not None and not 0 < deadline < threading.TIMEOUT_MAX:
+            raise ValueError(f"invalid deadline {deadline}; use a positive number of seconds, or None for no deadline")
+        self._deadline = deadline
         self._transport = Transport([urls] if isinstance(urls, str) else urls, token, timeout, retry_for, tls)
         self._versions = PerProcess(lambda: Versions(versions_max))
 
@@ -71,7 +79,16 @@ class Likewise:
 
     def request(self, method: str, *path: Id, body: object = None, **query: object) -> Any:
         """Calls any JSON route below /v1, such as `request("GET", "cluster")`. The request may be sent repeatedly."""
-        return self._transport.json(method, target(path, query), body)
+        return self._request(self._begin_call(), method, *path, body=body, **query)
+
+    def _begin_call(self) -> Deadline | None:
+        """Starts the deadline that all requests of one call share."""
+        return None if self._deadline is None else Deadline(self._deadline)
+
+    def _request(
+        self, deadline: Deadline | None, method: str, /, *path: Id, body: object = None, **query: object
+    ) -> Any:
+        return self._transport.json(method, target(path, query), body, deadline=deadline)
 
     def like(
         self,
@@ -89,7 +106,7 @@ class Likewise:
         `seen`, it loses against the user's later clicks, so a form can be submitted twice. It still wins over a clear,
         unless `replay` says that the request may be older than the clear.
         """
-        return self._click(post, user, kind, True, seen, replay, consistency)
+        return self._click(self._begin_call(), post, user, kind, True, seen, replay, consistency)
 
     def unlike(
         self,
@@ -102,10 +119,37 @@ class Likewise:
         consistency: Consistency = None,
     ) -> answers.Written:
         """Removes a like, or with a group such as "vote:" the user's choice. The options are those of `like`."""
-        return self._click(post, user, kind, False, seen, replay, consistency)
+        return self._click(self._begin_call(), post, user, kind, False, seen, replay, consistency)
+
+    def dual_write(self, post: Id, user: Id, *, liked: bool, kind: str = "like") -> answers.Written:
+        """Likes or unlikes while you move your likes to Likewise, so that an import of older rows can't undo the click.
+
+        Call it after each change of your old table, from before you export the table until the import has ended.
+        """
+        if kind == group(kind):
+            raise ValueError(f"{kind!r} is a group; name the choice that the old table had, such as '{kind}up'")
+        deadline = self._begin_call()
+        # An import writes version 1. A like outside a group agrees with that row, and needs no protection from it.
+        if group(kind) or not liked:
+            # These values give an unlike version 2. In a group, they give 3 or 4, which beats every imported choice.
+            seen = (2 if liked else 3) if group(kind) else 1
+            line = {"post": id_text(post), "user": id_text(user), "kind": kind, "liked": liked, "seen": seen}
+            # With `anew`, the version counts from the last clear, like that of `likewise import --anew`.
+            # If the node rejects the line, it also refuses the click below, and with a more exact error.
+            self._write_batch(deadline, [line], anew="all")
+        # The write above has no effect on a like that has changed in Likewise before.
+        return self._click(deadline, post, user, kind, liked, None, False, None)
 
     def _click(
-        self, post: Id, user: Id, kind: str, liked: bool, seen: int | None, replay: bool, consistency: Consistency
+        self,
+        deadline: Deadline | None,
+        post: Id,
+        user: Id,
+        kind: str,
+        liked: bool,
+        seen: int | None,
+        replay: bool,
+        consistency: Consistency,
     ) -> answers.Written:
         if replay and seen is None:
             raise ValueError("replay=True needs `seen`; store the version together with the request")
@@ -113,7 +157,8 @@ class Likewise:
         base = self._versions.get().seen(*key, liked) if seen is None else seen
         for _ in range(1 + RESENDS_MAX):
             try:
-                like: answers.Written = self.request(
+                like: answers.Written = self._request(
+                    deadline,
                     "PUT" if liked else "DELETE",
                     *("posts", post, "likes", user),
                     kind=kind,
@@ -140,18 +185,23 @@ class Likewise:
         An id of a wrong type raises `TypeError`. Earlier lines may have been written by then.
         """
         total: answers.BulkWritten = {"accepted": 0, "changed": 0, "void": 0, "rejected": 0, "errors": []}
+        deadline = self._begin_call()
         for number, batch in enumerate(_batches(map(_with_text_ids, likes))):
-            try:
-                part = self.request("POST", "likes", body=batch)
-            except Refused as error:
-                if error.type != "/problems/nothing-accepted":
-                    raise
-                part = error.problem
+            part = self._write_batch(deadline, batch)
             for name in ("accepted", "changed", "void", "rejected"):
                 total[name] += part.get(name, 0)
             for line in part["errors"][: ERRORS_MAX - len(total["errors"])]:
                 total["errors"].append({"line": number * BATCH_MAX + line["line"], "detail": line["detail"]})
         return total
+
+    def _write_batch(self, deadline: Deadline | None, lines: Sequence[object], anew: str | None = None) -> Any:
+        """Returns the node's report, also if the node has rejected every line."""
+        try:
+            return self._request(deadline, "POST", "likes", body=lines, anew=anew)
+        except Refused as error:
+            if error.type != "/problems/nothing-accepted":
+                raise
+            return error.problem
 
     def export(self) -> Iterator[answers.Line]:
         """Yields all likes and unlikes, for `write`. An export that breaks can't resume, and raises `Unavailable`."""
@@ -190,8 +240,9 @@ class Likewise:
         body = {name: value for name, value in options.items() if value is not None}
         level = _level(consistency, is_local=kind == "*" or newest is not None or among is not None)
         feed: list[answers.FeedPost] = []
+        deadline = self._begin_call()
         for batch in _batches(id_texts(posts)):
-            feed += self.request("POST", "query", body={"posts": batch, **body}, consistency=level)["posts"]
+            feed += self._request(deadline, "POST", "query", body={"posts": batch, **body}, consistency=level)["posts"]
         if user is not None:
             is_several = kind in ("*", group(kind))
             for post in feed:

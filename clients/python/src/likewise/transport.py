@@ -10,12 +10,14 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
+from functools import partial
 from typing import Any
 from urllib.parse import quote, urlencode, urlsplit
 
 from urllib3 import BaseHTTPResponse, PoolManager, Timeout
 from urllib3.exceptions import HTTPError
 
+from .deadline import Deadline
 from .errors import LikewiseError, Refused, Unavailable
 from .forks import PerProcess
 from .ids import Id, id_text
@@ -69,9 +71,17 @@ class Transport:
     def close(self) -> None:
         self._pool.get().clear()
 
-    def json(self, method: str, target: str, body: object = None, *, poll: LongPoll | None = None) -> Any:
+    def json(
+        self,
+        method: str,
+        target: str,
+        body: object = None,
+        *,
+        poll: LongPoll | None = None,
+        deadline: Deadline | None = None,
+    ) -> Any:
         """Sends a request, and returns the JSON of the response."""
-        response = self.send(method, target, body, poll=poll)
+        response = self.send(method, target, body, poll=poll, deadline=deadline)
         try:
             return json.loads(response.data)
         except ValueError:
@@ -86,6 +96,7 @@ class Transport:
         idle: float | None = None,
         last_id: str | None = None,
         poll: LongPoll | None = None,
+        deadline: Deadline | None = None,
     ) -> BaseHTTPResponse:
         """Returns the first successful response. With `idle`, its body is unread, and may pause for that long."""
         data = None if body is None else json.dumps(body, ensure_ascii=False, separators=(",", ":")).encode()
@@ -94,18 +105,21 @@ class Transport:
         def attempt(index: int) -> BaseHTTPResponse:
             if poll and poll.abandoned.is_set():
                 raise Unavailable(f"{method} {target} was abandoned")
-            return self._attempt(method, self._urls[index] + target, data, idle, last_id, held)
+            return self._attempt(method, self._urls[index] + target, data, idle, last_id, held, deadline)
 
         # The time for which a node has held the request must not use up the time for retries.
-        deadline = None if held else time.monotonic() + self._retry_for
+        retry_until = None if held else time.monotonic() + self._retry_for
         backoff = BACKOFF_MIN
+        failure: Exception = TimeoutError("the earlier requests of the call have used up the time")
         while True:
             wait = backoff * random.uniform(0.5, 1)
             first = self._current
             for offset in range(len(self._urls)):
                 index = (first + offset) % len(self._urls)
+                # The move comes before the check, so that the next call avoids a node that has used up the deadline.
                 self._current = index
-                failure: Exception
+                if deadline and not deadline.left():
+                    raise Unavailable(f"{method} {target} has missed {deadline}: {failure}") from failure
                 try:
                     response = attempt(index)
                     if response.status < 300:
@@ -121,9 +135,9 @@ class Transport:
                 # Each node has its own limits, so moving on would evade them.
                 if response.status == 429:
                     break
-            if deadline is None:
-                deadline = time.monotonic() + self._retry_for
-            if time.monotonic() + wait > deadline:
+            if retry_until is None:
+                retry_until = time.monotonic() + self._retry_for
+            if time.monotonic() + wait > retry_until or (deadline and wait >= deadline.left()):
                 raise Unavailable(f"{method} {self._urls[index]}{target} failed: {failure}") from failure
             time.sleep(wait)
             backoff = min(2 * backoff, BACKOFF_MAX)
@@ -146,7 +160,14 @@ class Transport:
         return response
 
     def _attempt(
-        self, method: str, url: str, data: bytes | None, idle: float | None, last_id: str | None, held: float
+        self,
+        method: str,
+        url: str,
+        data: bytes | None,
+        idle: float | None,
+        last_id: str | None,
+        held: float,
+        deadline: Deadline | None,
     ) -> BaseHTTPResponse:
         headers = {}
         if token := self._token() if callable(self._token) else self._token:
@@ -158,10 +179,11 @@ class Transport:
             headers["Content-Type"] = "application/json"
         if last_id:
             headers["Last-Event-ID"] = last_id
-        timeout = Timeout(connect=self._timeout, read=idle or self._timeout + held)
-        return self._pool.get().request(
-            method, url, body=data, headers=headers, timeout=timeout, redirect=False, preload_content=idle is None
-        )
+        pool = self._pool.get()
+        request = partial(pool.request, method, url, data, headers=headers, redirect=False, preload_content=not idle)
+        if deadline:
+            return deadline.enforce(lambda left: request(timeout=min(self._timeout, left)))
+        return request(timeout=Timeout(connect=self._timeout, read=idle or self._timeout + held))
 
 
 def lines(response: BaseHTTPResponse) -> Iterator[bytes]:

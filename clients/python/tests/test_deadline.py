@@ -1,0 +1,84 @@
+"""One deadline for a whole call."""
+
+import socket
+import threading
+import time
+from collections.abc import Callable
+from typing import Any
+from unittest.mock import patch
+
+from likewise import Likewise, Unavailable
+from nodes import TIMEOUT, Case
+from proxy import Fault
+
+
+class Deadlines(Case):
+    def assert_gives_up(self, call: Callable[[], object]) -> None:
+        """Without a deadline, each call of these tests would succeed, or take at least `TIMEOUT`."""
+        began = time.monotonic()
+        self.assertRaises(Unavailable, call)
+        self.assertLess(time.monotonic() - began, TIMEOUT / 2)
+
+    def impatient(self, *urls: str, deadline: float = 0.2) -> Likewise:
+        return self.client(*urls, deadline=deadline, timeout=TIMEOUT, retry_for=TIMEOUT)
+
+    def test_the_deadline_ends_every_kind_of_waiting(self) -> None:
+        node = self.node()
+        faults: list[Fault] = ["hang", "drip", "lose", 503, ("read-only", TIMEOUT - 1)]
+        for fault in faults:
+            with self.subTest(fault=fault):
+                proxy = self.proxy(node)
+                proxy.faults.extend([fault] * 100)
+                self.assert_gives_up(self.impatient(proxy.url).likers("p").page)
+
+    def test_the_deadline_covers_the_lookup_of_a_name(self) -> None:
+        likes = self.impatient(self.node().url)
+        ended = threading.Event()
+        self.addCleanup(ended.set)
+
+        def look_up(*_: object) -> Any:
+            ended.wait(TIMEOUT)
+            raise socket.gaierror()
+
+        with patch("socket.getaddrinfo", look_up):
+            self.assert_gives_up(lambda: likes.count("p"))
+
+    def test_the_requests_of_a_call_share_the_deadline(self) -> None:
+        node = self.node()
+        self.client(node.url).write([{"post": "unliked", "user": "ann", "liked": False, "seen": 1}])
+
+        def slow_token() -> str:
+            time.sleep(0.2)
+            return ""
+
+        # Each of these calls takes two requests, and the deadline has room for only one.
+        likes = self.client(node.url, deadline=0.35, token=slow_token)
+        self.assert_gives_up(lambda: likes.like("unliked", "ann"))
+        self.assert_gives_up(lambda: likes.dual_write("p", "ann", liked=False))
+        self.assert_gives_up(lambda: likes.query(range(1001)))
+        self.assert_gives_up(lambda: likes.write({"post": "p", "user": user} for user in range(1001)))
+
+    def test_the_next_call_has_a_new_deadline_and_avoids_the_silent_node(self) -> None:
+        node = self.node()
+        silent = self.proxy(node)
+        silent.faults.extend(["hang"] * 2)
+        likes = self.impatient(silent.url, node.url, deadline=2)
+        self.assert_gives_up(lambda: likes.count("p"))
+        self.assertEqual(likes.like("p", "ann")["likes"], 1)
+
+    def test_a_call_is_retried_within_its_deadline(self) -> None:
+        proxy = self.proxy(self.node())
+        proxy.faults.extend(["lose", 503])
+        self.assertEqual(self.impatient(proxy.url, deadline=TIMEOUT).like("p", "ann")["likes"], 1)
+
+    def test_streams_exports_and_the_feed_have_no_deadline(self) -> None:
+        likes = self.impatient(self.node().url, deadline=1e-9)
+        self.assertRaisesRegex(Unavailable, "deadline of 1e-09 s", likes.count, "p")
+        self.assertEqual(list(likes.export()), [])
+        self.assertTrue(list(likes.changes()))
+        with likes.events(["p"]) as events:
+            self.assertEqual(next(events)["event"], "count")
+
+    def test_an_invalid_deadline_is_refused(self) -> None:
+        for deadline in [0, -1, float("nan"), float("inf")]:
+            self.assertRaisesRegex(ValueError, "invalid deadline", Likewise, "http://127.0.0.1", deadline=deadline)
