@@ -2,8 +2,9 @@
 
 import type * as api from "./api.js";
 import type { Id } from "./api.js";
+import { Call } from "./call.js";
 import { readChanges } from "./changes.js";
-import { Connection, type LikewiseError, idText, segment } from "./embedded/connection.js";
+import { Connection, LikewiseError, idText, segment } from "./embedded/connection.js";
 import { streamEvents } from "./embedded/events.js";
 import { endOfRound, groupOf, isCleared } from "./embedded/kind.js";
 import { readExport } from "./export.js";
@@ -15,18 +16,20 @@ type Query = options.Abortable & { kind?: string; consistency?: api.Consistency 
 /** A client of a Likewise cluster. Every request is retried, at the next URL if there are several. */
 export class Likewise {
   readonly #connection: Connection;
+  readonly #deadline: number | undefined;
 
   /** @param urls a node or a load balancer, or several nodes of one cluster */
   constructor(urls: string | URL | readonly (string | URL)[], settings: options.ClientOptions = {}) {
     const bases = [urls].flat().map(baseOf);
     if (!bases.length) throw new TypeError("the list of URLs is empty; name at least one node");
-    for (const name of ["timeout", "attempts"] as const) {
+    for (const name of ["timeout", "attempts", "deadline"] as const) {
       const value = settings[name] ?? 1;
       if (!Number.isInteger(value) || value < 1 || value >= 2 ** 31) {
         throw new RangeError(`invalid ${name} ${value}; use an integer from 1 to ${2 ** 31 - 1}`);
       }
     }
     this.#connection = new Connection(bases, settings);
+    this.#deadline = settings.deadline;
   }
 
   /** Likes a post. A kind such as `vote:up` replaces the user's other choice in its group. */
@@ -37,6 +40,33 @@ export class Likewise {
   /** Removes a like. With a group such as `vote:` as `kind`, it removes whichever choice the user has. */
   unlike(post: Id, user: Id, options: options.WriteOptions = {}): Promise<api.Written> {
     return this.#write(post, user, false, options);
+  }
+
+  /**
+   * Likes or unlikes while you move your likes to Likewise, so that an import of older rows can't undo the click.
+   * Call it after each change of your old table, from before you export the table until the import has ended.
+   */
+  async dualWrite(post: Id, user: Id, options: options.DualWriteOptions): Promise<api.Written> {
+    const { liked, kind = "like", signal } = options;
+    const group = groupOf(kind);
+    if (typeof liked !== "boolean") throw new TypeError(`invalid \`liked\` ${liked}; use true or false`);
+    if (kind === group) throw new TypeError(`"${kind}" is a group; name the choice that the old table had, such as "${kind}up"`);
+    const call = this.#beginCall();
+    // An import writes version 1. A like outside a group agrees with that row, and needs no protection from it.
+    if (group || !liked) {
+      // These values give an unlike version 2. In a group, they give 3 or 4, which beats every imported choice.
+      const seenInGroup = liked ? 2 : 3;
+      const body = [{ post: idText(post), user: idText(user), kind, liked, seen: group ? seenInGroup : 1 }];
+      try {
+        // With `anew`, the version counts from the last clear, like that of `likewise import --anew`.
+        await call.request({ method: "POST", path: "v1/likes", query: { anew: "all" }, body, signal });
+      } catch (error) {
+        // If the node rejects the line, it also refuses the click below, and with a more exact error.
+        if (!(error instanceof LikewiseError && error.type === "nothing-accepted")) throw error;
+      }
+    }
+    // The write above has no effect on a like that has changed in Likewise before.
+    return this.#write(post, user, liked, { kind, signal }, call);
   }
 
   /** Writes many likes in one request. Lines need their own `seen` to be safe against late duplicates. */
@@ -134,7 +164,7 @@ export class Likewise {
   /** Calls any other JSON route, such as `request("GET", "v1/cluster")`. The request may be sent repeatedly. */
   async request<T>(method: string, path: string, options: options.RequestOptions = {}): Promise<T> {
     if (!path.startsWith("v1/")) throw new TypeError(`invalid path ${JSON.stringify(path)}; start it with "v1/"`);
-    return this.#connection.request({ ...options, method, path });
+    return this.#beginCall().request({ ...options, method, path });
   }
 
   /** Creates an anonymous user and its token, on a node with `--anonymous`. */
@@ -170,14 +200,15 @@ export class Likewise {
     return this.#request("PUT", userPath(user), options);
   }
 
-  async #write(post: Id, user: Id, liked: boolean, options: options.WriteOptions): Promise<api.Written> {
-    const { seen: given, replay, ...parameters } = options;
+  async #write(post: Id, user: Id, liked: boolean, options: options.WriteOptions, call = this.#beginCall()) {
+    const { seen: given, replay, signal, ...query } = options;
     if (replay && given === undefined) throw new TypeError("`replay` needs `seen`; store the version with the write");
-    const send = (seen: number) =>
-      this.#request<api.Written>(liked ? "PUT" : "DELETE", likePath(post, user), { ...parameters, seen });
-    let seen = given ?? (await this.state(post, user, parameters)).version;
+    const path = likePath(post, user);
+    const method = liked ? "PUT" : "DELETE";
+    const send = (seen: number) => call.request<api.Written>({ method, path, query: { ...query, seen }, signal });
+    let seen = given ?? (await call.request<api.Like>({ method: "GET", path, query, signal })).version;
     // The given version may be that of the previous choice, which only a later round is sure to beat.
-    if (liked && given !== undefined && groupOf(parameters.kind ?? "")) seen = endOfRound(given);
+    if (liked && given !== undefined && groupOf(query.kind ?? "")) seen = endOfRound(given);
     const written = await send(seen);
     const isVoid = written.liked !== liked && isCleared(written.version, seen);
     return isVoid && !replay ? send(written.version) : written;
@@ -191,9 +222,13 @@ export class Likewise {
     });
   }
 
-  #request<T>(method: string, path: string, parameters: Query & { seen?: number; cursor?: string }, body?: unknown) {
+  #request<T>(method: string, path: string, parameters: Query & { cursor?: string }, body?: unknown) {
     const { signal, ...query } = parameters;
-    return this.#connection.request<T>({ method, path, query, body, signal });
+    return this.#beginCall().request<T>({ method, path, query, body, signal });
+  }
+
+  #beginCall() {
+    return new Call(this.#connection, this.#deadline);
   }
 }
 

@@ -9,6 +9,11 @@ export interface ClientOptions {
   timeout?: number;
   /** Attempts for one request; by default 6, or one for each URL if that is more. */
   attempts?: number;
+  /**
+   * Milliseconds for a whole call, retries included; no limit by default. Each page of a list counts as one call.
+   * `events`, `changes` and `export` are meant to run for long, so they have no deadline.
+   */
+  deadline?: number;
 }
 
 export interface Abortable {
@@ -38,6 +43,13 @@ export interface WriteOptions extends KindOptions, ConsistencyOptions {
   seen?: number;
   /** For a write that may be old, such as one from a queue: a clear since `seen` leaves it void. */
   replay?: boolean;
+}
+
+export interface DualWriteOptions extends Abortable {
+  /** Whether the old table has the like now. */
+  liked: boolean;
+  /** `like` by default. To remove a vote, name the choice that the old table had, such as `vote:up`. */
+  kind?: string;
 }
 
 export interface QueryOptions extends ReadOptions {

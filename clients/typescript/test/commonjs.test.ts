@@ -13,9 +13,10 @@ const PROGRAM = `
 import { Likewise, LikewiseError, type Written } from "likewise";
 import { LikeButton } from "likewise/elements";
 import { LikeReactions } from "likewise/react";
+import { temporaryNode } from "likewise/testing";
 
 new Likewise(process.argv[2]).like("p", "ann").then((like: Written) => {
-  console.log(String(like.likes), LikewiseError.name, LikeButton.name, LikeReactions.name);
+  console.log(String(like.likes), LikewiseError.name, LikeButton.name, LikeReactions.name, temporaryNode.name);
 });
 declare const process: { argv: string[] };
 `;
@@ -31,7 +32,7 @@ test("a CommonJS project compiles and runs", async (t) => {
   writeFileSync(`${cwd}/main.ts`, PROGRAM);
   const run = async (...words: string[]) => (await promisify(execFile)(process.execPath, words, { cwd })).stdout;
   await run(createRequire(import.meta.url).resolve("typescript/bin/tsc"));
-  const expected = "1 LikewiseError LikeButton LikeReactions\n";
+  const expected = "1 LikewiseError LikeButton LikeReactions temporaryNode\n";
   equal(await run("main.js", url), expected);
   // With this flag, a newer Node.js behaves like one whose `require` can't load ES modules.
   if ("require_module" in process.features) equal(await run("--no-experimental-require-module", "main.js", url), expected);

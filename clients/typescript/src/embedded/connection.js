@@ -143,10 +143,11 @@ export class Connection {
    * Sends a request once, and returns the JSON of the response.
    * @template T
    * @param {Request} request
+   * @param {AbortSignal} [signal] ends the attempt. Unlike the request's own signal, it counts as a failure of the node
    * @returns {Promise<T>}
    */
-  async attempt(request) {
-    const deadline = new Deadline(request.signal);
+  async attempt(request, signal = request.signal) {
+    const deadline = new Deadline(signal);
     deadline.start(this.timeout);
     try {
       const { response, failed } = await this.send(request, deadline.signal);

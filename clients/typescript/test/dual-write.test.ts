@@ -1,0 +1,58 @@
+// Clicks that race with an import.
+
+import { deepEqual, equal, rejects } from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { test } from "node:test";
+
+import { Likewise } from "likewise";
+
+import { collect, startNode } from "./nodes.js";
+
+/** The row that a user has in the exported table, followed by the row after each click. Null is no row. */
+type History = (string | null)[];
+
+function histories(choices: History, clicks: number): History[] {
+  if (clicks === 0) return choices.map((row) => [row]);
+  const extend = (rows: History) => choices.filter((row) => row !== rows.at(-1)).map((row) => [...rows, row]);
+  return histories(choices, clicks - 1).flatMap(extend);
+}
+
+// Each user has one history, and the import arrives after `early` of the clicks.
+const CASES = [1, 2, 3]
+  .flatMap((clicks) => [...histories([null, "like"], clicks), ...histories([null, "vote:up", "vote:down"], clicks)])
+  .flatMap((rows) => rows.map((_, early) => ({ rows, early, user: `${rows.map(String).join(",")}@${early}` })));
+
+for (const wasCleared of [false, true]) {
+  test(`the last click wins whenever the import arrives${wasCleared ? ", also after a trial import" : ""}`, async (t) => {
+    const { url } = await startNode(t, "--in-memory");
+    const likes = new Likewise(url);
+    const table = CASES.filter(({ rows }) => rows[0]).map(({ user, rows }) => ({ post: "p", user, kind: rows[0] }));
+    const runImport = (...flags: string[]) =>
+      execFileSync("likewise", ["import", "-", "--url", url, ...flags], { input: JSON.stringify(table), stdio: "pipe" });
+    const click = async (user: string, rows: History) => {
+      for (let index = 1; index < rows.length; index++) {
+        const liked = rows[index] !== null;
+        equal((await likes.dualWrite("p", user, { liked, kind: String(rows[index] ?? rows[index - 1]) })).liked, liked);
+      }
+    };
+    if (wasCleared) {
+      runImport();
+      await likes.deletePost("p");
+      await likes.reopenPost("p");
+    }
+    for (const { user, rows, early } of CASES) await click(user, rows.slice(0, early + 1));
+    runImport(...(wasCleared ? ["--anew"] : []));
+    for (const { user, rows, early } of CASES) await click(user, rows.slice(early));
+    const found = (await collect(likes.likers("p", { kind: "*" }))).map(({ user, kind = "like" }) => `${user} ${kind}`);
+    const expected = CASES.filter(({ rows }) => rows.at(-1)).map(({ user, rows }) => `${user} ${rows.at(-1)}`);
+    deepEqual(found.sort(), expected.sort());
+  });
+}
+
+test("the errors of a dual write say what is wrong", async (t) => {
+  const likes = new Likewise((await startNode(t)).url);
+  await rejects(likes.dualWrite("p", "ann", { liked: false, kind: "vote:" }), /is a group/);
+  await rejects(likes.dualWrite("p", "ann", {} as { liked: boolean }), /invalid `liked` undefined/);
+  await likes.deletePost("p");
+  await rejects(likes.dualWrite("p", "ann", { liked: true, kind: "vote:up" }), { type: "post-deleted" });
+});
