@@ -1,0 +1,9 @@
+"""Runs Django's commands for the example."""
+
+import os
+
+from django.core.management import execute_from_command_line
+
+if __name__ == "__main__":
+    os.environ.setdefault("DJANGO_SETTINGS_MODULE", "news.settings")
+    execute_from_command_line()
