@@ -91,6 +91,26 @@ fn a_cached_file_is_not_sent_again() {
 }
 
 #[test]
+fn files_are_compressed_for_clients_that_accept_it() {
+    let served = Served::start();
+    let gzip = ("accept-encoding", "br, gzip");
+    for path in ["/like-button.js", "/ui/base.css"] {
+        let plain = ask(&served, path, &[("accept-encoding", "gzip;q=0")]);
+        let compressed = ask(&served, path, &[gzip]);
+        assert_eq!(plain.header("content-encoding"), None);
+        assert_eq!(compressed.header("content-encoding"), Some("gzip"));
+        assert!(compressed.body.len() < plain.body.len() / 2, "{path}");
+        let after_header = &compressed.body[10..];
+        assert_eq!(miniz_oxide::inflate::decompress_to_vec(after_header).unwrap(), plain.body);
+        for (cached, status) in [(&compressed, 304), (&plain, 200)] {
+            assert_eq!(cached.header("vary"), Some("accept-encoding"));
+            let condition = ("if-none-match", cached.header("etag").unwrap());
+            assert_eq!(ask(&served, path, &[gzip, condition]).status, status, "{path}");
+        }
+    }
+}
+
+#[test]
 fn head_returns_the_headers_of_get() {
     let served = Served::start();
     let whole = ask(&served, "/ui/base.css", &[]);

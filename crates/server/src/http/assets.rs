@@ -3,18 +3,19 @@
 //! Nodes and the playground of `likewise demo` serve them. The files refer to each other by relative paths only, so
 //! they also work behind a proxy that adds a path prefix. This module does not depend on the node.
 
-use std::sync::LazyLock;
+use std::sync::{LazyLock, OnceLock};
 
 use axum::body::Body;
 use axum::http::header::{
-    CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, HeaderName, REFERRER_POLICY,
-    X_CONTENT_TYPE_OPTIONS,
+    CACHE_CONTROL, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, HeaderName,
+    REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS,
 };
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
+use flate2::Compression;
 use sha2::{Digest, Sha256};
 
-use crate::http::response::has_tag;
+use crate::http::response::{accepts_gzip, gzip, has_tag};
 
 pub(crate) mod elements;
 
@@ -30,8 +31,10 @@ pub(crate) const INDEX: &str = "index.html";
 struct Asset {
     name: &'static str,
     text: &'static str,
-    /// The entity tag, a hash of the text.
-    tag: String,
+    /// A hash of the text, for entity tags.
+    hash: String,
+    /// The text in gzip, once a client has asked for that.
+    compressed: OnceLock<Vec<u8>>,
 }
 
 macro_rules! assets {
@@ -94,9 +97,9 @@ assets! {
 static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
     let asset = |&(name, text): &(&'static str, &'static str)| {
         let digest = Sha256::digest(text);
-        let tag =
-            digest[..16].iter().fold(String::from("\""), |tag, byte| format!("{tag}{byte:02x}"));
-        Asset { name, text, tag: tag + "\"" }
+        let hash =
+            digest[..16].iter().fold(String::new(), |hash, byte| format!("{hash}{byte:02x}"));
+        Asset { name, text, hash, compressed: OnceLock::new() }
     };
     TEXTS.iter().chain([&(elements::FILE, elements::script())]).map(asset).collect()
 });
@@ -117,20 +120,29 @@ fn media_type(name: &str) -> &'static str {
 /// no such file.
 pub fn answer(name: &str, request: &HeaderMap) -> Option<Response> {
     let asset = ASSETS.iter().find(|asset| asset.name == name)?;
-    let mut response = if has_tag(request, &asset.tag) {
+    let is_compressed = accepts_gzip(request);
+    // A strong tag stands for exact bytes, so each encoding needs its own.
+    let tag = format!("\"{}{}\"", asset.hash, if is_compressed { "-gzip" } else { "" });
+    let mut response = if has_tag(request, &tag) {
         let mut response = Response::new(Body::empty());
         *response.status_mut() = StatusCode::NOT_MODIFIED;
+        response
+    } else if is_compressed {
+        let bytes = asset.compressed.get_or_init(|| gzip(asset.text, Compression::default()));
+        let mut response = Response::new(Body::from(bytes.as_slice()));
+        response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
         response
     } else {
         Response::new(Body::from(asset.text))
     };
     let headers = response.headers_mut();
-    let tag = HeaderValue::from_str(&asset.tag).expect("a tag is hexadecimal");
+    let tag = HeaderValue::from_str(&tag).expect("a tag is printable ASCII");
     headers.insert(ETAG, tag);
-    let fixed: [(HeaderName, &'static str); 5] = [
+    let fixed: [(HeaderName, &'static str); 6] = [
         (CONTENT_TYPE, media_type(name)),
         // Browsers revalidate each file, so that after an upgrade no page runs with an old script.
         (CACHE_CONTROL, "no-cache"),
+        (VARY, "accept-encoding"),
         (CONTENT_SECURITY_POLICY, POLICY),
         (X_CONTENT_TYPE_OPTIONS, "nosniff"),
         // The URL of a page contains the name of a post.

@@ -101,15 +101,25 @@ fn quality_of(headers: &HeaderMap, header: HeaderName, choice: &str) -> f32 {
     qualities.fold(0.0, f32::max)
 }
 
+/// Whether the client can read a body that [`gzip`] has compressed.
+pub(crate) fn accepts_gzip(headers: &HeaderMap) -> bool {
+    quality_of(headers, ACCEPT_ENCODING, "gzip") > 0.0
+}
+
+/// The body of a response with `Content-Encoding: gzip`.
+pub(crate) fn gzip(content: &str, level: Compression) -> Vec<u8> {
+    let mut encoder = GzEncoder::new(Vec::new(), level);
+    let bytes = encoder.write_all(content.as_bytes()).and_then(|()| encoder.finish());
+    bytes.expect("writing to memory can't fail")
+}
+
 /// Like [`text`], and compressed if the client accepts that. No cache stores it, so it needs no `Vary`.
 pub(crate) fn compressed_text(headers: &HeaderMap, content: String) -> Response {
-    if quality_of(headers, ACCEPT_ENCODING, "gzip") <= 0.0 {
+    if !accepts_gzip(headers) {
         return text(content);
     }
-    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
-    let bytes = encoder.write_all(content.as_bytes()).and_then(|()| encoder.finish());
     let mut response = text(String::new());
-    *response.body_mut() = bytes.expect("writing to memory can't fail").into();
+    *response.body_mut() = gzip(&content, Compression::fast()).into();
     response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     response
 }
