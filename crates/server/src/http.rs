@@ -51,15 +51,17 @@ pub async fn serve(
 
 /// The routes, wrapped in their middleware.
 pub(crate) fn router(api: &Api, middleware: &Middleware) -> Router {
+    let all = [Method::GET, Method::PUT, Method::POST, Method::DELETE];
     let router = handlers::routes().into_iter().fold(Router::new(), |router, route| {
         let (template, shedding) = (route.template, route.shedding);
-        let mut accepted = vec![Method::GET, Method::PUT, Method::POST, Method::DELETE];
+        let mut accepted = all.to_vec();
         accepted.retain(|method| route.methods.iter().any(|it| it.method == method));
         let methods =
             wrap(api, middleware, template, shedding, &accepted, route.into_method_router(api));
         router.route(template, methods)
     });
-    let unknown = wrap(api, middleware, UNKNOWN, Shedding::ShedsOverload, &[], any(not_found));
+    // An unknown path passes the preflight too. Otherwise a browser would report a CORS error, and hide the 404.
+    let unknown = wrap(api, middleware, UNKNOWN, Shedding::ShedsOverload, &all, any(not_found));
     router.fallback_service(unknown.with_state(api.clone())).with_state(api.clone())
 }
 

@@ -92,9 +92,7 @@ pub(crate) fn wrap(
         let state = (rates.clone(), api.metrics.rate_limited.clone());
         methods = methods.layer(from_fn_with_state(state, rates::limit));
     }
-    if let Some(cors) = &middleware.cors
-        && !accepted.is_empty()
-    {
+    if let Some(cors) = &middleware.cors {
         let preflights = Preflights::new(cors, accepted);
         methods = methods.layer(from_fn_with_state(preflights, cors::preflight));
     }

@@ -72,7 +72,15 @@ fn a_preflight_lists_the_methods_of_its_route() {
     for header in ["origin", "methods", "headers"] {
         assert_eq!(answer.header(&format!("access-control-allow-{header}")), None);
     }
-    assert_eq!(preflight(&mut client, SHOP, "/nowhere").status, 404);
+}
+
+/// For example, a proxy has decoded the `%2F` in an id. The 404 says so, and the page must get to see it.
+#[test]
+fn a_preflight_lets_a_request_for_an_unknown_path_through() {
+    let served = served(with_origins(&[SHOP]));
+    let answer = preflight(&mut served.client(), SHOP, "/v1/posts/blog/p/likes/u");
+    assert_eq!(answer.status, 204);
+    assert!(answer.header("access-control-allow-methods").unwrap().contains("PUT"));
 }
 
 #[test]
