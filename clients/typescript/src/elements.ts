@@ -10,12 +10,15 @@ export { LikeButton, LikeReactions };
 /** The attributes of both elements. */
 export interface LikeAttributes {
   post?: string | number;
+  /** Without `post`, the id is this prefix followed by the path of the page. */
+  page?: string;
   user?: string | number;
   anonymous?: boolean;
   base?: string;
   label?: string;
   "label-count"?: string;
   "label-error"?: string;
+  "label-refused"?: string;
   "label-login"?: string;
 }
 

@@ -1,13 +1,12 @@
-// The static blog of docs/building/blog.md: public counts and anonymous visitors, without a back end.
+// The elements on a static blog: public counts and anonymous visitors, without a back end.
 
 import { deepEqual, equal, notEqual } from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 
 import { Likewise, type Visitor } from "likewise";
 import type { Page } from "playwright-core";
 
-import { click, documentOf, open, screenshots, serveSite, shows } from "./browser.js";
+import { click, documentOf, logs, open, screenshots, serveSite, shows } from "./browser.js";
 import { eventually, serve, startNode, startProxy } from "./nodes.js";
 
 const FLAGS = ["--public", "counts", "--anonymous", "--cors-origins", "*"];
@@ -29,20 +28,57 @@ async function waitForLikes(url: string, likes: number) {
   await eventually(async () => equal((await new Likewise(url).count("blog/hello", { kind: "*" })).likes, likes));
 }
 
-test("the command and the two tags of the recipe are enough", async (t) => {
-  const recipe = readFileSync(`${process.env.DOCS}/building/blog.md`, "utf8");
-  const block = (language: string) => recipe.split(`\`\`\`${language}\n`)[1].split("```")[0];
-  let tags = "";
-  const site = await serve(t, (_, response) => response.end(documentOf(`<h1>Hello, world</h1>${tags}`)));
-  const [, , ...flags] = block("sh").replace("https://blog.example", site).trim().split(/[\s\\]+/);
-  const node = await startNode(t, ...flags);
-  tags = block("html").replace("https://likes.example", node.url);
-  const [page, stranger] = [await open(t, site), await open(t, site)];
-  await click(page, "like-button", "Like");
-  await stranger.getByRole("img", { name: "Likes: 1" }).waitFor();
-  await page.reload();
-  await shows(page, "like-button", "[Like]");
-  await shows(stranger, "like-button", "Like");
+test("the attribute `page` gives all spellings of a path one id", async (t) => {
+  const { proxy } = await start(t);
+  const button = '<like-button page="blog/"></like-button>';
+  const canonical = (href: string) => `<link rel="canonical" href="${href}">${button}`;
+  const cases = [
+    ["/posts/hello", button, "blog/posts/hello"],
+    ["/posts/hello/?from=feed#top", button, "blog/posts/hello"],
+    ["/posts/h%65llo/index.html", button, "blog/posts/hello"],
+    ["/", button, "blog/"],
+    ["/index.html", button, "blog/"],
+    ["/my-index.html", button, "blog/my-index.html"],
+    ["/caf%c3%a9 长/", button, "blog/café 长"],
+    ["/100%/%ff", button, "blog/100%/%FF"],
+    ["/copy", canonical("https://blog.example/posts/café/"), "blog/posts/café"],
+    ["/posts/hello/print", canonical("./"), "blog/posts/hello"],
+    ["/broken", canonical("https://"), "blog/broken"],
+    ["/list", '<like-button page="blog/" post="other"></like-button>', "other"],
+  ];
+  let body = "";
+  const site = await serve(t, (_, response) => {
+    response.end(documentOf(`<script type="module" src="${proxy.url}/like-button.js"></script>${body}`));
+  });
+  const page = await open(t, "about:blank");
+  for (const [path, tags, id] of cases) {
+    body = tags;
+    const [query] = await Promise.all([page.waitForRequest(/v1\/query/), page.goto(site + path)]);
+    deepEqual(query.postDataJSON().posts, [id], path);
+  }
+});
+
+test("the button and the reactions look alike, and follow the custom properties", async (t) => {
+  const page = await open(t, (await start(t)).site);
+  const looks = (selector: string) =>
+    page.locator(`${selector} button:visible`).first().evaluate((button) => {
+      const { height, borderColor, borderRadius, backgroundColor, boxShadow } = getComputedStyle(button);
+      return { height, borderColor, borderRadius, backgroundColor, boxShadow };
+    });
+  deepEqual(await looks("like-button"), await looks("like-reactions"));
+  await page.evaluate(() => {
+    document.querySelector("like-button")?.toggle();
+    document.querySelector("like-reactions")?.toggle("👍");
+  });
+  deepEqual(await looks("like-button"), await looks("like-reactions"));
+  await page.evaluate(() => {
+    const properties = { color: "rgb(1, 2, 3)", size: "50px", radius: "4px" };
+    for (const [name, value] of Object.entries(properties)) document.body.style.setProperty(`--like-${name}`, value);
+  });
+  for (const selector of ["like-button", "like-reactions"]) {
+    const { height, borderColor, borderRadius } = await looks(selector);
+    deepEqual([height, borderColor, borderRadius], ["50px", "rgb(1, 2, 3)", "4px"]);
+  }
 });
 
 test("a reader becomes a visitor at the first click, and stays one", async (t) => {
@@ -86,7 +122,8 @@ test("a click rolls back if the node gives no visitor", async (t) => {
   Object.assign(proxy, { faulty: /visitors/, faults: [404] });
   const page = await open(t, site);
   await click(page, "like-reactions", "👍");
-  await page.getByText("Not saved. Try again.").waitFor();
+  await page.getByText("Not saved. Likes are unavailable.").waitFor();
+  await logs(page, /status 404/);
   await shows(page, "like-reactions", "👍: 0 ❤️: 0 🎉: 0");
 });
 

@@ -1,24 +1,31 @@
 // Pages in Chromium.
 
-import { deepEqual } from "node:assert/strict";
+import { deepEqual, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { type TestContext, after } from "node:test";
 
-import { type Browser, type Page, chromium } from "playwright-core";
+import { type Browser, type BrowserContext, type Page, chromium } from "playwright-core";
 
 import { eventually, serve } from "./nodes.js";
 
 let browser: Promise<Browser> | undefined;
 after(async () => (await browser)?.close());
 
-/** Opens a page in a profile of its own. The test fails if the page logs an error other than a failed request. */
+/** The errors in the console of each profile that no test has expected so far. */
+const errorsOf = new WeakMap<BrowserContext, string[]>();
+/** What the browser itself logs about a failed request. */
+const FAILED_REQUEST = /^Failed to load resource|^Access to fetch at .* has been blocked by CORS policy/;
+
+/** Opens a page in a profile of its own. The test fails if the page logs an unexpected error other than a failed request. */
 export async function open(t: TestContext, url: string): Promise<Page> {
-  browser ??= chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium" });
-  const context = await (await browser).newContext({ viewport: { width: 640, height: 480 }, reducedMotion: "reduce" });
+  browser ??= chromium.launch({ executablePath: process.env.CHROMIUM || "/usr/bin/chromium" });
+  const viewport = { width: 640, height: 480 };
+  const context = await (await browser).newContext({ viewport, reducedMotion: "reduce", ignoreHTTPSErrors: true });
   const errors: string[] = [];
+  errorsOf.set(context, errors);
   context.on("weberror", (error) => errors.push(String(error.error().stack)));
   context.on("console", (message) => {
-    if (["error", "warning"].includes(message.type()) && !/^Failed to load resource/.test(message.text())) {
+    if (["error", "warning"].includes(message.type()) && !FAILED_REQUEST.test(message.text())) {
       errors.push(message.text());
     }
   });
@@ -29,6 +36,18 @@ export async function open(t: TestContext, url: string): Promise<Page> {
   const page = await context.newPage();
   await page.goto(url);
   return page;
+}
+
+/** Waits until the console has an error for each pattern. These errors then don't fail the test. */
+export async function logs(page: Page, ...patterns: RegExp[]): Promise<void> {
+  const errors = errorsOf.get(page.context()) ?? [];
+  for (const pattern of patterns) {
+    await eventually(() => {
+      const place = errors.findIndex((error) => pattern.test(error));
+      ok(place >= 0, `the console lacks ${pattern}: ${errors.join("\n")}`);
+      errors.splice(place, 1);
+    });
+  }
 }
 
 /** Serves a page of another origin that loads the node's script, under the policy of docs/building/button.md. */

@@ -7,7 +7,7 @@ import { Likewise } from "likewise";
 import type { LikeButton, LikeReactions } from "likewise/elements";
 import type { Page } from "playwright-core";
 
-import { click, documentOf, open, screenshots, serveSite, shows } from "./browser.js";
+import { click, documentOf, logs, open, screenshots, serveSite, shows } from "./browser.js";
 import { eventually, serve, startNode, startProxy } from "./nodes.js";
 
 const KINDS = ["👍", "👎", "😄", "🎉", "❤️", "🚀"];
@@ -172,6 +172,7 @@ test("an emoji is the listed one despite U+FE0F, and an unlisted kind rolls back
   await events("\u2764 true here");
   await click(page, "#a", "🎉");
   await events("🎉 error 400");
+  await logs(page, /--kinds/);
   await shows(page, "#a", "[\u2764: 2] [👍\uFE0F: 1] 🎉: 0");
 });
 

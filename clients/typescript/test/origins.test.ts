@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { build } from "esbuild";
 import { Likewise } from "likewise";
 
-import { click, documentOf, open, shows } from "./browser.js";
+import { click, documentOf, logs, open, shows } from "./browser.js";
 import { eventually, serve, startNode, startProxy } from "./nodes.js";
 
 const SCRIPT = `
@@ -49,6 +49,7 @@ test("a click that is redirected fails at once", async (t) => {
   Object.assign(proxy, { faulty: /^PUT/, faults: [303, 303] });
   await click(page, "#a", "Upvote");
   await eventually(async () => match(await page.title(), /redirects to another URL/));
+  await logs(page, /redirects to another URL/);
   await shows(page, "#a", "Upvote: 0 Downvote: 0");
   equal(proxy.faults.length, 1);
 });

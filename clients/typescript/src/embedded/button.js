@@ -4,23 +4,20 @@ import { LikeElement, formatCount, make, makeIcon } from "./element.js";
 export const HEART = "M12 20.3 4.2 12.5a4.9 4.9 0 0 1 7-6.9l.8.8.8-.8a4.9 4.9 0 0 1 7 6.9Z";
 
 const BUTTON_STYLE = `
-button { display: grid; place-items: center;
-  inline-size: var(--like-size, 2.5em); block-size: var(--like-size, 2.5em); border-radius: var(--like-radius, 50%);
-  border: 1px solid var(--like-border, transparent); background: var(--like-background, none) }
-button:hover { background: color-mix(in srgb, currentcolor 12%, transparent) }
-[aria-pressed=true] { color: var(--like-color, #e0245e) }
-svg, ::slotted(*) { inline-size: 50% }
-svg { fill: none; stroke: currentcolor; stroke-width: 2 }
+:host { gap: var(--like-gap, .375em); --_ring: var(--like-border, var(--_accent)); --_fill: var(--like-background, var(--_tint)) }
+button { display: grid; place-items: center; inline-size: var(--_size); block-size: var(--_size) }
+[aria-pressed=true] { color: var(--_accent) }
+svg { inline-size: 60% }
+::slotted(*) { inline-size: 50% }
 [aria-pressed=true] svg { fill: currentcolor }
-[part=count] { min-inline-size: 1.5ch }
+[part=count] { min-inline-size: 2.5ch }
 [part=count]:empty { display: none }
 @media (prefers-reduced-motion: no-preference) {
   :host([state=saving]) [aria-pressed=true] svg { animation: pop .3s }
   @keyframes pop { 40% { scale: 1.3 } }
 }
 @media (forced-colors: active) {
-  button { border-color: ButtonText }
-  [aria-pressed=true] { color: Highlight; border-color: Highlight }
+  [aria-pressed=true] { color: Highlight }
 }`;
 
 export class LikeButton extends LikeElement {

@@ -3,20 +3,34 @@
 /** @import { Notice } from "./choice.js" */
 import { Choice } from "./choice.js";
 import { LikewiseError } from "./connection.js";
+import { isWorthRetrying, logError } from "./errors.js";
 import { groupOf } from "./kind.js";
+import { flawOf, postOf } from "./post.js";
 import { joinFeed, leaveFeed, onVisitorChange, scheduleFeeds } from "./schedule.js";
 import { Session } from "./session.js";
 import { onStorage, visitorEvents } from "./visitor.js";
 
 const SHARED_STYLE = `
-:host { display: inline-flex; flex-wrap: wrap; align-items: center; gap: var(--like-gap, .25em); vertical-align: middle }
+:host { display: inline-flex; flex-wrap: wrap; align-items: center; vertical-align: middle; margin-block: .125em;
+  --_accent: var(--like-color, #e0245e); --_size: var(--like-size, 2.25em);
+  --_tint: color-mix(in srgb, var(--_accent) 14%, transparent) }
 :host([hidden]), [hidden], [part=message]:empty { display: none !important }
-button { all: unset; box-sizing: border-box; cursor: pointer }
+button { all: unset; box-sizing: border-box; cursor: pointer; user-select: none;
+  border: 1px solid var(--like-border, color-mix(in srgb, currentcolor 25%, transparent));
+  border-radius: var(--like-radius, 99em); background: var(--like-background, none) }
+button:enabled:hover, [aria-expanded=true] { background: color-mix(in srgb, currentcolor 10%, transparent) }
+[aria-pressed=true] { border-color: var(--_ring); box-shadow: inset 0 0 0 1px var(--_ring); background: var(--_fill) }
+button[aria-pressed=true]:hover { background: color-mix(in srgb, var(--_accent) 24%, transparent) }
+svg { fill: none; stroke: currentcolor; stroke-width: 1.75; stroke-linejoin: round; stroke-linecap: round }
 button:focus-visible { outline: 2px solid; outline-offset: 1px }
 button:disabled { opacity: .5; cursor: default }
 [part=count] { font-variant-numeric: tabular-nums }
-[part=message] { font-size: .875em }
-[role=status] { position: absolute; inline-size: 1px; block-size: 1px; overflow: hidden; clip-path: inset(50%) }`;
+[part=count], [part=message] { font-size: .875em }
+[role=status] { position: absolute; inline-size: 1px; block-size: 1px; overflow: hidden; clip-path: inset(50%) }
+@media (forced-colors: active) {
+  button { border-color: ButtonText }
+  [aria-pressed=true] { border: 3px solid Highlight }
+}`;
 
 /** A server has no HTMLElement, and must still be able to import the classes. */
 const BaseElement = globalThis.HTMLElement ?? /** @type {typeof HTMLElement} */ (/** @type {unknown} */ (Object));
@@ -30,7 +44,7 @@ let defaultBase = "/";
 let defaultToken = null;
 
 export class LikeElement extends BaseElement {
-  static observedAttributes = ["post", "user", "anonymous", "base", "label", "label-count", "label-error", "label-login"];
+  static observedAttributes = ["post", "page", "user", "anonymous", "base", "label", "label-count", "label-error", "label-login"];
 
   /** The node for all elements without the attribute `base`. */
   static get base() {
@@ -163,7 +177,7 @@ export class LikeElement extends BaseElement {
 
   /** Applies the attributes. A write in progress still completes, for its own user. */
   #attach() {
-    const post = this.getAttribute("post");
+    const post = postOf(this);
     const base = folderOf(this.getAttribute("base") ?? defaultBase);
     // React 18 writes `anonymous={false}` as "false".
     const isAnonymous = (this.getAttribute("anonymous") ?? "false") !== "false";
@@ -174,7 +188,9 @@ export class LikeElement extends BaseElement {
     if (key !== this.#key) {
       this.#key = key;
       this.#choices.forEach(leaveFeed);
-      this.#choices = post ? byGroup(kinds).map((group) => this.#newChoice(session, post, group)) : [];
+      const flaw = post === null ? null : flawOf(post);
+      if (flaw) logError(flaw);
+      this.#choices = post && !flaw ? byGroup(kinds).map((group) => this.#newChoice(session, post, group)) : [];
       this.#message.textContent = "";
       this.onState("idle");
     }
@@ -210,9 +226,18 @@ export class LikeElement extends BaseElement {
       const { error } = notice;
       const { status, problem } = error instanceof LikewiseError ? error : { status: 0, problem: null };
       this.onState("error");
-      this.#message.textContent = this.getAttribute("label-error") ?? "Not saved. Try again.";
+      this.#message.textContent = this.#labelOfError(error);
+      logError(`a click on ${JSON.stringify(choice.post)} was not saved: ${error.message}`);
       this.#dispatch("error", choice, notice.kind, { status, problem, message: error.message });
     }
+  }
+
+  /** @param {Error} error */
+  #labelOfError(error) {
+    const label = this.getAttribute("label-error");
+    if (isWorthRetrying(error)) return label ?? "Not saved. Try again.";
+    // A page that has translated only `label-error` should not show English.
+    return this.getAttribute("label-refused") ?? label ?? "Not saved. Likes are unavailable.";
   }
 
   /**

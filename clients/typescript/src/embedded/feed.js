@@ -3,6 +3,7 @@
 /** @import { Choice } from "./choice.js" */
 /** @import { Session } from "./session.js" */
 import { LikewiseError, pause, queryString } from "./connection.js";
+import { logError } from "./errors.js";
 import { streamEvents } from "./events.js";
 import { selectorOf } from "./kind.js";
 
@@ -42,6 +43,8 @@ export class SharedFeed {
    * @type {string | null}
    */
   #streamedUser = null;
+  /** The last message for the console. The query, the stream and their retries tend to fail alike. */
+  #logged = "";
 
   /** @param {Choice} choice */
   hasRoomFor(choice) {
@@ -120,7 +123,7 @@ export class SharedFeed {
         if (post) choice.onQuery(post, feed.kind ?? kind);
       }
     } catch (error) {
-      // The browser has logged the failure. The stream or the next query may succeed.
+      // The stream or the next query may succeed.
       this.#onFailure(session, user, error);
     }
   }
@@ -184,14 +187,25 @@ export class SharedFeed {
   }
 
   /**
-   * Falls back to the counts alone, which may be public.
+   * Falls back to the counts alone, which may be public, or says why the node has refused the request.
    * @param {Session} session
    * @param {string | null} user
    * @param {unknown} error
    */
   #onFailure(session, user, error) {
-    const isDenied = error instanceof LikewiseError && [401, 403].includes(error.status);
-    if (!isDenied || user === null || session.hasToken || this.#needsToken) return;
+    if (!(error instanceof LikewiseError)) return;
+    const lacksToken = [401, 403].includes(error.status) && user !== null && !session.hasToken;
+    const isRefused = !error.isTemporary || error.status === 429;
+    if (lacksToken) {
+      this.#readWithoutUser();
+    } else if (isRefused && error.message !== this.#logged) {
+      this.#logged = error.message;
+      logError(`can't read the counts: ${error.message}`);
+    }
+  }
+
+  #readWithoutUser() {
+    if (this.#needsToken) return;
     this.#needsToken = true;
     if (this.#streamed.size) this.open();
     else void this.#query();

@@ -16,27 +16,16 @@ const WORDS = new Map([
 ]);
 
 const REACTIONS_STYLE = `
-:host { gap: .25em .75em; max-inline-size: 100%; --accent: var(--like-color, #2f7de1) }
+:host { gap: .25em .75em; max-inline-size: 100%; --_ring: var(--_accent); --_fill: var(--_tint) }
 [role=toolbar] { display: flex; flex-wrap: wrap; gap: var(--like-gap, .375em); min-inline-size: 0 }
 button { display: inline-flex; align-items: center; justify-content: center; gap: .375em; max-inline-size: 100%;
-  min-block-size: max(24px, var(--like-size, 2em)); padding-inline: .625em; line-height: 1.25; white-space: nowrap;
-  border: 1px solid var(--like-border, color-mix(in srgb, currentcolor 25%, transparent));
-  border-radius: var(--like-radius, 2em); background: var(--like-background, none); user-select: none }
-button:enabled:hover, [aria-expanded=true] { background: color-mix(in srgb, currentcolor 10%, transparent) }
-[aria-pressed=true] { border-color: var(--accent); box-shadow: inset 0 0 0 1px var(--accent);
-  background: color-mix(in srgb, var(--accent) 16%, transparent) }
-button[aria-pressed=true]:hover { background: color-mix(in srgb, var(--accent) 26%, transparent) }
-[part=add] { padding: 0; min-inline-size: max(24px, var(--like-size, 2em)) }
+  min-block-size: max(24px, var(--_size)); padding-inline: .625em; line-height: 1.25; white-space: nowrap }
+[part=add] { padding: 0; min-inline-size: max(24px, var(--_size)) }
 [part=icon] { display: block; overflow: hidden; text-overflow: ellipsis }
 .emoji { font-family: "Apple Color Emoji", "Segoe UI Emoji", "Noto Color Emoji", sans-serif }
 svg, ::slotted(svg), ::slotted(img) { display: block; block-size: 1.25em; inline-size: auto }
-svg { fill: none; stroke: currentcolor; stroke-width: 1.75; stroke-linejoin: round; stroke-linecap: round }
-[aria-pressed=true] svg { fill: var(--accent); stroke: var(--accent) }
-[part=count] { min-inline-size: 1ch; font-size: .875em }
-@media (forced-colors: active) {
-  button { border-color: ButtonText }
-  [aria-pressed=true] { border: 3px solid Highlight }
-}`;
+[aria-pressed=true] svg { fill: var(--_accent); stroke: var(--_accent) }
+[part=count] { min-inline-size: 1ch }`;
 
 /** @typedef {{ button: HTMLButtonElement, slot: HTMLSlotElement, count: HTMLElement }} Reaction */
 
@@ -123,7 +112,7 @@ export class LikeReactions extends LikeElement {
     this.#updateButtons();
     this.#toolbar.setAttribute("aria-label", this.getAttribute("label") ?? "Reactions");
     this.#add.hidden = !hasPicker;
-    this.#add.disabled = !this.getAttribute("post");
+    this.#add.disabled = !this.namedKinds().some((kind) => this.choiceOf(kind));
     this.#add.title = this.getAttribute("label-add") ?? "Add a reaction";
     this.#add.setAttribute("aria-label", this.#add.title);
     this.#add.setAttribute("aria-expanded", String(this.#isPicking));

@@ -1,10 +1,11 @@
 // An element's connection to its node, as a named user, as an anonymous visitor, or without a user.
 /** @import { Token } from "../api.js" */
 /** @import { Request } from "./connection.js" */
-import { Connection, LikewiseError } from "./connection.js";
+import { LikewiseError } from "./connection.js";
+import { PageConnection } from "./origin.js";
 import { dropVisitor, visitorOf } from "./visitor.js";
 
-export class Session extends Connection {
+export class Session extends PageConnection {
   #user;
   #pageToken;
 
@@ -15,10 +16,9 @@ export class Session extends Connection {
    * @param {() => Token} pageToken returns the token that the page has set by now
    */
   constructor(base, user, isAnonymous, pageToken) {
-    super([base], { token: () => this.#currentToken() });
+    super(base, { token: () => this.#currentToken() });
     this.#user = user;
     this.#pageToken = pageToken;
-    this.base = base;
     this.isAnonymous = isAnonymous && !user;
     /** Sessions with the same key share queries and streams. */
     this.key = JSON.stringify([base, user, this.isAnonymous]);

@@ -1,6 +1,6 @@
 // The anonymous visitor of this browser: one for each node, kept in localStorage.
 /** @import { Visitor } from "../api.js" */
-import { Connection } from "./connection.js";
+import { PageConnection } from "./origin.js";
 
 const STORAGE_PREFIX = "likewise-visitor ";
 
@@ -48,7 +48,7 @@ export function onStorage({ key }) {
 /** @param {string} base */
 async function requestVisitor(base) {
   /** @type {Visitor} */
-  const { user, token } = await new Connection([base]).attempt({ method: "POST", path: "v1/visitors" });
+  const { user, token } = await new PageConnection(base).attempt({ method: "POST", path: "v1/visitors" });
   // Another tab may have been faster.
   storeVisitor(base, loadVisitor(base) ?? { user, token });
 }

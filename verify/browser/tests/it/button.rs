@@ -263,6 +263,7 @@ fn a_button_reverts_a_like_that_is_refused() {
             let ann = Button { browser, id: "ann" };
             ann.wait_until_state(false, "idle", 0);
             browser.console.expect("status of 403");
+            browser.console.expect("was not saved");
             browser.script(
             "document.addEventListener('like-error', ({ detail }) => { window.refused = detail.status })",
             vec![],
@@ -289,12 +290,15 @@ fn a_button_reverts_a_like_while_its_node_is_down() {
         for part in broken {
             browser.console.expect(part);
         }
+        browser.console.expect("was not saved");
         site.nodes[0].kill();
         ann.click();
         wait_until("the like is reverted", TIMEOUT, || {
             let (pressed, state, _) = ann.status();
             check(!pressed && state == "error", || format!("{pressed} {state}"))
         });
+        let alert = ann.script("return host.shadowRoot.querySelector('[role=alert]').textContent");
+        assert_eq!(alert, "Not saved. Try again.");
         site.nodes[0].restart();
         site.nodes[0].wait_until_ready();
         ann.click();

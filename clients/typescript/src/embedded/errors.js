@@ -1,0 +1,24 @@
+// What a failure means for the reader, and how it reaches the author of the page.
+import { LikewiseError } from "./connection.js";
+
+/** The longest `Retry-After` for which a reader is asked to try again. */
+const TRY_AGAIN_MS_MAX = 30_000;
+
+/**
+ * Whether another click may succeed soon.
+ * @param {Error} error
+ */
+export function isWorthRetrying(error) {
+  if (error instanceof LikewiseError) return error.isTemporary && error.retryAfter <= TRY_AGAIN_MS_MAX;
+  // An id that no URL can hold.
+  return !(error instanceof TypeError);
+}
+
+/**
+ * The browser logs only the status of a failed request, and not the node's explanation.
+ * @param {string} message
+ */
+export function logError(message) {
+  // As the first argument, a percent sign in an id would start a placeholder.
+  console.error("Likewise:", message);
+}

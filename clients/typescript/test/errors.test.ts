@@ -1,0 +1,77 @@
+// What readers and the author of a page learn when an element fails.
+
+import { deepEqual, equal } from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+
+import { Likewise } from "likewise";
+import type { Page } from "playwright-core";
+
+import { click, logs, open, serveSite, shows } from "./browser.js";
+import { eventually, startNode, startProxy } from "./nodes.js";
+
+const BUTTON = '<like-button post="blog/hello" anonymous></like-button>';
+const REFUSED = "Not saved. Likes are unavailable.";
+
+async function start(t: TestContext, body: string, ...flags: string[]) {
+  const origins = flags.includes("--cors-origins") ? [] : ["--cors-origins", "*"];
+  const node = await startNode(t, "--public", "counts", "--anonymous", ...origins, ...flags);
+  const proxy = await startProxy(t, node.url);
+  return { likes: new Likewise(node.url), proxy, page: await open(t, await serveSite(t, proxy.url, body)) };
+}
+
+function alerts(page: Page, ...expected: string[]): Promise<void> {
+  return eventually(async () => deepEqual(await page.locator("[part=message]").allTextContents(), expected));
+}
+
+test("a refused click does not ask for another one, and the console has the node's reason", async (t) => {
+  const labels = ["", 'label-error="Fehler"', 'label-error="Fehler" label-refused="Gesperrt"'];
+  const buttons = labels.map((label) => `<like-button post="shop/%c" anonymous ${label}></like-button>`);
+  const { page } = await start(t, buttons.join(""), "--visitor-prefixes", "blog/");
+  for (const button of await page.getByRole("button").all()) await button.click();
+  await alerts(page, REFUSED, "Fehler", "Gesperrt");
+  await logs(page, ...labels.map(() => /a click on "shop\/%c" was not saved: .*--visitor-prefixes/));
+});
+
+test("a reader whose address has no ids left is not asked to try again", async (t) => {
+  const { likes, page } = await start(t, BUTTON, "--anonymous-per-day", "1");
+  await likes.createVisitor();
+  await click(page, "like-button", "Like");
+  await alerts(page, REFUSED);
+  await logs(page, /--anonymous-per-day/);
+});
+
+test("a click from an origin that the node does not allow fails without retries", async (t) => {
+  const { proxy, page } = await start(t, BUTTON, "--cors-origins", "https://blog.example");
+  await logs(page, /can't read the counts: .* does not allow pages of http:\/\/127.0.0.1:\d+; .*--cors-origins/);
+  await click(page, "like-button", "Like");
+  await alerts(page, REFUSED);
+  await shows(page, "like-button", "Like");
+  await logs(page, /was not saved: .* does not allow pages/);
+  equal(proxy.requests.filter((line) => line === "POST /v1/visitors").length, 1);
+});
+
+test("a lost first response is not taken for a wrong origin", async (t) => {
+  const { proxy, page } = await start(t, "");
+  Object.assign(proxy, { faulty: /^POST \/v1\/query|events/, faults: Array(100).fill("lose") });
+  await page.evaluate(() => {
+    const button = document.body.appendChild(document.createElement("like-button"));
+    button.setAttribute("post", "blog/hello");
+  });
+  await eventually(() => equal(proxy.requests.includes("HEAD /livez"), true));
+  proxy.faults = [];
+  await page.getByRole("img", { name: "Likes: 0" }).waitFor();
+});
+
+test("a refused query is explained in the console", async (t) => {
+  const { page } = await start(t, '<like-button post="blog/hello" kind="Like"></like-button>');
+  await logs(page, /can't read the counts: .*write "like"/);
+});
+
+test("an invalid id disables only its own element", async (t) => {
+  const buttons = ["é".repeat(256), "é".repeat(257), "cut"].map((post) => `<like-button post="${post}"></like-button>`);
+  const { page } = await start(t, buttons.join(""));
+  await page.locator("[post=cut]").evaluate((button) => button.setAttribute("post", "🎉".slice(0, 1)));
+  await logs(page, /has 514 bytes/, /half of a character/);
+  await eventually(async () => deepEqual(await page.locator("[part=count]").allTextContents(), ["0", "", ""]));
+  equal(await page.getByRole("button", { disabled: true }).count(), 2);
+});
