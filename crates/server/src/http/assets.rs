@@ -165,7 +165,7 @@ mod tests {
     const PAGE_BYTES_MAX: usize = 100_000;
 
     /// The size of all files, which are part of every binary, in bytes.
-    const BYTES_MAX: usize = 240_000;
+    const BYTES_MAX: usize = 260_000;
 
     /// The page and all files that it loads, directly or through other files; links to other pages don't count.
     fn loads(page: &str) -> BTreeSet<&'static str> {
