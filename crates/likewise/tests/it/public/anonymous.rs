@@ -12,11 +12,8 @@ use crate::access::{replace, written};
 const OWN_LIKE: &str = "GET /v1/posts/p/likes/ME";
 
 #[test]
-fn the_command_of_the_blog_recipe_works_and_tokens_outlive_a_crash() {
-    let (_, recipe) =
-        include_str!("../../../../../docs/building/blog.md").split_once("likewise serve").unwrap();
-    let (flags, _) = recipe.split_once("```").unwrap();
-    let flags: Vec<&str> = flags.split_whitespace().filter(|word| *word != "\\").collect();
+fn tokens_outlive_a_crash_and_depend_on_the_secret_in_the_data_folder() {
+    let flags = ["--public", "counts", "--anonymous"];
     let folder = tempfile::tempdir().unwrap();
     let data = folder.path().join("data");
     let mut node = Node::start(&data, &flags);

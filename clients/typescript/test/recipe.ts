@@ -1,0 +1,110 @@
+// The recipe of docs/building/blog.md as it is written, behind the proxy that the argument names: Caddy or nginx.
+// It changes the machine, so .ci/clients runs it within .ci/fresh-server.
+
+import { equal, match, ok } from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { type TestContext, test } from "node:test";
+
+import type { Page } from "playwright-core";
+
+import { click, documentOf, logs, open, screenshots, shows } from "./browser.js";
+import { eventually } from "./nodes.js";
+
+const PROXY = process.argv[2];
+const PAGE = readFileSync(`${process.env.DOCS}/building/blog.md`, "utf8");
+const POST = "https://blog.example/posts/hello/";
+/** The server has made only one. */
+const NEWEST_BACKUP = "*.backup";
+const NGINX_FILE = "/etc/nginx/conf.d/likewise.conf";
+
+ok(existsSync("/run/programs/fresh-server"), "this test would change the machine; run it with .ci/fresh-server");
+
+function shell(commands: string): string {
+  return execFileSync("bash", ["-euc", commands], { encoding: "utf8", stdio: "pipe", timeout: 60_000 });
+}
+
+/** The code blocks between a heading and the next one. */
+function blocksOf(heading: string): string[] {
+  const section = PAGE.split(/^##+ /m).find((text) => text.startsWith(heading)) ?? "";
+  const blocks = [...section.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, block]) => block);
+  ok(blocks.length, `the recipe has no code under "${heading}"`);
+  return blocks;
+}
+
+/** Does what the sections say. A block with a path in its first comment is a file, and any other block has commands. */
+function follow(...headings: string[]) {
+  for (const block of headings.flatMap(blocksOf)) {
+    const file = /^(?:#!.*\n)?# (\/\S+)\n/.exec(block)?.[1];
+    if (file) writeFileSync(file, block);
+    else shell(block.replace("Mon.backup", NEWEST_BACKUP));
+  }
+}
+
+/** Lets the same proxy serve a blog with the tags of the recipe. */
+async function publishBlog() {
+  const tags = blocksOf("5.").join("");
+  mkdirSync("/run/blog/posts/hello", { recursive: true });
+  writeFileSync("/run/blog/posts/hello/index.html", documentOf(`<h1>Hello, world</h1><p>A static page.</p>${tags}`));
+  if (PROXY === "Caddy") {
+    appendFileSync("/etc/caddy/Caddyfile", "blog.example {\n root * /run/blog\n file_server\n}\n");
+  } else {
+    const certificate = readFileSync(NGINX_FILE, "utf8").match(/ssl_certificate.*/g)?.join("\n");
+    appendFileSync(NGINX_FILE, `server { listen 443 ssl; server_name blog.example; root /run/blog; ${certificate} }`);
+  }
+  shell(`systemctl reload ${PROXY.toLowerCase()}`);
+  await eventually(() => match(shell(`curl -ksS ${POST} https://likes.example/like-button.js`), /Hello, world.*customElements/s));
+}
+
+/** If the proxy hid the addresses of readers, no other reader could get an id after this. */
+async function useUpIdsOfAnotherAddress() {
+  const requests = "curl -ksS --interface 127.0.0.9 -X POST 'https://likes.example/v1/visitors#[1-20]'";
+  await eventually(() => match(shell(requests), /--anonymous-per-day/));
+}
+
+async function openDashboard(t: TestContext) {
+  const page = await open(t, "https://likes.example/");
+  await page.locator("input[type=password]").fill(readFileSync("/etc/likewise/owner.token", "utf8").trim());
+  await page.keyboard.press("Enter");
+  await page.getByText("blog/posts/hello").first().waitFor();
+  await page.close();
+}
+
+async function moveToNewServer(reader: Page) {
+  await reader.goto("about:blank");
+  shell("systemctl stop likewise; rm -r /var/lib/likewise /etc/likewise/*");
+  follow("2.", "3.", "Restoring");
+  await reader.goto(POST);
+}
+
+test(`the recipe for a blog works behind ${PROXY}`, async (t) => {
+  follow("1.", "2.", "3.", `With ${PROXY}`);
+  await publishBlog();
+  await useUpIdsOfAnotherAddress();
+  const [reader, stranger] = [await open(t, POST), await open(t, `${POST}index.html`)];
+  await shows(stranger, "body", "Like 👍: 0 ❤️: 0 🎉: 0");
+  await click(reader, "like-button", "Like");
+  await click(reader, "like-reactions", "🎉");
+  // Only a stream that the proxy does not hold back brings these in time.
+  await shows(stranger, "body", "Like 👍: 0 ❤️: 0 🎉: 1");
+  await stranger.getByRole("img", { name: "Likes: 1" }).waitFor();
+  await stranger.close();
+  await screenshots(reader, `recipe-${PROXY}`);
+  const script = await reader.request.get("https://likes.example/like-button.js");
+  equal(script.headers()["content-encoding"], "gzip");
+  await openDashboard(t);
+
+  follow("7.");
+  await moveToNewServer(reader);
+  await shows(reader, "body", "[Like] 👍: 0 ❤️: 0 [🎉: 1]");
+  await click(reader, "like-reactions", "🎉");
+  await reader.locator("like-reactions [role=status]").getByText("🎉: 0").waitFor();
+
+  if (PROXY === "nginx") {
+    shell(`sed -i 's|8080;|8080/;|' ${NGINX_FILE}; systemctl reload nginx`);
+    await eventually(() => match(shell("curl -ksS https://likes.example/v1/posts/a%2Fb"), /not-found/));
+    const page = await open(t, POST);
+    await click(page, "like-button", "Like");
+    await logs(page, /percent-encode them as %2F/);
+  }
+});
