@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::posts::HistoryStep;
 use crate::time::At;
 
 /// The most liked posts.
@@ -46,6 +47,19 @@ pub struct TotalAnswer<'a> {
     /// The count of each of the 200 kinds with the most likes. Only if the request asks for several kinds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kinds: Option<BTreeMap<String, u64>>,
+}
+
+/// The likes of the posts with a prefix, by when they were given.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = ScopeHistory)]
+pub struct ScopeHistoryAnswer<'a> {
+    /// The prefix.
+    pub prefix: &'a str,
+    /// The kind of the likes. Absent if it is `like`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<&'a str>,
+    /// The steps, the oldest first. The last one is not over yet.
+    pub steps: Vec<HistoryStep>,
 }
 
 /// A page of the likes that some posts have received.

@@ -7,6 +7,7 @@
 //! | [`page`] | what the lists of a post, a user and a scope have in common |
 //! | [`kinds`] | several kinds of a post at once |
 //! | [`scope`] | the posts with a prefix: their total, and their likes |
+//! | `history` | the likes of a post or a scope in steps of time |
 //! | `liked_posts` | the posts of a user |
 //! | [`posts`] | the kinds of a post, and all posts page by page |
 //! | [`top`] | the posts with the most likes |
@@ -19,6 +20,7 @@ pub mod by_time;
 pub mod page;
 pub mod kinds;
 pub mod scope;
+pub(crate) mod history;
 mod liked_posts;
 pub mod posts;
 pub mod top;

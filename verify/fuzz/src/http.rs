@@ -110,6 +110,7 @@ fn connection_seeds() -> Vec<Vec<u8>> {
         "/v1/top?limit=3",
         "/v1/top?kind=*&cursor=1-70",
         "/v1/total?prefix=a/&kind=vote:",
+        "/v1/history?prefix=a/&kind=*&since=9d&step=1h",
         "/v1/likes?kind=*&order=oldest&since=9d&until=1s&cursor=1-70.75.6b",
         "/v1/posts/p/history?kind=*&since=99d&step=1w&tz=Europe/Berlin",
         "/likes?post=p&detail=1",

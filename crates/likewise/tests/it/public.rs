@@ -127,11 +127,12 @@ fn events(stream: Client) -> impl Iterator<Item = Value> {
 }
 
 /// Reads of the post `blog/p` and the kind `KIND` that name no user.
-const COUNTS: [&str; 8] = [
+const COUNTS: [&str; 9] = [
     "GET /v1/posts/blog%2Fp?kind=KIND",
     "GET /v1/posts/blog%2Fp/reactions?kind=KIND",
     "GET /v1/posts/blog%2Fp/history?kind=KIND",
     "GET /v1/total?prefix=blog/&kind=KIND",
+    "GET /v1/history?prefix=blog/&kind=KIND",
     "GET /v1/posts/blog%2Fp/events?kind=KIND&changes=false",
     "GET /v1/events?post=blog/p&kind=KIND&changes=false",
     r#"POST /v1/query {"posts":["blog/p"],"kind":"KIND"}"#,
@@ -177,12 +178,22 @@ fn public_counts_show_no_user_even_to_an_anonymous_visitor() {
     stranger.expect(
         &node,
         401,
-        &["GET /v1/total", "GET /v1/total?prefix=", "GET /v1/likes?prefix=blog/"],
+        &[
+            "GET /v1/total",
+            "GET /v1/total?prefix=",
+            "GET /v1/history",
+            "GET /v1/likes?prefix=blog/",
+        ],
     );
     bob.expect(
         &node,
         403,
-        &["GET /v1/total", "GET /v1/total?prefix=", "GET /v1/likes?prefix=blog/"],
+        &[
+            "GET /v1/total",
+            "GET /v1/total?prefix=",
+            "GET /v1/history",
+            "GET /v1/likes?prefix=blog/",
+        ],
     );
     assert!(stranger.redis(&node, "SCARD blog/p").starts_with("-NOAUTH "));
     assert_eq!(visitor.redis(&node, "SCARD blog/p"), ":1");

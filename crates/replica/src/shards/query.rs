@@ -124,6 +124,7 @@ table! {
     38 => Scope<'_>,
     39 => Ranking<'_>,
     42 => kinds::Reactions<'_>,
+    45 => all::StepsOfScope<'_>,
 }
 
 type Answered = Result<Option<Vec<u8>>, QueryError>;

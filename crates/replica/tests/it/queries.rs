@@ -8,7 +8,7 @@ use likewise_state::delta::Delta;
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::page::{Listed, Order, Page};
-use likewise_state::query::all::{CountOfUser, PageOfScope};
+use likewise_state::query::all::{CountOfUser, PageOfScope, StepsOfScope};
 use likewise_state::query::feed::Feed;
 use likewise_state::query::kinds::{PageOfPost, Reactions, Steps};
 use likewise_state::query::posts::{Count, IsLiked, KindsBefore, Summary, ValueOf};
@@ -78,6 +78,7 @@ fn an_encoded_query_has_the_same_answer() {
     check(&state, &CountOfUser(user, scope));
     check(&state, &PageOfScope { scope, user: Some(user), page });
     check(&state, &Ranking::first(scope, 5));
+    check(&state, &StepsOfScope { scope, starts: vec![since], end: since });
     assert_eq!(answer(&[0, 1], &state, &Slots::ALL, true), Err(QueryError::Unknown(0)));
 }
 
@@ -189,6 +190,30 @@ fn the_answers_of_all_shards_make_the_answer_of_one_node() {
                 check(&whole, &shards, &Ranking { times, ..first });
             }
         }
+    }
+}
+
+/// While slots move, both nodes have their posts, and each node answers only for its own slots.
+#[test]
+fn the_history_of_a_scope_counts_each_like_once_while_slots_move() {
+    let state = State::new(Keys::for_tests());
+    let starts = [1_000, 1_002].map(|seconds| Time::new(seconds).unwrap());
+    // A search of the slots reads the large scopes, and a list of its posts the small one.
+    for (folder, posts) in [("large", 600), ("small", 20)] {
+        for number in 0..posts {
+            let post = format!("{folder}/{number}");
+            let value = Value::new(CausalLength::LIKED_ONCE, Time::new(999 + number % 5));
+            state.raise(Like::new(&post, "heart", "ann").unwrap(), |_| Some(value));
+        }
+    }
+    let halves: [Slots; 2] =
+        [0, 1].map(|half| Slots::ALL.iter().filter(|slot| slot % 2 == half).collect());
+    for (prefix, expected) in [("", [248, 124]), ("large/", [240, 120]), ("small/", [8, 4])] {
+        let scope = Scope::new(prefix, Kinds::ALL);
+        let query = StepsOfScope { scope, starts: starts.to_vec(), end: starts[1] };
+        assert_eq!(query.answer(&state), expected, "{prefix}");
+        let parts = halves.iter().map(|slots| query.answer_in(&state, slots)).collect();
+        assert_eq!(query.combine(parts), expected, "{prefix}");
     }
 }
 

@@ -66,6 +66,7 @@ routes! {
         POST WriteAsUser => bulk::write,
         GET Read => scopes::likes;
     "/v1/total", Sheds: GET ReadPosts => scopes::total;
+    "/v1/history", Sheds: GET ReadPosts => history::of_scope;
     "/v1/export", Sheds: GET Export => export::export;
     "/v1/backup", Sheds: GET Admin => backup::read;
     "/v1/restore", Sheds: POST Admin => restore::write;

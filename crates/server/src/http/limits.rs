@@ -88,7 +88,7 @@ pub(crate) const AMONG_NAMES_MAX: usize = 10;
 /// The newest likes that a query returns for each post and kind. More get a 400.
 pub(crate) const QUERY_NEWEST_MAX: usize = 100;
 
-/// Steps in the history of a post. More get a 400.
+/// Steps in a history. More get a 400.
 pub(crate) const HISTORY_STEPS_MAX: u32 = 1_000;
 
 /// Users or posts on one page. More get a 400.

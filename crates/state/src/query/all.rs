@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{GlobalQuery, Query, SHORT_WORK_MAX};
 use crate::algebra::id::UserId;
+use crate::algebra::value::Time;
 use crate::reads::page::{Listed, Page};
 use crate::reads::scope::{Scope, Total};
 use crate::reads::top::Ranking;
@@ -144,5 +145,45 @@ impl GlobalQuery for Ranking<'_> {
         });
         posts.truncate(self.limit);
         posts
+    }
+}
+
+/// How many likes the posts of a scope got in steps of any lengths.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct StepsOfScope<'a> {
+    /// The scope.
+    #[serde(borrow)]
+    pub scope: Scope<'a>,
+    /// When each step begins, in order.
+    pub starts: Vec<Time>,
+    /// The last second of the last step.
+    pub end: Time,
+}
+
+impl Query for StepsOfScope<'_> {
+    type Answer = Vec<u64>;
+
+    const IS_ABOUT_ALL: bool = true;
+
+    fn work(&self, state: &State) -> u64 {
+        state.work_of_history(self.scope, &self.starts)
+    }
+
+    fn answer(&self, state: &State) -> Vec<u64> {
+        state.history_of_scope(self.scope, &self.starts, self.end)
+    }
+
+    fn answer_in(&self, state: &State, slots: &Slots) -> Vec<u64> {
+        state.history_of_scope(self.scope.within(slots), &self.starts, self.end)
+    }
+}
+
+impl GlobalQuery for StepsOfScope<'_> {
+    fn combine(&self, answers: Vec<Vec<u64>>) -> Vec<u64> {
+        let mut sums = vec![0; self.starts.len()];
+        for answer in answers {
+            sums.iter_mut().zip(answer).for_each(|(sum, likes)| *sum += likes);
+        }
+        sums
     }
 }

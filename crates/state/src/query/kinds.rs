@@ -7,12 +7,10 @@ use super::{Query, SHORT_WORK_MAX};
 use crate::algebra::id::{Kind, Kinds, PostId};
 use crate::algebra::value::Time;
 use crate::encoding::digest::Digest;
+use crate::reads::history::TIMES;
 use crate::reads::kinds::{KindLikes, PostKinds};
 use crate::reads::page::{Listed, Order, Page};
 use crate::state::State;
-
-/// Reading so many times is the work of reading one like.
-const TIMES: u64 = 16;
 
 /// About the most bytes in a feed of [`FeedKinds`] or a page of [`Reactions`], so that the answer fits a frame.
 pub const FEED_BYTES_MAX: usize = 3 << 20;

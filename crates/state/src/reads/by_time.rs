@@ -5,7 +5,7 @@
 
 use std::ops::{Range, RangeInclusive};
 
-use crate::algebra::id::{Kind, Kinds, PostId, UserId};
+use crate::algebra::id::{Kind, PostId, UserId};
 use crate::algebra::value::Time;
 use crate::indexes::sorted::{List, Sorted};
 use crate::reads::listing::Listing;
@@ -185,25 +185,6 @@ impl State {
         let mut list = List::new(users.into_iter().map(|user| (None, user)).collect(), id_of);
         let id = |user| self.store.ids.with_text(user, str::to_owned);
         users_after(&list.with_ids(id_of), after).take(limit).filter_map(id).collect()
-    }
-
-    /// The likes of a post by when they were given: one count for each step, up to `end`. Likes that were removed don't count,
-    /// and neither do those whose time is unknown. O(likes since the first step began).
-    #[must_use]
-    pub fn history(
-        &self,
-        post: PostId<'_>,
-        kinds: Kinds<'_>,
-        starts: &[Time],
-        end: Time,
-    ) -> Vec<u64> {
-        let mut counts = vec![0; starts.len()];
-        let Some(&first) = starts.first() else { return counts };
-        let mut count = |time| counts[starts[1..].partition_point(|&start| start <= time)] += 1;
-        self.store.select(post, kinds, |kinds| {
-            kinds.for_each(|it| it.likers.for_each_time(&(first..=end), &mut count));
-        });
-        counts
     }
 
     /// Some users of a listing, among whom are those of a page: the next ones in the order of its post, and all who have left

@@ -12,6 +12,7 @@ use crate::indexes::bounds::{Bound, FAN_OUT, kind_bits};
 use crate::indexes::tallies::{Run, ScopeKey, Tally};
 use crate::reads::page::{Listed, Merger, Order, Page, overlap};
 use crate::state::State;
+use crate::storage::ids::Ids;
 use crate::storage::posts::{Name, Posts};
 use crate::storage::slot::{PostRef, SLOTS, Slots};
 use crate::storage::table_key::TableKey;
@@ -20,7 +21,7 @@ use crate::storage::table_key::TableKey;
 pub(super) const FEW_POSTS: usize = 256;
 
 /// Counting a post is the work of reading so many likes.
-const POST_WORK: u64 = 8;
+pub(super) const POST_WORK: u64 = 8;
 
 /// The work of a search is estimated from one of so many slots.
 const SAMPLED: usize = 64;
@@ -70,6 +71,15 @@ impl<'a> Scope<'a> {
     #[inline]
     pub(super) fn reaches(self, slot: usize) -> bool {
         self.slots.is_none_or(|slots| slots.contains(slot))
+    }
+
+    /// Whether a record of a slot is the default kind of a post with the prefix. `id` is a buffer.
+    pub(super) fn has(self, posts: &Posts, ids: &Ids, number: u32, id: &mut Vec<u8>) -> bool {
+        id.clear();
+        matches!(posts.get(number), Some((Name::Post(..), _)))
+            && (self.prefix.is_empty()
+                || posts.append_id(ids, number, id).is_some()
+                    && id.starts_with(self.prefix.as_bytes()))
     }
 
     /// What tells it from other scopes, in the keys of indexes.
@@ -226,11 +236,7 @@ impl State {
         let (mut liked, mut likes) = (0, BTreeMap::new());
         let (mut newest, mut oldest) = Page::ALL_TIMES.into_inner();
         for number in numbers {
-            id.clear();
-            let is_in_scope = matches!(posts.get(number), Some((Name::Post(..), _)))
-                && (scope.prefix.is_empty()
-                    || posts.append_id(ids, number, &mut id).is_some()
-                        && id.starts_with(scope.prefix.as_bytes()));
+            let is_in_scope = scope.has(posts, ids, number, &mut id);
             let kinds = posts.select(ids, is_in_scope.then_some(number), scope.kinds);
             for it in kinds.filter(|it| it.likers.count() > 0) {
                 let (from, to) = it.likers.times().into_inner();

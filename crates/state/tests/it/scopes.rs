@@ -23,6 +23,7 @@ pub(crate) fn check(state: &State, likes: &[Listed], posts: [&str; 2], users: [&
             if scope.kinds.one().is_some() { String::new() } else { like.kind.clone() }
         };
         check_total_and_top(state, scope, &in_scope);
+        check_history(state, scope, &in_scope);
         let received = in_scope.iter().map(|&like| Listed { kind: kind(like), ..like.clone() });
         check_pages(received.collect(), &ORDERS[..2], |page| state.likes_of_scope(scope, page));
         for id in users {
@@ -100,4 +101,12 @@ fn check_total_and_top(state: &State, scope: Scope<'_>, likes: &[&Listed]) {
             assert_eq!(state.top(&ranking), top[start..top.len().min(start + 7)], "{ranking:?}");
         }
     }
+}
+
+fn check_history(state: &State, scope: Scope<'_>, likes: &[&Listed]) {
+    let [first, second, end] = [5, 12, 18].map(|seconds| Time::new(seconds).unwrap());
+    let times = || likes.iter().filter_map(|like| like.at).map(Time::seconds);
+    let expected =
+        [5..12, 12..19].map(|step| times().filter(|at| step.contains(at)).count() as u64);
+    assert_eq!(state.history_of_scope(scope, &[first, second], end), expected, "{scope:?}");
 }

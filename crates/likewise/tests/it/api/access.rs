@@ -35,6 +35,7 @@ const REQUIRED: &[(&str, &str, &str)] = &[
     ("POST", "/v1/likes", "like"),
     ("GET", "/v1/likes", "read"),
     ("GET", "/v1/total", "read"),
+    ("GET", "/v1/history", "read"),
     ("POST", "/v1/visitors", "-"),
     ("GET", "/v1/export", "read"),
     ("GET", "/v1/changes", "read"),
@@ -72,6 +73,7 @@ const HIDDEN_FROM_USERS: &[&str] = &[
     "/v1/changes",
     "/v1/top",
     "/v1/total",
+    "/v1/history",
     "/v1/likes",
     "/v1/events",
     "/v1/cluster",
@@ -254,7 +256,7 @@ fn every_method_of_every_route_requires_its_permission() {
         }
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
-    assert_eq!(requests, 47 * 25);
+    assert_eq!(requests, 48 * 25);
 }
 
 /// Checks that a denial follows RFC 9457 and RFC 6750, says what to do, and does not contain the token.

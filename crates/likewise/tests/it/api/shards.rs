@@ -17,7 +17,7 @@ const TIMED_LIKE: &str =
     r#"POST /v1/likes {"post":"<post>","user":"<user>","kind":"<kind>","at":"<time>"}"#;
 
 /// Method, path and body of each request about likes, and how often it is chosen.
-const REQUESTS: [(&str, usize); 33] = [
+const REQUESTS: [(&str, usize); 34] = [
     (TIMED_LIKE, 20),
     ("PUT /v1/posts/<post>/likes/<user>?kind=<kind>", 8),
     (r#"POST /like?kind=<kind> {"post":"<post>","user":"<user>"}"#, 2),
@@ -47,6 +47,7 @@ const REQUESTS: [(&str, usize); 33] = [
     ("GET /v1/users/<user>/likes?kind=*&limit=2&prefix=p&until=<time>", 2),
     ("GET /v1/top?kind=vote:&limit=3", 2),
     ("GET /v1/total?kind=*", 2),
+    ("GET /v1/history?kind=*&since=<time>&step=1000w", 2),
     ("GET /v1/likes?kind=*&limit=9", 2),
     (r#"POST /v1/query {"posts":["p3","<post>","p0"],"user":"<user>","kind":"*","newest":2}"#, 2),
     ("GET /likes?post=<post>&detail=true", 2),

@@ -160,6 +160,37 @@ fn the_most_liked_posts_since_a_time_and_the_history_of_a_post_count_the_same_li
 }
 
 #[test]
+fn the_history_of_a_scope_adds_up_its_posts() {
+    let served = Served::start();
+    let mut client = served.client();
+    for (post, kind, at) in [
+        ("blog/a", "like", "2026-01-01T10:00:00Z"),
+        ("blog/2026/b", "like", "2026-01-01T23:30:00Z"),
+        ("blog/a", "vote:up", "2026-01-02T10:00:00Z"),
+        ("blog/old", "like", "2025-01-01T10:00:00Z"),
+        ("blogger", "like", "2026-01-01T10:00:00Z"),
+    ] {
+        let line = json!({"post": post, "user": "ann", "kind": kind, "at": at}).to_string();
+        let headers = [("content-type", "application/x-ndjson")];
+        assert_eq!(client.request("POST", "/v1/likes", &headers, line.as_bytes()).status, 200);
+    }
+    for (query, prefix, days) in [
+        ("", "", [3, 0]),
+        ("&prefix=blog/", "blog/", [2, 0]),
+        ("&prefix=blog/&kind=*", "blog/", [2, 1]),
+        ("&prefix=blog/&tz=Europe/Berlin", "blog/", [1, 1]),
+        ("&prefix=none/", "none/", [0, 0]),
+    ] {
+        let history = client.get(&format!("/v1/history?since=2026-01-01T12:00:00Z{query}")).json();
+        assert_eq!(history["prefix"], prefix);
+        assert_eq!([0, 1].map(|day| history["steps"][day]["likes"].clone()), days, "{query}");
+    }
+    for query in ["prefix=blog", "step=1m", "tz=Nowhere"] {
+        client.get(&format!("/v1/history?{query}")).problem(400, "invalid-parameter");
+    }
+}
+
+#[test]
 fn a_feed_says_who_of_some_friends_likes_each_post() {
     let served = Served::start();
     let mut client = served.client();

@@ -226,6 +226,7 @@ fn costly_reads_are_refused_beyond_the_budget_of_work_and_clicks_go_on() {
         ("POST /v1/likes", &"\n".repeat(10_000)),
         ("GET /v1/posts/p/likes", ""),
         ("GET /v1/posts/p/history", ""),
+        ("GET /v1/history?prefix=blog/", ""),
         ("GET /likes?post=p&detail=true", ""),
         ("GET /v1/users/ann", ""),
         ("GET /v1/users/ann/likes", ""),

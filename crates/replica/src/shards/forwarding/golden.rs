@@ -211,6 +211,7 @@ fn queries_about_several_kinds_keep_their_bytes() {
     query(kinds::Steps { post, kinds, starts: vec![time()], end: time() }, vec![300]);
     let scope = Scope::new("ann/", kinds);
     query(all::CountOfUser(user, scope), (300, true));
+    query(all::StepsOfScope { scope, starts: vec![time()], end: time() }, vec![300]);
     query(scope, Total { posts: 1, kinds: [("vote:up".into(), 300)].into() });
     let ranking =
         Ranking { scope, times: Some(time()..=time()), after: Some(("p", 301)), limit: 2 };

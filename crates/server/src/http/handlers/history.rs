@@ -1,4 +1,4 @@
-//! `GET /v1/posts/{post}/history`: how many likes a post got when.
+//! `GET /v1/posts/{post}/history` and `GET /v1/history`: how many likes a post or a scope got when.
 
 use std::collections::BTreeSet;
 
@@ -9,14 +9,18 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use likewise_access::visitors::Disclosure;
 use likewise_api::posts::{HistoryAnswer, HistoryStep};
+use likewise_api::scopes::ScopeHistoryAnswer;
 use likewise_api::time::At;
+use likewise_state::query::all::StepsOfScope;
 use likewise_state::query::kinds::Steps;
 use likewise_state::value::Time;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
+use crate::http::handlers::scopes::{SCOPE, scope_to_count};
 use crate::http::limits::HISTORY_STEPS_MAX;
 use crate::http::request::parameter::{Form, KINDS, POST, Parameter, SINCE, parameters, query};
+use crate::http::request::parameters::Parameters;
 use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
@@ -42,6 +46,7 @@ const ZONE: Parameter = query(
 const DAY: u32 = 86_400;
 
 parameters!(ToRead: POST, START, STEP, KINDS, ZONE);
+parameters!(ToReadScope: SCOPE, START, STEP, KINDS, ZONE);
 
 /// Returns the likes of a post by when they were given, as known to this node.
 ///
@@ -61,18 +66,47 @@ pub(crate) async fn read(
     let parameters = ToRead::parse(&uri)?;
     let post = parameters.post()?;
     let kinds = parameters.kinds(&requester, Disclosure::Counts)?;
+    let (starts, end) = period(&parameters)?;
+    let query = Steps { post, kinds, starts, end };
+    let read = async { api.node.read(&query).await.map_err(ApiError::from) };
+    let steps = with_times(&query.starts, in_turn(visitor.as_ref(), read).await?);
+    Ok(json(&HistoryAnswer { post: post.as_str(), kind: non_default(kinds), steps }))
+}
+
+/// Returns the likes of all posts with a prefix by when they were given, as known to this node.
+///
+/// The steps are those of a post's history. Visitors can ask for any prefix, but not for the history of all posts.
+#[utoipa::path(
+    get, path = "/v1/history", operation_id = "getHistoryOfScope", tag = "posts",
+    params(ToReadScope),
+    responses((status = 200, description = "The likes in each step, the oldest first", body = ScopeHistoryAnswer<'static>)),
+)]
+pub(crate) async fn of_scope(
+    State(api): State<Api>,
+    requester: Requester,
+    visitor: Option<Visitor>,
+    uri: Uri,
+) -> Result<Response, ApiError> {
+    let parameters = ToReadScope::parse(&uri)?;
+    let scope = scope_to_count(&parameters, &requester)?;
+    let (starts, end) = period(&parameters)?;
+    let query = StepsOfScope { scope, starts, end };
+    let read = async { api.node.read_all(&query).await.map_err(ApiError::from) };
+    let steps = with_times(&query.starts, in_turn(visitor.as_ref(), read).await?);
+    Ok(json(&ScopeHistoryAnswer { prefix: scope.prefix, kind: non_default(scope.kinds), steps }))
+}
+
+/// When the steps of a request begin, and the last second of the last step.
+fn period<const N: usize>(parameters: &Parameters<'_, N>) -> Result<(Vec<Time>, Time), ApiError> {
     let step = seconds_of_step(parameters.text(&STEP).unwrap_or("1d"))?;
     let zone = parameters.text(&ZONE).map(zone).transpose()?;
     let end = Time::new(now().max(1)).expect("it is not 0");
     let since = parameters.time(&SINCE)?.unwrap_or_else(|| end.seconds().saturating_sub(30 * DAY));
-    let starts = starts(since, end.seconds(), step, zone.as_ref())?;
-    let query = Steps { post, kinds, starts, end };
-    let read = async { api.node.read(&query).await.map_err(ApiError::from) };
-    let counts = in_turn(visitor.as_ref(), read).await?;
-    let steps =
-        query.starts.iter().zip(counts).map(|(&at, likes)| HistoryStep { at: At(at), likes });
-    let (post, kind) = (post.as_str(), non_default(kinds));
-    Ok(json(&HistoryAnswer { post, kind, steps: steps.collect() }))
+    Ok((starts(since, end.seconds(), step, zone.as_ref())?, end))
+}
+
+fn with_times(starts: &[Time], counts: Vec<u64>) -> Vec<HistoryStep> {
+    starts.iter().zip(counts).map(|(&at, likes)| HistoryStep { at: At(at), likes }).collect()
 }
 
 /// When the steps begin, from the one that contains `since` to the one that contains `now`. There is at least one.

@@ -23,7 +23,7 @@ use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
 
-const SCOPE: Parameter =
+pub(super) const SCOPE: Parameter =
     PREFIX.about("Only posts whose ids begin with this. It must end in `/`. All posts by default");
 
 parameters!(ToCount: SCOPE, KINDS);
@@ -44,10 +44,7 @@ pub(crate) async fn total(
     uri: Uri,
 ) -> Result<Response, ApiError> {
     let parameters = ToCount::parse(&uri)?;
-    let scope = scope(&parameters, &requester, Disclosure::Counts)?;
-    if scope.prefix.is_empty() {
-        requester.may_read_all()?;
-    }
+    let scope = scope_to_count(&parameters, &requester)?;
     let read = async { api.node.read_all(&scope).await.map_err(ApiError::from) };
     let Total { posts, kinds } = in_turn(visitor.as_ref(), read).await?;
     Ok(json(&TotalAnswer {
@@ -90,6 +87,18 @@ pub(crate) async fn likes(
         at: at.map(At),
     };
     Ok(json(&ReceivedAnswer { likes: likes.into_iter().map(like).collect(), next }))
+}
+
+/// The scope of a request for counts. Visitors can ask for any prefix, but not for all posts.
+pub(super) fn scope_to_count<'a, const N: usize>(
+    parameters: &'a Parameters<'_, N>,
+    requester: &'a Requester,
+) -> Result<Scope<'a>, ApiError> {
+    let scope = scope(parameters, requester, Disclosure::Counts)?;
+    if scope.prefix.is_empty() {
+        requester.may_read_all()?;
+    }
+    Ok(scope)
 }
 
 fn scope<'a, const N: usize>(

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use likewise_harness::binary;
 use serde_json::{Value, json};
 
 use super::client::{Client, like_path, likes_path, list, now, path, rfc3339, text, time};
@@ -23,6 +24,7 @@ pub(super) const READS: &[Read] = &[
     ("a feed", feed),
     ("the top posts", top),
     ("the history", history),
+    ("the history of all posts", history_of_all),
     ("the change feed", super::consumer::catch_up),
     ("the set", redis_set),
     ("the sorted set", redis_sorted_set),
@@ -164,6 +166,23 @@ fn history(world: &mut World, client: &Client, like: &Like) {
     }
     let found = list(&top["posts"]).iter().find(|found| found["post"] == like.post);
     assert_count(found.unwrap_or(&Value::Null), since..Time::MAX);
+}
+
+fn history_of_all(world: &mut World, client: &Client, like: &Like) {
+    // The previous release lacks this read. The test of an update checks the error.
+    if world.nodes.all.iter().any(|node| node.setup.binary != binary::path()) {
+        return;
+    }
+    let (since, asked) = (world.past(), now());
+    let history = client.get(&format!("/v1/history?kind={}&since={}", like.kind, rfc3339(since)));
+    for (index, day) in (since / DAY..=asked / DAY).enumerate() {
+        let likes = world.model.likes.iter();
+        let likes = likes.filter(|&(other, at)| other.kind == like.kind && at / DAY == day);
+        // A like from a clock that is ahead counts only on the node with that clock.
+        let possible = likes.clone().filter(|&(_, &at)| at < asked).count()..=likes.count();
+        let count = history["steps"][index]["likes"].as_u64().unwrap() as usize;
+        assert!(possible.contains(&count), "{count} on day {day}, not {possible:?}");
+    }
 }
 
 fn redis_set(world: &mut World, client: &Client, like: &Like) {

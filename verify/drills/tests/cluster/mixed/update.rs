@@ -60,6 +60,9 @@ fn roll(shape: Shape) {
         // With shards, shard `a` is updated at that point and shard `b` is not, so each forwarded request crosses releases.
         if updated == 2 {
             use_both_releases(&mut world);
+            if shape == Shape::Shards {
+                assert_no_partial_history(&world.nodes.clients[0]);
+            }
         }
         if shape == Shape::Shards && updated < count {
             move_slots(&mut world, "close");
@@ -79,6 +82,12 @@ fn use_both_releases(world: &mut World) {
         world.only_binary = None;
         world.run("ask all nodes the same", assert_same_answers);
     }
+}
+
+/// The previous release can't add up the history of its shard, and the history of the other shard would look like all.
+fn assert_no_partial_history(updated: &Client) {
+    let problem = updated.open("GET", "/v1/history", "").expect_err("it is refused");
+    assert!(problem.contains("its nodes run an older release"), "{problem}");
 }
 
 /// Closes or opens shard `b`, so that half of the slots move while clients write.
