@@ -33,6 +33,7 @@ mod database;
 mod transaction;
 mod lease;
 mod batch;
+mod user_index;
 mod tables;
 mod progress;
 
@@ -126,6 +127,7 @@ impl Mirror<'_> {
         let mut fetching = fetch(&self.feed, Position::at(tables.cursor.clone()), tables.charset);
         let mut committed: Option<Instant> = None;
         loop {
+            tables.index_users().await;
             let fetched = fetching.await.expect("a panic aborts the process");
             let (page, batch) = fetched.map_err(|error| {
                 let table = &tables.lease.table;

@@ -46,7 +46,7 @@ impl Application {
 
 /// Adds the table `posts` with 20 rows, and the counter column of the manual.
 fn add_counter_column(site: &Site) {
-    let [table, _, trigger, ..] = manual::statements();
+    let [table, _, _, trigger, ..] = manual::statements();
     site.postgres.query(&format!("{table} {trigger}"));
     site.postgres.query("INSERT INTO posts SELECT generate_series(1, 20), 'title'");
 }
@@ -160,4 +160,43 @@ fn tables_of_release_0_3_0_are_continued_once_its_lock_is_gone_and_need_no_owner
     mirror.wait_for_log("caught up");
     site.wait_for_rows("SELECT likes FROM likewise_counts", &["1"]);
     assert!(!mirror.log().contains("replaying"));
+}
+
+#[test]
+fn the_table_of_likes_gets_an_index_on_the_user_without_waiting_for_the_application() {
+    let indexes = "SELECT count(*) FROM pg_indexes WHERE indexdef LIKE '%likewise_likes%(user_id%'";
+    let remove = "DROP INDEX likewise_likes_user_id_idx";
+    let site = Site::start();
+    site.put("posts/p/likes/ann");
+    site.catch_up(&["--rows"]);
+    assert_eq!(site.postgres.query(indexes), ["1"]);
+
+    // An open transaction that has read the table does not delay the index.
+    site.postgres.query(remove);
+    let reader = Application::begin(&site, "SELECT FROM likewise_likes");
+    let log = site.catch_up(&["--rows"]);
+    assert!(log.contains("creating an index") && !log.contains("replaying"), "{log}");
+    assert_eq!(site.postgres.query(indexes), ["1"]);
+    reader.commit("SELECT FROM likewise_likes");
+
+    // A user who does not own the table goes on without the index, and the owner's index is accepted.
+    site.postgres.query(&format!(
+        "{remove}; CREATE ROLE mirror LOGIN; GRANT ALL ON ALL TABLES IN SCHEMA public TO mirror"
+    ));
+    let guest = site.postgres.url("postgres") + "?user=mirror";
+    let (code, log) = run_once(site.command().args([&guest, "--rows"]));
+    assert_eq!(code, 0, "{log}");
+    site.postgres.query(log.split('`').nth(1).expect(&log));
+    assert!(!site.catch_up(&["--rows"]).contains("index"));
+    assert_eq!(site.postgres.query(indexes), ["1"]);
+
+    // The lock of a vacuum delays the index, but not the likes.
+    site.postgres.query(remove);
+    let vacuum = Application::begin(&site, "LOCK likewise_likes IN SHARE UPDATE EXCLUSIVE MODE");
+    let _mirror = site.follow(&["--rows"]);
+    site.put("posts/p/likes/bob");
+    site.wait_until_equal();
+    assert_eq!(site.postgres.query(indexes), ["0"]);
+    vacuum.commit("SELECT");
+    site.wait_for_rows(indexes, &["1"]);
 }

@@ -7,22 +7,25 @@ use crate::site::Site;
 const MANUAL: &str = include_str!("../../../../docs/building/mirror.md");
 
 /// The blocks of SQL, in the order of the page.
-pub(crate) fn statements() -> [&'static str; 6] {
+pub(crate) fn statements() -> [&'static str; 7] {
     let blocks = MANUAL.split("```sql\n").skip(1).map(|rest| rest.split_once("```").unwrap().0);
     Vec::from_iter(blocks).try_into().unwrap()
 }
 
 #[test]
 fn the_statements_of_the_manual_do_what_it_says() {
-    let [table, sort, trigger, copy, lag, replay] = statements();
+    let [table, sort, of_user, trigger, copy, lag, replay] = statements();
     let site = Site::start();
     site.postgres.query(table);
     site.postgres.query("INSERT INTO posts VALUES (1, 'one'), (2, 'two'), (3, 'three')");
     let likes = [("2", "ann"), ("2", "bob"), ("3", "ann"), ("not a number", "ann")];
     site.write(likes.map(|(post, user)| json!({ "post": post, "user": user })));
-    let mut mirror = site.follow(&[]);
+    let mut mirror = site.follow(&["--rows"]);
     mirror.wait_for_log("caught up");
     assert_eq!(site.postgres.query(sort), ["two|2", "three|1", "one|0"]);
+    let mut liked = site.postgres.query(of_user);
+    liked.sort();
+    assert_eq!(liked, ["three", "two"]);
     assert!(site.postgres.query(lag)[0].starts_with("00:0"));
 
     let counters = "SELECT like_count FROM posts ORDER BY id";
@@ -39,6 +42,6 @@ fn the_statements_of_the_manual_do_what_it_says() {
     drop(mirror);
     site.postgres.query("INSERT INTO likewise_counts VALUES ('3', 'like', 7, 'edited')");
     site.postgres.query(replay);
-    site.catch_up(&[]);
+    site.catch_up(&["--rows"]);
     assert_eq!(site.postgres.query(counters), ["1", "1", "0"]);
 }

@@ -12,6 +12,7 @@ use crate::consumers::mirror::database::Database;
 use crate::consumers::mirror::failure::{Failure, Nature};
 use crate::consumers::mirror::lease::Lease;
 use crate::consumers::mirror::transaction::{Connection, Transaction, Waits};
+use crate::consumers::mirror::user_index::UserIndex;
 use crate::error::consumer::ConsumerError;
 use crate::output::note;
 
@@ -47,6 +48,7 @@ pub(super) struct Tables {
     likes: String,
     /// Whether the mirror keeps the table of likes.
     has_rows: bool,
+    user_index: UserIndex,
     pub(super) lease: Lease,
     pub(super) charset: Charset,
     /// The saved cursor; `None` before the first page.
@@ -110,6 +112,13 @@ impl Tables {
         }
     }
 
+    /// Gives the table of likes an index on the user, if it lacks one.
+    pub(super) async fn index_users(&mut self) {
+        if self.has_rows {
+            self.user_index.ensure(&mut self.connection, &self.lease, &self.likes).await;
+        }
+    }
+
     /// Lets another mirror take over at once.
     pub(super) async fn release(&mut self) -> Result<(), Failure> {
         let transaction = self.connection.begin(Waits::Briefly).await?;
@@ -149,6 +158,7 @@ impl Tables {
             counts,
             likes,
             has_rows: args.rows,
+            user_index: UserIndex::new(),
             lease: Lease { table, mirrored, holder: holder.to_owned() },
             charset,
             cursor: None,
