@@ -69,6 +69,11 @@ pub enum Denial {
     /// The token lacks the permission that the route requires.
     #[error("the token lacks the permission {:?}; use a token that has it", .0.as_str())]
     Permission(Permission),
+    /// A token with the permission `like` asks for all likes. It can read, so "lacks `read`" would mislead.
+    #[error(
+        "the token has the permission \"like\", which reads single posts and users but can't export all likes; use a token with the permission \"read\""
+    )]
+    Export,
     /// The token of a visitor belongs to another user.
     #[error(
         "the token does not belong to user {user:?}; use it only for the likes of its own user"
@@ -141,7 +146,7 @@ impl Denial {
             Self::Issuer => "issuer",
             Self::Audience => "audience",
             Self::Claims | Self::ReservedUser => "claims",
-            Self::Permission(_) => "right",
+            Self::Permission(_) | Self::Export => "right",
             Self::User { .. } => "user",
             Self::OthersHidden | Self::Private { .. } => "private",
             Self::Post { .. } => "post",

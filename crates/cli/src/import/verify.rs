@@ -202,6 +202,11 @@ impl Tally {
                 removed,
                 "removed or switched in Likewise; if the file is right, import it with --again",
             ),
+            (
+                only_in_cluster - unsure,
+                "only in Likewise; if your application has deleted the post or the user, run `likewise delete POST` \
+                 or `likewise erase USER`; if an unlike was lost, run `likewise unlike POST USER`",
+            ),
             (unsure, "only in Likewise may be among the rejected rows; --json leaves them out"),
             (other_times, "in both with times that differ by more than a minute"),
             (apart, "in Likewise not compared, because the file has no such kinds or prefixes"),

@@ -242,6 +242,20 @@ fn a_generated_token_works_from_a_file_and_from_a_variable() {
 }
 
 #[test]
+fn a_token_that_likes_is_told_why_it_cannot_read_all_likes() {
+    let folder = tempfile::tempdir().unwrap();
+    let liker = token("like");
+    let (_, tokens) = written(folder.path(), "tokens", &line("like", &liker));
+    let (_, table) = written(folder.path(), "likes.csv", "post,user\np,ann\n");
+    let node = Node::start(&folder.path().join("data"), &["--tokens-file", &tokens]);
+    for arguments in [&["import", &table, "--verify"][..], &["export", "-"]] {
+        let (code, error) = ended(&node, arguments, &[("LIKEWISE_TOKEN", &liker)]);
+        let remedy = "can't export all likes; use a token with the permission \"read\"";
+        assert!(code == 1 && error.contains(remedy), "{error}");
+    }
+}
+
+#[test]
 fn the_error_for_a_missing_token_says_how_to_pass_one() {
     let folder = tempfile::tempdir().unwrap();
     let (_, tokens) = written(folder.path(), "tokens", &line("read", &token("read")));

@@ -72,3 +72,19 @@ fn a_vote_that_is_written_as_the_manual_says_outlasts_an_older_file() {
     assert_eq!(ended.stdout, "imported 3 lines: 0 changes, 0 rejected\n");
     assert_eq!(output(&node.url, &["users", "p", "--kind", "vote:down"]), "ann\n");
 }
+
+#[test]
+fn a_like_that_the_file_lacks_may_belong_to_a_deleted_post_or_user() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Node::start(folder.path(), &["--in-memory"]);
+    for post in ["kept", "deleted"] {
+        output(&node.url, &["like", post, "ann"]);
+    }
+    let verify =
+        || run_with_input(&node.url, &["import", "-", "--verify"], "post,user\nkept,ann\n");
+    let ended = verify();
+    assert!(ended.stdout.contains("`likewise delete POST` or `likewise erase USER`"), "{ended:?}");
+    output(&node.url, &["delete", "deleted"]);
+    let ended = verify();
+    assert!(ended.code == Some(0) && !ended.stdout.contains("likewise delete"), "{ended:?}");
+}

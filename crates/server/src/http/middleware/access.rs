@@ -12,7 +12,7 @@ use axum::http::{HeaderMap, HeaderValue};
 use axum::middleware::Next;
 use axum::response::Response;
 use likewise_access::denial::Denial;
-use likewise_access::permission::{Caller, RequiredPermission};
+use likewise_access::permission::{Caller, Permission, RequiredPermission};
 
 use crate::api::Api;
 use crate::http::middleware::bearer;
@@ -61,6 +61,8 @@ pub(crate) fn require(caller: &Caller, required: RequiredPermission) -> Result<(
     match required.permission().filter(|_| !caller.has(required)) {
         None => Ok(()),
         Some(_) if *caller == Caller::Public => Err(Denial::Missing),
+        // Every token of the file can read, so only an export can be what it lacks.
+        Some(Permission::Read) if matches!(caller, Caller::Token { .. }) => Err(Denial::Export),
         Some(permission) => Err(Denial::Permission(permission)),
     }
 }
@@ -82,6 +84,7 @@ pub(crate) fn challenge(denial: &Denial) -> HeaderValue {
         Denial::Permission(permission) => {
             format!("{REALM}, error=\"insufficient_scope\", scope=\"{}\"", permission.as_str())
         }
+        Denial::Export => return challenge(&Denial::Permission(Permission::Read)),
         Denial::User { .. }
         | Denial::OthersHidden
         | Denial::Private { .. }

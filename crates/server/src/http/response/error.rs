@@ -190,6 +190,7 @@ impl ApiError {
             Self::Denied(Denial::Missing | Denial::NotPublic) => &problem::MISSING_TOKEN,
             Self::Denied(
                 Denial::Permission(_)
+                | Denial::Export
                 | Denial::User { .. }
                 | Denial::OthersHidden
                 | Denial::Private { .. }
