@@ -26,12 +26,19 @@ export function connection({ badge, place, retry }) {
     "aria-describedby": "token-why",
   });
   const why = h("p", { id: "token-why", class: "small muted" });
+  const flag = (value = "") => h("code", { text: `--tokens-file${value}` });
   const form = h("form", { class: "panel stack", hidden: true, onsubmit: submit },
     h("h2", { text: "Token required" }),
     h("div", { class: "row" },
       h("div", { class: "field grow" }, h("label", { for: "token", text: "Token" }), field),
       h("button", { class: "main", text: "Use token" })),
-    why);
+    why,
+    h("h3", { text: "How to make a token" }),
+    h("p", { class: "small", text: "Run this command on the machine of the node. It prints a token, and adds the token’s hash to the file “tokens”." }),
+    h("pre", { text: "likewise token write --name owner 2>> tokens" }),
+    h("p", { class: "small" },
+      "If the node was started with ", flag(), ", replace “tokens” with that file. The token then works within seconds. ",
+      "Otherwise restart the node with ", flag(" tokens"), "."));
   place.append(notice, status, form);
 
   function submit(event) {
@@ -82,7 +89,7 @@ export function connection({ badge, place, retry }) {
       }
       say(why, needsToken && token()
         ? `Token rejected: ${reason.message}.`
-        : "Kept in this tab until you close it. Viewing needs the permission “read”, liking needs “write”.");
+        : "Kept in this tab until you close it. Viewing needs the permission “read”, liking needs “like”, and removing needs “write”.");
       // Without a token there is nothing to show.
       document.body.classList.toggle("locked", needsToken);
       notice.hidden = needsToken;

@@ -1,20 +1,24 @@
-// The dashboard: the cluster as the node that serves this page sees it.
+// The dashboard: the likes of all posts, and the cluster as the node that serves this page sees it.
 
 import { base, get, text } from "./api.js";
 import { connection } from "./connection.js";
 import { byId, find, h, list, mark, say } from "./dom.js";
 import { feed } from "./feed.js";
 import { age, count, counted, dayAndTime, time } from "./format.js";
+import { history } from "./history.js";
 import { KINDS, lag, nameOf, standing } from "./member.js";
-import { poll } from "./poll.js";
+import { poll, sparing } from "./poll.js";
 import { draw } from "./ring.js";
 import { open } from "./stream.js";
-import { pageOf } from "./subject.js";
+import { pageOf, query } from "./subject.js";
 import { tiles } from "./tiles.js";
 import { top } from "./top.js";
 
 /** Milliseconds between two requests for the cluster. */
 const INTERVAL = 2_000;
+
+/** Milliseconds between two requests for the history of all posts. */
+const HISTORY_INTERVAL = 10_000;
 
 /** Events on the page. Older events are removed. */
 const EVENTS_MAX = 100;
@@ -69,7 +73,9 @@ function showFacts(cluster) {
   say(byId("version"), `Likewise ${cluster.members[0].version ?? ""}`);
 }
 
-function showCopies({ copies: { warnings } }) {
+/** Warnings are never folded away. */
+function showWarnings({ copies }, isFull) {
+  const warnings = [...copies.warnings, ...(isFull ? ["The memory of this node is full, so it refuses new likes."] : [])];
   list(find("copies"), warnings, { key: (words) => words, make: () => h("p", { class: "notice warn" }), fill: say });
   find("copies").hidden = !warnings.length;
 }
@@ -165,6 +171,15 @@ nodes.addEventListener("change", () => {
 
 /* Posts. */
 
+function followHistory() {
+  const plot = history({
+    request: (parameters) => get(`v1/history${query({ ...parameters, kind: "*" })}`),
+    onChange: () => loading.now(),
+    onDrawn: () => byId("history-words").classList.remove("loading"),
+  });
+  const loading = poll(sparing(plot.load), { interval: HISTORY_INTERVAL, onLost: plot.fail });
+}
+
 byId("curl").textContent = `curl -X PUT ${new URL("v1/posts/hello/likes/you", base)}`;
 byId("copy").addEventListener("click", async ({ target }) => {
   try {
@@ -227,23 +242,30 @@ function begin({ members }) {
       polling.now();
     },
   });
+  followHistory();
   top({ onPosts: metrics.setPosts, onScope: feed() });
   setTimeout(() => document.querySelectorAll(".loading").forEach((part) => part.classList.remove("loading")), LOADING_MAX);
 }
 
 /* The order of the panels. */
 
-/** Puts the likes first on a single node, which has no cluster to watch. Moves elements, so that the tab key follows. */
-function arrange({ members, shards = [] }) {
-  const layout = members.length === 1 && shards.length < 2 ? "single" : "cluster";
+/**
+ * Folds all but the likes away on a healthy single node, which has no cluster to watch. Moves elements, so that the tab
+ * key follows.
+ */
+function arrange({ members, sync, shards = [] }) {
+  const layout = members.length === 1 && shards.length < 2 && sync === "in-sync" ? "single" : "cluster";
   if (byId("main").dataset.layout === layout) return;
   byId("main").dataset.layout = layout;
+  byId("fold").hidden = layout !== "single";
+  const parts = (...ids) => ids.map((id) => byId(id));
   if (layout === "single") {
-    byId("notices").after(byId("likes"));
-    byId("members").after(byId("events"));
+    byId("folded").append(...parts("status", "tiles", "load", "members", "shards", "events", "details"));
   } else {
-    byId("shards").after(byId("likes"));
+    byId("notices").after(byId("status"));
+    byId("history").after(...parts("tiles", "load", "members", "shards"));
     byId("latest").after(byId("events"));
+    byId("fold").after(byId("details"));
   }
 }
 
@@ -256,7 +278,7 @@ const polling = poll(
     arrange(cluster);
     showVerdict(cluster);
     showFacts(cluster);
-    showCopies(cluster);
+    showWarnings(cluster, metrics.isFull());
     showMembers(cluster);
     showNodes(cluster);
     // The module shows its panel, once.

@@ -1,8 +1,8 @@
-// When a post got its likes: a bar for each hour, day or week, and the same numbers as text and as a table.
+// When a post or the whole site got its likes: a bar for each hour, day or week, and the same numbers as text and as a table.
 
 import { choice } from "./choice.js";
 import { byId, find, h, list, mark, say, svg } from "./dom.js";
-import { count, counted } from "./format.js";
+import { count, counted, sentence } from "./format.js";
 
 const dateAndTime = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
 const hour = (moment) => dateAndTime.format(moment);
@@ -11,11 +11,14 @@ const hour = (moment) => dateAndTime.format(moment);
 let zone = dateAndTime.resolvedOptions().timeZone ?? "";
 const day = (moment) => `${moment.toLocaleDateString(undefined, { dateStyle: "medium", timeZone: zone || "UTC" })}${zone ? "" : " UTC"}`;
 
-/** The steps of each period. */
+/** A bar of the plot. It has the likes from `since` on and before `until`. */
+/** @typedef {{ name: string, unit: string, likes: number, since: string, until: string }} Step */
+
+/** The steps of each period. A step has at most so many `hours`, also when summer time ends. */
 const STEPS = {
-  "24h": { step: "1h", unit: "hour", name: hour },
-  "30d": { step: "1d", unit: "day", name: day },
-  "52w": { step: "1w", unit: "week", name: day },
+  "24h": { step: "1h", unit: "hour", name: hour, hours: 1 },
+  "30d": { step: "1d", unit: "day", name: day, hours: 25 },
+  "52w": { step: "1w", unit: "week", name: day, hours: 169 },
 };
 
 /** The height of the plot, and of its smallest bar. */
@@ -23,10 +26,12 @@ const HEIGHT = 100;
 const BAR_MIN = 2;
 
 /**
- * Controls the plot. `request(parameters)` returns a history from the API, `total()` the number of all likes, and
- * `onChange()` is called when the user has chosen another period. Returns `{load()}`.
+ * Controls the plot. `request(parameters)` returns a history from the API, and `total()` the number of all likes.
+ * `onChange()` is called when the user has chosen another period, and `onDrawn(steps)` after each drawing. Returns
+ * `{load(), fail(problem)}`.
+ * @param {{ request: (parameters: object) => Promise<any>, total?: () => number, onChange: () => void, onDrawn?: (steps: Step[]) => void }} options
  */
-export function history({ request, total, onChange }) {
+export function history({ request, total = () => 0, onChange, onDrawn = () => {} }) {
   const period = choice(find("period"), onChange);
   async function ask(since) {
     try {
@@ -41,16 +46,30 @@ export function history({ request, total, onChange }) {
     async load() {
       const all = total();
       const { value, answer } = await period.ask(ask);
-      const { unit, name } = STEPS[value];
-      const steps = answer.steps.map(({ at, likes }) => ({ name: name(new Date(at)), likes }));
+      const { unit, name, hours } = STEPS[value];
+      const endOf = (at) => new Date(Date.parse(at) + hours * 3_600_000).toISOString();
+      const steps = answer.steps.map(({ at, likes }, index) =>
+        ({ name: name(new Date(at)), unit, likes, since: at, until: answer.steps[index + 1]?.at ?? endOf(at) }));
       say(byId("history-words"), words(steps, unit, all));
       draw(steps, unit);
       const filled = steps.filter(({ likes }) => likes > 0);
       fill(filled.reverse(), unit);
-      byId("plot").hidden = filled.length === 0;
-      byId("numbers").hidden = filled.length === 0;
+      reveal(filled.length > 0);
+      onDrawn(steps);
+    },
+    /** @param {import("./api.js").Problem} problem */
+    fail({ type, message }) {
+      say(byId("history-words"), sentence(message));
+      // The page is live while only a shard is missing, so an old plot would look current.
+      if (type === "/problems/shard-unreachable") reveal(false);
     },
   };
+}
+
+/** @param {boolean} isShown */
+function reveal(isShown) {
+  byId("history-plot").hidden = !isShown;
+  byId("numbers").hidden = !isShown;
 }
 
 /** The plot in words. Likes that are older than the period or have no known time are in no bar. */

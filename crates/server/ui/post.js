@@ -9,6 +9,7 @@ import { history } from "./history.js";
 import { chip, kindMenu, selects } from "./kinds.js";
 import { likes } from "./likes.js";
 import { likesOf } from "./own.js";
+import { periodRemoval } from "./period.js";
 import { poll, sparing } from "./poll.js";
 import { removal } from "./removal.js";
 import { open } from "./stream.js";
@@ -74,10 +75,12 @@ const likers = likes({
   selector: menu.value,
   request: (parameters) => get(`${path}/likes${query({ ...parameters, consistency: "local" })}`),
 });
+const period = periodRemoval({ post, selector: menu.value, onRemoved: reloadPlot });
 const plot = history({
   request: (parameters) => get(`${path}/history${query({ ...parameters, kind: menu.value() })}`),
   total: counts.total,
   onChange: reloadPlot,
+  onDrawn: period.show,
 });
 
 /** What to load again: the stream has no history, and leaves out changes if there are many at once. @type {Set<Function>} */
@@ -139,7 +142,7 @@ async function begin() {
   });
   refreshing = poll(sparing(refresh), {
     interval: REFRESH_INTERVAL,
-    onLost: (error) => say(byId("history-words"), sentence(error.message)),
+    onLost: plot.fail,
   });
   const copies = poll(showCopies, {
     interval: COPIES_INTERVAL,
@@ -175,6 +178,7 @@ byId("ask").addEventListener("submit", async (event) => {
 async function showCopies() {
   const { members, sync, verdict, may_write: mayWrite } = await get("v1/cluster");
   allowRemoval(mayWrite);
+  period.allow(mayWrite);
   const others = members.filter(({ state }) => state !== "left").length;
   say(byId("copies"), others < 2 ? "" : sync === "in-sync" ? `The same on all ${others} nodes` : verdict);
 }

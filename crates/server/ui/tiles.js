@@ -34,7 +34,7 @@ function sample(text) {
 
 /**
  * Creates the tiles in `place`. Returns `update(text, shard)`, which takes the text of /metrics, and the shard of the
- * node if there are several; and `setPosts(n)`, because the metrics count a post once for each kind.
+ * node if there are several; `setPosts(n)`, because the metrics count a post once for each kind; and `isFull()`.
  */
 export function tiles(place) {
   const show = plot();
@@ -85,6 +85,7 @@ export function tiles(place) {
   // The number of posts is that of all shards.
   const aboutLikes = () => (ownShard ? `in shard ${ownShard}` : posts === null ? "\u00a0" : `on ${counted(posts, "post")}`);
   return {
+    isFull: () => before?.isFull ?? false,
     setPosts(n) {
       posts = n;
       say(find("posts", place), aboutLikes());

@@ -147,6 +147,7 @@ fn the_dashboard_groups_members_by_shard() {
             browser.wait_for_text(&at("verdict"), "both nodes of shard a are in sync");
             browser.wait_for_text(&at("posts"), "in shard a");
             browser.wait_for_text(&at("total"), "1 like on 1 post");
+            browser.wait_for_text("#history-words", "1 like since");
             let names = "return [...document.querySelectorAll('[data-test=members] tbody th > :first-child')]
                              .map((name) => name.textContent);";
             let names = browser.script(names, vec![]).unwrap();
@@ -159,6 +160,8 @@ fn the_dashboard_groups_members_by_shard() {
             browser.wait_for_text(&at("verdict"), "shard b can't be reached");
             browser.wait_for_text("[data-shard=b]", "can’t be reached");
             browser.wait_for_text("#nothing-new", "no node of shard");
+            browser.wait_for_text("#history-words", "no node of shard");
+            assert!(!browser.is_visible(&at("history")).unwrap(), "an old chart is shown");
             wait_for_top(browser, &[]);
             screenshots::take(browser, "shards");
         },
@@ -236,6 +239,8 @@ fn the_dashboard_asks_for_a_token_if_required() {
             });
             accessibility::check(browser, "the dashboard that asks for a token");
             screenshots::take(browser, "token");
+            browser.wait_for_text("#notices", "likewise token write");
+            browser.wait_for_text("#token-why", "liking needs “like”");
             browser.fill(&at("token"), "not-the-token");
             browser.press(ENTER);
             wait_until("the wrong token is marked as invalid", TIMEOUT, || {
@@ -256,6 +261,7 @@ fn the_dashboard_asks_for_a_token_if_required() {
             browser.wait_for_number("[data-test=count]", 0);
             browser.wait_for_attribute(&at("connection"), "data-state", "live");
             assert!(!browser.is_visible("#remove").unwrap(), "the post can be deleted");
+            assert!(!browser.is_visible("#cleanup").unwrap(), "likes can be removed");
         },
     );
 }

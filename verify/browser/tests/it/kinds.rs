@@ -236,12 +236,16 @@ fn the_dashboard_of_a_single_node_begins_with_likes_of_all_kinds() {
             let url = &site.nodes[0].url;
             browser.open(&site.page(""));
             wait_for_top(browser, &["ann/1 4", "ann/2 2", "eve/1 2"]);
-            browser.wait_for_text(&at("posts"), "on 3 posts");
+            browser.wait_for_text("#history-words", "no likes since");
             browser.wait_for_text("#feed li", "carl +1 eve/1");
-            wait_for_all(browser, "#notices + *", "one.id", &["likes"]);
+            wait_for_all(browser, "#history + *", "one.id", &["likes"]);
             accessibility::check_shift(browser);
             accessibility::check(browser, "the dashboard of a single node");
             screenshots::take(browser, "dashboard-single");
+            assert!(!browser.is_visible("#members").unwrap(), "the members are not folded away");
+            browser.click("#fold > summary");
+            browser.wait_for_text(&at("posts"), "on 3 posts");
+            assert!(browser.is_visible("#members").unwrap(), "the members stay hidden");
 
             browser.fill(&at("find"), "ann/");
             browser.wait_for_text(&at("total"), "6 likes on 2 posts");

@@ -17,6 +17,7 @@ mod dashboard;
 mod post;
 mod user;
 mod kinds;
+mod owner;
 mod playground;
 mod lab;
 mod relay;

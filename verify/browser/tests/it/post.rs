@@ -17,7 +17,7 @@ const PAGE: usize = 30;
 const CROWD: usize = 150;
 
 /// The highest number of presses of the tab key to reach an element.
-const TABS_MAX: usize = 20;
+const TABS_MAX: usize = 25;
 
 fn wait_for_pressed(browser: &Browser, pressed: bool) {
     browser.wait_for_attribute(&at("like"), "aria-pressed", &pressed.to_string());
@@ -229,7 +229,7 @@ fn a_post_page_answers_for_a_user_and_deletes_the_post() {
 }
 
 /// Presses the tab key until this element has the focus.
-fn tab_to(browser: &Browser, name: &str) {
+pub(crate) fn tab_to(browser: &Browser, name: &str) {
     browser.script("document.activeElement.blur()", vec![]).unwrap();
     for _ in 0..TABS_MAX {
         browser.press(TAB);
