@@ -77,10 +77,16 @@ test("a write stays a write when it is redirected", async (t) => {
   }
 });
 
-test("a write that is redirected to another page is an error that names the page", async (t) => {
-  const url = await serve(t, (_, response) => response.writeHead(302, { Location: "/login" }).end());
-  const error = { status: 302, message: /redirects to \/login/, isTemporary: false };
-  await rejects(new Likewise(url).write([{ post: "p", user: "ann" }]), error);
+test("a request that is redirected to another page is an error that names the page", async (t) => {
+  const url = await serve(t, (request, response) => {
+    if (request.url === "/login") response.end("{}");
+    else response.writeHead(302, { Location: "/login" }).end();
+  });
+  const likes = new Likewise(url);
+  const error = { message: /redirects to \S*\/login/, isTemporary: false };
+  await rejects(likes.write([{ post: "p", user: "ann" }]), error);
+  await rejects(likes.count("p"), error);
+  await rejects(collect(likes.export()), error);
 });
 
 test("bad input is refused before it is sent", async (t) => {

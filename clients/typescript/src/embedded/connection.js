@@ -182,8 +182,10 @@ export class Connection {
     /** @type {RequestInit} */
     const options = { method, headers, body: JSON.stringify(body), keepalive, signal, cache };
     const response = await fetchWithSameMethod(url, path, options).catch((cause) => Promise.reject(failed(cause)));
-    if (response.ok) return { response, failed };
-    const error = redirectOf(response, url) ?? (await errorOf(response));
+    // A login page must not pass for the answer of a node.
+    const isOtherPage = response.redirected && !new URL(response.url).pathname.endsWith(path);
+    if (response.ok && !isOtherPage) return { response, failed };
+    const error = isOtherPage || isRedirect(response) ? redirectError(response, url) : await errorOf(response);
     // A rate limit is no reason to spread the load over the other nodes.
     if (error.isTemporary && error.status !== 429) failOver();
     throw error;
@@ -313,16 +315,19 @@ async function fetchWithSameMethod(url, path, options) {
   }
 }
 
+/** @param {Response} response */
+function isRedirect({ type, status, headers }) {
+  // A browser hides the status and the target of a redirect.
+  return type === "opaqueredirect" || (status < 400 && headers.has("Location"));
+}
+
 /**
- * The error for a redirect that was not followed.
+ * The error for a redirect that was not followed, or that has led to another page.
  * @param {Response} response
  * @param {URL} url
  */
-function redirectOf(response, url) {
-  // A browser hides the status and the target of a redirect.
-  const location = response.headers.get("Location");
-  const isRedirect = response.type === "opaqueredirect" || (response.status < 400 && location !== null);
-  if (!isRedirect) return undefined;
+function redirectError(response, url) {
+  const location = response.redirected ? response.url : response.headers.get("Location");
   response.body?.cancel().catch(() => {});
   const message = `${url.origin} redirects to ${location ?? "another URL"}; give the client the final URL of the node`;
   const error = new LikewiseError(message, { status: response.status });

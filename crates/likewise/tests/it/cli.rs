@@ -249,7 +249,7 @@ fn no_command_takes_a_redirect_for_success() {
     let same_route = redirecting(move |path| format!("{url}{path}"));
     let other_route = redirecting(move |_| other_page.clone());
     let writes = ["erase ann", "unlike p ann", "like p ann", "delete p", "like q bob"];
-    let reads = ["health", "export -", "count p"];
+    let reads = ["health", "export -", "members"];
     for (proxy, commands) in [(&same_route, &writes[..]), (&other_route, &reads)] {
         for command in commands {
             let ended = run(proxy, &Vec::from_iter(command.split(' ')));
