@@ -72,7 +72,7 @@ class Writes(Case):
         self.assertEqual(self.likes.like("p", "ann", kind="vote:down")["replaced"], "vote:up")
         self.assertEqual(self.likes.unlike("p", "ann", kind="vote:")["replaced"], "vote:down")
         self.assertEqual(len(self.between.requests), 3)
-        self.other.like("p", "ann", kind="vote:up")
+        self.other.like("p", "ann", kind="vote:up", seen=4)
         self.assertTrue(self.likes.unlike("p", "ann", kind="vote:", seen=4)["liked"], "a late duplicate has won")
         self.assertEqual(self.client(self.server.url).unlike("p", "ann", kind="vote:")["replaced"], "vote:up")
         self.assertEqual(self.other.count("p", kind="vote:")["likes"], 0)
