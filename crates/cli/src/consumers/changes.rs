@@ -9,6 +9,7 @@ use crate::consumers::changes::output::Output;
 use crate::consumers::feed::{Feed, Page, Position};
 use crate::error::ClientError;
 use crate::error::consumer::ConsumerError;
+use crate::output::note;
 
 mod cursor_file;
 mod output;
@@ -22,6 +23,12 @@ pub(crate) fn run(args: &ChangesArgs) -> Result<(), ClientError> {
     let failed = || ClientError::file("write to standard output");
     let mut output = Output::open().map_err(failed())?;
     let would_lose_lines = file.is_some() && output.is_discarded();
+    if file.is_some() && output.is_socket() {
+        note(
+            "standard output is a socket, so the cursor can pass lines that your program never reads; \
+             send the output to a file or a named pipe",
+        );
+    }
     for page in prefetch(feed, position, args.follow) {
         let page = page.map_err(|error| match &file {
             Some(file) => file.explain(error),

@@ -1,6 +1,8 @@
 //! `likewise changes`: its lines, and when its cursor file advances.
 
 use std::io::{BufRead, BufReader};
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
 
@@ -172,6 +174,15 @@ fn the_cursor_does_not_pass_lines_for_a_closed_or_discarded_output() {
         assert!(String::from_utf8(stderr).unwrap().contains("standard output is closed"));
     }
     assert_eq!(feed.items(&[]), ["count 2", "like bob"]);
+}
+
+#[test]
+fn a_socket_as_the_output_gets_a_warning() {
+    let feed = Feed::start();
+    let (socket, _reader) = UnixStream::pair().unwrap();
+    let output = feed.command(&[]).stdout(OwnedFd::from(socket)).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    assert!(String::from_utf8(output.stderr).unwrap().contains("is a socket"));
 }
 
 #[test]

@@ -102,6 +102,60 @@ fn the_mirror_gives_way_to_a_transaction_that_locks_posts_in_another_order() {
 }
 
 #[test]
+fn the_mirror_waits_less_than_the_deadlock_timeout_of_any_role() {
+    let site = Site::start();
+    let mut mirror = site.follow(&[]);
+    mirror.wait_for_log("caught up");
+    // The first attempt meets a conflict, and the second one records how long it may wait.
+    site.postgres.query(
+        "CREATE ROLE app; ALTER ROLE app SET deadlock_timeout = '0.4s';
+         ALTER ROLE app IN DATABASE postgres SET deadlock_timeout = 900;
+         CREATE SEQUENCE waiting;
+         CREATE FUNCTION record() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+             IF current_setting('statement_timeout') = '0' THEN RAISE lock_not_available; END IF;
+             PERFORM setval('waiting', rtrim(current_setting('statement_timeout'), 'ms')::int);
+             RETURN NULL;
+         END $$;
+         CREATE TRIGGER record AFTER INSERT ON likewise_counts EXECUTE FUNCTION record()",
+    );
+    site.put("posts/p/likes/ann");
+    site.wait_for_rows("SELECT is_called AND last_value <= 200 FROM waiting", &["t"]);
+}
+
+#[test]
+fn a_mirror_that_freezes_in_a_transaction_soon_releases_the_posts() {
+    let site = Site::start();
+    let mut mirror = site.follow(&[]);
+    mirror.wait_for_log("caught up");
+    add_counter_column(&site);
+    site.postgres.query(
+        "CREATE FUNCTION pause() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+             WHILE NOT EXISTS (SELECT FROM posts WHERE id = 21) LOOP PERFORM pg_sleep(0.05); END LOOP;
+             RETURN NULL;
+         END $$;
+         CREATE TRIGGER pause AFTER INSERT ON likewise_counts FOR EACH ROW EXECUTE FUNCTION pause()",
+    );
+    site.put("posts/1/likes/ann");
+    site.wait_for_rows(
+        "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'",
+        &["1"],
+    );
+    mirror.process.signal(Signal::STOP);
+    site.postgres.query("INSERT INTO posts VALUES (21, 'ends the pause')");
+    site.postgres.query("SET statement_timeout = '8s'; UPDATE posts SET title = 'new'");
+    mirror.process.signal(Signal::CONT);
+    site.wait_for_rows("SELECT sum(like_count) FROM posts", &["1"]);
+}
+
+#[test]
+fn a_dropped_table_gets_a_warning_about_its_triggers() {
+    let site = Site::start();
+    assert!(!site.catch_up(&[]).contains("warning"));
+    site.postgres.query("DROP TABLE likewise_counts");
+    assert!(site.catch_up(&[]).contains("create its triggers"));
+}
+
+#[test]
 fn a_policy_that_could_hide_posts_from_the_trigger_is_an_error_until_it_is_approved() {
     let site = Site::start();
     site.postgres.query("CREATE ROLE mirror LOGIN; GRANT CREATE ON SCHEMA public TO mirror");

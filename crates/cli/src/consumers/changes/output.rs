@@ -32,6 +32,11 @@ impl Output {
         self.kind.is_char_device() && devices.is_some_and(|(own, null)| own.rdev() == null.rdev())
     }
 
+    /// Whether the output is a socket. Unlike a pipe, a socket does not tell `FIONREAD` what its reader has left.
+    pub(super) fn is_socket(&self) -> bool {
+        self.kind.is_socket()
+    }
+
     /// Writes lines, and waits until a file has them on disk, or the reader of a pipe has taken them. Returns `false` if the
     /// reader has stopped before that.
     pub(super) fn deliver(&mut self, lines: &str) -> io::Result<bool> {

@@ -8,7 +8,7 @@ use crate::consumers::mirror::address::{self, Pairs};
 use crate::consumers::mirror::{password_file, service_file};
 
 /// The supported settings, each with its variable if it has one.
-const SETTINGS: [(&str, Option<&str>); 29] = [
+const SETTINGS: [(&str, Option<&str>); 30] = [
     ("service", Some("PGSERVICE")),
     ("host", Some("PGHOST")),
     ("hostaddr", Some("PGHOSTADDR")),
@@ -33,6 +33,7 @@ const SETTINGS: [(&str, Option<&str>); 29] = [
     ("ssl_min_protocol_version", Some("PGSSLMINPROTOCOLVERSION")),
     ("sslcertmode", None),
     ("gssencmode", None),
+    ("replication", None),
     ("keepalives", None),
     ("keepalives_idle", None),
     ("keepalives_interval", None),
@@ -41,11 +42,12 @@ const SETTINGS: [(&str, Option<&str>); 29] = [
 ];
 
 /// The settings of which the mirror can honor only these values. It always looks for a server that accepts writes.
-const LIMITED: [(&str, &[&str]); 4] = [
+const LIMITED: [(&str, &[&str]); 5] = [
     ("target_session_attrs", &["read-write", "primary", "any", "prefer-standby"]),
     ("ssl_min_protocol_version", &["TLSv1.2", "TLSv1.3", "TLSv1.1", "TLSv1"]),
     ("sslcertmode", &["allow"]),
     ("gssencmode", &["disable", "prefer"]),
+    ("replication", &["false", "off", "no", "0"]),
 ];
 
 /// The settings of libpq that make no difference to the mirror. One that demands a check, such as `sslcrl`, must not be here.
@@ -186,11 +188,17 @@ impl Settings {
         let mut text = String::new();
         for (&name, value) in &self.0 {
             let name = match name {
-                "service" | "passfile" | "target_session_attrs" | "gssencmode" => continue,
+                "service" | "passfile" | "target_session_attrs" | "gssencmode" | "replication" => {
+                    continue;
+                }
                 name if name.starts_with("ssl") && name != "sslnegotiation" => continue,
                 "keepalives_count" => "keepalives_retries",
                 name => name,
             };
+            // libpq allows spaces around a number, and the driver does not.
+            let is_number =
+                name == "port" || name.starts_with("keepalives") || name.ends_with("_timeout");
+            let value = if is_number { value.trim() } else { value };
             text += &format!("{name}='{}' ", value.replace('\\', "\\\\").replace('\'', "\\'"));
         }
         text
@@ -217,6 +225,11 @@ impl Settings {
         for (name, value) in pairs {
             match SETTINGS.iter().find(|(known, _)| *known == name) {
                 Some((known, _)) => drop(added.insert(*known, value)),
+                // This is the former name of two values of `sslmode`.
+                None if name == "requiressl" => {
+                    let mode = if value.starts_with('1') { "require" } else { "prefer" };
+                    added.insert("sslmode", mode.to_owned());
+                }
                 None if IGNORED.contains(&name.as_str()) => {}
                 // The name may be a part of the password.
                 None if previous.ends_with("password") || value.contains('@') => {
@@ -283,7 +296,12 @@ mod tests {
 
     #[test]
     fn a_demand_that_the_mirror_can_not_meet_is_refused() {
-        for demand in ["gssencmode=require", "sslcrl=revoked.pem", "target_session_attrs=standby"] {
+        for demand in [
+            "gssencmode=require",
+            "sslcrl=revoked.pem",
+            "replication=true",
+            "target_session_attrs=standby",
+        ] {
             let error = read(Some(&format!("host=db {demand}")), &[]).err().unwrap();
             assert!(error.contains(demand.split('=').next().unwrap()), "{error}");
         }
@@ -296,6 +314,13 @@ mod tests {
         let config: Config = settings.unwrap().for_driver().parse().unwrap();
         assert_eq!(config.get_password(), Some(password.as_bytes()));
         assert_eq!((config.get_hosts().len(), config.get_keepalives_retries()), (1, Some(3)));
+    }
+
+    #[test]
+    fn requiressl_sets_the_sslmode() {
+        for (address, mode) in [("requiressl=0", "prefer"), ("requiressl=1", "require")] {
+            assert_eq!(read(Some(address), &[]).unwrap().get("sslmode"), Some(mode));
+        }
     }
 
     #[test]

@@ -189,12 +189,17 @@ impl Tables {
         } else if find(&transaction, likes, &LIKES).await? == Found::Own {
             return Ok(Claim::Refused(ConsumerError::StaleTable(likes.clone())));
         }
+        let has_run_before = find(&transaction, &lease.table, &CURSOR).await? == Found::Own;
         for (table, columns, end, index) in tables {
             match find(&transaction, table, columns).await? {
                 Found::Own => continue,
                 Found::Foreign => {
                     return Ok(Claim::Refused(ConsumerError::ForeignTable(table.clone())));
                 }
+                Found::Nothing if has_run_before => note(&format!(
+                    "warning: creating the missing table {table}; if it was dropped, create its triggers, \
+                     indexes and grants again, because a counter column stays stale without its trigger"
+                )),
                 Found::Nothing => {}
             }
             let columns = columns.iter().map(|(name, kind)| format!("{name} {kind}"));

@@ -16,6 +16,7 @@ use rustls::{
 use tokio_postgres::config::SslMode;
 
 use crate::consumers::mirror::settings::Settings;
+use crate::output::note;
 
 /// The value of `sslrootcert` that stands for the public CAs.
 const PUBLIC_CAS: &str = "system";
@@ -55,6 +56,12 @@ pub(super) fn configure(settings: &Settings) -> Result<(Modes, ClientConfig), St
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(Verifier { roots, checks_name, algorithms }));
     let mut config = match (settings.get("sslcert"), settings.get("sslkey")) {
+        (Some(file), _) if matches!(Path::new(file).try_exists(), Ok(false)) => {
+            note(&format!(
+                "sslcert {file} does not exist; connecting without a client certificate"
+            ));
+            builder.with_no_client_auth()
+        }
         (Some(certificate), Some(key)) => builder
             .with_client_auth_cert(certificates("sslcert", certificate)?, private_key(key)?)
             .map_err(|error| format!("sslcert {certificate} and sslkey {key}: {error}"))?,

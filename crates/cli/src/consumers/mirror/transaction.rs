@@ -16,11 +16,11 @@ use crate::consumers::mirror::failure::Failure;
 ///
 /// A commit need not wait for the disk: a crash loses a page together with its cursor. A sweep may take longer than the
 /// application's transactions may; `transaction_timeout` exists since PostgreSQL 17. The other timeouts release the locks of
-/// a mirror that has frozen or vanished.
+/// a mirror that has frozen or vanished. The first is shorter than the usual `statement_timeout` of an application.
 const SETTINGS: &str = "
     SET LOCAL synchronous_commit = off;
     SET LOCAL jit = off;
-    SET LOCAL idle_in_transaction_session_timeout = '20s';
+    SET LOCAL idle_in_transaction_session_timeout = '2s';
     SET LOCAL tcp_keepalives_idle = 10;
     SET LOCAL tcp_keepalives_interval = 5;
     SET LOCAL tcp_keepalives_count = 3;
@@ -35,16 +35,26 @@ const NO_WAITING: &str = "SET LOCAL statement_timeout = 0; SET LOCAL lock_timeou
 /// The longest time in which a transaction waits for locks, and so delays those that wait for its own.
 const WAITING_MAX: Duration = Duration::from_millis(500);
 
+/// The shortest `deadlock_timeout` of the mirror and of any role in this database, in milliseconds. A role's setting is
+/// stored as it was written, and a number without a unit means milliseconds.
+const DEADLOCK_TIMEOUT: &str = "
+    SELECT least(
+        (SELECT setting::int FROM pg_settings WHERE name = 'deadlock_timeout'),
+        min(extract(epoch FROM (part[1] || coalesce(part[2], 'ms'))::interval) * 1000)
+    )::int
+    FROM pg_db_role_setting, unnest(setconfig) AS setting,
+         regexp_matches(setting, '^deadlock_timeout= *([0-9.]+) *(us|ms|s|min|h|d)? *$') AS part
+    WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))";
+
 /// How long the server may take to begin a transaction. Then it counts as frozen, and the mirror connects again.
 const BEGIN_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The values of `$1`, `$2` and so on.
 pub(super) type Parameters<'a> = [(&'a (dyn ToSql + Sync), Type)];
 
-/// A connection, with the settings of the server that its transactions depend on.
+/// A connection, with the setting of the server that its transactions depend on.
 pub(super) struct Connection {
     client: Client,
-    waiting: Duration,
     /// `off` makes a statement fail if a policy could hide rows from it. An operator can set `on` for the mirror's user.
     row_security: String,
 }
@@ -66,14 +76,10 @@ pub(super) struct Transaction<'a> {
 impl Connection {
     pub(super) async fn of(client: Client) -> Result<Self, Error> {
         let query = "
-            SELECT (SELECT setting::int FROM pg_settings WHERE name = 'deadlock_timeout'),
-                   CASE WHEN source IN ('user', 'database user', 'client') THEN setting ELSE 'off' END
+            SELECT CASE WHEN source IN ('user', 'database user', 'client') THEN setting ELSE 'off' END
             FROM pg_settings WHERE name = 'row_security'";
         let row = client.query_typed_one(query, &[]).await?;
-        let deadlock_timeout = Duration::from_millis(row.get::<_, i32>(0).unsigned_abs().into());
-        // The other half is a margin for the network and for a busy server.
-        let waiting = WAITING_MAX.min(deadlock_timeout / 2);
-        Ok(Self { client, waiting, row_security: row.get(1) })
+        Ok(Self { client, row_security: row.get(0) })
     }
 
     pub(super) async fn begin(&mut self, waits: Waits) -> Result<Transaction<'_>, Failure> {
@@ -83,7 +89,13 @@ impl Connection {
         let row_security = &self.row_security;
         let settings = format!("{NO_WAITING}; SET LOCAL row_security = {row_security}; {SETTINGS}");
         inner.batch_execute(&settings).await?;
-        let waits_until = (waits == Waits::Briefly).then(|| Instant::now() + self.waiting);
+        let mut waits_until = None;
+        if waits == Waits::Briefly {
+            let millis: i32 = inner.query_typed_one(DEADLOCK_TIMEOUT, &[]).await?.get(0);
+            let deadlock_timeout = Duration::from_millis(millis.unsigned_abs().into());
+            // The other half is a margin for the network and for a busy server.
+            waits_until = Some(Instant::now() + WAITING_MAX.min(deadlock_timeout / 2));
+        }
         Ok(Transaction { inner, waits_until })
     }
 }
