@@ -344,7 +344,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a node that has missed a reopening drops an unlike",
-        seed: 19,
+        seed: 879,
         found_by: &[CLICK],
     },
     // Copies and zones.
