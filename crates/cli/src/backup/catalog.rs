@@ -3,6 +3,9 @@
 //! A cluster that began after another one had ended has replaced it. Clusters that ran at the same time are *rivals*,
 //! such as production and a staging copy with the same settings. No follower touches the series of a rival, and only
 //! the user can choose between rivals.
+//!
+//! Times can't order two clusters if the first one ends in the future. The second one then begins a later era, and
+//! records that end. It *supersedes* the first one for as long as that one writes nothing more.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -16,6 +19,7 @@ use crate::backup::series::{Ending, Series, SeriesName};
 use crate::backup::target::Target;
 use crate::error::ClientError;
 use crate::error::target::TargetError;
+use crate::output::note;
 
 /// The oldest that the last restore point before some time should be. An idle follower writes one each minute.
 pub(super) const AGE_EXPECTED_MAX: SignedDuration = SignedDuration::from_mins(2);
@@ -28,7 +32,9 @@ pub(super) struct Catalog<'a> {
 /// The series of one cluster. Those that record no origin have the id 0 and the era 0.
 pub(super) struct Cluster<'a> {
     pub(super) id: u64,
-    since: Timestamp,
+    pub(super) since: Timestamp,
+    /// The [start](Origin::since) that its last era records. It is after the ends of the clusters that it supersedes.
+    recorded_since: Timestamp,
     nodes: BTreeSet<u64>,
     /// The names of the nodes that the followers have read from.
     names: BTreeSet<String>,
@@ -56,26 +62,25 @@ impl<'a> Catalog<'a> {
 
     fn add(&mut self, series: Series<'a>, Ending { origin, node, .. }: &Ending) {
         let begun = series.name.begun;
-        let is_same = |it: &Cluster<'_>| {
-            it.id == origin.cluster || it.has_any(&origin.nodes, std::slice::from_ref(node))
-        };
+        let recorded_since =
+            if origin.since == 0 { begun } else { millisecond(origin.since.cast_signed()) };
+        let is_same = |it: &Cluster<'_>| it.id == origin.cluster || it.has_any(&origin.nodes);
         let index = self.clusters.iter().position(is_same).unwrap_or(self.clusters.len());
         if index == self.clusters.len() {
-            let since = if origin.since == 0 {
-                begun
-            } else {
-                begun.min(millisecond(origin.since.cast_signed()))
-            };
             let (nodes, names) = (BTreeSet::new(), BTreeSet::new());
             self.clusters.push(Cluster {
                 id: origin.cluster,
-                since,
+                since: begun.min(recorded_since),
+                recorded_since,
                 nodes,
                 names,
                 series: Vec::new(),
             });
         }
         let cluster = &mut self.clusters[index];
+        if origin.era >= cluster.end().0 {
+            cluster.recorded_since = recorded_since;
+        }
         cluster.nodes.extend(&origin.nodes);
         cluster.names.insert(node.clone());
         cluster.series.push((origin.era, series));
@@ -83,25 +88,47 @@ impl<'a> Catalog<'a> {
 
     /// The cluster that these nodes are, if it has series.
     pub(super) fn own(&self, members: &Members) -> Option<&Cluster<'a>> {
-        self.clusters.iter().find(|cluster| cluster.has_any(&members.ids, &members.names))
+        self.clusters.iter().find(|cluster| cluster.has_any(&members.ids))
+    }
+
+    /// The latest series that these nodes have probably written. A copy of a cluster may have the same node names, so
+    /// no follower appends to a series that only the names point to.
+    pub(super) fn previous(&self, members: &Members) -> Option<&Series<'a>> {
+        let is_named = |it: &&Cluster<'_>| {
+            it.nodes.is_empty() && members.names.iter().any(|name| it.names.contains(name))
+        };
+        let named = self.clusters.iter().filter(is_named);
+        self.own(members).into_iter().chain(named).find_map(Cluster::latest).map(|(_, it)| it)
     }
 
     /// The origin of a series that these nodes begin now.
     pub(super) fn next_origin(&self, members: &Members) -> Origin {
+        let now = Timestamp::now().as_millisecond().cast_unsigned();
+        let next_era = |(era, end): (u64, Timestamp)| era.saturating_add(is_future(end).into());
         let Some(own) = self.own(members) else {
             // Two followers that begin at once choose the same id.
             let cluster = members.ids.iter().copied().min().unwrap_or_default();
-            let since = Timestamp::now().as_millisecond().cast_unsigned();
-            return Origin { cluster, since, era: 0, nodes: members.ids.clone() };
+            let ends = self.clusters.iter().map(Cluster::end);
+            let era = ends.clone().map(next_era).max().unwrap_or_default();
+            let future = ends.map(|(_, end)| end).filter(|&end| is_future(end)).max();
+            let since = future.map_or(now, |end| end.as_millisecond().cast_unsigned() + 1);
+            return Origin { cluster, since, era, nodes: members.ids.clone() };
         };
-        let (era, end) = own.end();
-        own.origin(era.saturating_add(is_future(end).into()), members)
+        let mut origin = own.origin(next_era(own.end()), members);
+        if !self.clusters.iter().any(|other| own.supersedes(other)) {
+            // A start that a fast clock has recorded must not supersede a rival in the new era.
+            origin.since = now.min(own.since.as_millisecond().cast_unsigned());
+        }
+        origin
     }
 
     /// The series with the latest restore point, among those of all clusters but the rivals of `of`.
     pub(super) fn latest(&self, of: Option<&Cluster<'_>>) -> Option<&Series<'a>> {
         let clusters = self.clusters.iter().filter(|it| !of.is_some_and(|of| of.is_rival(it)));
-        clusters
+        let complete = clusters.filter(|it| it.latest().is_some());
+        complete
+            .clone()
+            .filter(|it| !complete.clone().any(|other| other.supersedes(it)))
             .filter_map(Cluster::latest)
             .map(|(_, series)| series)
             .max_by_key(|it| it.point(Timestamp::MAX))
@@ -125,8 +152,9 @@ impl<'a> Catalog<'a> {
             });
         }
         let states = Vec::from_iter(named.iter().filter_map(|&it| Some((it, it.at(until)?))));
-        let Some(&(cluster, series)) = states.iter().max_by_key(|(_, series)| series.point(until))
-        else {
+        let current =
+            states.iter().filter(|(it, _)| !states.iter().any(|(other, _)| other.supersedes(it)));
+        let Some(&(cluster, series)) = current.max_by_key(|(_, series)| series.point(until)) else {
             let all = named.iter().flat_map(|it| &it.series).map(|(_, series)| series);
             if let Some(earliest) = all.clone().filter_map(|it| it.points().next()).min() {
                 return Err(TargetError::TooEarly { target, until, earliest });
@@ -142,21 +170,27 @@ impl<'a> Catalog<'a> {
             let choices = choices(rivals.into_iter().chain([cluster]));
             return Err(TargetError::WhichCluster { target, problem, choices });
         }
+        if states.len() > 1 {
+            // An idle cluster looks like one that has ended, until its follower writes the next piece.
+            let others = states.iter().map(|&(it, _)| it).filter(|it| it.id != cluster.id);
+            note(&format!(
+                "warning: {target} has series of several clusters; using the latest cluster, with the node names {:?}; \
+                 if it has not replaced the others, choose one of them:{}",
+                Vec::from_iter(&cluster.names),
+                choices(others)
+            ));
+        }
         Ok((cluster, series))
     }
 }
 
 impl<'a> Cluster<'a> {
-    /// Whether it has one of these nodes. Names count only if there are no ids to compare.
-    fn has_any(&self, ids: &[u64], names: &[String]) -> bool {
-        match ids.is_empty() || self.nodes.is_empty() {
-            true => names.iter().any(|name| self.names.contains(name)),
-            false => ids.iter().any(|id| self.nodes.contains(id)),
-        }
+    fn has_any(&self, ids: &[u64]) -> bool {
+        ids.iter().any(|id| self.nodes.contains(id))
     }
 
     pub(super) fn origin(&self, era: u64, members: &Members) -> Origin {
-        let since = self.since.as_millisecond().cast_unsigned();
+        let since = self.recorded_since.as_millisecond().cast_unsigned();
         Origin { cluster: self.id, since, era, nodes: members.ids.clone() }
     }
 
@@ -179,12 +213,19 @@ impl<'a> Cluster<'a> {
     }
 
     /// The last era, and the time of its last piece.
-    fn end(&self) -> (u64, Timestamp) {
+    pub(super) fn end(&self) -> (u64, Timestamp) {
         self.series.iter().map(|(era, series)| (*era, series.end())).max().unwrap_or_default()
     }
 
+    /// Whether it is later than `other`, whatever the times of their pieces are.
+    pub(super) fn supersedes(&self, other: &Cluster<'_>) -> bool {
+        let (era, end) = other.end();
+        era < self.end().0 && end < self.recorded_since
+    }
+
     pub(super) fn is_rival(&self, other: &Cluster<'_>) -> bool {
-        self.id != other.id && self.since <= other.end().1 && other.since <= self.end().1
+        let overlaps = self.since <= other.end().1 && other.since <= self.end().1;
+        self.id != other.id && overlaps && !self.supersedes(other) && !other.supersedes(self)
     }
 }
 
@@ -192,7 +233,7 @@ impl<'a> Cluster<'a> {
 fn choices<'a>(clusters: impl Iterator<Item = &'a Cluster<'a>>) -> String {
     let mut text = String::new();
     for cluster in clusters {
-        let Cluster { id, since, names, nodes, series } = cluster;
+        let Cluster { id, since, names, nodes, series, .. } = cluster;
         let series = Vec::from_iter(series.iter().map(|(_, it)| it.name.to_string())).join(", ");
         let ids = Vec::from_iter(nodes.iter().map(|id| format!("{id:016x}"))).join(", ");
         let (names, end) = (Vec::from_iter(names), cluster.end().1);

@@ -139,7 +139,7 @@ impl Follower {
             ));
         }
         let latest = own.and_then(Cluster::latest);
-        self.metrics.resume(latest.map(|(_, series)| series));
+        self.metrics.resume(catalog.previous(members));
         if let (Some(own), Some((era, series))) = (own, latest) {
             *self.current.lock() = Appender::resume(series, own.origin(*era, members))?;
         }

@@ -201,7 +201,7 @@ fn an_export_is_imported_whole() {
 }
 
 #[test]
-fn a_follower_continues_the_series_in_a_target() {
+fn a_follower_continues_the_series_in_a_target_if_it_records_node_ids() {
     for release in releases() {
         let folder = tempfile::tempdir().unwrap();
         let nodes = start_recorded_cluster(&release, folder.path());
@@ -217,7 +217,10 @@ fn a_follower_continues_the_series_in_a_target() {
             Follower::start(binary::command(), target.to_str().unwrap(), &nodes[0].url, &flags);
         follower.wait_until_saved(&nodes[0].url);
         assert!(follower.stop().success());
-        assert_eq!(std::fs::read_dir(&target).unwrap().count(), 1, "a new series has begun");
+        // Release 0.3.0 records only the names of the nodes, which a staging copy may have too.
+        let has_node_ids = !release.folder.ends_with("0.3.0");
+        let series = std::fs::read_dir(&target).unwrap().count();
+        assert_eq!(series, if has_node_ids { 1 } else { 2 });
 
         let restored = node_after("restore", &target, with_key(&release, "new", folder.path()));
         let found = export(&restored);

@@ -24,6 +24,10 @@ const LACKING_INTERVAL: Duration = Duration::from_secs(60);
 /// The longest time between two searches for expired series and for missing pieces.
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(600);
 
+/// How long another cluster must have been silent before its series are deleted. An idle follower writes a piece each
+/// minute, which shows that its cluster is a rival.
+const SILENCE_MIN: Duration = Duration::from_secs(300);
+
 pub(super) struct FullBackups {
     follower: Arc<Follower>,
     nodes: Failover,
@@ -184,7 +188,7 @@ impl FullBackups {
 }
 
 /// The series that ended before `limit`, apart from those of rivals of the cluster that `complete` is from. A series that
-/// claims to end in the future has ended when a later era began.
+/// claims to end in the future has ended when a later era began, or a cluster that supersedes its own.
 fn expired<'a>(
     catalog: &'a Catalog<'a>,
     complete: SeriesName,
@@ -197,10 +201,16 @@ fn expired<'a>(
     let clusters =
         catalog.clusters.iter().filter(move |it| own.is_some_and(|own| !own.is_rival(it)));
     clusters.flat_map(move |cluster| {
+        let is_own = own.is_some_and(|own| own.id == cluster.id);
+        let silent_since = ago(SILENCE_MIN);
+        let has_ended = is_own || cluster.end().1 < silent_since;
+        let is_superseded =
+            own.is_some_and(|own| own.supersedes(cluster) && own.since < limit.min(silent_since));
         let begun = cluster.series.iter().filter(|(_, series)| series.name.begun < limit);
         let era_at_limit = begun.map(|&(era, _)| era).max().unwrap_or_default();
         let ended = cluster.series.iter().filter(move |(era, series)| {
-            series.end() < limit || (is_future(series.end()) && *era < era_at_limit)
+            let is_old = series.end() < limit || (is_future(series.end()) && *era < era_at_limit);
+            is_superseded || (has_ended && is_old)
         });
         ended.map(|(_, series)| series)
     })
@@ -208,8 +218,7 @@ fn expired<'a>(
 
 /// The latest series of the cluster, or else that of the cluster that it replaces.
 fn reference(catalog: &Catalog<'_>, members: &Members) -> Option<SeriesName> {
-    let own = catalog.own(members).and_then(Cluster::latest).map(|(_, series)| series);
-    own.or_else(|| catalog.latest(None)).map(|series| series.name)
+    catalog.previous(members).or_else(|| catalog.latest(None)).map(|series| series.name)
 }
 
 fn ago(time: Duration) -> Timestamp {

@@ -63,3 +63,19 @@ fn a_running_follower_does_not_append_another_cluster_at_the_same_address() {
     assert!(follower.stop().success());
     assert_eq!(users(&site.restored(&[]), "p", "like"), ["ann"]);
 }
+
+#[test]
+fn an_idle_cluster_keeps_its_series_and_a_restore_names_it() {
+    let site = Site::new();
+    site.save(&site.follow(&[]), &["like p ann"]);
+    let (staging, first) = (site.restored(&[]), site.series().remove(0));
+    let hasty = ["--interval", "20ms", "--full-every", "50ms", "--keep", "50ms"];
+    let copy = Follower::start(binary::command(), &site.target, &staging.url, &hasty);
+    copy.wait_for_log("deleted", 2);
+    drop(copy);
+    assert!(first.exists());
+
+    let checked = run(&staging.url, &["restore", "--check", &site.target]);
+    let is_named = checked.stderr.contains(first.file_name().unwrap().to_str().unwrap());
+    assert!(checked.code == Some(0) && is_named, "{checked:?}");
+}
