@@ -71,6 +71,7 @@ pub(crate) fn read(text: &str, order: DateOrder) -> Result<Option<Written>, Stri
     let whole = text.split_once('.').filter(|(_, it)| is_digits(it)).map_or(text, |it| it.0);
     let written = match is_digits(whole) {
         true => digits(whole),
+        false if is_hijri(text) => None,
         false => iso(text).or_else(|| in_parts(text, order)),
     };
     let invalid = || {
@@ -95,12 +96,40 @@ pub(crate) fn read_in_any_order(text: &str) -> Result<Option<Written>, String> {
 
 /// Whether a short text has the numbers of a date, whatever its words are: a year and a day, or a date and a time of day.
 pub(crate) fn looks_like_date(text: &str) -> bool {
-    let numbers = || text.split(|it: char| !it.is_ascii_digit());
-    let has_year = numbers().any(|number| matches!(number.parse(), Ok(1990..=2099)));
-    let small = numbers().filter(|number| matches!(number.len(), 1 | 2)).count();
+    let numbers = || text.split(|it: char| !it.is_numeric());
+    let is_year = |number: &str| match number.is_ascii() {
+        true => matches!(number.parse(), Ok(1990..=2099)),
+        false => number.chars().count() == 4,
+    };
+    let small = numbers().filter(|number| matches!(number.chars().count(), 1 | 2)).count();
+    // Only a weekday with its comma and one word precede the numbers of a date. A title or a note has more words there.
+    let start = text.split(char::is_numeric).next().and_then(|it| it.rsplit(',').next());
+    let is_prose = start.is_some_and(|it| it.split_whitespace().count() > 1) && small < 3;
     // Paths, versions and addresses have such numbers too, but no spaces.
     let has_words = text.contains(' ') || !text.is_ascii();
-    has_words && text.chars().count() <= 50 && small >= if has_year { 1 } else { 4 }
+    let has_numbers = small >= if numbers().any(is_year) { 1 } else { 4 };
+    (has_words && has_numbers && !is_prose && text.chars().count() <= 50)
+        || is_hijri(text)
+        // This is how .NET writes a time in JSON.
+        || text.starts_with("/Date(")
+}
+
+/// Whether a text such as 2.10.19 is more likely a version than a date, which would have leading zeros or end in a full year.
+pub(crate) fn looks_like_version(text: &str) -> bool {
+    let parts = || text.split('.');
+    parts().all(is_digits)
+        && parts().any(|part| part.len() == 1)
+        && parts().next_back().is_some_and(|last| last.len() < 4)
+}
+
+/// Whether this is a date of the Persian or the Islamic calendar, such as 1403/01/13. It must not pass for a placeholder.
+fn is_hijri(text: &str) -> bool {
+    matches!(text.as_bytes(), [b'1', b'3' | b'4', _, _, b'/' | b'-', _, _, b'/' | b'-', ..])
+}
+
+/// A time of day without a date.
+pub(crate) fn clock(text: &str) -> Option<Time> {
+    CLOCKS.iter().find_map(|format| Time::strptime(format, text).ok())
 }
 
 /// Whether this stands for "unknown" without being a time up to 1970.
@@ -174,7 +203,7 @@ fn in_parts(text: &str, order: DateOrder) -> Option<Written> {
     }
     let time = match clock.as_str() {
         "" => Time::midnight(),
-        clock => CLOCKS.iter().find_map(|format| Time::strptime(format, clock).ok())?,
+        text => self::clock(text)?,
     };
     // Go writes an offset and then an abbreviation, which may have several meanings.
     let zone = match zones[..] {

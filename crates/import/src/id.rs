@@ -33,6 +33,8 @@ pub(crate) struct Evidence {
     powers: u64,
     /// Without quotes and without a digit, as `NA` is.
     words: u64,
+    /// Such as `<User: 7>`.
+    objects: u64,
     /// Without quotes, and with spaces around them.
     padded: u64,
     float_example: Option<String>,
@@ -95,6 +97,7 @@ impl Evidence {
             self.words += 1;
         }
         self.values += 1;
+        self.objects += u64::from(may_be_object(text));
         if text.len() < cell.text.len() {
             self.padded += 1;
             self.padded_example.get_or_insert_with(|| excerpt(cell.text));
@@ -134,6 +137,12 @@ impl Evidence {
                 self.rounded[0]
             );
             return Err(Doubt::new(problem).remedy("if they are right", ids("exact")));
+        }
+        if self.objects == self.values && self.values > 0 {
+            let problem = format!(
+                "all values in column {name} look like objects that a program has printed; export only their ids"
+            );
+            return Err(Doubt::new(problem).remedy("if they are the ids", ids("exact")));
         }
         if let Some(example) = &self.float_example
             && are_numbers
@@ -203,6 +212,14 @@ impl Style {
             Ok(text.into())
         }
     }
+}
+
+/// Whether PHP, Django, Python or Ruby prints an object like this. One such value can also be a name or a title.
+fn may_be_object(text: &str) -> bool {
+    text == "Array"
+        || (text.ends_with(')') && text.contains(" object ("))
+        || (text.ends_with('>')
+            && (text.starts_with("#<") || (text.starts_with('<') && text.contains(' '))))
 }
 
 fn is_database_null(text: &str) -> bool {

@@ -123,7 +123,7 @@ impl Objects {
                 return Ok(());
             }
             b'"' => (Form::Quoted, string(json)?),
-            b'[' => (Form::List, "[…]".into()),
+            b'[' => (Form::List, json.into()),
             b'n' => (Form::Null, "".into()),
             b't' | b'f' => (Form::Flag, json.into()),
             _ => (Form::Number, json.into()),

@@ -12,6 +12,7 @@ use crate::names::{LISTED_MAX, Names};
 use crate::plan::Plan;
 use crate::rows::Rows;
 use crate::source::Source;
+use crate::survey::KEYS;
 use crate::words::is_digits;
 
 /// The user that WordPress and many forums give to every guest.
@@ -23,8 +24,10 @@ pub(crate) fn compare(look: &mut Look, source: &Source) -> Result<Option<Doubt>,
     let (names, mut earlier) = (Names::new(names), std::mem::take(&mut history.compared));
     summary.has_more_repeats = earlier.len() == COMPARED_MAX;
     // A double click gives two rows with different keys and times, which are still one like.
-    let is_key = |column: usize| survey.columns[column].is_key(&names.plain[column], column);
-    let is_timeless = |&column: &usize| !survey.columns[column].has_dates(&names.plain[column]);
+    let has_named_key = plan.ignored.iter().any(|&column| KEYS.contains(&&*names.plain[column]));
+    let is_key =
+        |column: usize| survey.columns[column].is_key(&names.plain[column], column, has_named_key);
+    let is_timeless = |&column: &usize| !survey.columns[column].tells_time(&names.plain[column]);
     let columns = Vec::from_iter(plan.ignored.iter().copied().filter(is_timeless).take(LISTED_MAX));
     let mut rows = Rows::new(source, layout)?;
     while !earlier.is_empty()

@@ -24,7 +24,7 @@ pub(crate) enum Form {
     Number,
     /// `true` or `false` of JSON.
     Flag,
-    /// An array of JSON, without its text.
+    /// An array of JSON.
     List,
     /// A field whose quotes or backslashes follow no rule.
     Broken,

@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 
 use crate::doubt::excerpt;
+use crate::like::is_removal;
 use crate::row::{Cell, Form, Row};
 use crate::{date, id, words};
 
@@ -15,6 +16,12 @@ const CODES_MAX: usize = 8;
 
 /// The values of a column that show whether it holds times.
 const TIMES_TRIED: u32 = 100;
+
+/// Simplified names of the key of a table.
+pub(crate) const KEYS: [&str; 7] = ["id", "uuid", "guid", "pk", "likeid", "voteid", "documentid"];
+
+/// Ends of simplified names of long numbers. Their values can't tell them from seconds since 1970.
+const NUMBER_ENDS: [&str; 3] = ["id", "phone", "number"];
 
 /// The columns of the rows so far.
 #[derive(Debug, Default)]
@@ -31,6 +38,8 @@ pub(crate) struct Profile {
     pub(crate) filled: u64,
     /// Those of them whose value is no placeholder, such as 0.
     pub(crate) set: u64,
+    /// The date with which this column says "never", such as 1900-01-01. Comparing with it is faster than reading each date.
+    never: Option<String>,
     /// The first different [values](Cell::value), and whether there are more.
     pub(crate) values: Vec<String>,
     pub(crate) has_more: bool,
@@ -76,26 +85,36 @@ impl Profile {
         self.filled += 1;
         self.has_negative |= words::is_negative(value);
         self.dates.add(row, value);
-        self.set += u64::from(!date::is_placeholder(value));
         let is_known = !(self.has_more && self.has_repeats) && self.has(|known| known == value);
         self.has_repeats |= is_known;
         if !is_known && !self.has_more {
             self.has_more = self.values.len() == VALUES_MAX || value.len() > VALUE_BYTES_MAX;
             self.values.extend((!self.has_more).then(|| value.to_owned()));
         }
-        if !is_known && self.tried < TIMES_TRIED {
+        if !is_known && self.tried < TIMES_TRIED && !self.has_list {
             self.try_time(value);
         }
+        let is_unset = date::is_placeholder(value) || self.never.as_deref() == Some(value);
+        self.set += u64::from(!is_unset);
     }
 
     fn try_time(&mut self, value: &str) {
-        let Some(time) = date::read_in_any_order(value).transpose() else { return };
+        let (time, number) = (date::read_in_any_order(value), value.parse::<f64>());
+        if time.is_ok() && number.is_err() && is_removal(value) == Some(false) {
+            self.never.get_or_insert_with(|| value.to_owned());
+        }
+        let Some(time) = time.transpose() else { return };
         self.tried += 1;
         self.times += u32::from(time.is_ok());
         // Seconds since 1970 have had ten digits since 2001, so a number of nine digits is more often an id.
-        let is_recent = |time: date::Written| value.len() != 9 && !time.is_future(Timestamp::now());
-        match value.parse::<f64>() {
+        // So is one of 19 digits, unless it ends like the nanoseconds of a coarser clock.
+        let is_id = value.len() == 9 || (value.len() == 19 && !value.ends_with("000"));
+        let is_recent = |time: date::Written| !is_id && !time.is_future(Timestamp::now());
+        match number {
+            // Spreadsheets count days, and the fraction is the time of day. These are the years 2009 to 2036.
+            Ok(days @ 40_000.0..50_000.0) => self.recent_numbers += u32::from(days.fract() > 0.0),
             Ok(_) => self.recent_numbers += u32::from(time.is_ok_and(is_recent)),
+            Err(_) if date::looks_like_version(value) => {}
             Err(_) => self.written_times += u32::from(time.is_ok() || date::looks_like_date(value)),
         }
     }
@@ -112,14 +131,24 @@ impl Profile {
 
     /// The same, or nearly all its values are numbers of recent times, and its simplified name does not call them ids.
     pub(crate) fn has_dates(&self, name: &str) -> bool {
-        self.holds_times() || (10 * self.recent_numbers > 9 * self.tried && !name.ends_with("id"))
+        let is_number = NUMBER_ENDS.iter().any(|end| name.ends_with(end));
+        self.holds_times() || (10 * self.recent_numbers > 9 * self.tried && !is_number)
+    }
+
+    /// The same, or it has the rest of a time: the time of day, or the nanoseconds of Firestore.
+    pub(crate) fn tells_time(&self, name: &str) -> bool {
+        let is_clock = |value: &String| date::clock(&value.replace(' ', "")).is_some();
+        let has_clocks = !self.values.is_empty() && self.values.iter().all(is_clock);
+        self.has_dates(name) || has_clocks || name.ends_with("nanoseconds")
     }
 
     /// Whether the column of this simplified name and index only numbers the rows. A few values can't show that.
-    pub(crate) fn is_key(&self, name: &str, index: usize) -> bool {
+    ///
+    /// A table has one key. So if it `has_named_key`, another column of ids refers to something else, such as a comment.
+    pub(crate) fn is_key(&self, name: &str, index: usize, has_named_key: bool) -> bool {
         let is_unique = self.has_more && !self.has_repeats;
-        matches!(name, "" | "id" | "uuid" | "pk" | "likeid" | "voteid")
-            || (is_unique && (index == 0 || name.ends_with("id")))
+        let may_be_key = if name.ends_with("id") { !has_named_key } else { index == 0 };
+        name.is_empty() || KEYS.contains(&name) || (is_unique && may_be_key)
     }
 
     /// Whether it has only a few different values.

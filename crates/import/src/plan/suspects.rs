@@ -124,7 +124,9 @@ impl Planner<'_> {
     /// the removal.
     fn removal(&self, it: &Suspect<'_>) -> Option<Doubt> {
         let (values, rows) = (it.values, self.survey.rows);
+        // A time in the object of the user, such as `user.premium_until`, is not about the like.
         let is_rare_time = values.has_dates(it.name)
+            && !it.typed.starts_with("user.")
             && 2 * values.set <= rows
             && !(self.plan.has_unlikes || HARMLESS_PARTS.occur_in(it.name))
             && (self.plan.at.is_some() || self.free_times() > 1);

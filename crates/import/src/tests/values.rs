@@ -24,6 +24,41 @@ fn rows_of_one_like_must_not_differ_in_an_ignored_column() {
 }
 
 #[test]
+fn a_second_column_of_unique_ids_is_no_key_and_lists_are_compared() {
+    let rows = String::from_iter((0..50).map(|row| format!("{row},p,7,{}\n", 900 + row)));
+    refused(format!("id,post,user,comentario_id\n{rows}"), "", "differs in comentario_id");
+    let json = |list: &str| format!("{{\"post\":1,\"user\":7,\"tags\":{list}}}\n");
+    refused(json("[1, 2, 3, 4]") + &json("[1, 2, 3, 5]"), "", "differs in tags");
+    assert_eq!(likes(json("[1]").repeat(2), "").len(), 2);
+}
+
+#[test]
+fn a_double_click_may_differ_in_a_part_of_its_time() {
+    let split = "post,user,date,time\np,7,2024-03-01,08:15:00\np,7,2024-03-01,8:16 AM\n";
+    assert_eq!(likes(split, "--at date").len(), 2);
+    let json = |part| {
+        format!(r#"{{"post":1,"user":7,"at":{{"_seconds":1709280900,"_nanoseconds":{part}}}}}"#)
+    };
+    assert_eq!(likes(format!("{}\n{}\n", json(1), json(2)), "").len(), 2);
+}
+
+#[test]
+fn versions_titles_and_long_numbers_are_no_dates() {
+    for (name, value) in [
+        ("x", "2.10.19"),
+        ("x", "2024.1.1"),
+        ("x", "Release notes March 1 2024"),
+        ("x", "1763456789012345671"),
+        ("phone", "1380013800"),
+    ] {
+        assert_eq!(likes(format!("post,user,{name}\np,7,{value}\n"), ""), ["p<7"]);
+    }
+    let nested = r#"{"post":1,"user":{"id":7,"until":"2024-03-02"},"at":"2024-03-01"}
+        {"post":1,"user":{"id":8},"at":"2024-03-01"}"#;
+    assert_eq!(likes(nested, "").len(), 2);
+}
+
+#[test]
 fn double_clicks_and_logs_raise_no_doubt() {
     let clicks =
         "post,user,id,at,changed\np,7,1,2024-03-01,2024-03-01\np,7,2,2024-03-02,2024-03-02\n";
@@ -63,6 +98,11 @@ fn dates_are_noticed_in_any_language() {
         "2024年3月1日",
         "1 марта 2024 г.",
         "01-MÄR-24 08.15.00",
+        "1.3.2024",
+        "1403/01/13",
+        "٢٠٢٤/٠٣/١٣",
+        "/Date(1709280900000)/",
+        "45352.34",
     ] {
         let table = format!("post,user,x\np,7,{date}\n");
         refused(&table, "", "all likes would be from today");
@@ -82,6 +122,10 @@ fn a_second_time_that_is_mostly_empty_may_mark_removal() {
             assert_eq!(likes(table(harmless, none, time), "").len(), 2);
         }
     }
+    for never in ["1970-01-01 00:00:00", "1970-01-01 01:00:00", "1900-01-01", "01.01.1753"] {
+        let found = as_advised(&table("weg", never, "2024-03-02"), "", "column weg has");
+        assert_eq!(found, ["p<1 2024-03-01"]);
+    }
     assert_eq!(likes(table("geändert", "2024-03-02", "2024-03-03"), "").len(), 2);
     let unnamed = "post,user,weg,seit\np,1,,2024-03-01\np,2,2024-03-02,2024-03-01\n";
     assert_eq!(as_advised(unnamed, "", "column weg has"), ["p<1 2024-03-01"]);
@@ -94,6 +138,10 @@ fn an_object_is_no_id() {
     refused(json(r#"{"$binary":"AAE=","$type":"03"}"#), "", "user.$binary, user.$type");
     for cell in [r#""{""id"": 7}""#, "{'id': 7}", "[object Object]", "ObjectId(a7)"] {
         refused(format!("post,user\n1,{cell}\n"), "", "its user is an object");
+    }
+    for cell in ["Array", "User object (7)", "<User: 7>", "#<User:0x55d7>"] {
+        refused(format!("post,user\n1,{cell}\n"), "", "look like objects");
+        assert_eq!(likes(format!("post,user\n1,{cell}\n1,ann\n"), "").len(), 2);
     }
     assert_eq!(likes("post,user\n1,{0A-7}\n", ""), ["1<{0A-7}"]);
     refused(r#"{"it's":[{"post":1}]}"#, "", "jq -c '.KEY[]'");
