@@ -11,7 +11,7 @@ fn plan(file: &str) -> (String, Value) {
 
 #[test]
 fn rows_of_one_like_must_not_differ_in_an_ignored_column() {
-    for column in ["site_id", "comment_id", "Bereich", "種類"] {
+    for column in ["site_id", "antwort_id", "Bereich", "種類"] {
         let table = format!("{column},post,user\n5,p,7\n5,q,7\n6,p,7\n");
         let cause = format!(
             "line 4: it would repeat the like of post \"p\" by user \"7\", although it differs in {column}"
