@@ -1,5 +1,8 @@
 """Tests of the site. All of them use the same ids, and they pass in any order."""
 
+from contextlib import redirect_stdout
+from io import StringIO
+
 from django.contrib.auth.models import User
 from django.core.management import call_command
 from django.db import transaction
@@ -107,5 +110,8 @@ class Moving(SiteTestCase):
         bob = User.objects.create(pk=8, username="bob")
         self.article.liked_by.add(self.ann)
         self.likewise_node.like("article/42", bob.pk)
-        call_command("copy_likes_back")
+        self.likewise_node.like("article/42", 999)
+        with redirect_stdout(StringIO()) as output:
+            call_command("copy_likes_back")
+        self.assertIn("likewise erase 999", output.getvalue())
         self.assertEqual(list(self.article.liked_by.all()), [bob])

@@ -1,5 +1,6 @@
 """The way back from Likewise to the table."""
 
+from django.contrib.auth.models import User
 from django.core.management.base import BaseCommand
 
 from news import likes, stages
@@ -19,6 +20,10 @@ def copy_back(article: Article) -> None:
     in_likewise = {int(like["user"]) for like in likes.client().likers(post, page_size=1000)}
     in_table = set(article.liked_by.values_list("pk", flat=True))
     for user_id in in_likewise ^ in_table:
+        # Likewise still has the likes of a deleted user if the call to erase them has failed.
+        if not User.objects.filter(pk=user_id).exists():
+            print(f"user {user_id} no longer exists; run `likewise erase {user_id}`")
+            continue
         # The user may have clicked since the lists were read.
         liked = likes.client().state(post, user_id)["liked"]
         stages.save_in_table(article, user_id, liked)
