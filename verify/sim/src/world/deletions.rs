@@ -63,9 +63,8 @@ pub(super) struct Deletions {
     /// The last version of each like in any answer.
     seen: Versions,
     /// Whether users take a like back at once, at any node. That node may not have heard of a reopening yet.
+    /// All requests then concern one like, so that a deletion, a reopening and a regret meet during one fault.
     has_regrets: bool,
-    /// Whether all requests concern one like, so that a deletion, a reopening and a regret meet during one fault.
-    has_one_like: bool,
     /// The like that the next request takes back.
     regretted: Option<Like<'static>>,
     /// The highest versions that are on a disk.
@@ -84,8 +83,7 @@ impl Deletions {
         options.has_deletions().then(|| Self {
             rng: Rng::new(options.seed, "deletions"),
             seen: Versions::new(),
-            has_regrets: options.seed % 20 == 19,
-            has_one_like: options.seed % 80 == 79,
+            has_regrets: options.seed % 80 == 79,
             regretted: None,
             durable: Versions::new(),
             removed: Versions::new(),
@@ -106,7 +104,7 @@ impl Deletions {
         }
         let rng = &mut self.rng;
         let likes = Vec::from_iter(all_likes());
-        let choices = if self.has_one_like { &likes[likes.len() - 1..] } else { &likes[..] };
+        let choices = if self.has_regrets { &likes[likes.len() - 1..] } else { &likes[..] };
         let like = *rng.choose(choices);
         if rng.chance(0.75) {
             let action = if rng.chance(0.8) { Action::Like } else { Action::Unlike };
