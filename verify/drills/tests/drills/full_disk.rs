@@ -2,10 +2,13 @@
 
 use std::fs::File;
 use std::io::Write;
+use std::path::Path;
 use std::time::Instant;
 
+use likewise_harness::binary::run;
 use likewise_harness::bulk::Ballast;
 use likewise_harness::client::agent;
+use likewise_harness::node::{Node, Setup};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use super::Drill;
@@ -58,8 +61,10 @@ fn full(tally: &mut Tally) -> Result<(), String> {
             pair.faulty.kill();
             pair.faulty.restart();
             pair.assert_served(WRITES);
-            pair.audit_faulty(tally, &before);
-            tally.audit_ballast(&pair.faulty.url, &ballast);
+            let folder = tempfile::tempdir().unwrap();
+            let copy = rescue(&pair.faulty, folder.path());
+            pair.audit_faulty(&copy, tally, &before);
+            tally.audit_ballast(&copy.url, &ballast);
         }
         // Later writes must succeed because of the freed space, so the disk must still be full.
         pair.refused();
@@ -88,4 +93,18 @@ fn wait_until_writable(pair: &Pair) {
         let answer = agent(TIMEOUT).put(&url).send_empty().map_err(|error| error.to_string())?;
         check(answer.status() == 200, || answer.status().to_string())
     });
+}
+
+/// Restores the likes of a node that is behind into a new node. The node itself refuses an export.
+fn rescue(node: &Node, folder: &Path) -> Node {
+    let url = format!("{}/v1/backup?rescue=true", node.url);
+    let response = agent(TIMEOUT).get(url).call().unwrap();
+    assert_eq!(response.status(), 200);
+    let file = folder.join("rescue.backup");
+    let mut backup = response.into_body().into_reader();
+    std::io::copy(&mut backup, &mut File::create(&file).unwrap()).unwrap();
+    let copy = Setup::single(&folder.join("data")).start();
+    let restore = run(&["restore", file.to_str().unwrap(), "--url", &copy.url]);
+    assert!(restore.status.success(), "{restore:?}");
+    copy
 }

@@ -62,14 +62,14 @@ impl Pair {
         }
     }
 
-    /// Checks that the faulty node holds every like that it acknowledged.
-    pub(crate) fn audit_faulty(&self, tally: &mut Tally, before: &Record) {
+    /// Checks that `holder`, which is the faulty node or a copy of it, has every like that the faulty node acknowledged.
+    pub(crate) fn audit_faulty(&self, holder: &Node, tally: &mut Tally, before: &Record) {
         let now = || {
             let mut now = self.load.record();
             now.merge(&self.other_load.record());
             now
         };
-        tally.audit(&self.faulty.url, before, now);
+        tally.audit(&holder.url, before, now);
     }
 
     /// Stops the clients and audits both nodes.

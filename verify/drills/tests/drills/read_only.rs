@@ -53,7 +53,7 @@ fn read_only(tally: &mut Tally) -> Result<(), String> {
 
         disk.remount("rw");
         pair.faulty.restart();
-        pair.audit_faulty(tally, &before);
+        pair.audit_faulty(&pair.faulty, tally, &before);
         pair.load.wait_for_writes(WRITES);
         drop(pair.finish(tally));
     }
