@@ -14,8 +14,8 @@ pub const SETTINGS_FILE: Target = Target {
     run: settings_file,
     seeds: settings_seeds,
     // The TOML parser has a token and an event for each character, in lists that double. Every second byte can begin a
-    // table.
-    bound: Bound { constant: 32 << 10, factor: 512 },
+    // table. The error for an unknown setting lists all flags to find a similar one, which takes about 64 KiB.
+    bound: Bound { constant: 128 << 10, factor: 512 },
     slowness: 4,
 };
 

@@ -156,7 +156,7 @@ fn network_policies_allow_only_nodes_at_the_cluster_port() {
             assert_eq!(more, expected, "{}", rendering.name);
         }
     }
-    assert_eq!(policies, 11);
+    assert_eq!(policies, 13);
 }
 
 #[test]
