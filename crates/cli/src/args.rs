@@ -57,7 +57,7 @@ pub enum Command {
     Import(ImportArgs),
     /// Export all likes to a file, with one JSON object per line
     Export(ExportArgs),
-    /// Save all likes to a compact file with checksums, or with --follow every change as well
+    /// Save all likes to a compact file with checksums; --follow also saves later changes
     Backup(BackupArgs),
     /// Merge a backup into a cluster; it never undoes newer changes and is safe to repeat
     Restore(RestoreArgs),

@@ -12,28 +12,28 @@ pub struct Reading {
     /// Column of the user, if its name is not like `user` or `user_id`
     #[arg(long, value_name = "COLUMN")]
     pub user: Option<String>,
-    /// Column of the time of the like, if its name is not like `at` or `created_at`; UTC unless it has a zone
+    /// Column of the time, unless it has a name such as `at` or `created_at`. Times without a time zone are UTC
     #[arg(long, value_name = "COLUMN")]
     pub at: Option<String>,
     /// Column of the kind, if its name is not like `kind`, `emoji` or `reaction`
     #[arg(long, value_name = "COLUMN")]
     pub kind: Option<String>,
-    /// The kind for each value of that column, as in 1=vote:up,-1=vote:down; `0=` leaves such rows out
+    /// Translate the values of the kind column, as in `1=vote:up,-1=vote:down`. Add `0=` to skip the rows with the value 0
     #[arg(long, value_name = "VALUE=KIND", value_delimiter = ',', allow_hyphen_values = true, value_parser = pair)]
     pub map: Vec<(String, String)>,
-    /// Column that says whether the user likes the post: true or false, or one of these values
+    /// Column that is true if the user likes the post. You can also list the values that mean liked, as in `rating=4,5`
     #[arg(long, value_name = "COLUMN[=VALUE,...]")]
     pub liked: Option<String>,
-    /// Leave out the rows in which this column is true or has a time, or one of these values; can be repeated
+    /// Skip the rows in which this column is true or has a time. You can also list the values to skip, as in `status=spam`. Can be repeated
     #[arg(long, value_name = "COLUMN[=VALUE,...]")]
     pub deleted: Vec<String>,
     /// A column that does not matter, whatever its name and values; can be repeated
     #[arg(long, value_name = "COLUMN")]
     pub ignore: Vec<String>,
-    /// Whether 7.0, NA and spaces around a text belong to an id, if the file does not show it
+    /// How to read ids: `exact` takes them literally. `tidy` trims spaces, reads `7.0` as `7`, and treats `NA` as a missing id
     #[arg(long, value_name = "HOW")]
     pub ids: Option<Ids>,
-    /// How a table protects special characters, if the file does not show it
+    /// How the file escapes special characters, if the command can't detect that
     #[arg(long, value_name = "HOW")]
     pub quoting: Option<Quoting>,
     /// Order of day and month in dates such as 03/04/2024, if the file does not show it

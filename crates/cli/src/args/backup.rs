@@ -43,7 +43,7 @@ pub struct FollowArgs {
     /// How far back a restore can go; older backups are deleted
     #[arg(long, requires = "follow", default_value = "7d", value_name = "TIME", value_parser = duration)]
     pub keep: Duration,
-    /// How long to wait for a node that is down, before all likes of its shard are copied again from another one
+    /// How long to wait for a node that is down, before copying all its likes again from another node
     #[arg(long, requires = "follow", default_value = "5s", value_name = "TIME", value_parser = duration)]
     pub patience: Duration,
     /// Serve /metrics for Prometheus at this address, such as 127.0.0.1:9294
@@ -57,13 +57,13 @@ pub struct FollowArgs {
 pub struct RestoreArgs {
     /// The file, the folder of `backup --follow`, or the s3:// address of either; with --check, `-` reads standard input
     pub file: PathBuf,
-    /// Restore the state at this time, such as 2026-03-01T08:15:00Z, or 10m for that long ago; needs a backup of --follow
+    /// Restore the state at this time, such as 2026-03-01T08:15:00Z or 10m (ago). Use an empty cluster, and a backup from `backup --follow`
     #[arg(long, value_name = "TIME", value_parser = moment)]
     pub until: Option<Timestamp>,
-    /// With --until: don't repeat the erasures of users after that time, so that their likes come back
+    /// With --until: also bring back the users who were erased after that time. By default, they stay erased
     #[arg(long, requires = "until")]
     pub skip_erasures: bool,
-    /// The cluster to restore, if several have written to the target at the same time; the error lists their ids
+    /// Id of the cluster whose backup to restore. If several clusters wrote backups to this place at the same time, the command fails without this flag, and lists their ids
     #[arg(long, value_name = "ID", value_parser = cluster_id)]
     pub cluster_id: Option<u64>,
     /// Succeed without restoring if there is no backup yet; a damaged or unreadable backup is still an error
@@ -72,13 +72,13 @@ pub struct RestoreArgs {
     /// Only verify the backup and summarize it, without a node
     #[arg(long)]
     pub check: bool,
-    /// Undo a clear or a deletion: give the likes of --post or --user again, and restore nothing else
+    /// Undo a clear or a deletion: bring back only the likes of the posts or users named by --post or --user
     #[arg(long, requires = "whose", conflicts_with = "check")]
     pub anew: bool,
     /// With --anew: a post to bring back, which is reopened if it is deleted; may be repeated
     #[arg(long)]
     pub post: Vec<String>,
-    /// With --anew: a user whose likes to bring back, who must not be erased any more; may be repeated
+    /// With --anew: bring back the likes of this user. Reopen an erased user first. Can be repeated
     #[arg(long)]
     pub user: Vec<String>,
     /// Print the result as JSON

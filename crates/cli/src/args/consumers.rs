@@ -23,7 +23,7 @@ pub struct ChangesArgs {
     /// Without a saved position: skip the existing likes
     #[arg(long)]
     pub from_now: bool,
-    /// Print only these items; the first run fixes this for its cursor file
+    /// Print only the changes of counts. The cursor file keeps the choice of the first run
     #[arg(long, value_name = "ITEMS")]
     pub only: Option<Only>,
     /// The feed.
@@ -41,8 +41,7 @@ pub enum Only {
 /// `likewise mirror`
 #[derive(clap::Args)]
 pub struct MirrorArgs {
-    /// The database, as in postgres://user@host/name?sslmode=verify-full; PGHOST, PGPASSWORD and the other variables of
-    /// psql give what is missing
+    /// Database URL, such as `postgres://user@host/name?sslmode=verify-full`. Missing parts come from PGHOST, PGPASSWORD and the other variables of psql
     #[arg(env = "LIKEWISE_MIRROR_DATABASE", hide_env_values = true)]
     pub database: Option<String>,
     /// Also keep a table with a row for each like
@@ -51,10 +50,10 @@ pub struct MirrorArgs {
     /// End when the tables have caught up
     #[arg(long)]
     pub once: bool,
-    /// Schema of the tables; the first one of the search path unless set
+    /// Schema of the tables. The default is the first schema in the search path
     #[arg(long, value_name = "NAME", value_parser = name::<NAME_BYTES_MAX>)]
     pub schema: Option<String>,
-    /// Beginning of the names of the tables, which end in counts, likes and cursor
+    /// Prefix for the table names `counts`, `likes` and `cursor`
     #[arg(long, value_name = "TEXT", default_value = "likewise_", value_parser = name::<PREFIX_BYTES_MAX>)]
     pub prefix: String,
     /// The feed.
@@ -65,7 +64,7 @@ pub struct MirrorArgs {
 /// Where and how to read the feed.
 #[derive(Debug, clap::Args)]
 pub struct FeedArgs {
-    /// How long a node may be unavailable before another one replays its shard
+    /// How long to wait for a node that is down, before reading all its likes again from another node
     #[arg(long, value_name = "TIME", default_value = "5m", value_parser = humantime::parse_duration)]
     pub patience: Duration,
     /// The nodes.

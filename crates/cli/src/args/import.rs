@@ -13,7 +13,7 @@ use super::NodeArgs;
 #[derive(Debug, clap::Args)]
 #[command(after_help = COLUMNS)]
 pub struct ImportArgs {
-    /// The file, or `-` for standard input: a table or JSON; also compressed by gzip
+    /// The file (JSON, CSV or a similar format), or `-` for standard input. It may be compressed with gzip
     pub file: PathBuf,
     /// How to read the file.
     #[command(flatten)]
@@ -24,10 +24,10 @@ pub struct ImportArgs {
     /// List the differences between the file and the cluster, and write nothing
     #[arg(long, conflicts_with_all = ["anew", "again"])]
     pub verify: bool,
-    /// Also give likes again that were removed, switched or cleared in Likewise; use a fresh file
+    /// Like --anew, but also undo the unlikes and changed votes of users. Use a file that you have just exported
     #[arg(long, conflicts_with = "anew")]
     pub again: bool,
-    /// Give likes again that a clear or a deletion has removed; posts and users must not be deleted any more
+    /// Also import likes that a clear or a deletion has removed. Reopen deleted posts and erased users first
     #[arg(long)]
     pub anew: bool,
     /// Print the result as JSON

@@ -56,7 +56,7 @@ const ERRORS: &str = "\
 
 An error of the [HTTP API](../building/api.md) is a problem document (RFC 9457).
 Its `type` is `/problems/` and a name from this table, and never changes. Its `detail` is for people.
-*Retry* is the least value of the header `Retry-After`, if the response has one.
+If the column *retry* shows a time, the header `Retry-After` asks you to wait at least that long.
 
 | status | type | retry | meaning |
 |---|---|---|---|

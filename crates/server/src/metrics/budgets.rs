@@ -30,7 +30,7 @@ impl BudgetMetrics {
         );
         registry.register(
             "budget_refusals",
-            "Requests, commands and lines that exceeded a budget of the node or of a visitor",
+            "Requests, Redis commands and lines of bulk writes that exceeded a budget of the node or of a visitor",
             metrics.refusals.clone(),
         );
         metrics

@@ -35,10 +35,11 @@ fn of_members(lines: &mut Lines<'_>, members: &[MemberView], worst: SyncState) -
     let help = "Members by state, this node included";
     lines.gauges("cluster_members", help, None, "state", states)?;
     let states = SyncState::ALL.map(|state| (state.name(), u64::from(state == worst)));
-    let help = "1 for the state of the cluster as this node sees it: in sync, or why not";
+    let help =
+        "Whether this node sees the cluster as in sync. The series of the current state is 1";
     lines.gauges("cluster_sync", help, None, "state", states)?;
     let missing = labelled(members, |member| member.missing);
-    let help = "About how many changes of this node the peer is missing, also without a link";
+    let help = "Estimated number of this node's changes that the peer lacks, even while the peer is disconnected";
     lines.gauges("cluster_missing_entries", help, None, "peer", missing)
 }
 
@@ -47,8 +48,7 @@ fn of_copies(lines: &mut Lines<'_>, copies: &CopiesView) -> fmt::Result {
     lines.gauge("copies_min", help, copies.min as u64)?;
     let help = "Zones of this node's shard that can store a write now, its own included";
     lines.gauge("copies_zones", help, copies.zones as u64)?;
-    let help =
-        "1 while members differ in min-copies, or it is above 1 and only some of them have a zone";
+    let help = "1 while members differ in --min-copies. Also 1 if several copies are required, but only some members set --zone";
     lines.gauge("copies_settings_differ", help, copies.settings_differ.into())
 }
 
@@ -67,7 +67,7 @@ fn of_peers(lines: &mut Lines<'_>, members: &[MemberView]) -> fmt::Result {
     let linked_but_down = members.iter().filter(|member| {
         !member.state.is_active() && member.link.as_ref().is_some_and(|link| link.incoming)
     });
-    let help = "Members that gossip marks as down although their links work";
+    let help = "Members that are down according to gossip, although their links work";
     lines.gauge("cluster_linked_but_down", help, linked_but_down.count() as u64)
 }
 
@@ -119,7 +119,7 @@ fn of_links(lines: &mut Lines<'_>, cluster: &Cluster) -> fmt::Result {
     lines.counter("link_attempts", help, read(&metrics.link_attempts))?;
     let help = "Failed attempts to open a link";
     lines.counter("link_failures", help, read(&metrics.link_failures))?;
-    let help = "Links that failed during the handshake, by reason; stranger is the wrong node at an address, and twin a duplicate node id";
+    let help = "Links that failed during the handshake, by reason. `stranger` means the wrong node at an address, and `twin` means a duplicate node id";
     lines.counters("link_refused", help, None, "reason", metrics.links_refused.all())?;
     let help = "Established links that broke, by reason";
     lines.counters("link_broken", help, None, "reason", metrics.links_broken.all())?;
@@ -144,13 +144,13 @@ fn of_repair(lines: &mut Lines<'_>, cluster: &Cluster) -> fmt::Result {
     )?;
     let help = "Bytes sent to find differences, without the entries";
     lines.bytes("repair", help, repair.bytes_sent)?;
-    let help = "Entries that repair added to outboxes";
+    let help = "Entries added to outboxes by repair rounds";
     lines.counter("repair_entries", help, repair.entries_sent)?;
     let help = "Slots sent by bulk transfer";
     lines.counter("repair_whole_slots", help, repair.transferred_slots)?;
     let help = "New entries received from peers, by replication or repair";
     lines.counter("cluster_merged_entries", help, repair.merged)?;
-    let help = "Outboxes that overflowed, which leaves their entries to repair";
+    let help = "Outboxes that overflowed. A later repair round sends their entries";
     lines.counter("outbox_overflows", help, repair.overflows)
 }
 

@@ -74,14 +74,15 @@ impl Collector for NodeCollector {
         let help = "Size of the journal since the start of the newest snapshot";
         lines.size("journal_size", help, journal.journal_bytes)?;
         lines.size("snapshot_size", "Size of the newest snapshot", journal.snapshot_bytes)?;
-        let help = "Size of the segments that only the change feed needs";
+        let help = "Size of the journal files that are kept only for the change feed";
         lines.size("journal_retained", help, journal.retained_bytes)?;
         lines.gauge("journal_segments", "Segment files of the journal in use", journal.segments)
     }
 }
 
 fn encode_memory(lines: &mut Lines<'_>, node: &Node) -> fmt::Result {
-    let help = "1 while the node has no room for the changes of peers that go on";
+    let help =
+        "1 while the node lacks the memory or disk space for the likes that its peers accept";
     lines.gauge("behind", help, node.is_behind().into())?;
     let Some((level, usage)) = node.memory() else { return Ok(()) };
     lines.size("memory_used", "Memory that counts towards the limit", usage.used)?;

@@ -21,7 +21,7 @@ pub(super) fn encode(lines: &mut Lines<'_>, view: &QuorumStatus) -> fmt::Result 
     let is_active = view.status == Some(VoterStatus::Active);
     lines.gauge(
         "votes_active",
-        "1 while this node replies to quorum requests, and is not syncing",
+        "1 while this node acts as a voter, and is not catching up with the other voters",
         is_active.into(),
     )?;
     let help = "Requests that are waiting for voters";
@@ -33,10 +33,10 @@ pub(super) fn encode(lines: &mut Lines<'_>, view: &QuorumStatus) -> fmt::Result 
         ("unanswered", metrics.timed_out),
         ("contended", metrics.contended),
     ];
-    let help = "Requests that this node coordinated, by outcome";
+    let help = "Quorum and linearizable requests that clients sent to this node, by outcome";
     lines.counters("votes_requests", help, None, "outcome", outcomes)?;
     let rounds = ROUNDS.into_iter().zip(metrics.rounds);
-    let help = "Agreements of a majority on a post, by the number of rounds";
+    let help = "Times that a majority of voters agreed on the likes of a post, by the rounds of messages needed";
     lines.counters("votes_agreements", help, None, "rounds", rounds)?;
     let help = "Requests to voters that were retried";
     lines.counter("votes_asked_again", help, metrics.retries)?;

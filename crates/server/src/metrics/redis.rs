@@ -32,7 +32,7 @@ impl RedisMetrics {
         let help = "Connections of Redis clients closed because they took no replies";
         let stalled = register(registry, "redis_connections_stalled", help);
         let queued: Gauge = Gauge::default();
-        let help = "Memory of replies that Redis clients have not taken yet, without short queues";
+        let help = "Memory used by replies that Redis clients have not read yet. Short queues of replies are not counted";
         registry.register_with_unit("redis_queued_replies", help, Unit::Bytes, queued.clone());
         let help = "Commands of Redis clients, by name";
         let by_command: Counters<1> = register(registry, "redis_commands", help);

@@ -58,7 +58,7 @@ pub(super) fn of_moves(lines: &mut Lines<'_>, moves: &MoveStatus) -> fmt::Result
     let reasons = Obstacle::REASONS.map(|reason| (reason, is_it(reason)));
     lines.gauges(
         "shard_move_stuck",
-        "1 for the reason why slots can't move at this node",
+        "1 while this node can't move slots. The label says why",
         None,
         "reason",
         reasons,

@@ -33,8 +33,12 @@ impl StreamMetrics {
             counts: of("count"),
             gaps: of("gap"),
         };
-        registry.register("change_streams", "Open event streams for likes, by content", open);
-        registry.register("change_stream_events", "Events sent on these streams, by name", events);
+        registry.register(
+            "change_streams",
+            "Open event streams, by what they send: changes or counts",
+            open,
+        );
+        registry.register("change_stream_events", "Events sent on event streams, by name", events);
         metrics
     }
 }

@@ -13,10 +13,10 @@ const OUTPUT: &str = "
 
 `likewise members --json` prints the response of `GET /v1/cluster`, which [openapi.json](../openapi.json) describes.
 
-| word | usual term |
+| word | meaning |
 |---|---|
 | `standing` | voter status |
-| `resuming`, `fresh` | the voter is syncing |
+| `resuming`, `fresh` | the voter is copying likes from other voters, after a restart (`resuming`) or because it has no usable data (`fresh`) |
 | `settling` | the voter is persisting what it has synced |
 | `owed` | repair pending |
 | `seats`, a file in the data folder | voter identities |

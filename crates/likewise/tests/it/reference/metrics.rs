@@ -15,7 +15,9 @@ const INTRODUCTION: &str = "\
 
 These are all metrics of `GET /metrics`. [monitoring.md](../operating/monitoring.md#metrics) says which values need attention.
 
-Some exist only with a feature: `likewise_votes_*`, which describe quorum requests, with `--voters`; `likewise_shard_*` with `--shards`; `likewise_trace_*` with `--trace-endpoint`; those of journal and snapshots with a data folder; `likewise_memory_*` with a memory limit; `process_*` on Linux.
+Some metrics exist only on some nodes. `likewise_votes_*` (quorum requests) need `--voters`, `likewise_shard_*` need `--shards`, and `likewise_trace_*` need `--trace-endpoint`. Journal and snapshot metrics need a data folder, `likewise_memory_*` need a memory limit, and `process_*` need Linux.
+
+An *entry* is one change, such as a like. A *link* is a connection to a peer, and an *outbox* is the queue of entries for a peer. *Gossip* is how nodes learn which members are up. *Repair* finds and sends the entries that a peer has missed.
 
 | metric | type | labels | meaning |
 |---|---|---|---|

@@ -36,7 +36,7 @@ macro_rules! problems {
 
 problems! {
     INVALID_ID = "invalid-id", BAD_REQUEST, "Invalid id or kind", None,
-        "Post and user ids are 1 to 512 bytes of UTF-8. In a path they are percent-encoded. A kind is 1 to 255 bytes of UTF-8 without control characters. No like can have the kinds '*' and '@', 'like' in another case, or the name of a group such as 'vote:'.";
+        "Post and user ids are 1 to 512 bytes of UTF-8. In a path they are percent-encoded. A kind is 1 to 255 bytes of UTF-8 without control characters. These kinds are invalid: `*`, `@`, group names such as `vote:`, and `like` with any capital letter.";
     UNLISTED_KIND = "unlisted-kind", BAD_REQUEST, "The kind is not listed", None,
         "The node runs with --kinds, and takes new likes only of the kinds and groups in that list. The detail shows them. Likes of other kinds can still be read and removed.";
     INVALID_PARAMETER = "invalid-parameter", BAD_REQUEST, "Invalid query parameter", None,
@@ -44,7 +44,7 @@ problems! {
     UNKNOWN_PARAMETER = "unknown-parameter", BAD_REQUEST, "Unknown query parameter", None,
         "The route does not accept this parameter. It is rejected rather than ignored, so that typos are noticed.";
     INVALID_CURSOR = "invalid-cursor", BAD_REQUEST, "Invalid cursor of the change feed", None,
-        "`after` is not a cursor that this route of this cluster has returned: it was cut or changed, or the cluster has another name or key. A cursor never expires. Without one, the feed begins with a replay, whose sweep makes the consumer's rows right.";
+        "`after` is not a cursor that this route of this cluster has returned: it was cut or changed, or the cluster has another name or key. A cursor never expires. To start over, omit `after`. The change feed then sends all likes again, and a `sweep` item that says which of your rows to delete.";
     INVALID_BODY = "invalid-body", BAD_REQUEST, "Invalid body", None,
         "The body is not the JSON that the route expects. The detail says where it differs. /openapi.json documents all bodies.";
     NOTHING_ACCEPTED = "nothing-accepted", BAD_REQUEST, "No line was accepted", None,
@@ -54,13 +54,13 @@ problems! {
     TOO_MANY_POSTS = "too-many-posts", BAD_REQUEST, "Too many posts in one query", None,
         "A query can name up to 1000 posts. Send the rest in another query.";
     MISSING_TOKEN = "missing-token", UNAUTHORIZED, "Missing token", None,
-        "This request requires a token. With --public, only counts or the users who like a post need none. Send it in the header `Authorization: Bearer TOKEN`. Operators create tokens with `likewise token`, or accept the JWTs of an issuer. /openapi.json lists the permission that each route requires.";
+        "This request requires a token. Send it in the header `Authorization: Bearer TOKEN`. --public opens only counts, or also the list of who likes a post, to clients without a token. Operators create tokens with `likewise token`, or accept the JWTs of an issuer. /openapi.json lists the permission that each route requires.";
     INVALID_TOKEN = "invalid-token", UNAUTHORIZED, "Invalid token", None,
-        "The node does not know this token, or it is a JWT that has expired, has an invalid signature, or has the wrong issuer or audience, or an anonymous token whose secret was replaced. The detail says which, and what to do.";
+        "The token is unknown or invalid. A JWT may have expired, or have the wrong signature, issuer or audience. An anonymous token may be signed with a replaced secret. The detail says which, and what to do.";
     KEYS_UNAVAILABLE = "keys-unavailable", SERVICE_UNAVAILABLE, "The keys of the JWT issuer are unavailable", Some(2),
         "The node is fetching the keys of the JWT issuer, or can't reach it, so it can't verify this JWT yet. Retry with the same JWT. Operators find the cause in the node's log.";
     FORBIDDEN = "forbidden", FORBIDDEN, "Permission denied", None,
-        "The token is valid but lacks the permission that this request requires: read, like, write or admin. like is write without deleting and exporting. A JWT allows reading named posts, and reading and writing the likes of its own user; reads of all posts, such as /v1/top, need a token with read. Visitors can't see the users of --private-kinds, or like posts outside --visitor-prefixes. Anonymous visitors see other users only with --public likers.";
+        "The token is valid but lacks the permission that this request requires: read, like, write or admin. The permission `like` allows the same as `write`, except deleting and exporting. A JWT allows reading posts by id, and reading and writing the likes of its own user. Reads across all posts, such as /v1/top, need the permission `read`. Visitors can't see the users of --private-kinds, or like posts outside --visitor-prefixes. Anonymous visitors see other users only with --public likers.";
     NOT_FOUND = "not-found", NOT_FOUND, "Not found", None,
         "There is nothing at this path. /openapi.json lists all routes. Ids in a path must not be empty, and a slash within an id must be written as %2F.";
     METHOD_NOT_ALLOWED = "method-not-allowed", METHOD_NOT_ALLOWED, "Method not allowed", None,
@@ -76,13 +76,13 @@ problems! {
     USER_ERASED = "user-erased", GONE, "The user was erased", None,
         "The user can't like posts. To let the user return, send PUT /v1/users/{user}: they then begin without likes.";
     BEHIND = "behind", SERVICE_UNAVAILABLE, "The node is behind the version in `seen`", Some(1),
-        "`seen` is from after a moment at which the post or the user was cleared, deleted or reopened, and this node has not heard of that yet. For the unlike of a group, `seen` may also be from a choice that this node has not received. Retry after the number of seconds in Retry-After, or use another node. If all nodes keep answering so, that change was lost, for example with a disk: repeat it, read the version again, and send that as `seen`.";
+        "`seen` shows that the post or the user was cleared, deleted or reopened, but this node has not received that change yet. If you unlike a group such as `vote:`, the missing change may also be the user's vote. Retry after the number of seconds in Retry-After, or use another node. If all nodes keep returning this error, the change was lost, for example in a disk failure. Make that change again, read the new version, and send it as `seen`.";
     OLDER_MEMBERS = "older-members", CONFLICT, "Some members run an older release", None,
         "A member runs a release that would misread this deletion, restore, import or kind. Update all members, then repeat the request.";
     BODY_TOO_LARGE = "body-too-large", PAYLOAD_TOO_LARGE, "The body is too large", None,
         "The limit is 1 MiB for JSON bodies and 1 GiB for bulk bodies. Split the body into several requests.";
     PRECONDITION_FAILED = "precondition-failed", PRECONDITION_FAILED, "Conditional writes are not supported", None,
-        "A write with If-Match or If-Unmodified-Since was refused, because the node would have ignored the condition. To build on the version that you have seen, send it as `seen`.";
+        "Writes don't support the headers If-Match and If-Unmodified-Since. To build on the version that you have seen, send it as `seen`.";
     URI_TOO_LONG = "uri-too-long", URI_TOO_LONG, "The URI is too long", None,
         "The limit for path and query together is 8 KiB.";
     UNSUPPORTED_MEDIA_TYPE = "unsupported-media-type", UNSUPPORTED_MEDIA_TYPE, "The Content-Type is not JSON", None,
@@ -90,25 +90,25 @@ problems! {
     RATE_LIMITED = "rate-limited", TOO_MANY_REQUESTS, "Too many requests", Some(1),
         "The client exceeded its rate limit, and this request was not processed. Retry after the number of seconds in Retry-After. The RateLimit-Policy header says how many requests (q) are allowed in how many seconds (w), and RateLimit how many are left (r). A bulk request counts as one request.";
     OVER_BUDGET = "over-budget", TOO_MANY_REQUESTS, "The user has exceeded a budget", Some(1),
-        "A visitor has budgets of changes, of the node's time, of bytes, of requests, of streams and of new anonymous ids. Visitors without a JWT share the budgets of their address. The detail says which one this request exceeds, and which setting raises it. Retry after the number of seconds in Retry-After. Of a bulk write, the first lines may have been written.";
+        "The visitor has used up a budget. Budgets limit likes and unlikes, processing time, bytes, requests, streams and new anonymous ids. Visitors without a JWT share the budgets of their address. The detail says which one this request exceeds, and which setting raises it. Retry after the number of seconds in Retry-After. Of a bulk write, the first lines may have been written.";
     TOO_MANY_KINDS = "too-many-kinds", CONFLICT, "The user has too many kinds on the post", None,
-        "A visitor can add only a limited number of kinds to a post. Unliked kinds still count. Kinds that the post already has remain open to all users.";
+        "A visitor can add only a limited number of kinds to a post. A kind counts towards that limit even after an unlike. Kinds that the post already has remain open to all users.";
     OVERLOADED = "overloaded", SERVICE_UNAVAILABLE, "The node is overloaded", Some(1),
         "The node has reached one of its limits, and this request was not processed. Retry after the number of seconds in Retry-After, or use another node.";
     READ_ONLY = "read-only", SERVICE_UNAVAILABLE, "The node is read-only", Some(5),
         "The node's disk is full or has failed, or the node reaches fewer zones than --min-copies asks for. With shards, this can also be true of the nodes that hold the post. Reads still work, and acknowledged writes are safe. Retrying a write is safe, on this node later or on another node.";
     MEMORY_FULL = "memory-full", SERVICE_UNAVAILABLE, "The memory is full", Some(5),
-        "The node that holds the post is near its memory limit, and refuses writes that need more memory. Reads and backups go on, and so do unlikes and deletions up to the limit itself. Acknowledged writes are safe. Retry after the operator has added memory or raised --memory-max.";
+        "The node that holds the post is near its memory limit, and refuses writes that need more memory. Reads and backups still work. Unlikes and deletions work until the node reaches the limit. Acknowledged writes are safe. Retry after the operator has added memory or raised --memory-max.";
     OUTCOME_UNKNOWN = "outcome-unknown", SERVICE_UNAVAILABLE, "The outcome of the write is unknown", Some(1),
-        "The node did not learn in time whether the write is durable, or whether as many zones have it as --min-copies asks for. It may still take effect. Retrying it is safe, and with the same `seen` it counts once even if the like changes in the meantime.";
+        "The node did not learn in time whether the write is durable, or whether as many zones have it as --min-copies asks for. It may still take effect. Retrying it is safe. Send the same `seen`, so that the retry can't undo a newer like or unlike.";
     SHARD_UNREACHABLE = "shard-unreachable", SERVICE_UNAVAILABLE, "The shard that holds the post is unreachable", Some(1),
         "The posts of this cluster are divided between shards, and this node can't reach the shard that it needs. Nothing was written there. A bulk write, or a request to clear or erase a user, may have taken effect in other shards; repeat it. Retry, or use another node. /v1/cluster lists the nodes of each shard.";
     SHUTTING_DOWN = "shutting-down", SERVICE_UNAVAILABLE, "The node is shutting down", Some(1),
         "The node no longer accepts writes. Use another node, or retry after the restart.";
     CONSISTENCY_NOT_OFFERED = "consistency-not-offered", BAD_REQUEST, "Consistency not supported by this route", None,
-        "With consistency quorum, each like is linearizable by itself, but several likes together are not. Counts, lists and queries read several likes: use linearizable or local.";
+        "The consistency level `quorum` works only for single likes. For counts, lists and queries, use `linearizable` or `local`.";
     NO_VOTERS = "no-voters", BAD_REQUEST, "No voters configured", None,
-        "Consistency quorum and linearizable require a majority of a fixed list of voters. Use consistency local, or start all nodes with the same --voters. A cluster that has ever had shards can't have voters.";
+        "The consistency levels `quorum` and `linearizable` need voters. Use `local`, or start all nodes with the same --voters. A cluster that has ever had shards can't have voters.";
     NO_MAJORITY = "no-majority", SERVICE_UNAVAILABLE, "No majority of the voters answered in time", Some(1),
         "Too few voters answered within the timeout; `voters` says what each of them did. Retrying a read is safe. If the detail says that a write may still take effect, retry it with the same `seen`. If it had no `seen`, read the version first and send it as `seen`. Consistency local still works.";
     CONTENDED = "contended", SERVICE_UNAVAILABLE, "Too many concurrent writes to the post", Some(1),
@@ -118,7 +118,7 @@ problems! {
     MEMBER_ACTIVE = "member-active", CONFLICT, "The member is active", None,
         "Only members that are down or have left can be removed. Stop the member first.";
     SHARDS_UNCHANGED = "shards-unchanged", CONFLICT, "The shards can't be changed", None,
-        "The move could not end, or the cluster has voters. Nothing has changed. The detail says what to do first.";
+        "The shard can't be opened or closed, because moving its posts would not finish, or because the cluster has voters. Nothing has changed. The detail says what to do first.";
     NOT_READY = "not-ready", SERVICE_UNAVAILABLE, "The node is not ready", Some(1),
         "The node is alive but not ready for requests. The detail says why.";
 }
