@@ -13,6 +13,7 @@ use jsonwebtoken::jwk::{KeyOperations, PublicKeyUse};
 use jsonwebtoken::{Algorithm, DecodingKey, DecodingKeyKind};
 use serde::Deserialize;
 use serde_json::Value;
+use sha2::{Digest, Sha256};
 
 use crate::file_error::{AccessFileError, FileKind};
 
@@ -43,6 +44,8 @@ pub struct Keys {
     keys: Vec<Key>,
     /// Why other keys are skipped, as in "key 2 has no kty".
     pub(crate) skipped: Vec<String>,
+    /// The SHA-256 hash of the set, which tells whether it has changed.
+    pub(crate) hash: [u8; 32],
 }
 
 /// A key.
@@ -80,7 +83,7 @@ impl Keys {
                 r#"is not part of a valid JWK Set, {"keys": [...]}; copy the file from the issuer again"#;
             kind.wrong_at(source, position, problem)
         })?;
-        let mut found = Self::default();
+        let mut found = Self { hash: Sha256::digest(bytes).into(), ..Self::default() };
         for (number, jwk) in (1..).zip(set.keys) {
             match Key::of_json(jwk) {
                 Ok(_) if found.keys.len() == KEYS_MAX => {

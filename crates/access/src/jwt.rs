@@ -8,13 +8,14 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::errors::ErrorKind;
-use jsonwebtoken::{Algorithm, Validation, decode, decode_header};
+use jsonwebtoken::{Algorithm, Validation, decode, decode_header, get_current_timestamp};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
 use crate::denial::Denial;
 use crate::jwks::Keys;
 use crate::signature;
+use crate::verified::{Verified, VerifiedJwts};
 
 /// Tolerated clock skew between issuer and node. JWTs are accepted this much earlier and longer than they say.
 pub(crate) const LEEWAY: Duration = Duration::from_secs(30);
@@ -25,6 +26,7 @@ pub struct Verifier {
     rules: ClaimRules,
     /// One per supported algorithm, because a JWT must use the algorithm of its key.
     validations: [Validation; 4],
+    verified: VerifiedJwts,
 }
 
 /// What the claims of a JWT must be.
@@ -83,11 +85,24 @@ impl Verifier {
         signature::install();
         let algorithms = [Algorithm::HS256, Algorithm::RS256, Algorithm::ES256, Algorithm::EdDSA];
         let validations = algorithms.map(|it| validation(it, rules.issuer.as_deref()));
-        Self { keys, rules: rules.clone(), validations }
+        Self { keys, rules: rules.clone(), validations, verified: VerifiedJwts::default() }
     }
 
     /// Returns the user of a JWT.
     pub(crate) fn user(&self, jwt: &str) -> Result<String, Denial> {
+        let now = get_current_timestamp();
+        self.verified.user(jwt, now, || {
+            let claims = self.verify(jwt)?;
+            // The leeway is left out, so that only the library decides when a JWT has expired.
+            let expiry = claims.get("exp").and_then(|it| it.get().parse::<f64>().ok());
+            let expiry =
+                expiry.and_then(|it| Duration::try_from_secs_f64(it).ok()).unwrap_or_default();
+            Ok(Verified { user: self.rules.user(&claims)?, valid: now..=expiry.as_secs() })
+        })
+    }
+
+    /// Checks the signature, the times and the issuer of a JWT, and returns its claims.
+    fn verify(&self, jwt: &str) -> Result<Claims, Denial> {
         // The library does not know the algorithm `none`, so such JWTs fail here.
         let (header, renamed) = match decode_header(jwt) {
             Ok(header) => (header, None),
@@ -113,7 +128,7 @@ impl Verifier {
                 }
             };
             match decoded {
-                Ok(decoded) => return self.rules.user(&decoded.claims),
+                Ok(decoded) => return Ok(decoded.claims),
                 Err(error) => denial = denied(error.kind()),
             }
             // The signature is checked first: if anything else is wrong, no other key can help.

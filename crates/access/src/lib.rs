@@ -8,8 +8,8 @@
 //! no token                    ──> --public?                 ──> reads posts
 //! ```
 //!
-//! In reading order: [`permission`] (permissions), [`tokens`], [`jwt`] with [`jwks`], [`jwks_url`], [`provider`] and
-//! [`signature`], [`anonymous`], [`visitors`] (what they see) with [`kinds`], [`denial`] and [`file_error`] (the errors),
+//! In reading order: [`permission`] (permissions), [`tokens`], [`jwt`] with [`jwks`], [`jwks_url`], [`provider`],
+//! [`signature`] and [`verified`], [`anonymous`], [`visitors`] (what they see) with [`kinds`], [`denial`] and [`file_error`] (the errors),
 //! [`reload`] (changed files) with [`text`]. On an [open](AccessSettings::is_open) node, all routes are public and tokens are not checked.
 
 use std::path::{Path, PathBuf};
@@ -34,6 +34,7 @@ pub mod jwks_url;
 mod provider;
 pub mod signature;
 pub mod jwt;
+mod verified;
 pub mod anonymous;
 pub mod visitors;
 pub mod kinds;

@@ -146,9 +146,11 @@ impl Provider {
             Err(error) => (None, Some(error)),
         };
         let fetched = keys.is_some().then_some(began);
-        // Store the keys before the status that announces them.
-        if let Some(keys) = keys {
-            if keys.skipped != self.verifier.now().keys.skipped {
+        // Store the keys before the status that announces them. Unchanged keys keep their cache of verified JWTs, because
+        // any client can cause a fetch.
+        let current = self.verifier.now();
+        if let Some(keys) = keys.filter(|keys| keys.hash != current.keys.hash) {
+            if keys.skipped != current.keys.skipped {
                 keys.log_skipped();
             }
             self.verifier.set(Verifier::with_rules(keys, &self.rules));

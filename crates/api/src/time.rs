@@ -3,6 +3,7 @@
 use std::fmt;
 
 use jiff::Timestamp;
+use jiff::tz::Offset;
 use likewise_state::value::Time;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -22,13 +23,29 @@ impl At {
         let seconds = u32::try_from(time.as_second()).ok().and_then(Time::new);
         seconds.map(Self).ok_or_else(|| invalid(" between 1970 and 2106"))
     }
+
+    /// The time as text. Lists have one for each like, so this avoids the slower formatting of the standard library.
+    #[inline]
+    #[must_use]
+    pub fn to_ascii(self) -> [u8; 20] {
+        let time = Timestamp::from_second(self.0.seconds().into());
+        let time = Offset::UTC.to_datetime(time.expect("32 bits of seconds fit"));
+        let (century, year) = ((time.year() / 100) as i8, (time.year() % 100) as i8);
+        let mut text = *b"0000-00-00T00:00:00Z";
+        let numbers =
+            [century, year, time.month(), time.day(), time.hour(), time.minute(), time.second()];
+        for (at, number) in [0, 2, 5, 8, 11, 14, 17].into_iter().zip(numbers) {
+            text[at] += number.unsigned_abs() / 10;
+            text[at + 1] += number.unsigned_abs() % 10;
+        }
+        text
+    }
 }
 
 impl fmt::Display for At {
     #[inline]
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let time = Timestamp::from_second(self.0.seconds().into());
-        time.expect("32 bits of seconds fit").fmt(f)
+        f.write_str(str::from_utf8(&self.to_ascii()).expect("a time is ASCII"))
     }
 }
 
@@ -48,6 +65,14 @@ impl<'de> Deserialize<'de> for At {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn every_time_is_written_as_the_library_writes_it() {
+        for seconds in (1..u32::MAX).step_by(100_003).chain([u32::MAX]) {
+            let expected = Timestamp::from_second(seconds.into()).unwrap().to_string();
+            assert_eq!(At(Time::new(seconds).unwrap()).to_string(), expected);
+        }
+    }
 
     #[test]
     fn a_time_is_read_with_any_offset_and_written_in_utc() {

@@ -3,7 +3,7 @@
 //! A request is logged before it runs, so that a client can't avoid the line by disconnecting. A line never has the id of
 //! a user, because the log would keep it after the user is erased.
 
-use axum::extract::{MatchedPath, Request};
+use axum::http::request::Parts;
 use likewise_access::permission::{Caller, RequiredPermission};
 use likewise_state::id::PostId;
 
@@ -22,15 +22,13 @@ pub(crate) const fn is_audited(required: RequiredPermission) -> bool {
 }
 
 /// Logs an HTTP request that has passed access control.
-pub(crate) async fn log_request(route: MatchedPath, request: Request) -> Request {
-    let route = route.as_str();
-    if is_later_page(route, request.uri().query().unwrap_or_default()) {
-        return request;
+pub(crate) fn log_request(route: &str, request: &Parts, caller: Option<&Caller>) {
+    if is_later_page(route, request.uri.query().unwrap_or_default()) {
+        return;
     }
-    let path = if route.contains("{user}") { route } else { request.uri().path() };
-    let token = name(request.extensions().get());
-    tracing::info!(target: TARGET, method = %request.method(), path, token, "administrative request");
-    request
+    let path = if route.contains("{user}") { route } else { request.uri.path() };
+    let token = name(caller);
+    tracing::info!(target: TARGET, method = %request.method, path, token, "administrative request");
 }
 
 /// Whether a request continues the change feed. A consumer sends several a second, so only its first one is logged.

@@ -55,6 +55,6 @@ pub use algebra::{entry, exclusive, floor, id, lattice, length, life, value};
 pub use encoding::{codec, delta, digest, packed, removals};
 #[cfg(mistakes)]
 pub use likewise_mistakes::mistake;
-pub use reads::{by_time, footprint, kinds, listing, page, posts, scope, top};
+pub use reads::{by_time, footprint, kinds, like_list, listing, page, posts, scope, top};
 pub use reconciliation::{chunk, sketch, slot_reader};
 pub use storage::{short_id, slot, table_key};

@@ -5,6 +5,7 @@
 //! | [`listing`] | the users of posts as sets |
 //! | [`by_time`] | the users of a post in order, by time or by id |
 //! | [`page`] | what the lists of a post, a user and a scope have in common |
+//! | [`like_list`] | the likes of such a page |
 //! | [`kinds`] | several kinds of a post at once |
 //! | [`scope`] | the posts with a prefix: their total, and their likes |
 //! | `history` | the likes of a post or a scope in steps of time |
@@ -18,6 +19,7 @@
 pub mod listing;
 pub mod by_time;
 pub mod page;
+pub mod like_list;
 pub mod kinds;
 pub mod scope;
 pub(crate) mod history;

@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::algebra::entry::Entry;
 use crate::algebra::floor::{Deleted, Floor, Floors};
-use crate::algebra::id::{Kind, Kinds, Like, PostId};
+use crate::algebra::id::{Kind, Kinds, Like, PostId, UserId};
 use crate::algebra::lattice::{Changed, Lattice};
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
@@ -202,15 +202,48 @@ impl State {
         like: Like<'_>,
         read: impl FnOnce(Likers<'_>, u32) -> Option<V>,
     ) -> (V, u64) {
-        self.store.read(like.post, like.kind, |Found { post, likers, floors, .. }, posts| {
-            let may_have_entry = likers.entries_len() > 0 || like.kind.group().is_some();
+        self.store.read(like.post, like.kind, |found, posts| {
+            let may_have_entry = found.likers.entries_len() > 0 || like.kind.group().is_some();
             let user = may_have_entry.then(|| self.store.ids.find_user(like.user));
             let user = user.flatten().map(|user| user.number);
-            let implied = || Some(self.rival(posts, like, post, user)?.implied.length().into());
-            let own = user.and_then(|user| read(likers, user)).or_else(implied).unwrap_or_default();
-            let floors = Floors { user: self.user_floor(like.user), ..floors };
-            (own.max(floors.length().into()), likers.count())
+            (self.like_in(like, found, posts, user, read), found.likers.count())
         })
+    }
+
+    /// The length or the value of a like whose post was found. `user` is the number of its user.
+    #[inline]
+    fn like_in<V: Ord + Default + From<CausalLength>>(
+        &self,
+        like: Like<'_>,
+        Found { post, likers, floors, .. }: Found<'_>,
+        posts: &Posts,
+        user: Option<u32>,
+        read: impl FnOnce(Likers<'_>, u32) -> Option<V>,
+    ) -> V {
+        let implied = || Some(self.rival(posts, like, post, user)?.implied.length().into());
+        let own = user.and_then(|user| read(likers, user)).or_else(implied).unwrap_or_default();
+        let floors = Floors { user: self.user_floor(like.user), ..floors };
+        own.max(floors.length().into())
+    }
+
+    /// Calls `visit` with the count of each post, and with the causal length of the user's like. It must not read the state.
+    pub(crate) fn for_each_count(
+        &self,
+        posts: &[PostId<'_>],
+        kind: Kind<'_>,
+        user: Option<UserId<'_>>,
+        mut visit: impl FnMut(u64, Option<CausalLength>),
+    ) {
+        let mut number = None;
+        self.store.read_each(posts, kind, |post, found, posts| {
+            let length = user.map(|user| {
+                // A user who is unknown at first may like a later post of the feed meanwhile.
+                number = number.or_else(|| Some(self.store.ids.find_user(user)?.number));
+                let like = Like { post, kind, user };
+                self.like_in(like, found, posts, number, |likers, user| likers.length(user))
+            });
+            visit(self.count_of(kind.into(), found, posts), length);
+        });
     }
 
     /// How many users like a post, or have a choice in a group of it. O(1), or O(kinds of the post) for a group.

@@ -158,7 +158,7 @@ impl Store {
 
     fn digests_of_all(&self, hasher: &PostHasher, entries: &[(u32, Value)]) -> Digests {
         // Without it, the digest of a post with ten likes would wait for twenty cache misses in a row.
-        self.ids.prefetch_users(entries.iter().take(GROUP_LEN).map(|&(user, _)| user));
+        self.ids.users.prefetch(entries.iter().take(GROUP_LEN).map(|&(user, _)| user));
         let mut digests = Digests::default();
         for &(user, value) in entries {
             digests += self.entry_digests(hasher, user, value).unwrap_or_default();

@@ -120,3 +120,15 @@ async fn few_requests_wait_for_a_fetch_that_does_not_end_and_only_briefly() {
     assert_eq!(waits[0], Duration::ZERO);
     assert_eq!(waits[1..], [WAIT_TIME; WAITERS_MAX]);
 }
+
+#[tokio::test(start_paused = true)]
+async fn verified_jwts_outlast_a_fetch_of_the_same_keys_but_not_the_withdrawal_of_a_key() {
+    let it = Fixture::new(JWKS);
+    assert_eq!(it.denial().await, None);
+    let first = it.provider.verifier.now();
+    it.provider.fetch();
+    assert!(Arc::ptr_eq(&first, &it.provider.verifier.now()));
+    *it.response.lock() = EMPTY;
+    it.provider.fetch();
+    assert!(it.access.caller(&golden("HS256")).is_err());
+}

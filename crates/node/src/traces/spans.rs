@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use axum::extract::Request;
+use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
 use likewise_replica::request::majority::Level;
 use likewise_replica::request::trace::TraceContext;
@@ -48,11 +48,11 @@ impl Traces {
     /// Creates the span of a request; `None` if it is not traced. `template` is that of its route, if there is one.
     pub fn request(
         &self,
-        request: &Request,
+        request: &Parts,
         template: Option<&'static str>,
         root: RootSpan,
     ) -> Option<RequestSpan> {
-        let parent = parent(request.headers());
+        let parent = parent(&request.headers);
         let is_wanted = parent.as_ref().map_or(root == RootSpan::Sampled, SpanContext::is_sampled);
         if !is_wanted {
             return None;
@@ -66,7 +66,7 @@ impl Traces {
         if !span.is_recording() {
             return None;
         }
-        let (method, shown) = method(request.method());
+        let (method, shown) = method(&request.method);
         span.update_name(
             template.map_or_else(|| shown.to_owned(), |route| format!("{shown} {route}")),
         );

@@ -121,7 +121,8 @@ fn the_queries_of_the_previous_release_have_the_answers_of_the_general_ones() {
     assert_eq!((reactions.len(), checked(state, compat::AllReactions(post))), (2, reactions));
 
     let after = Listed { user: "user-1".to_owned(), at, ..Listed::default() };
-    let likes = |order| PageOfPost { post, kinds, page: page(order, after.clone()) }.answer(state);
+    let likes =
+        |order| PageOfPost { post, kinds, page: page(order, after.clone()) }.answer(state).to_vec();
     let users = Vec::from_iter(likes(Order::ById).into_iter().map(|like| like.user));
     assert_eq!(
         (users.len(), checked(state, compat::Likers(post, kind, Some("user-1"), 3))),
@@ -136,11 +137,11 @@ fn the_queries_of_the_previous_release_have_the_answers_of_the_general_ones() {
     let general = PageOfScope { scope, user: Some(user), page: page(Order::Newest, after) };
     let timed = |likes: Vec<Listed>| Vec::from_iter(likes.into_iter().map(|it| (it.post, it.at)));
     let posts = compat::LikedPosts(user, kind, Some((at, "post-2")), 3);
-    assert_eq!(checked(state, posts), timed(general.answer(state)));
+    assert_eq!(checked(state, posts), timed(general.answer(state).to_vec()));
     let count = compat::LikesOfUser(user, kind);
     assert_eq!(checked(state, count), CountOfUser(user, scope).answer(state));
     let slot = Slots::one(state.slot(post));
-    assert_eq!(posts.answer_in(state, &slot), timed(general.answer_in(state, &slot)));
+    assert_eq!(posts.answer_in(state, &slot), timed(general.answer_in(state, &slot).to_vec()));
     assert_eq!(count.answer_in(state, &slot), (1, false));
 
     let [since, second, end] = [1_000, 1_002, 1_003].map(|seconds| Time::new(seconds).unwrap());

@@ -189,7 +189,7 @@ fn a_long_list_comes_from_another_thread() {
     let after = Some(Listed { user: "user-1".to_owned(), ..Listed::default() });
     let page = Page { after, ..Page::first(Order::ById, 2) };
     let likes = it.read(0, &PageOfPost { post: id, kinds: Kind::LIKE.into(), page }).unwrap();
-    assert_eq!(Vec::from_iter(likes.iter().map(|like| &like.user)), ["user-10", "user-100"]);
+    assert_eq!(Vec::from_iter(likes.likes().map(|like| like.user)), ["user-10", "user-100"]);
 }
 
 #[test]

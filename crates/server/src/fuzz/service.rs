@@ -14,14 +14,13 @@ use tokio::sync::watch;
 
 use crate::api::{Api, ApiConfig};
 use crate::http::middleware::Middleware;
-use crate::http::router;
+use crate::http::router::Router;
 use crate::http::transport::{self, Arrival};
 use crate::redis::Clients;
 
 /// A node that stores nothing on disk and serves one connection at a time.
 pub struct Service {
-    api: Api,
-    router: axum::Router,
+    router: Router,
     thread: NodeThread,
 }
 
@@ -52,28 +51,20 @@ impl Service {
         };
         let cluster = Cluster::standalone("fuzz".to_owned(), me, node);
         let api = Api::new(cluster, ApiConfig::default());
-        let router = router(&api, &Middleware::default());
-        Self { api, router, thread }
+        Self { router: Router::new(api, Middleware::default()), thread }
     }
 
     #[cfg(test)]
     pub(crate) const fn api(&self) -> &Api {
-        &self.api
+        &self.router.api
     }
 
     /// Returns the responses to a client that sends these bytes and then closes its side.
     pub async fn answer(&self, requests: &[u8]) -> Vec<u8> {
         let mut stream = tokio::io::join(requests, Vec::new());
         let (_stop, stopped) = watch::channel(());
-        let arrival = Arrival { address: Ipv4Addr::LOCALHOST.into(), proxies: None, age_max: None };
-        transport::serve_stream(
-            &mut stream,
-            arrival,
-            self.router.clone(),
-            self.api.clone(),
-            stopped,
-        )
-        .await;
+        let arrival = Arrival { address: Ipv4Addr::LOCALHOST.into(), age_max: None };
+        transport::serve_stream(&mut stream, arrival, &self.router, stopped).await;
         stream.into_inner().1
     }
 
@@ -86,7 +77,7 @@ impl Service {
         let (_stop, stopped) = watch::channel(());
         let address = (Ipv4Addr::LOCALHOST, 0).into();
         let client = Clients::default().connect(1, address, address);
-        crate::redis::serve_stream(&mut stream, self.api.clone(), client, stopped).await
+        crate::redis::serve_stream(&mut stream, self.router.api.clone(), client, stopped).await
     }
 
     /// Stops the node.

@@ -71,7 +71,7 @@ pub fn client_address(peer: IpAddr, networks: &[&str], lists: &[&[u8]]) -> IpAdd
             headers.append("x-forwarded-for", value);
         }
     }
-    TrustedProxies(trusted).client(peer, &headers).0
+    TrustedProxies(trusted).client(peer, &headers)
 }
 
 /// Whether a configured network contains an address. `None` if the network is invalid.

@@ -7,9 +7,8 @@
 
 use likewise_access::permission::RequiredPermission;
 
-use crate::http::middleware::observe::Shedding;
 use crate::http::openapi;
-use crate::http::route::{Route, routes};
+use crate::http::route::{Route, RouteMethod, Shedding, routes};
 
 pub(crate) mod likes;
 pub(crate) mod posts;

@@ -2,8 +2,8 @@
 
 use std::sync::LazyLock;
 
+use axum::http::Method;
 use axum::http::header::CONTENT_TYPE;
-use axum::http::{Method, Uri};
 use axum::response::{IntoResponse, Response};
 use likewise_access::permission::RequiredPermission;
 use likewise_api::problem::ProblemDocument;
@@ -14,6 +14,7 @@ use utoipa::openapi::{ContentBuilder, Ref, RefOr};
 use utoipa::{Modify, OpenApi};
 
 use crate::http::handlers::{Operations, routes};
+use crate::http::request::call::Call;
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::{ApiError, PROBLEM_JSON};
 
@@ -116,8 +117,9 @@ pub fn openapi_json() -> &'static str {
     get, path = "/openapi.json", operation_id = "getOpenApi", tag = "operation",
     responses((status = 200, description = "This document", content_type = "application/json")),
 )]
-pub(crate) async fn serve(uri: Uri) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
+pub(crate) async fn serve(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { uri, .. } = call;
+    Parameters::parse(uri, &[])?;
     Ok(([(CONTENT_TYPE, "application/json")], openapi_json()).into_response())
 }
 

@@ -1,5 +1,6 @@
 //! Parses requests: the parameters in the URI, the body, and what the sender may ask for.
 
+pub(crate) mod call;
 pub(crate) mod parameter;
 pub(crate) mod parameters;
 pub(crate) mod page;

@@ -18,6 +18,8 @@ use crate::budgets::pool::SMALL_BYTES_MAX;
 
 pub mod problem;
 pub(crate) mod error;
+pub(crate) mod json_writer;
+pub(crate) mod list;
 pub(crate) mod sse;
 pub(crate) mod download;
 

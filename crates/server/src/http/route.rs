@@ -2,20 +2,12 @@
 
 use std::pin::Pin;
 
-use axum::extract::Request;
-use axum::handler::Handler;
-use axum::http::{Method, Uri};
-use axum::middleware::{from_fn_with_state, map_request};
+use axum::http::{HeaderValue, Method};
 use axum::response::Response;
-use axum::routing::{MethodFilter, MethodRouter, on};
 use likewise_access::permission::RequiredPermission;
 
-use crate::api::Api;
-use crate::audit;
-use crate::http::middleware::access::PermissionCheck;
-use crate::http::middleware::budgets;
-use crate::http::middleware::observe::Shedding;
-use crate::http::response::error::{ApiError, excerpt};
+use crate::http::request::call::Call;
+use crate::http::response::error::ApiError;
 
 /// A row of the table of routes.
 pub(crate) struct Route {
@@ -27,40 +19,43 @@ pub(crate) struct Route {
     pub(crate) methods: Vec<RouteMethod>,
 }
 
+/// Whether overload sheds requests to a route.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Shedding {
+    /// It responds with 503 beyond the limit of requests, and while a new node waits for its peers.
+    Sheds,
+    /// It serves no likes, so it responds with 503 only beyond the limit of requests.
+    ShedsOverload,
+    /// It is for operators, who need it most during overload.
+    AlwaysServed,
+}
+
 /// A method of a route.
 pub(crate) struct RouteMethod {
-    /// The method.
+    /// The method. GET includes HEAD.
     pub(crate) method: Method,
     /// The required permission.
     pub(crate) required: RequiredPermission,
-    handler: MethodRouter<Api>,
+    /// The handler.
+    pub(crate) handler: for<'a> fn(Call<'a>) -> Answering<'a>,
 }
 
-/// A handler at work. axum boxes the future of every handler in this way.
-type Answering = Pin<Box<dyn Future<Output = Response> + Send>>;
-
-/// One type for all handlers, so that axum's services around a handler are compiled once and not for each route.
-#[derive(Clone)]
-struct AnyHandler(fn(Request, Api) -> Answering);
-
-impl Handler<(), Api> for AnyHandler {
-    type Future = Answering;
-
-    fn call(self, request: Request, api: Api) -> Answering {
-        self.0(request, api)
-    }
-}
+/// A handler at work. The box keeps each connection from reserving the memory of the largest handler.
+type Answering<'a> = Pin<Box<dyn Future<Output = Result<Response, ApiError>> + Send + 'a>>;
 
 /// Defines `routes()` for the router, and `Operations` for the OpenAPI description.
 macro_rules! routes {
     ($($template:literal, $shedding:ident: $($method:ident $required:ident => $file:ident::$handler:ident),+;)+) => {
         pub(crate) fn routes() -> Vec<Route> {
-            vec![$(
-                Route { template: $template, shedding: Shedding::$shedding, methods: Vec::new() }
-                    $(.with(axum::http::Method::$method, RequiredPermission::$required, |request, api| {
-                        axum::handler::Handler::call($file::$handler, request, api)
-                    }))+
-            ),+]
+            vec![$(Route {
+                template: $template,
+                shedding: Shedding::$shedding,
+                methods: vec![$(RouteMethod {
+                    method: axum::http::Method::$method,
+                    required: RequiredPermission::$required,
+                    handler: |call| Box::pin($file::$handler(call)),
+                }),+],
+            }),+]
         }
 
         #[derive(utoipa::OpenApi)]
@@ -71,38 +66,27 @@ macro_rules! routes {
 pub(crate) use routes;
 
 impl Route {
-    /// Accepts a method. GET includes HEAD.
-    pub(crate) fn with(
-        mut self,
-        method: Method,
-        required: RequiredPermission,
-        handler: fn(Request, Api) -> Answering,
-    ) -> Self {
-        let filter = MethodFilter::try_from(method.clone()).expect("the method is a standard one");
-        let mut handler = on(filter, AnyHandler(handler));
-        if audit::is_audited(required) {
-            handler = handler.route_layer(map_request(audit::log_request));
-        }
-        self.methods.push(RouteMethod { method, required, handler });
-        self
+    /// The route of all paths that are not in the table. Its template is their label in the metrics.
+    pub(crate) const fn unknown() -> Self {
+        Self { template: "unknown", shedding: Shedding::ShedsOverload, methods: Vec::new() }
     }
 
-    /// All methods behind their permission checks, with a 405 for all other methods.
-    pub(crate) fn into_method_router(self, api: &Api) -> MethodRouter<Api> {
-        let methods =
-            self.methods.into_iter().map(|it| match PermissionCheck::new(api, it.required) {
-                Some(check) => {
-                    let admit = from_fn_with_state(api.clone(), budgets::admit);
-                    it.handler
-                        .route_layer(admit)
-                        .route_layer(from_fn_with_state(check, PermissionCheck::run))
-                }
-                None => it.handler,
-            });
-        methods.fold(MethodRouter::new(), MethodRouter::merge).fallback(method_not_allowed)
+    pub(crate) const fn is_unknown(&self) -> bool {
+        self.methods.is_empty()
     }
-}
 
-async fn method_not_allowed(method: Method, uri: Uri) -> ApiError {
-    ApiError::MethodNotAllowed { method, path: excerpt(uri.path()) }
+    /// The method of a request, if the route accepts it.
+    pub(crate) fn method(&self, method: &Method) -> Option<&RouteMethod> {
+        let method = if method == Method::HEAD { &Method::GET } else { method };
+        self.methods.iter().find(|it| it.method == method)
+    }
+
+    /// The value of the header `Allow`.
+    pub(crate) fn allow_header(&self) -> HeaderValue {
+        let names = self.methods.iter().map(|it| match it.method {
+            Method::GET => "GET,HEAD",
+            _ => it.method.as_str(),
+        });
+        HeaderValue::try_from(Vec::from_iter(names).join(",")).expect("methods are tokens")
+    }
 }

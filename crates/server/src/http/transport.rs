@@ -6,13 +6,13 @@
 //! The TLS handshake runs in the task of its connection, so a slow one delays no other. It counts towards the
 //! limit of open connections.
 
+use std::convert::Infallible;
 use std::fmt::Display;
 use std::net::{IpAddr, SocketAddr};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::Router;
 use axum::http::HeaderName;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
@@ -25,15 +25,12 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::time::timeout;
 use tokio_io_timeout::TimeoutStream;
-use tower::Service;
 
 use crate::api::Api;
 use crate::http::limits::HEAD_BYTES_MAX;
-use crate::http::middleware::Middleware;
-use crate::http::middleware::client_address::TrustedProxies;
-use crate::http::middleware::observe::NODE_HEADER;
 use crate::http::response::error::{ApiError, PROBLEM_JSON};
-use crate::http::transport::client_stream::{ClientStream, HeadTimer, Progress};
+use crate::http::router::{NODE_HEADER, Router};
+use crate::http::transport::client_stream::{ClientStream, Progress};
 use crate::metrics::Shed;
 use crate::metrics::open::OpenGuard;
 use crate::{listener, tls};
@@ -47,18 +44,17 @@ const AGE_JITTER_PART: f64 = 4.0;
 /// Serves `router` on `listener` until `shutdown` completes, then finishes the requests in flight within a time limit.
 pub(crate) async fn accept(
     listener: TcpListener,
-    router: Router,
-    api: &Api,
-    middleware: &Middleware,
+    router: Arc<Router>,
     shutdown: impl Future<Output = ()>,
 ) {
+    let api = &router.api;
     let too_many: Arc<str> = too_many_connections(api).into();
     let (stop, stopped) = watch::channel(());
     let admit = |stream, peer: SocketAddr| {
         let number = api.metrics.connections_accepted.inc();
-        let age_max = middleware.connection_age_max.map(|age| age + jitter(age, number));
-        let arrival = Arrival { address: peer.ip(), proxies: middleware.proxies.clone(), age_max };
-        serve(stream, arrival, router.clone(), api.clone(), stopped.clone())
+        let age_max = router.middleware.connection_age_max.map(|age| age + jitter(age, number));
+        let arrival = Arrival { address: peer.ip(), age_max };
+        serve(stream, arrival, router.clone(), stopped.clone())
     };
     let reject = |stream| {
         api.metrics.connections_accepted.inc();
@@ -79,31 +75,20 @@ pub(crate) async fn accept(
 }
 
 /// The origin of a connection, and its settings.
+#[derive(Clone, Copy)]
 pub(crate) struct Arrival {
     pub(crate) address: IpAddr,
-    /// `None` if no middleware needs the client's address.
-    pub(crate) proxies: Option<Arc<TrustedProxies>>,
     pub(crate) age_max: Option<Duration>,
-}
-
-impl Arrival {
-    /// Notes the address of the client that sent a request.
-    fn note_client<B>(&self, request: &mut hyper::Request<B>) {
-        if let Some(proxies) = &self.proxies {
-            let client = proxies.client(self.address, request.headers());
-            request.extensions_mut().insert(client);
-        }
-    }
 }
 
 /// Serves one connection until it ends, or until `stopped` and the request in flight is finished.
 async fn serve(
     stream: TcpStream,
     arrival: Arrival,
-    router: Router,
-    api: Api,
+    router: Arc<Router>,
     stopped: watch::Receiver<()>,
 ) {
+    let api = &router.api;
     let _open = OpenGuard::new(&api.metrics.connections);
     // Responses are written at once, so Nagle's algorithm would only delay them.
     if let Err(error) = stream.set_nodelay(true) {
@@ -111,9 +96,9 @@ async fn serve(
         return;
     }
     match api.tls.clone() {
-        None => serve_stream(stream, arrival, router, api, stopped).await,
+        None => serve_stream(stream, arrival, &router, stopped).await,
         // The TLS state is large. Boxing it keeps the futures of plain connections small.
-        Some(tls) => Box::pin(serve_tls(stream, tls, arrival, router, api, stopped)).await,
+        Some(tls) => Box::pin(serve_tls(stream, tls, arrival, &router, stopped)).await,
     }
 }
 
@@ -122,10 +107,10 @@ async fn serve_tls(
     stream: TcpStream,
     tls: Reloaded<ServerConfig>,
     arrival: Arrival,
-    router: Router,
-    api: Api,
+    router: &Arc<Router>,
     mut stopped: watch::Receiver<()>,
 ) {
+    let api = &router.api;
     let handshake = tls::handshake(stream, tls.now(), api.limits.handshake_time);
     let result = tokio::select! {
         result = handshake => result,
@@ -134,9 +119,13 @@ async fn serve_tls(
     };
     match result {
         Ok(stream) if stream.get_ref().1.alpn_protocol() == Some(tls::HTTP_2) => {
-            http2::serve(stream, arrival, router, api, stopped).await;
+            let answer = |request| {
+                let router = router.clone();
+                async move { router.answer(request, arrival.address).await }
+            };
+            http2::serve(stream, arrival.age_max, answer, &api.limits, stopped).await;
         }
-        Ok(stream) => serve_stream(stream, arrival, router, api, stopped).await,
+        Ok(stream) => serve_stream(stream, arrival, router, stopped).await,
         Err(error) => {
             api.metrics.tls_handshakes_failed.inc();
             tracing::debug!(client = %arrival.address, %error, "TLS handshake failed");
@@ -148,29 +137,32 @@ async fn serve_tls(
 pub(crate) async fn serve_stream(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     arrival: Arrival,
-    router: Router,
-    api: Api,
+    router: &Router,
     mut stopped: watch::Receiver<()>,
 ) {
+    let limits = &router.api.limits;
     let should_close = until_close(arrival.age_max, &mut stopped);
-    let progress = Progress::default();
-    let stream = ClientStream::new(stream, progress.clone());
-    let timer = HeadTimer::new(&api.limits, progress.clone());
-    let service = service_fn(move |mut request: hyper::Request<Incoming>| {
-        arrival.note_client(&mut request);
-        let answer = router.clone().call(progress.of_request(request));
-        let progress = progress.clone();
-        async move { answer.await.map(|response| progress.of_response(response)) }
+    let progress = &Progress::new();
+    let stream = with_write_timeout(ClientStream::new(stream, progress.clone()), limits.stall_time);
+    let service = service_fn(move |request: hyper::Request<Incoming>| {
+        let request = progress.of_request(request);
+        async move {
+            let response = router.answer(request, arrival.address).await;
+            Ok::<_, Infallible>(progress.of_response(response))
+        }
     });
     // Don't enable `pipeline_flush`: with it, hyper holds back a response while it has unread
     // bytes, and so drops the response to a rejected body.
     let connection = http1::Builder::new()
-        .timer(timer)
-        .header_read_timeout(api.limits.idle_time)
+        .header_read_timeout(None)
         .max_buf_size(HEAD_BYTES_MAX)
-        .serve_connection(TokioIo::new(with_write_timeout(stream, api.limits.stall_time)), service);
+        .serve_connection(TokioIo::new(stream), service);
     let graceful_shutdown = http1::Connection::graceful_shutdown;
-    serve_until_close(connection, graceful_shutdown, should_close, std::future::pending()).await;
+    tokio::select! {
+        biased;
+        () = serve_until_close(connection, graceful_shutdown, should_close, std::future::pending()) => {}
+        () = progress.until_overdue(limits) => tracing::debug!("the client sent no request in time"),
+    }
 }
 
 /// Serves a connection of either version of HTTP until it ends, or until it should close and the requests in flight are

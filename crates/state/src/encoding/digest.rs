@@ -202,7 +202,14 @@ impl Digest {
         let mut hasher = SipHasher24::new_with_key(&key.0);
         hasher.write(b"tag\0");
         hasher.write(&self.0.to_le_bytes());
-        format!("{:032x}", hasher.finish128().as_u128())
+        let mut tag = String::with_capacity(32);
+        for byte in hasher.finish128().as_u128().to_be_bytes() {
+            tag.extend(
+                [byte >> 4, byte & 15]
+                    .map(|digit| char::from(b"0123456789abcdef"[usize::from(digit)])),
+            );
+        }
+        tag
     }
 }
 

@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 use super::{GlobalQuery, Query, SHORT_WORK_MAX};
 use crate::algebra::id::UserId;
 use crate::algebra::value::Time;
-use crate::reads::page::{Listed, Page};
+use crate::reads::like_list::LikeList;
+use crate::reads::page::Page;
 use crate::reads::scope::{Scope, Total};
 use crate::reads::top::Ranking;
 use crate::state::State;
@@ -57,7 +58,7 @@ pub struct PageOfScope<'a> {
 }
 
 impl Query for PageOfScope<'_> {
-    type Answer = Vec<Listed>;
+    type Answer = LikeList;
 
     const IS_ABOUT_ALL: bool = true;
 
@@ -70,10 +71,10 @@ impl Query for PageOfScope<'_> {
         before.saturating_add(self.page.limit as u64 / 2)
     }
 
-    fn answer(&self, state: &State) -> Vec<Listed> {
+    fn answer(&self, state: &State) -> LikeList {
         match self.user {
             Some(user) => state.likes_of_user(user, self.scope, &self.page),
-            None => state.likes_of_scope(self.scope, &self.page),
+            None => state.likes_of_scope(self.scope, &self.page).into(),
         }
     }
 
@@ -83,8 +84,8 @@ impl Query for PageOfScope<'_> {
 }
 
 impl GlobalQuery for PageOfScope<'_> {
-    fn combine(&self, answers: Vec<Vec<Listed>>) -> Vec<Listed> {
-        self.page.combine(answers)
+    fn combine(&self, answers: Vec<LikeList>) -> LikeList {
+        self.page.combine(&answers)
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::Query;
-use crate::algebra::id::{Kind, Like, PostId, UserId};
+use crate::algebra::id::{Kind, PostId, UserId};
 use crate::algebra::length::CausalLength;
 use crate::state::State;
 
@@ -56,28 +56,19 @@ impl Query for Feed<'_, Kind<'_>> {
     }
 
     fn answer(&self, state: &State) -> Vec<FeedItem> {
-        let Self { posts, kind, names_max, .. } = self;
-        let friends = self.among.as_ref().map(|among| state.friends(among.iter().copied()));
-        // A post that is named many times is looked up once.
-        let mut known = BTreeMap::new();
-        let mut among = |post| {
-            let friends = friends.as_ref()?;
-            let liked_by = || state.liked_by(post, *kind, friends, *names_max);
-            Some(known.entry(post).or_insert_with(liked_by).clone())
-        };
-        let Some(user) = self.user else {
-            let item = |&post| FeedItem {
-                likes: state.count(post, *kind),
-                length: None,
-                among: among(post),
-            };
-            return posts.iter().map(item).collect();
-        };
-        let likes = posts.iter().map(|&post| (Like { post, kind: *kind, user }, post));
-        let items = state.prefetch(likes).map(|(like, post)| {
-            let (length, likes) = state.length_and_count(like);
-            FeedItem { likes, length: Some(length), among: among(post) }
+        let mut items = Vec::with_capacity(self.posts.len());
+        state.for_each_count(&self.posts, self.kind, self.user, |likes, length| {
+            items.push(FeedItem { likes, length, among: None });
         });
-        items.collect()
+        if let Some(among) = &self.among {
+            let friends = state.friends(among.iter().copied());
+            // A post that is named many times is looked up once.
+            let mut known = BTreeMap::new();
+            for (item, &post) in items.iter_mut().zip(&self.posts) {
+                let liked_by = || state.liked_by(post, self.kind, &friends, self.names_max);
+                item.among = Some(known.entry(post).or_insert_with(liked_by).clone());
+            }
+        }
+        items
     }
 }

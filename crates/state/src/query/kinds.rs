@@ -9,7 +9,8 @@ use crate::algebra::value::Time;
 use crate::encoding::digest::Digest;
 use crate::reads::history::TIMES;
 use crate::reads::kinds::{KindLikes, PostKinds};
-use crate::reads::page::{Listed, Order, Page};
+use crate::reads::like_list::LikeList;
+use crate::reads::page::{Order, Page};
 use crate::state::State;
 
 /// About the most bytes in a feed of [`FeedKinds`] or a page of [`Reactions`], so that the answer fits a frame.
@@ -157,13 +158,13 @@ pub struct PageOfPost<'a> {
 }
 
 impl Query for PageOfPost<'_> {
-    type Answer = Vec<Listed>;
+    type Answer = LikeList;
 
     fn work(&self, state: &State) -> u64 {
         state.work_of_kinds(self.post, self.kinds, self.page.order, self.page.limit)
     }
 
-    fn answer(&self, state: &State) -> Vec<Listed> {
+    fn answer(&self, state: &State) -> LikeList {
         state.likes_of_post(self.post, self.kinds, &self.page)
     }
 }

@@ -133,9 +133,18 @@ impl State {
         &self,
         list: &UsersByTime,
         range: Range<usize>,
+        visit: impl FnMut(&str, Option<Time>),
+    ) {
+        self.for_each_liker(&list.0[range], visit);
+    }
+
+    /// Calls `visit` with the id and the time of each of these users, who must be in an open list.
+    pub(super) fn for_each_liker(
+        &self,
+        likers: &[Liker],
         mut visit: impl FnMut(&str, Option<Time>),
     ) {
-        for &(at, user) in &list.0[range] {
+        for &(at, user) in likers {
             self.store.ids.with_text(user, |id| visit(id, at));
         }
     }
@@ -154,9 +163,7 @@ impl State {
         let page = |sorted: &Sorted<'_, u32>| sorted.page(true, &Page::ALL_TIMES, after, limit);
         let (page, _open) = self.sorted(post, kind, By::Time, page);
         let mut users = Vec::with_capacity(page.len());
-        for (at, user) in page {
-            self.store.ids.with_text(user, |id| users.push((id.to_owned(), at)));
-        }
+        self.for_each_liker(&page, |id, at| users.push((id.to_owned(), at)));
         users
     }
 
@@ -172,7 +179,8 @@ impl State {
     ) -> Vec<String> {
         let after = after.map(|user| Listed { user: user.to_owned(), ..Listed::default() });
         let page = Page { after, ..Page::first(Order::ById, limit) };
-        self.likes_of_post(post, kind.into(), &page).into_iter().map(|like| like.user).collect()
+        let list = self.likes_of_post(post, kind.into(), &page);
+        list.likes().map(|like| like.user.to_owned()).collect()
     }
 
     /// The same for the users of a listing, whatever has changed since.

@@ -10,6 +10,7 @@ use crate::algebra::id::{Kind, Kinds, Like, PostId, UserId};
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
 use crate::reads::by_time::{TimedUser, Times};
+use crate::reads::like_list::LikeList;
 use crate::reads::page::{Listed, Merger, Order, Page};
 use crate::state::State;
 use crate::storage::kinds::Selected;
@@ -141,7 +142,7 @@ impl State {
     ///
     /// The list of one kind by id has no times: looking them up would cost several times as much as the list.
     #[must_use]
-    pub fn likes_of_post(&self, post: PostId<'_>, kinds: Kinds<'_>, page: &Page) -> Vec<Listed> {
+    pub fn likes_of_post(&self, post: PostId<'_>, kinds: Kinds<'_>, page: &Page) -> LikeList {
         let mut merger = Merger::new(page);
         if let Some(kind) = kinds.one() {
             // The likes of one kind are in order already.
@@ -155,7 +156,7 @@ impl State {
                 like.at = self.value(Like { post, kind: Kind::stored(&like.kind), user }).at();
             }
         }
-        likes
+        likes.into()
     }
 
     /// Offers a page of each selected kind of a post. `name` stands for the post in the list.
@@ -176,7 +177,7 @@ impl State {
             }
             let kind_name = if kinds.one().is_some() { "" } else { kind };
             let kind = (Kind::stored(kind), kind_name);
-            for like in self.likes_of_kind((post, name), kind, page, &merger.times()) {
+            for like in self.likes_of_kind((post, name), kind, page, &merger.times()).to_vec() {
                 merger.offer(like);
             }
         }
@@ -189,9 +190,9 @@ impl State {
         (kind, kind_name): (Kind<'_>, &str),
         page: &Page,
         times: &Times,
-    ) -> Vec<Listed> {
+    ) -> LikeList {
         if times.is_empty() {
-            return Vec::new();
+            return LikeList::default();
         }
         let by = By::of(page.order);
         let after = page.after.as_ref().map(|last| {
@@ -203,13 +204,10 @@ impl State {
         let (found, _open) = self.sorted(post, kind, by, |sorted| {
             sorted.page(page.order == Order::Newest, times, after, page.limit)
         });
-        let mut likes = Vec::with_capacity(found.len());
-        for (at, user) in found {
-            self.store.ids.with_text(user, |user| {
-                let [post, user, kind] = [post_name, user, kind_name].map(str::to_owned);
-                likes.push(Listed { post, user, kind, at });
-            });
-        }
+        let mut likes = LikeList::with_capacity(found.len());
+        self.for_each_liker(&found, |user, at| {
+            likes.push(Listed { post: post_name, user, kind: kind_name, at });
+        });
         likes
     }
 }

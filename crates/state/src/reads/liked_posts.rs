@@ -3,9 +3,10 @@
 //! A user with many likes keeps an [order](crate::indexes::orders) for each scope once it was read, so each read here takes
 //! O(log likes), plus what it returns.
 
-use crate::algebra::id::{Kind, UserId};
+use crate::algebra::id::{ID_BYTES_MAX, Kind, UserId};
 use crate::indexes::orders::OrderKey;
 use crate::indexes::sorted::{List, Sorted, Timed};
+use crate::reads::like_list::LikeList;
 use crate::reads::page::{Listed, Order, Page};
 use crate::reads::scope::Scope;
 use crate::state::State;
@@ -33,7 +34,7 @@ impl State {
 
     /// A page of the likes that a user has in a scope, by time.
     #[must_use]
-    pub fn likes_of_user(&self, user: UserId<'_>, scope: Scope<'_>, page: &Page) -> Vec<Listed> {
+    pub fn likes_of_user(&self, user: UserId<'_>, scope: Scope<'_>, page: &Page) -> LikeList {
         let after = page.after.as_ref().map(|last| {
             let mut last_key = last.post.clone().into_bytes();
             end_key(&mut last_key, 0, scope.kinds.one().map_or(&last.kind, Kind::as_str));
@@ -42,16 +43,18 @@ impl State {
         let has_one_kind = scope.kinds.one().is_some();
         self.sorted_posts(user, scope, |sorted| {
             let page = sorted.page(page.order == Order::Newest, &page.times, after, page.limit);
-            let (mut likes, mut buffer) = (Vec::with_capacity(page.len()), Vec::new());
+            let mut likes = LikeList::with_capacity(page.len());
+            let mut buffer = Vec::with_capacity(ID_BYTES_MAX);
             for group in page.chunks(GROUP_LEN) {
-                self.store.prefetch_posts(group.iter().map(|&(_, post)| post));
-                likes.extend(group.iter().filter_map(|&(at, post)| {
+                self.store.prefetch_post_ids(group.iter().map(|&(_, post)| post));
+                for &(at, post) in group {
                     let posts = &self.store.slots[post.slot()].read().posts;
-                    let (post, kind) = posts.ids(&self.store.ids, post.number, &mut buffer)?;
-                    let kind = if has_one_kind { "" } else { kind.as_str() };
-                    let (post, kind) = (post.as_str().to_owned(), kind.to_owned());
-                    Some(Listed { post, user: String::new(), kind, at })
-                }));
+                    if let Some((post, kind)) = posts.ids(&self.store.ids, post.number, &mut buffer)
+                    {
+                        let kind = if has_one_kind { "" } else { kind.as_str() };
+                        likes.push(Listed { post: post.as_str(), user: "", kind, at });
+                    }
+                }
             }
             likes
         })

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::algebra::value::Time;
 use crate::reads::by_time::Times;
+use crate::reads::like_list::LikeList;
 
 /// The order of a list. Likes with the same time are sorted by the bytes of their posts, then users, then kinds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,13 +21,13 @@ pub enum Order {
 
 /// A like in a list. What all likes of the list have in common is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Listed {
+pub struct Listed<Id = String> {
     /// The post.
-    pub post: String,
+    pub post: Id,
     /// The user.
-    pub user: String,
+    pub user: Id,
     /// The kind.
-    pub kind: String,
+    pub kind: Id,
     /// When the user liked the post, if that is known.
     pub at: Option<Time>,
 }
@@ -74,10 +75,10 @@ impl Page {
 
     /// This page of a list, from the same page of each part of it.
     #[must_use]
-    pub fn combine(&self, parts: Vec<Vec<Listed>>) -> Vec<Listed> {
+    pub fn combine(&self, parts: &[LikeList]) -> LikeList {
         let mut merger = Merger::new(self);
-        parts.into_iter().flatten().for_each(|like| merger.offer(like));
-        merger.finish()
+        parts.iter().flat_map(LikeList::to_vec).for_each(|like| merger.offer(like));
+        merger.finish().into()
     }
 }
 

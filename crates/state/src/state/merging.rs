@@ -166,7 +166,7 @@ impl State {
             .then(|| (Vec::new(), Digests::default()));
         let mut target: Option<writer::Target<'_>> = None;
         let groups =
-            entries.chunks(GROUP_LEN).inspect(|it| ids.prefetch_users(it.iter().map(|it| it.0)));
+            entries.chunks(GROUP_LEN).inspect(|it| ids.users.prefetch(it.iter().map(|it| it.0)));
         for &(user, after) in groups.flatten() {
             let Some(id) = ids.user(user, &mut buffer) else { continue };
             let user_floor = self.user_floor(id);

@@ -5,7 +5,7 @@
 use crate::algebra::id::UserId;
 use crate::storage::holds::Holds;
 use crate::storage::listed::OpenLists;
-use crate::storage::names::{Named, Names, place_of};
+use crate::storage::names::{Named, Names};
 use crate::storage::short_id::{Prefixes, ShortId, TextBuffer};
 use crate::storage::table::Key;
 use crate::storage::table_key::TableKey;
@@ -37,7 +37,15 @@ pub(crate) fn folder_ends(text: &[u8]) -> impl Iterator<Item = usize> {
 /// The folder of a post, which may be empty, and the rest of its id, which is not.
 #[inline]
 pub(crate) fn split_folder(post: &str) -> (&str, &str) {
-    post.split_at(folder_ends(&post.as_bytes()[..post.len() - 1]).last().unwrap_or(0))
+    let head = &post.as_bytes()[..FOLDER_BYTES_MAX.min(post.len() - 1)];
+    // Counting is much faster than visiting each slash, because the processor compares many bytes at once.
+    let slashes: u8 = head.iter().map(|&byte| u8::from(byte == b'/')).sum();
+    let end = match usize::from(slashes) {
+        0 => None,
+        1..=FOLDER_SLASHES_MAX => head.iter().rposition(|&byte| byte == b'/').map(|at| at + 1),
+        _ => folder_ends(head).last(),
+    };
+    post.split_at(end.unwrap_or(0))
 }
 
 impl Ids {
@@ -100,16 +108,6 @@ impl Ids {
     #[inline]
     pub(crate) fn with_text<T>(&self, user: u32, mut read: impl FnMut(&str) -> T) -> Option<T> {
         self.with_listed(user, |id| std::str::from_utf8(id).ok().map(&mut read))?
-    }
-
-    /// Prefetches the ids of some users.
-    pub(crate) fn prefetch_users(&self, users: impl Iterator<Item = u32> + Clone) {
-        for (group, at) in users.clone().map(place_of) {
-            self.users.with_table(group, |table| table.records.prefetch_offset(at));
-        }
-        for (group, at) in users.map(place_of) {
-            self.users.with_table(group, |table| table.records.prefetch_record(at));
-        }
     }
 
     /// Removes a user with this id who has no links. Returns whether it did, or `None` if a reader still needs the id.

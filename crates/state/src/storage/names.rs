@@ -12,6 +12,7 @@ use std::ops::Range;
 use parking_lot::RwLock;
 
 use crate::storage::bag::{self, Bag, Varint};
+use crate::storage::prefetch::GROUP_LEN;
 use crate::storage::records::{Record, Records};
 use crate::storage::table::{Key, NUMBERS_MAX, Table};
 use crate::storage::table_key::TableKey;
@@ -246,6 +247,31 @@ impl Names {
     #[inline]
     pub(crate) fn with_table<T>(&self, group: usize, read: impl FnOnce(&Table) -> T) -> T {
         read(&self.groups[group].read().table)
+    }
+
+    /// Prefetches the names with these numbers.
+    pub(crate) fn prefetch(&self, numbers: impl Iterator<Item = u32> + Clone) {
+        for (group, at) in numbers.clone().map(place_of) {
+            self.with_table(group, |table| table.records.prefetch_offset(at));
+        }
+        for (group, at) in numbers.map(place_of) {
+            self.with_table(group, |table| table.records.prefetch_record(at));
+        }
+    }
+
+    /// Prefetches the names with these hashes, of which there are at most [`GROUP_LEN`].
+    pub(crate) fn prefetch_hashes(&self, hashes: impl Iterator<Item = u64> + Clone) {
+        for hash in hashes.clone() {
+            self.with_table(group_of(hash), |table| table.prefetch_cell(hash));
+        }
+        let mut guesses = [None; GROUP_LEN];
+        for (guess, hash) in guesses.iter_mut().zip(hashes) {
+            let group = group_of(hash);
+            *guess = self.with_table(group, |table| table.guess(hash)).map(|at| (group, at));
+        }
+        for (group, at) in guesses.into_iter().flatten() {
+            self.with_table(group, |table| table.records.prefetch_record(at));
+        }
     }
 }
 

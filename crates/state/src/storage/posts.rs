@@ -114,15 +114,30 @@ fn in_folder(folder: Option<u32>, rest: ShortId<'_>) -> ShortId<'_> {
     folder.map_or(rest, |folder| rest.after(IN_FOLDER, folder))
 }
 
-/// The key of the default kind of a post. `None` if no post has its folder. It is valid while the post's slot is locked.
-#[inline]
-pub(crate) fn post_key<'a>(ids: &Ids, post: PostId<'a>) -> Option<Key<'a>> {
-    let (folder, rest) = split_folder(post.as_str());
-    let folder = match folder {
-        "" => None,
-        folder => Some(ids.folders.find(&ids.folder_key(folder))?.number),
-    };
-    Some(Key::new(&ids.key, in_folder(folder, ids.prefixes.encode(rest))))
+/// The id of a post, prepared for a lookup: the key of its folder if it has one, and the rest of the id.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct SplitPost<'a> {
+    pub(crate) folder: Option<Key<'a>>,
+    rest: &'a str,
+}
+
+impl<'a> SplitPost<'a> {
+    #[inline]
+    pub(crate) fn new(ids: &Ids, post: PostId<'a>) -> Self {
+        let (folder, rest) = split_folder(post.as_str());
+        Self { folder: (!folder.is_empty()).then(|| ids.folder_key(folder)), rest }
+    }
+
+    /// The key of the default kind of the post. `None` if no post has its folder. The key is valid while the post's slot is
+    /// locked. Without that lock, the key can miss a post that is added meanwhile, but it never finds another post.
+    #[inline]
+    pub(crate) fn key(&self, ids: &Ids) -> Option<Key<'a>> {
+        let folder = match &self.folder {
+            Some(folder) => Some(ids.folders.find(folder)?.number),
+            None => None,
+        };
+        Some(Key::new(&ids.key, in_folder(folder, ids.prefixes.encode(self.rest))))
+    }
 }
 
 fn kind_key<'a>(key: &TableKey, post: u32, kind: Kind<'a>) -> Key<'a> {
@@ -138,7 +153,18 @@ impl Posts {
     /// O(1).
     #[inline]
     pub(crate) fn find(&self, ids: &Ids, post: PostId<'_>, kind: Kind<'_>) -> Found<'_> {
-        match post_key(ids, post).and_then(|key| self.table.find(&key)) {
+        self.find_by_key(ids, SplitPost::new(ids, post).key(ids).as_ref(), kind)
+    }
+
+    /// The same by the [key](SplitPost::key) of the post.
+    #[inline]
+    pub(crate) fn find_by_key(
+        &self,
+        ids: &Ids,
+        key: Option<&Key<'_>>,
+        kind: Kind<'_>,
+    ) -> Found<'_> {
+        match key.and_then(|key| self.table.find(key)) {
             Some((post, record)) => self.found(ids, post, self.likers_in(post, record), kind),
             None => Found::default(),
         }

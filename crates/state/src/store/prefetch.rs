@@ -1,7 +1,7 @@
 //! Prefetching for batches of likes.
 //!
-//! Looking up a like takes six dependent memory accesses: the index cell, the offset and the record, of both the user and the
-//! post. In a large state these cache misses are most of the cost. For a batch of likes they can overlap: the first access
+//! Looking up a like takes up to nine memory accesses: the index cell, the offset and the record, of the user, the post and
+//! its folder. In a large state these cache misses are most of the cost. For a batch of likes they can overlap: the first access
 //! is prefetched for all likes, then the second for all, and so on. When each like is then looked up, its data is in the cache.
 //!
 //! Source: S. Chen, A. Ailamaki, P. Gibbons and T. Mowry, "Improving hash join performance through prefetching",
@@ -10,22 +10,19 @@
 use std::array;
 
 use crate::algebra::entry::Entry;
-use crate::algebra::id::Like;
-use crate::storage::names::group_of;
-use crate::storage::posts::post_key;
-use crate::storage::prefetch::GROUP_LEN;
+use crate::algebra::id::{Kind, Like, PostId};
+use crate::storage::posts::{Found, Name, Posts, SplitPost};
+use crate::storage::prefetch::{GROUP_LEN, prefetch};
 use crate::storage::slot::PostRef;
+use crate::storage::table::Key;
 use crate::store::Store;
 
-/// The progress of the lookup of one like.
+/// Where the store has a post.
 #[derive(Clone, Copy, Default)]
-struct Lookup {
-    user_hash: u64,
-    post_hash: u64,
+struct Place<'a> {
     slot: usize,
-    /// Probably the user and the post: only six bits of their hashes are compared.
-    user: Option<u32>,
-    post: Option<u32>,
+    id: SplitPost<'a>,
+    key: Option<Key<'a>>,
 }
 
 impl Store {
@@ -54,27 +51,66 @@ impl Store {
         })
     }
 
-    fn prefetch_group<'a>(&self, likes: impl Iterator<Item = Like<'a>>) {
-        let (mut group, mut len, users) = ([Lookup::default(); GROUP_LEN], 0, &self.ids.users);
-        for (lookup, like) in group.iter_mut().zip(likes) {
-            let user_hash = self.ids.user_key(like.user).hash;
-            let post_hash = post_key(&self.ids, like.post).map_or(0, |key| key.hash);
-            *lookup = Lookup { user_hash, post_hash, slot: self.slot_of(like.post), ..*lookup };
-            users.with_table(group_of(user_hash), |table| table.prefetch_cell(user_hash));
-            self.slots[lookup.slot].read().posts.table.prefetch_cell(post_hash);
+    fn prefetch_group<'a>(&self, likes: impl Iterator<Item = Like<'a>> + Clone) {
+        let mut hashes = [0; GROUP_LEN];
+        let mut len = 0;
+        for user in without_repeats(likes.clone().map(|like| like.user)) {
+            hashes[len] = self.ids.user_key(user).hash;
             len += 1;
         }
-        for lookup in &mut group[..len] {
-            let hash = lookup.user_hash;
-            lookup.user = users.with_table(group_of(hash), |table| table.guess(hash));
-            lookup.post = self.slots[lookup.slot].read().posts.table.guess(lookup.post_hash);
-        }
-        for &Lookup { user_hash, slot, user, post, .. } in &group[..len] {
-            if let Some(user) = user {
-                users.with_table(group_of(user_hash), |table| table.records.prefetch_record(user));
+        self.ids.users.prefetch_hashes(hashes[..len].iter().copied());
+        self.locate(without_repeats(likes.map(|like| like.post)), &mut [Place::default(); _]);
+    }
+
+    /// Calls `read` with one kind of each post in turn, while the slot of that post is locked. Each id is hashed only once.
+    pub(crate) fn read_each<'a>(
+        &self,
+        posts: &[PostId<'a>],
+        kind: Kind<'_>,
+        mut read: impl FnMut(PostId<'a>, Found<'_>, &Posts),
+    ) {
+        let mut places = [Place::default(); GROUP_LEN];
+        for group in posts.chunks(GROUP_LEN) {
+            self.locate(group.iter().copied(), &mut places);
+            for (&post, place) in group.iter().zip(&places) {
+                let posts = &self.slots[place.slot].read().posts;
+                read(post, posts.find_by_key(&self.ids, place.key.as_ref(), kind), posts);
             }
-            if let Some(post) = post {
-                let slot = self.slots[slot].read();
+        }
+    }
+
+    /// Writes the place of each post to `places`, and prefetches the records of the posts.
+    fn locate<'a>(
+        &self,
+        posts: impl Iterator<Item = PostId<'a>>,
+        places: &mut [Place<'a>; GROUP_LEN],
+    ) {
+        let mut len = 0;
+        for (place, post) in places.iter_mut().zip(posts) {
+            place.slot = self.slot_of(post);
+            place.id = SplitPost::new(&self.ids, post);
+            prefetch(&self.slots[place.slot]);
+            len += 1;
+        }
+        let places = &mut places[..len];
+        self.ids
+            .folders
+            .prefetch_hashes(places.iter().filter_map(|it| Some(it.id.folder.as_ref()?.hash)));
+        for place in &mut *places {
+            place.key = place.id.key(&self.ids);
+            if let Some(key) = &place.key {
+                self.slots[place.slot].read().posts.table.prefetch_cell(key.hash);
+            }
+        }
+        let mut guesses = [None; GROUP_LEN];
+        for (guess, place) in guesses.iter_mut().zip(&*places) {
+            if let Some(key) = &place.key {
+                *guess = self.slots[place.slot].read().posts.table.guess(key.hash);
+            }
+        }
+        for (guess, place) in guesses.into_iter().zip(&*places) {
+            if let Some(post) = guess {
+                let slot = self.slots[place.slot].read();
                 slot.posts.table.records.prefetch_record(post);
                 slot.bounds.prefetch(post);
             }
@@ -87,6 +123,26 @@ impl Store {
         posts.clone().for_each(|post| slot(post).posts.table.records.prefetch_offset(post.number));
         posts.for_each(|post| slot(post).posts.table.records.prefetch_record(post.number));
     }
+
+    /// Prefetches the records of at most [`GROUP_LEN`] posts, and the folders that begin their ids.
+    pub(crate) fn prefetch_post_ids(&self, posts: impl Iterator<Item = PostRef> + Clone) {
+        self.prefetch_posts(posts.clone());
+        let mut folders = [None; GROUP_LEN];
+        for (folder, post) in folders.iter_mut().zip(posts) {
+            let slot = self.slots[post.slot()].read();
+            let name = slot.posts.table.records.get(post.number).map(|it| Name::read(it.name));
+            if let Some(Name::Post(number, _)) = name {
+                *folder = number;
+            }
+        }
+        self.ids.folders.prefetch(folders.iter().flatten().copied());
+    }
+}
+
+/// Skips each item that equals the one before. A batch often has many likes of one user, or many of one post.
+fn without_repeats<T: Copy + PartialEq>(items: impl Iterator<Item = T>) -> impl Iterator<Item = T> {
+    let mut last = None;
+    items.filter(move |&item| last.replace(item) != Some(item))
 }
 
 #[cfg(test)]

@@ -25,7 +25,7 @@ pub(crate) fn liked_posts(
 ) -> Vec<TimedPost> {
     let after = after.map(|(at, post)| Listed { post: post.to_owned(), at, ..Listed::default() });
     let page = Page { after, ..Page::first(Order::Newest, limit) };
-    let likes = state.likes_of_user(user, Scope::everywhere(kind), &page);
+    let likes = state.likes_of_user(user, Scope::everywhere(kind), &page).to_vec();
     likes.into_iter().map(|like| (like.post, like.at)).collect()
 }
 

@@ -35,7 +35,7 @@ pub(crate) fn check(state: &State, likes: &[Listed], posts: [&str; 2], users: [&
                 ..it.clone()
             }));
             assert_eq!(state.count_of_user(user, scope), own.len() as u64);
-            check_pages(own, &ORDERS[..2], |page| state.likes_of_user(user, scope, page));
+            check_pages(own, &ORDERS[..2], |page| state.likes_of_user(user, scope, page).to_vec());
         }
         for id in posts {
             let (post, own) =
@@ -46,7 +46,7 @@ pub(crate) fn check(state: &State, likes: &[Listed], posts: [&str; 2], users: [&
                 ..it.clone()
             }));
             assert_eq!(state.kinds_of(post, scope.kinds, None).likes, own.len() as u64);
-            let read = |page: &Page| state.likes_of_post(post, scope.kinds, page);
+            let read = |page: &Page| state.likes_of_post(post, scope.kinds, page).to_vec();
             check_pages(own.clone(), &ORDERS[..2], read);
             // The list of one kind by id has no times.
             let at = |like: &Listed| if scope.kinds.one().is_some() { None } else { like.at };

@@ -219,8 +219,8 @@ fn queries_about_several_kinds_keep_their_bytes() {
     let listed = Listed { post: "p".into(), user: "al".into(), kind: "vote:up".into(), at };
     for order in [Order::Newest, Order::Oldest, Order::ById] {
         let page = page::Page { order, times: None..=at, after: Some(listed.clone()), limit: 2 };
-        query(kinds::PageOfPost { post, kinds, page: page.clone() }, vec![listed.clone()]);
-        query(all::PageOfScope { scope, user: Some(user), page }, vec![listed.clone()]);
+        query(kinds::PageOfPost { post, kinds, page: page.clone() }, vec![listed.clone()].into());
+        query(all::PageOfScope { scope, user: Some(user), page }, vec![listed.clone()].into());
     }
     let page = kinds::ReactionsPage { counts: vec![("vote:up".into(), 300)], has_more: true };
     query(kinds::Reactions { post, kinds, after: Some("vote:a") }, page);

@@ -5,6 +5,7 @@
 
 use likewise_state::by_time::TimedUser;
 use likewise_state::id::{Kind, Kinds, PostId, UserId};
+use likewise_state::like_list::LikeList;
 use likewise_state::page::{Listed, Order, Page};
 use likewise_state::query::Query;
 use likewise_state::query::all::{CountOfUser, PageOfScope};
@@ -154,16 +155,16 @@ impl Query for LikedPosts<'_> {
     }
 
     fn answer(&self, state: &State) -> Self::Answer {
-        timed_posts(self.general().answer(state))
+        timed_posts(&self.general().answer(state))
     }
 
     fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
-        timed_posts(self.general().answer_in(state, slots))
+        timed_posts(&self.general().answer_in(state, slots))
     }
 }
 
-fn timed_posts(likes: Vec<Listed>) -> Vec<(String, Option<Time>)> {
-    likes.into_iter().map(|like| (like.post, like.at)).collect()
+fn timed_posts(list: &LikeList) -> Vec<(String, Option<Time>)> {
+    list.likes().map(|like| (like.post.to_owned(), like.at)).collect()
 }
 
 /// [`Steps`] of equal length for one kind.

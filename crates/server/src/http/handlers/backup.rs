@@ -3,8 +3,6 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use axum::body::Body;
-use axum::extract::State;
-use axum::http::Uri;
 use axum::response::{AppendHeaders, IntoResponse, Response};
 use likewise_api::headers::{MORE, NEXT, REPLAYING, UNAVAILABLE};
 use likewise_backup::format::{Header, MEDIA_TYPE};
@@ -20,6 +18,7 @@ use tokio::time::timeout;
 
 use crate::api::Api;
 use crate::http::handlers::changes::pages::{self, AFTER, ENTRIES, PATIENCE, WAIT};
+use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, Parameter, parameters, query};
 use crate::http::request::parameters::Parameters;
 use crate::http::response::download::Download;
@@ -50,22 +49,24 @@ parameters!(ToRead: AFTER.about("`start`, or the last `Likewise-Next`, for one p
     params(ToRead),
     responses((status = 200, description = "The backup", body = [u8], content_type = "application/vnd.likewise.backup")),
 )]
-pub(crate) async fn read(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
-    let parameters = ToRead::parse(&uri)?;
+pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, uri, .. } = call;
+    let parameters = ToRead::parse(uri)?;
     if parameters.text(&AFTER).is_some() {
-        return page(&api, &parameters).await;
+        return page(api, &parameters).await;
     }
     if let Some(other) = [ENTRIES, WAIT, PATIENCE].iter().find(|it| parameters.text(it).is_some()) {
         return Err(other.error("is only for pages; add after=start, or omit it"));
     }
     if !parameters.is_set(&RESCUE)? {
-        check_complete(&api)?;
+        check_complete(api)?;
     }
     let Ok(permit) = api.backups.clone().try_acquire_owned() else {
         return Err(ApiError::TooMany { what: "backups", max: BACKUPS_MAX });
     };
     let totals = api.node.read_all(&CountAll).await?;
     let (download, response) = Download::new(MEDIA_TYPE);
+    let api = api.clone();
     tokio::task::spawn_blocking(move || match produce(&api, totals, &download, permit) {
         Ok(()) => Handle::current().block_on(download.finish()),
         Err(Stopped::Missing(error)) => tracing::warn!("backup aborted: {error}"),

@@ -9,8 +9,6 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use axum::body::Body;
-use axum::extract::State;
-use axum::http::Uri;
 use axum::response::Response;
 use likewise_api::writes::{BulkAnswer, LineError};
 use likewise_replica::limits::WRITES_MAX;
@@ -29,6 +27,7 @@ use crate::http::limits::{
     CHUNK_BYTES_MAX, CHUNKS_IN_FLIGHT_MAX, LINE_BYTES_MAX, LINE_ERROR_BYTES_MAX, LINE_ERRORS_MAX,
 };
 use crate::http::request::body::BulkBody;
+use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, Parameter, parameters, query};
 use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
@@ -67,26 +66,20 @@ parameters!(ToWrite: ANEW);
         description = "One object per line, or an array of them; at most 4 KiB each and 1 GiB in total. Send at least 1 KiB every 30 seconds"),
     responses((status = 200, description = "All valid lines are durable", body = BulkAnswer)),
 )]
-pub(crate) async fn write(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-    body: Body,
-) -> Result<Response, ApiError> {
-    let anew = match ToWrite::parse(&uri)?.text(&ANEW) {
+pub(crate) async fn write(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, visitor, uri, body, .. } = call;
+    let anew = match ToWrite::parse(uri)?.text(&ANEW) {
         None => None,
         Some("all") => Some(Anew::All),
         Some("post") => Some(Anew::Post),
         Some("user") => Some(Anew::User),
         Some(text) => return Err(ANEW.invalid(text, "all, post or user")),
     };
-    let visitor = visitor.as_ref();
-    let _permit = visitor.is_none().then(|| api.bulk_permit(&body)).transpose()?;
+    let _permit = visitor.is_none().then(|| api.bulk_permit(body)).transpose()?;
     let lease =
-        |visitor| api.budgets.lease(Resource::Bytes, Some(visitor), visitor::bytes_of(&body));
+        |visitor| api.budgets.lease(Resource::Bytes, Some(visitor), visitor::bytes_of(body));
     let _lease = visitor.map(lease).transpose()?;
-    let mut bulk = Bulk::new(&api, &requester, visitor, anew);
+    let mut bulk = Bulk::new(api, requester, visitor, anew);
     let read = bulk.read(body).await;
     // Always wait for the chunks in flight, so that the response counts them.
     let persisted = bulk.wait_for_all().await;
@@ -147,7 +140,7 @@ impl<'a> Bulk<'a> {
     }
 
     /// Reads the whole body and sends its lines to the node in chunks.
-    async fn read(&mut self, body: Body) -> Result<(), ApiError> {
+    async fn read(&mut self, body: &mut Body) -> Result<(), ApiError> {
         let mut items = Items::default();
         let mut body = BulkBody::new(body, self.api.limits.bulk_pace_time);
         while let Some(data) = body.next().await? {

@@ -1,7 +1,5 @@
 //! `GET /v1/changes`: the change feed as JSON. [`pages`] is what it shares with the pages of a backup.
 
-use axum::extract::State;
-use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
 use likewise_api::changes::Change;
 use likewise_changes::page::Page;
@@ -11,7 +9,7 @@ use likewise_state::state::State as Likes;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::api::Api;
+use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, Parameter, parameters, query};
 use crate::http::response::error::ApiError;
 use crate::http::response::written_json;
@@ -60,17 +58,18 @@ pub(crate) struct ChangesAnswer<'a> {
     params(ToRead),
     responses((status = 200, description = "A page of changes", body = ChangesAnswer<'static>)),
 )]
-pub(crate) async fn read(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
-    let parameters = ToRead::parse(&uri)?;
+pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, uri, .. } = call;
+    let parameters = ToRead::parse(uri)?;
     let wanted: &[Wanted] = match parameters.text(&ONLY) {
         None => &[Wanted::Likes, Wanted::Counts],
         Some("counts") => &[Wanted::Counts],
         Some(other) => return Err(ONLY.invalid(other, "counts, or omit it")),
     };
-    let (page, unavailable, _permit) = pages::read(&api, &parameters, wanted).await?;
+    let (page, unavailable, _permit) = pages::read(api, &parameters, wanted).await?;
     let work = if page.is_idle() { 0 } else { PAGE_WORK };
     let json = api.node.scan(work, move |state| answer(&page, unavailable, state)).await;
-    Ok((pages::alone(&api), written_json(json)).into_response())
+    Ok((pages::alone(api), written_json(json)).into_response())
 }
 
 /// The JSON of a page.

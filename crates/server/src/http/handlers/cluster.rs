@@ -1,7 +1,6 @@
 //! Membership: the cluster as this node sees it, and requests to leave or to forget a member.
 
-use axum::extract::State;
-use axum::http::{StatusCode, Uri};
+use axum::http::StatusCode;
 use axum::response::Response;
 use likewise_api::cluster::{
     ClusterAnswer, CopiesAnswer, LeaveAnswer, MemberAnswer, ShardAnswer, VoterAnswer,
@@ -15,10 +14,9 @@ use likewise_replica::request::majority::ReplyStatus;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::api::Api;
+use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, Parameter, parameters, segment};
 use crate::http::request::parameters::Parameters;
-use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
 
@@ -87,12 +85,9 @@ parameters!(ToForget: NAME);
     get, path = "/v1/cluster", operation_id = "getCluster", tag = "operation",
     responses((status = 200, description = "The members", body = ClusterAnswer<'static>)),
 )]
-pub(crate) async fn read(
-    State(api): State<Api>,
-    requester: Requester,
-    uri: Uri,
-) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
+pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, uri, .. } = call;
+    Parameters::parse(uri, &[])?;
     let state = api.node.state();
     let members = api.cluster.members();
     let shards = api.cluster.shards();
@@ -127,8 +122,9 @@ pub(crate) async fn read(
     post, path = "/v1/cluster/leave", operation_id = "stopNode", tag = "operation",
     responses((status = 202, description = "The node is leaving", body = LeaveAnswer)),
 )]
-pub(crate) async fn leave(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
+pub(crate) async fn leave(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, uri, .. } = call;
+    Parameters::parse(uri, &[])?;
     api.cluster.request_leave();
     let mut response = json(&LeaveAnswer { leaving: api.node.name().to_owned() });
     *response.status_mut() = StatusCode::ACCEPTED;
@@ -141,8 +137,9 @@ pub(crate) async fn leave(State(api): State<Api>, uri: Uri) -> Result<Response, 
     params(ToForget),
     responses((status = 200, description = "The member is removed", body = ForgetAnswer)),
 )]
-pub(crate) async fn forget(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
-    let name = ToForget::parse(&uri)?.text(&NAME).unwrap_or_default().to_owned();
+pub(crate) async fn forget(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, uri, .. } = call;
+    let name = ToForget::parse(uri)?.text(&NAME).unwrap_or_default().to_owned();
     match api.cluster.forget(&name).await {
         Ok(()) => Ok(json(&ForgetAnswer { forgotten: name })),
         Err(error) => Err(ApiError::Forget { name, error }),

@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use axum::extract::State;
-use axum::http::Uri;
 use axum::response::Response;
 use likewise_api::events::append_event;
 use likewise_node::cluster::MemberEvent;
@@ -16,6 +14,7 @@ use utoipa::ToSchema;
 use crate::api::Api;
 use crate::budgets::pool::Resource;
 use crate::http::limits::EVENT_HEARTBEAT;
+use crate::http::request::call::Call;
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::http::response::sse::{self, EventSender};
@@ -50,11 +49,12 @@ pub(crate) struct EventData {
     get, path = "/v1/cluster/events", operation_id = "streamCluster", tag = "operation",
     responses((status = 200, description = "Server-Sent Events", body = EventData, content_type = "text/event-stream")),
 )]
-pub(crate) async fn stream(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
-    let (sender, response) = sse::stream(&api, Resource::MemberStreams, None).await?;
+pub(crate) async fn stream(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, uri, .. } = call;
+    Parameters::parse(uri, &[])?;
+    let (sender, response) = sse::stream(api, Resource::MemberStreams, None).await?;
     let events = api.cluster.events();
-    tokio::spawn(send(api, events, sender));
+    tokio::spawn(send(api.clone(), events, sender));
     Ok(response)
 }
 

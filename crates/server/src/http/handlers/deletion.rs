@@ -1,6 +1,5 @@
 //! Clears, deletes and opens posts.
 
-use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
@@ -11,9 +10,8 @@ use likewise_state::query::posts::Count;
 
 use crate::api::Api;
 use crate::http::quorum::{QuorumOptions, Retry};
-use crate::http::request::body::NoBody;
+use crate::http::request::call::Call;
 use crate::http::request::parameter::{CONSISTENCY, KIND, POST, TIMEOUT, parameters};
-use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
 
@@ -29,15 +27,12 @@ parameters!(ToChange: POST, CONSISTENCY, TIMEOUT);
     params(ToClear),
     responses((status = 200, description = "The removal is durable on this node", body = ClearedAnswer<'static>)),
 )]
-pub(crate) async fn clear(
-    State(api): State<Api>,
-    requester: Requester,
-    uri: Uri,
-    _: NoBody,
-) -> Result<Response, ApiError> {
-    let parameters = ToClear::parse(&uri)?;
+pub(crate) async fn clear(mut call: Call<'_>) -> Result<Response, ApiError> {
+    call.check_no_body().await?;
+    let Call { api, requester, uri, .. } = call;
+    let parameters = ToClear::parse(uri)?;
     let post = parameters.post()?;
-    let kind = parameters.kind_or_group(&requester, Disclosure::Counts)?;
+    let kind = parameters.kind_or_group(requester, Disclosure::Counts)?;
     if let Some(group) = kind.group().filter(|_| kind.is_choice()) {
         let (choice, group) = (kind.as_str(), group.as_str());
         let problem = format!(
@@ -47,7 +42,7 @@ pub(crate) async fn clear(
     }
     let likes = api.node.read(&Count { post, kind }).await?;
     let voters = parameters.quorum_options(api.consistency)?;
-    change(&api, Floor::Kind(post, kind), FloorChange::Clear, voters).await?;
+    change(api, Floor::Kind(post, kind), FloorChange::Clear, voters).await?;
     Ok(json(&ClearedAnswer { post: post.as_str(), kind: non_default(kind), removed: likes }))
 }
 
@@ -59,12 +54,10 @@ pub(crate) async fn clear(
     params(ToChange),
     responses((status = 200, description = "The deletion is durable on this node", body = DeletedAnswer<'static>)),
 )]
-pub(crate) async fn delete(
-    State(api): State<Api>,
-    uri: Uri,
-    _: NoBody,
-) -> Result<Response, ApiError> {
-    open_or_close(&api, &uri, FloorChange::Close).await
+pub(crate) async fn delete(mut call: Call<'_>) -> Result<Response, ApiError> {
+    call.check_no_body().await?;
+    let Call { api, uri, .. } = call;
+    open_or_close(api, uri, FloorChange::Close).await
 }
 
 /// Opens a deleted post again.
@@ -75,12 +68,10 @@ pub(crate) async fn delete(
     params(ToChange),
     responses((status = 200, description = "The post takes likes", body = DeletedAnswer<'static>)),
 )]
-pub(crate) async fn open(
-    State(api): State<Api>,
-    uri: Uri,
-    _: NoBody,
-) -> Result<Response, ApiError> {
-    open_or_close(&api, &uri, FloorChange::Open).await
+pub(crate) async fn open(mut call: Call<'_>) -> Result<Response, ApiError> {
+    call.check_no_body().await?;
+    let Call { api, uri, .. } = call;
+    open_or_close(api, uri, FloorChange::Open).await
 }
 
 async fn open_or_close(api: &Api, uri: &Uri, to: FloorChange) -> Result<Response, ApiError> {

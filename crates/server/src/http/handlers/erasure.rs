@@ -1,6 +1,5 @@
 //! Clears, erases and opens users: what [`deletion`](super::deletion) does for posts.
 
-use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use likewise_api::writes::{ClearedUserAnswer, ErasedAnswer};
@@ -8,11 +7,10 @@ use likewise_replica::request::write::Written;
 use likewise_state::floor::{Floor, FloorChange};
 
 use crate::api::Api;
-use crate::budgets::visitor::{Visitor, in_turn};
+use crate::budgets::visitor::in_turn;
 use crate::http::handlers::deletion::change;
-use crate::http::request::body::NoBody;
+use crate::http::request::call::Call;
 use crate::http::request::parameter::{CONSISTENCY, TIMEOUT, USER, parameters};
-use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
 
@@ -27,22 +25,18 @@ parameters!(ToChange: USER, CONSISTENCY, TIMEOUT);
     params(ToChange),
     responses((status = 200, description = "The removal is durable on this node", body = ClearedUserAnswer<'static>)),
 )]
-pub(crate) async fn clear(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-    _: NoBody,
-) -> Result<Response, ApiError> {
-    let parameters = ToChange::parse(&uri)?;
+pub(crate) async fn clear(mut call: Call<'_>) -> Result<Response, ApiError> {
+    call.check_no_body().await?;
+    let Call { api, requester, visitor, uri, .. } = call;
+    let parameters = ToChange::parse(uri)?;
     let voters = parameters.quorum_options(api.consistency)?;
     let user = parameters.user()?;
     requester.may_like_as(user)?;
-    if let Some(visitor) = &visitor {
+    if let Some(visitor) = visitor {
         visitor.take_changes(1)?;
     }
-    let clear = change(&api, Floor::User(user), FloorChange::Clear, voters);
-    let written = in_turn(visitor.as_ref(), clear).await?;
+    let clear = change(api, Floor::User(user), FloorChange::Clear, voters);
+    let written = in_turn(visitor, clear).await?;
     Ok(json(&ClearedUserAnswer { user: user.as_str(), removed: written.likes }))
 }
 
@@ -54,12 +48,10 @@ pub(crate) async fn clear(
     params(ToChange),
     responses((status = 200, description = "The erasure is durable on this node", body = ErasedAnswer<'static>)),
 )]
-pub(crate) async fn erase(
-    State(api): State<Api>,
-    uri: Uri,
-    _: NoBody,
-) -> Result<Response, ApiError> {
-    open_or_close(&api, &uri, FloorChange::Close).await
+pub(crate) async fn erase(mut call: Call<'_>) -> Result<Response, ApiError> {
+    call.check_no_body().await?;
+    let Call { api, uri, .. } = call;
+    open_or_close(api, uri, FloorChange::Close).await
 }
 
 /// Lets an erased user like posts again.
@@ -70,12 +62,10 @@ pub(crate) async fn erase(
     params(ToChange),
     responses((status = 200, description = "The user can like posts", body = ErasedAnswer<'static>)),
 )]
-pub(crate) async fn open(
-    State(api): State<Api>,
-    uri: Uri,
-    _: NoBody,
-) -> Result<Response, ApiError> {
-    open_or_close(&api, &uri, FloorChange::Open).await
+pub(crate) async fn open(mut call: Call<'_>) -> Result<Response, ApiError> {
+    call.check_no_body().await?;
+    let Call { api, uri, .. } = call;
+    open_or_close(api, uri, FloorChange::Open).await
 }
 
 async fn open_or_close(api: &Api, uri: &Uri, to: FloorChange) -> Result<Response, ApiError> {

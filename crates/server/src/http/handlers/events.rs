@@ -3,8 +3,7 @@
 //! [`filter`] reads what a client wants and may see. [`stream`] gets the events from the node and sends them, and [`id`] is
 //! the id with which a client resumes.
 
-use axum::extract::State;
-use axum::http::{HeaderMap, Uri};
+use axum::http::HeaderMap;
 use axum::response::Response;
 use likewise_api::events::{ChangeData, CountData, GapData};
 use likewise_node::changes::PURGE_INTERVAL;
@@ -18,9 +17,9 @@ use crate::budgets::visitor::Visitor;
 use crate::http::handlers::events::filter::Filter;
 use crate::http::handlers::events::id::EventId;
 use crate::http::handlers::events::stream::Stream;
+use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, KINDS, POST, Parameter, header, parameters, query};
 use crate::http::request::parameters::Parameters;
-use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::sse;
 use crate::metrics::open::OpenGuard;
@@ -55,18 +54,13 @@ parameters!(ToStreamPosts: POSTS, KINDS, VIEWER, CHANGES, AFTER, LAST_ID);
     params(ToStreamPost),
     responses((status = 200, description = "Server-Sent Events: `change`, `count` and `gap`", body = inline(StreamData<'static>), content_type = "text/event-stream")),
 )]
-pub(crate) async fn of_post(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, ApiError> {
-    let parameters = ToStreamPost::parse(&uri)?;
+pub(crate) async fn of_post(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, visitor, uri, headers, .. } = call;
+    let parameters = ToStreamPost::parse(uri)?;
     let post = parameters.text(&POST).unwrap_or_default().into();
-    let filter = Filter::of(&parameters, &[post], &api, &requester)?;
-    let after = after(&api, &parameters, &headers)?;
-    open(api, visitor, filter, after).await
+    let filter = Filter::of(&parameters, &[post], api, requester)?;
+    let after = after(api, &parameters, headers)?;
+    open(api.clone(), visitor.cloned(), filter, after).await
 }
 
 /// Streams the changes and counts of several posts, or of all posts.
@@ -80,20 +74,15 @@ pub(crate) async fn of_post(
     params(ToStreamPosts),
     responses((status = 200, description = "Server-Sent Events: `change`, `count` and `gap`", body = inline(StreamData<'static>), content_type = "text/event-stream")),
 )]
-pub(crate) async fn of_posts(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, ApiError> {
-    let parameters = ToStreamPosts::parse(&uri)?;
+pub(crate) async fn of_posts(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, visitor, uri, headers, .. } = call;
+    let parameters = ToStreamPosts::parse(uri)?;
     if parameters.list.is_empty() {
         requester.may_read_all()?;
     }
-    let filter = Filter::of(&parameters, &parameters.list, &api, &requester)?;
-    let after = after(&api, &parameters, &headers)?;
-    open(api, visitor, filter, after).await
+    let filter = Filter::of(&parameters, &parameters.list, api, requester)?;
+    let after = after(api, &parameters, headers)?;
+    open(api.clone(), visitor.cloned(), filter, after).await
 }
 
 /// The data of an event; the event's name says which.

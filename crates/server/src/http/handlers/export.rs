@@ -2,8 +2,6 @@
 
 use std::ops::ControlFlow;
 
-use axum::extract::State;
-use axum::http::Uri;
 use axum::response::Response;
 use bytes::Bytes;
 use likewise_api::time::At;
@@ -19,6 +17,7 @@ use utoipa::ToSchema;
 use crate::api::Api;
 use crate::http::handlers::backup::check_complete;
 use crate::http::limits::EXPORT_PIECE_BYTES;
+use crate::http::request::call::Call;
 use crate::http::request::parameters::Parameters;
 use crate::http::response::download::Download;
 use crate::http::response::error::ApiError;
@@ -58,15 +57,17 @@ pub(crate) struct ExportLine<'a> {
     get, path = "/v1/export", operation_id = "exportLikes", tag = "operation",
     responses((status = 200, description = "All likes", body = ExportLine<'static>, content_type = "application/x-ndjson")),
 )]
-pub(crate) async fn export(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
-    check_complete(&api)?;
+pub(crate) async fn export(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, uri, .. } = call;
+    Parameters::parse(uri, &[])?;
+    check_complete(api)?;
     let Ok(permit) = api.exports.clone().try_acquire_owned() else {
         return Err(ApiError::TooMany { what: "exports", max: EXPORTS_MAX });
     };
     // If a shard is missing, this says so before anything is sent.
     api.node.read_all(&CountAll).await?;
     let (download, response) = Download::new("application/x-ndjson");
+    let api = api.clone();
     tokio::task::spawn_blocking(move || send(&api, download, permit));
     Ok(response)
 }

@@ -2,9 +2,6 @@
 
 use std::time::Duration;
 
-use axum::body::Body;
-use axum::extract::State;
-use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::feed::{AmongAnswer, FeedAnswer, FeedKind, FeedPost};
@@ -22,18 +19,19 @@ use tokio::task::JoinSet;
 use utoipa::ToSchema;
 
 use crate::api::Api;
-use crate::budgets::visitor::{REQUEST_WORK, Visitor, in_turn};
+use crate::budgets::visitor::{REQUEST_WORK, in_turn};
 use crate::http::limits::{
     AMONG_MAX, AMONG_NAMES_MAX, CHEAP_QUERY_POSTS_MAX, QUERY_NEWEST_MAX, QUERY_POSTS_MAX,
 };
 use crate::http::quorum::only_local;
 use crate::http::request::body::{check_json, object, read};
+use crate::http::request::call::Call;
 use crate::http::request::id::Id;
 use crate::http::request::parameter::{CONSISTENCY_OF_POSTS, KIND, TIMEOUT, parameters};
-use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
-use crate::http::response::{json, non_default};
+use crate::http::response::non_default;
 
+mod json;
 mod private;
 
 /// A query for the likes of many posts.
@@ -80,25 +78,18 @@ parameters!(ToQuery: KIND.about("The kind of like if the body has none, `like` b
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
     ),
 )]
-pub(crate) async fn query(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-    headers: HeaderMap,
-    body: Body,
-) -> Result<Response, ApiError> {
-    let parameters = ToQuery::parse(&uri)?;
-    check_json(&headers)?;
-    let visitor = visitor.as_ref();
-    let body = read(body, &api, visitor).await?;
+pub(crate) async fn query(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, visitor, uri, headers, body, .. } = call;
+    let parameters = ToQuery::parse(uri)?;
+    check_json(headers)?;
+    let body = read(body, api, visitor).await?;
     let query: Query<'_> = object(&body).map_err(ApiError::Body)?;
     check_limits(&query)?;
     let has_names = query.among.is_some() || query.newest > 0;
     let disclosure = if has_names { Disclosure::LikersByKind } else { Disclosure::Counts };
     let kinds = match &query.kind {
         Some(text) => requester.read(Kinds::new(text)?, disclosure)?,
-        None => parameters.kinds(&requester, disclosure)?,
+        None => parameters.kinds(requester, disclosure)?,
     };
     if let Some(user) = &query.user {
         requester.read(kinds, Disclosure::User(&user.0))?;
@@ -115,7 +106,7 @@ pub(crate) async fn query(
         None => {
             let is_costly =
                 has_names || kinds.one().is_none() || feed.posts.len() > CHEAP_QUERY_POSTS_MAX;
-            in_turn(visitor.filter(|_| is_costly), look_up(&api, &feed)).await?
+            in_turn(visitor.filter(|_| is_costly), look_up(api, &feed)).await?
         }
         Some(_) if has_names => {
             let field = if feed.among.is_some() { "among" } else { "newest" };
@@ -129,13 +120,13 @@ pub(crate) async fn query(
                 // Each post is a request to the voters.
                 visitor.take_work(REQUEST_WORK * query.posts.len() as u32).await?;
             }
-            agree_on_all(&api, &feed, timeout).await?
+            agree_on_all(api, &feed, timeout).await?
         }
     };
     if has_names && !requester.sees(kinds, Disclosure::Likers) {
-        private::hide_users(&mut posts, &feed, &requester)?;
+        private::hide_users(&mut posts, &feed, requester)?;
     }
-    Ok(json(&FeedAnswer { kind: non_default(kinds), posts }))
+    Ok(json::write(&FeedAnswer { kind: non_default(kinds), posts }).into_response())
 }
 
 fn check_limits(query: &Query<'_>) -> Result<(), ApiError> {

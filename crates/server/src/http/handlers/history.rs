@@ -2,8 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use axum::extract::State;
-use axum::http::Uri;
 use axum::response::Response;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
@@ -15,13 +13,12 @@ use likewise_state::query::all::StepsOfScope;
 use likewise_state::query::kinds::Steps;
 use likewise_state::value::Time;
 
-use crate::api::Api;
-use crate::budgets::visitor::{Visitor, in_turn};
+use crate::budgets::visitor::in_turn;
 use crate::http::handlers::scopes::{SCOPE, scope_to_count};
 use crate::http::limits::HISTORY_STEPS_MAX;
+use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, KINDS, POST, Parameter, SINCE, parameters, query};
 use crate::http::request::parameters::Parameters;
-use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
 use crate::timestamp::now;
@@ -57,19 +54,15 @@ parameters!(ToReadScope: SCOPE, START, STEP, KINDS, ZONE);
     params(ToRead),
     responses((status = 200, description = "The likes in each step, the oldest first", body = HistoryAnswer<'static>)),
 )]
-pub(crate) async fn read(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-) -> Result<Response, ApiError> {
-    let parameters = ToRead::parse(&uri)?;
+pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, visitor, uri, .. } = call;
+    let parameters = ToRead::parse(uri)?;
     let post = parameters.post()?;
-    let kinds = parameters.kinds(&requester, Disclosure::Counts)?;
+    let kinds = parameters.kinds(requester, Disclosure::Counts)?;
     let (starts, end) = period(&parameters)?;
     let query = Steps { post, kinds, starts, end };
     let read = async { api.node.read(&query).await.map_err(ApiError::from) };
-    let steps = with_times(&query.starts, in_turn(visitor.as_ref(), read).await?);
+    let steps = with_times(&query.starts, in_turn(visitor, read).await?);
     Ok(json(&HistoryAnswer { post: post.as_str(), kind: non_default(kinds), steps }))
 }
 
@@ -81,18 +74,14 @@ pub(crate) async fn read(
     params(ToReadScope),
     responses((status = 200, description = "The likes in each step, the oldest first", body = ScopeHistoryAnswer<'static>)),
 )]
-pub(crate) async fn of_scope(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-) -> Result<Response, ApiError> {
-    let parameters = ToReadScope::parse(&uri)?;
-    let scope = scope_to_count(&parameters, &requester)?;
+pub(crate) async fn of_scope(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, visitor, uri, .. } = call;
+    let parameters = ToReadScope::parse(uri)?;
+    let scope = scope_to_count(&parameters, requester)?;
     let (starts, end) = period(&parameters)?;
     let query = StepsOfScope { scope, starts, end };
     let read = async { api.node.read_all(&query).await.map_err(ApiError::from) };
-    let steps = with_times(&query.starts, in_turn(visitor.as_ref(), read).await?);
+    let steps = with_times(&query.starts, in_turn(visitor, read).await?);
     Ok(json(&ScopeHistoryAnswer { prefix: scope.prefix, kind: non_default(scope.kinds), steps }))
 }
 

@@ -2,29 +2,27 @@
 
 use std::time::Duration;
 
-use axum::extract::State;
-use axum::http::Uri;
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
-use likewise_api::posts::{LikeOfPost, LikersAnswer};
+use likewise_api::posts::LikersAnswer;
 use likewise_api::problem::ProblemDocument;
-use likewise_api::time::At;
 use likewise_replica::request::majority::Operation;
 use likewise_state::id::{Kind, PostId};
+use likewise_state::like_list::LikeList;
 use likewise_state::page::{Listed, Order, Page};
 use likewise_state::query::kinds::PageOfPost;
 use likewise_state::query::work_of_sets;
 
 use crate::api::Api;
-use crate::budgets::visitor::{Visitor, in_turn};
+use crate::budgets::visitor::in_turn;
 use crate::http::quorum::only_local;
-use crate::http::request::page::{self, LIKED_SINCE, ListOf, UNTIL, listed_kind};
+use crate::http::request::call::Call;
+use crate::http::request::page::{self, LIKED_SINCE, ListOf, UNTIL};
 use crate::http::request::parameter::{
     CONSISTENCY_OF_POSTS, CURSOR, KINDS, LIMIT, POST, Parameter, TIMEOUT, parameters,
 };
-use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
-use crate::http::response::json;
+use crate::http::response::list;
 
 const ORDER: Parameter = page::ORDER.about(
     "Which like comes first. By default the list is sorted by id, or with `since` or `until` the newest comes first",
@@ -47,38 +45,27 @@ parameters!(ToList: POST, ORDER, LIMIT, CURSOR, KINDS, CONSISTENCY_OF_POSTS, TIM
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
     ),
 )]
-pub(crate) async fn list(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-) -> Result<Response, ApiError> {
-    let parameters = ToList::parse(&uri)?;
-    let (post, kinds) = (parameters.post()?, parameters.kinds(&requester, Disclosure::Likers)?);
+pub(crate) async fn list(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, visitor, uri, .. } = call;
+    let parameters = ToList::parse(uri)?;
+    let (post, kinds) = (parameters.post()?, parameters.kinds(requester, Disclosure::Likers)?);
     let page = parameters.page(ListOf::Post, kinds)?;
     let has_details = page.order != Order::ById || kinds.one().is_none();
     let mut likes = match (parameters.quorum_timeout(api.consistency)?, kinds.one()) {
         (None, _) => {
             let query = PageOfPost { post, kinds, page: page.clone() };
             let read = async { api.node.read(&query).await.map_err(ApiError::from) };
-            in_turn(visitor.as_ref(), read).await?
+            in_turn(visitor, read).await?
         }
         (Some(timeout), Some(kind)) if !has_details => {
-            in_turn(visitor.as_ref(), agree(&api, post, kind, &page, timeout)).await?
+            in_turn(visitor, agree(api, post, kind, &page, timeout)).await?
         }
         // Voters agree on who likes a post, and not on the times.
         (Some(_), Some(_)) => return Err(only_local("a list by time")),
         (Some(_), None) => return Err(only_local("a list of several kinds")),
     };
     let next = page::cut(&mut likes, &page);
-    let users = likes.iter().map(|like| like.user.clone()).collect();
-    let like = |Listed { user, kind, at, .. }| LikeOfPost {
-        user,
-        kind: listed_kind(kind),
-        at: at.map(At),
-    };
-    let likes = has_details.then(|| likes.into_iter().map(like).collect());
-    Ok(json(&LikersAnswer { users, likes, next }))
+    Ok(list::likers(&likes, has_details, next.as_deref()).into_response())
 }
 
 /// A page of the list that the voters agree on.
@@ -88,11 +75,12 @@ async fn agree(
     kind: Kind<'_>,
     page: &Page,
     timeout: Duration,
-) -> Result<Vec<Listed>, ApiError> {
+) -> Result<LikeList, ApiError> {
     let agreed = api.agree(Operation::list(post, kind), timeout).await?;
     let listing = agreed.listing.expect("a list operation returns a listing");
     let work = api.node.state().work_of_page(&listing) + work_of_sets(listing.len() as u64);
     let (after, limit) = (page.after.clone().map(|last| last.user), page.limit);
     let users = api.node.scan(work, move |it| it.page(&listing, after.as_deref(), limit)).await;
-    Ok(users.into_iter().map(|user| Listed { user, ..Listed::default() }).collect())
+    let likes = users.into_iter().map(|user| Listed { user, ..Listed::default() });
+    Ok(Vec::from_iter(likes).into())
 }

@@ -1,6 +1,5 @@
 //! `/v1/posts/{post}/likes/{user}`: adds, removes and reads one like.
 
-use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
@@ -23,7 +22,7 @@ use crate::api::Api;
 use crate::budgets::kinds::CheckedKinds;
 use crate::budgets::visitor::Visitor;
 use crate::http::quorum::{QuorumOptions, Retry};
-use crate::http::request::body::NoBody;
+use crate::http::request::call::Call;
 use crate::http::request::cursor;
 use crate::http::request::parameter::{
     CONSISTENCY, IF_NONE_MATCH, KIND, LIKER, POST, Parameter, SEEN, TIMEOUT, parameters,
@@ -54,14 +53,10 @@ parameters!(ToRead: POST, LIKER, SEEN, KIND.about("The kind of like, `like` by d
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
     ),
 )]
-pub(crate) async fn like(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-    _: NoBody,
-) -> Result<Response, ApiError> {
-    write(&api, &requester, visitor.as_ref(), &uri, Action::Like).await
+pub(crate) async fn like(mut call: Call<'_>) -> Result<Response, ApiError> {
+    call.check_no_body().await?;
+    let Call { api, requester, visitor, uri, .. } = call;
+    write(api, requester, visitor, uri, Action::Like).await
 }
 
 /// Unlikes a post.
@@ -79,14 +74,10 @@ pub(crate) async fn like(
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
     ),
 )]
-pub(crate) async fn unlike(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-    _: NoBody,
-) -> Result<Response, ApiError> {
-    write(&api, &requester, visitor.as_ref(), &uri, Action::Unlike).await
+pub(crate) async fn unlike(mut call: Call<'_>) -> Result<Response, ApiError> {
+    call.check_no_body().await?;
+    let Call { api, requester, visitor, uri, .. } = call;
+    write(api, requester, visitor, uri, Action::Unlike).await
 }
 
 async fn write(
@@ -245,27 +236,23 @@ fn value_of(api: &Api, like: Like<'_>, agreed: &Agreed) -> Value {
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
     ),
 )]
-pub(crate) async fn read(
-    State(api): State<Api>,
-    requester: Requester,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, ApiError> {
-    let parameters = ToRead::parse(&uri)?;
+pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, uri, headers, .. } = call;
+    let parameters = ToRead::parse(uri)?;
     let (post, user) = (parameters.post()?, parameters.user()?);
-    let kind = parameters.kind_or_group(&requester, Disclosure::User(user.as_str()))?;
+    let kind = parameters.kind_or_group(requester, Disclosure::User(user.as_str()))?;
     let like = Like { post, kind, user };
     let seen = parameters.seen()?.unwrap_or_default();
     let voters = parameters.quorum_options(api.consistency)?;
     if like.kind.is_group() {
-        return read_choice(&api, like, voters, &headers).await;
+        return read_choice(api, like, voters, headers).await;
     }
     let value = match voters {
         None => api.node.read(&ValueOf(like)).await?.max(seen.into()),
         // Ignore `seen`: it may come from a write that never took effect.
         Some(QuorumOptions { level, timeout }) => {
             let operation = Operation::length(level, like);
-            value_of(&api, like, &api.agree(operation, timeout).await?)
+            value_of(api, like, &api.agree(operation, timeout).await?)
         }
     };
     // An earlier time replaces a later one without a new version.
@@ -273,7 +260,7 @@ pub(crate) async fn read(
         Some(at) => format!("\"{}-{}\"", value.length(), at.seconds()),
         None => format!("\"{}\"", value.length()),
     };
-    Ok(tagged_json(&headers, &tag, &LikeAnswer::new(like, value)))
+    Ok(tagged_json(headers, &tag, &LikeAnswer::new(like, value)))
 }
 
 /// Reads the choices of the group that `like` has as its kind, with the likes of its user.

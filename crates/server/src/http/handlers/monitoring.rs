@@ -1,14 +1,13 @@
 //! Probes, metrics and problem pages, for operators.
 
-use axum::extract::State;
+use axum::http::HeaderValue;
 use axum::http::header::CONTENT_TYPE;
-use axum::http::{HeaderMap, HeaderValue, Uri};
 use axum::response::Response;
 use likewise_node::node::Status;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::api::Api;
+use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, Parameter, parameters, segment};
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
@@ -24,8 +23,9 @@ parameters!(ToExplain: SLUG);
     get, path = "/livez", operation_id = "checkLiveness", tag = "operation",
     responses((status = 200, description = "The process is alive", body = String, content_type = "text/plain", example = "live")),
 )]
-pub(crate) async fn livez(uri: Uri) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
+pub(crate) async fn livez(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { uri, .. } = call;
+    Parameters::parse(uri, &[])?;
     Ok(text("live\n".to_owned()))
 }
 
@@ -36,8 +36,9 @@ pub(crate) async fn livez(uri: Uri) -> Result<Response, ApiError> {
     get, path = "/readyz", operation_id = "checkReadiness", tag = "operation",
     responses((status = 200, description = "The node is ready", body = StatusAnswer)),
 )]
-pub(crate) async fn readyz(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
+pub(crate) async fn readyz(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, uri, .. } = call;
+    Parameters::parse(uri, &[])?;
     let status = api.node.status();
     readiness(status.ready, status)
 }
@@ -50,11 +51,9 @@ pub(crate) async fn readyz(State(api): State<Api>, uri: Uri) -> Result<Response,
     get, path = "/readyz/reads", operation_id = "checkReadinessForReads", tag = "operation",
     responses((status = 200, description = "The node is ready for reads", body = StatusAnswer)),
 )]
-pub(crate) async fn ready_for_reads(
-    State(api): State<Api>,
-    uri: Uri,
-) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
+pub(crate) async fn ready_for_reads(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, uri, .. } = call;
+    Parameters::parse(uri, &[])?;
     let status = api.node.status();
     readiness(status.readable, status)
 }
@@ -77,19 +76,16 @@ fn readiness(is_ready: bool, status: Status) -> Result<Response, ApiError> {
         (String = "application/openmetrics-text"),
     ))),
 )]
-pub(crate) async fn metrics(
-    State(api): State<Api>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
+pub(crate) async fn metrics(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, uri, headers, .. } = call;
+    Parameters::parse(uri, &[])?;
     let openmetrics = api.metrics.text();
-    let (metrics, media_type) =
-        match prefers(&headers, "application/openmetrics-text", "text/plain") {
-            true => (openmetrics, OPENMETRICS),
-            false => (prometheus(&openmetrics), PROMETHEUS),
-        };
-    let mut response = compressed_text(&headers, metrics);
+    let (metrics, media_type) = match prefers(headers, "application/openmetrics-text", "text/plain")
+    {
+        true => (openmetrics, OPENMETRICS),
+        false => (prometheus(&openmetrics), PROMETHEUS),
+    };
+    let mut response = compressed_text(headers, metrics);
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
     Ok(varying(response))
 }
@@ -100,8 +96,9 @@ pub(crate) async fn metrics(
     params(ToExplain),
     responses((status = 200, description = "An explanation", body = String, content_type = "text/plain")),
 )]
-pub(crate) async fn problem(uri: Uri) -> Result<Response, ApiError> {
-    let problem = ToExplain::parse(&uri)?.text(&SLUG).and_then(problem::find);
+pub(crate) async fn problem(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { uri, .. } = call;
+    let problem = ToExplain::parse(uri)?.text(&SLUG).and_then(problem::find);
     let page = problem.map(problem::Problem::page);
     page.map(text).ok_or_else(|| ApiError::NotFound(uri.path().to_owned()))
 }

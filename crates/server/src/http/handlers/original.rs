@@ -5,9 +5,7 @@
 
 use std::borrow::Cow;
 
-use axum::body::Body;
-use axum::extract::State;
-use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri};
+use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::writes::WrittenAnswer;
@@ -20,14 +18,14 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::Api;
-use crate::budgets::visitor::{Visitor, in_turn};
+use crate::budgets::visitor::in_turn;
 use crate::http::handlers::likes::write_one;
 use crate::http::handlers::pages;
 use crate::http::limits::{DETAIL_PAGE, DETAIL_USERS_MAX};
 use crate::http::request::body::{object, read};
+use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, KIND, POST, Parameter, Place, parameters, query};
 use crate::http::request::parameters::Parameters;
-use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default, prefers, text, varying};
 
@@ -63,21 +61,15 @@ parameters!(ToRead: POST_ID, DETAIL, KIND);
         (WrittenAnswer<'static> = "application/json"),
     ))),
 )]
-pub(crate) async fn like(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-    headers: HeaderMap,
-    body: Body,
-) -> Result<Response, ApiError> {
-    let parameters = ToLike::parse(&uri)?;
-    let body = read(body, &api, visitor.as_ref()).await?;
+pub(crate) async fn like(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, visitor, uri, headers, body, .. } = call;
+    let parameters = ToLike::parse(uri)?;
+    let body = read(body, api, visitor).await?;
     let ids: ClassicLike<'_> = object(&body).map_err(ApiError::Body)?;
     let (post, user) = (PostId::new(&ids.post)?, UserId::new(&ids.user)?);
     let like = Like { post, kind: parameters.kind_to_write()?, user };
-    let written = write_one(&api, &requester, visitor.as_ref(), like, Action::Like, None).await?;
-    Ok(varying(match wants_json(&headers) {
+    let written = write_one(api, requester, visitor, like, Action::Like, None).await?;
+    Ok(varying(match wants_json(headers) {
         true => json(&written),
         false => text(format!("Successfully wrote to {}", api.node.name())),
     }))
@@ -92,23 +84,18 @@ pub(crate) async fn like(
         (ClassicAnswer<'static> = "application/json"),
     ), headers(("Likewise-Truncated" = bool, description = "`true` if more than 10000 users like the post; only the first 10000 are listed")))),
 )]
-pub(crate) async fn likes(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, ApiError> {
-    let parameters = ToRead::parse(&uri)?;
+pub(crate) async fn likes(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, visitor, uri, headers, .. } = call;
+    let parameters = ToRead::parse(uri)?;
     let post = parameters.text(&POST).ok_or_else(|| {
         POST_ID.error("is missing: bad request required post query parameter; add ?post=ID")
     })?;
     let post = PostId::new(post)?;
     let is_detailed = parameters.text(&DETAIL).is_some_and(|text| text != "false" && text != "0");
     let disclosure = if is_detailed { Disclosure::Likers } else { Disclosure::Counts };
-    let kind = Kind::new(parameters.kind_or_group(&requester, disclosure)?.as_str())?;
+    let kind = Kind::new(parameters.kind_or_group(requester, disclosure)?.as_str())?;
     let mut users = match is_detailed {
-        true => Some(in_turn(visitor.as_ref(), first_users(&api, post, kind)).await?),
+        true => Some(in_turn(visitor, first_users(api, post, kind)).await?),
         false => None,
     };
     let is_truncated = users.as_ref().is_some_and(|users| users.len() > DETAIL_USERS_MAX);
@@ -117,7 +104,7 @@ pub(crate) async fn likes(
     }
     let (likes, name) = (api.node.read(&Count { post, kind }).await?, api.node.name());
     let mut response = match users {
-        users if wants_json(&headers) => {
+        users if wants_json(headers) => {
             json(&ClassicAnswer { post: post.as_str(), kind: non_default(kind), likes, users })
         }
         Some(users) => text(format!("Server {name} returned {}", users.join(","))),
@@ -139,7 +126,7 @@ async fn first_users(api: &Api, post: PostId<'_>, kind: Kind<'_>) -> Result<Vec<
         let page = Page { after, ..Page::first(Order::ById, limit) };
         let likes = api.node.read(&PageOfPost { post, kinds: kind.into(), page }).await?;
         let is_last = likes.len() < limit;
-        users.extend(likes.into_iter().map(|like| like.user));
+        users.extend(likes.likes().map(|like| like.user.to_owned()));
         if is_last {
             break;
         }
@@ -157,13 +144,10 @@ async fn first_users(api: &Api, post: PostId<'_>, kind: Kind<'_>) -> Result<Vec<
         (status = 303, description = "Redirect to /ui/, for clients that accept text/html explicitly"),
     ),
 )]
-pub(crate) async fn node(
-    State(api): State<Api>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
-    Ok(varying(match prefers(&headers, "text/html", "application/json") {
+pub(crate) async fn node(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, uri, headers, .. } = call;
+    Parameters::parse(uri, &[])?;
+    Ok(varying(match prefers(headers, "text/html", "application/json") {
         true => pages::redirect(StatusCode::SEE_OTHER),
         false => json(&NodeAnswer { node_name: api.node.name() }),
     }))

@@ -6,6 +6,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri};
 use axum::response::Response;
 
 use crate::http::assets::{self, INDEX, elements};
+use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, IF_NONE_MATCH, Parameter, parameters, segment};
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
@@ -23,8 +24,9 @@ parameters!(ToLoadFile: FILE, IF_NONE_MATCH);
     get, path = "/ui", operation_id = "redirectToDashboard", tag = "pages",
     responses((status = 308, description = "Redirect to /ui/")),
 )]
-pub(crate) async fn folder(uri: Uri) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
+pub(crate) async fn folder(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { uri, .. } = call;
+    Parameters::parse(uri, &[])?;
     Ok(redirect(StatusCode::PERMANENT_REDIRECT))
 }
 
@@ -37,8 +39,9 @@ pub(crate) async fn folder(uri: Uri) -> Result<Response, ApiError> {
         (status = 304, description = "Not modified"),
     ),
 )]
-pub(crate) async fn index(uri: Uri, headers: HeaderMap) -> Result<Response, ApiError> {
-    asset(INDEX, &uri, &headers)
+pub(crate) async fn index(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { uri, headers, .. } = call;
+    asset(INDEX, uri, headers)
 }
 
 /// Returns a page or one of its assets. Scripts on the page may use the query string.
@@ -50,8 +53,9 @@ pub(crate) async fn index(uri: Uri, headers: HeaderMap) -> Result<Response, ApiE
         (status = 304, description = "Not modified"),
     ),
 )]
-pub(crate) async fn file(uri: Uri, headers: HeaderMap) -> Result<Response, ApiError> {
-    asset(&FILE.segment(&uri)?.unwrap_or_default(), &uri, &headers)
+pub(crate) async fn file(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { uri, headers, .. } = call;
+    asset(&FILE.segment(uri)?.unwrap_or_default(), uri, headers)
 }
 
 /// Returns the like button, a JavaScript module that pages of any origin can load. Its requests still need permission.
@@ -63,8 +67,9 @@ pub(crate) async fn file(uri: Uri, headers: HeaderMap) -> Result<Response, ApiEr
         (status = 304, description = "Not modified"),
     ),
 )]
-pub(crate) async fn like_button(uri: Uri, headers: HeaderMap) -> Result<Response, ApiError> {
-    let mut response = asset(elements::FILE, &uri, &headers)?;
+pub(crate) async fn like_button(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { uri, headers, .. } = call;
+    let mut response = asset(elements::FILE, uri, headers)?;
     let headers = response.headers_mut();
     // Browsers require CORS for cross-origin modules.
     headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));

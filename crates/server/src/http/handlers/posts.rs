@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use axum::extract::State;
+use axum::http::HeaderValue;
 use axum::http::header::CACHE_CONTROL;
-use axum::http::{HeaderMap, HeaderValue, Uri};
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::posts::PostAnswer;
@@ -19,11 +18,11 @@ use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
 
 use crate::api::Api;
-use crate::budgets::visitor::{Visitor, in_turn};
+use crate::budgets::visitor::in_turn;
+use crate::http::request::call::Call;
 use crate::http::request::parameter::{
     CONSISTENCY_OF_POSTS, IF_NONE_MATCH, KIND, KINDS, POST, TIMEOUT, parameters,
 };
-use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default, tagged_json};
 
@@ -45,16 +44,11 @@ parameters!(ToCountKinds: POST, KIND.about("Count only this kind or group; all k
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
     ),
 )]
-pub(crate) async fn read(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, ApiError> {
-    let parameters = ToCount::parse(&uri)?;
+pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, visitor, uri, headers, .. } = call;
+    let parameters = ToCount::parse(uri)?;
     let post = parameters.post()?;
-    let kinds = parameters.kinds(&requester, Disclosure::Counts)?;
+    let kinds = parameters.kinds(requester, Disclosure::Counts)?;
     let (likes, shown, digest) = match (kinds.one(), parameters.quorum_timeout(api.consistency)?) {
         (Some(kind), None) => {
             let (likes, digest) = api.node.read(&Summary { post, kind }).await?;
@@ -71,7 +65,7 @@ pub(crate) async fn read(
                     Some(timeout) => api.agree_on_group(post, kinds, None, timeout).await,
                 }
             };
-            let (all, digest) = in_turn(visitor.as_ref(), read).await?;
+            let (all, digest) = in_turn(visitor, read).await?;
             (all.likes, Some(all.kinds.into_iter().map(|it| (it.kind, it.likes)).collect()), digest)
         }
     };
@@ -81,7 +75,7 @@ pub(crate) async fn read(
         true => api.node.state().tag(digest),
         false => tag_of_counts(&answer),
     };
-    let mut response = tagged_json(&headers, &format!("W/\"{tag}\""), &answer);
+    let mut response = tagged_json(headers, &["W/\"", &tag, "\""].concat(), &answer);
     // It names no user, so caches may store it if they ask each time whether it is current.
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
     Ok(response)
@@ -100,17 +94,13 @@ fn tag_of_counts(answer: &PostAnswer<'_>) -> String {
     params(ToCountKinds),
     responses((status = 200, description = "The counts", body = ReactionsAnswer<'static>)),
 )]
-pub(crate) async fn reactions(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-) -> Result<Response, ApiError> {
-    let parameters = ToCountKinds::parse(&uri)?;
+pub(crate) async fn reactions(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, visitor, uri, .. } = call;
+    let parameters = ToCountKinds::parse(uri)?;
     let post = parameters.post()?;
-    let named = parameters.kinds(&requester, Disclosure::Counts)?;
+    let named = parameters.kinds(requester, Disclosure::Counts)?;
     let kinds = if parameters.text(&KIND).is_some() { named } else { Kinds::ALL };
-    let kinds = in_turn(visitor.as_ref(), read_reactions(&api, post, kinds)).await?;
+    let kinds = in_turn(visitor, read_reactions(api, post, kinds)).await?;
     Ok(json(&ReactionsAnswer { post: post.as_str(), kinds }))
 }
 

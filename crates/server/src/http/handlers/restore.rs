@@ -3,8 +3,6 @@
 use std::collections::VecDeque;
 
 use axum::body::Body;
-use axum::extract::State;
-use axum::http::Uri;
 use axum::response::Response;
 use likewise_api::writes::RestoredAnswer;
 use likewise_backup::format::BLOCK_ENTRIES_MAX;
@@ -17,6 +15,7 @@ use likewise_state::length::CausalLength;
 use crate::api::Api;
 use crate::http::limits::CHUNKS_IN_FLIGHT_MAX;
 use crate::http::request::body::BulkBody;
+use crate::http::request::call::Call;
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
@@ -35,15 +34,12 @@ use crate::http::writes::PendingOutcome;
         description = "The header of a backup, then its blocks; at most 1 GiB. Send at least 1 KiB every 30 seconds"),
     responses((status = 200, description = "The entries are merged and durable", body = RestoredAnswer)),
 )]
-pub(crate) async fn write(
-    State(api): State<Api>,
-    uri: Uri,
-    body: Body,
-) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
-    let _permit = api.bulk_permit(&body)?;
+pub(crate) async fn write(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, uri, body, .. } = call;
+    Parameters::parse(uri, &[])?;
+    let _permit = api.bulk_permit(body)?;
     let (mut in_flight, mut answer) = (VecDeque::new(), RestoredAnswer::default());
-    let mut restore = Restore { api: &api, in_flight: &mut in_flight, answer: &mut answer };
+    let mut restore = Restore { api, in_flight: &mut in_flight, answer: &mut answer };
     let read = restore.read(body).await;
     // Always wait for the entries in flight, so that the response counts them.
     let persisted = restore.wait_until_in_flight(0).await;
@@ -63,7 +59,7 @@ struct Restore<'a> {
 
 impl Restore<'_> {
     /// Reads the whole body and sends each block to the node as soon as it is complete.
-    async fn read(&mut self, body: Body) -> Result<(), ApiError> {
+    async fn read(&mut self, body: &mut Body) -> Result<(), ApiError> {
         let mut body = BulkBody::new(body, self.api.limits.bulk_pace_time);
         let mut reader = Reader::default();
         while let Some(data) = body.next().await? {

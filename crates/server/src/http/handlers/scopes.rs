@@ -3,24 +3,21 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use axum::extract::State;
-use axum::http::Uri;
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
-use likewise_api::scopes::{ReceivedAnswer, ReceivedLike, TotalAnswer};
-use likewise_api::time::At;
+use likewise_api::scopes::{ReceivedAnswer, TotalAnswer};
 use likewise_state::kinds::SHOWN_KINDS_MAX;
-use likewise_state::page::Listed;
 use likewise_state::query::all::PageOfScope;
 use likewise_state::scope::{Scope, Total};
 
-use crate::api::Api;
-use crate::budgets::visitor::{Visitor, in_turn};
-use crate::http::request::page::{self, LIKED_SINCE, ListOf, ORDER, UNTIL, listed_kind};
+use crate::budgets::visitor::in_turn;
+use crate::http::request::call::Call;
+use crate::http::request::page::{self, LIKED_SINCE, ListOf, ORDER, UNTIL};
 use crate::http::request::parameter::{CURSOR, KINDS, LIMIT, PREFIX, Parameter, parameters};
 use crate::http::request::parameters::Parameters;
 use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
+use crate::http::response::list;
 use crate::http::response::{json, non_default};
 
 pub(super) const SCOPE: Parameter =
@@ -37,16 +34,12 @@ parameters!(ToList: SCOPE, KINDS, ORDER, LIKED_SINCE, UNTIL, LIMIT.about("Likes 
     params(ToCount),
     responses((status = 200, description = "The total", body = TotalAnswer<'static>)),
 )]
-pub(crate) async fn total(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-) -> Result<Response, ApiError> {
-    let parameters = ToCount::parse(&uri)?;
-    let scope = scope_to_count(&parameters, &requester)?;
+pub(crate) async fn total(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, visitor, uri, .. } = call;
+    let parameters = ToCount::parse(uri)?;
+    let scope = scope_to_count(&parameters, requester)?;
     let read = async { api.node.read_all(&scope).await.map_err(ApiError::from) };
-    let Total { posts, kinds } = in_turn(visitor.as_ref(), read).await?;
+    let Total { posts, kinds } = in_turn(visitor, read).await?;
     Ok(json(&TotalAnswer {
         prefix: scope.prefix,
         kind: non_default(scope.kinds),
@@ -69,24 +62,15 @@ fn most_liked(kinds: BTreeMap<String, u64>) -> BTreeMap<String, u64> {
     params(ToList),
     responses((status = 200, description = "A page of likes", body = ReceivedAnswer)),
 )]
-pub(crate) async fn likes(
-    State(api): State<Api>,
-    requester: Requester,
-    uri: Uri,
-) -> Result<Response, ApiError> {
-    let parameters = ToList::parse(&uri)?;
-    let scope = scope(&parameters, &requester, Disclosure::Likers)?;
+pub(crate) async fn likes(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, uri, .. } = call;
+    let parameters = ToList::parse(uri)?;
+    let scope = scope(&parameters, requester, Disclosure::Likers)?;
     let query =
         PageOfScope { scope, user: None, page: parameters.page(ListOf::Scope, scope.kinds)? };
     let mut likes = api.node.read_all(&query).await?;
     let next = page::cut(&mut likes, &query.page);
-    let like = |Listed { post, user, kind, at }| ReceivedLike {
-        post,
-        user,
-        kind: listed_kind(kind),
-        at: at.map(At),
-    };
-    Ok(json(&ReceivedAnswer { likes: likes.into_iter().map(like).collect(), next }))
+    Ok(list::likes(&likes, next.as_deref()).into_response())
 }
 
 /// The scope of a request for counts. Visitors can ask for any prefix, but not for all posts.

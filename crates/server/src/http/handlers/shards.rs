@@ -1,7 +1,5 @@
 //! The shards of the cluster: what each holds and what moves, and requests to open or close one.
 
-use axum::extract::State;
-use axum::http::Uri;
 use axum::response::Response;
 use likewise_api::shards::{MoveAnswer, ShardNode, ShardState, ShardsAnswer};
 use likewise_node::cluster::moves::estimate::Estimate;
@@ -10,7 +8,7 @@ use likewise_replica::cluster::shard::Shard;
 use likewise_replica::shards::moving::status::MoveStatus;
 use likewise_state::slot::Slots;
 
-use crate::api::Api;
+use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, Parameter, parameters, query, segment};
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
@@ -95,8 +93,9 @@ parameters!(ToClose: NAME, DRY_RUN, IGNORE_MEMORY);
     get, path = "/v1/cluster/shards", operation_id = "listShards", tag = "operation",
     responses((status = 200, description = "The shards", body = ShardsAnswer)),
 )]
-pub(crate) async fn list(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
-    Parameters::parse(&uri, &[])?;
+pub(crate) async fn list(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, uri, .. } = call;
+    Parameters::parse(uri, &[])?;
     answer(api.cluster.survey().await)
 }
 
@@ -109,8 +108,9 @@ pub(crate) async fn list(State(api): State<Api>, uri: Uri) -> Result<Response, A
     params(ToOpen),
     responses((status = 200, description = "The shards after the change", body = ShardsAnswer)),
 )]
-pub(crate) async fn open(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
-    let parameters = ToOpen::parse(&uri)?;
+pub(crate) async fn open(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, uri, .. } = call;
+    let parameters = ToOpen::parse(uri)?;
     let copies = parameters.text(&COPIES).map(|text| {
         let copies = text.parse().ok().filter(|&copies| copies > 0);
         copies.ok_or_else(|| COPIES.invalid(text, "an integer from 1 to 255"))
@@ -129,8 +129,9 @@ pub(crate) async fn open(State(api): State<Api>, uri: Uri) -> Result<Response, A
     params(ToClose),
     responses((status = 200, description = "The shards after the change", body = ShardsAnswer)),
 )]
-pub(crate) async fn close(State(api): State<Api>, uri: Uri) -> Result<Response, ApiError> {
-    let parameters = ToClose::parse(&uri)?;
+pub(crate) async fn close(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, uri, .. } = call;
+    let parameters = ToClose::parse(uri)?;
     let change = Change::Close(parameters.text(&NAME).unwrap_or_default().into());
     answer(api.cluster.change_shards(&change, options(&parameters)?).await)
 }

@@ -1,7 +1,5 @@
 //! `GET /v1/top`: the most liked posts.
 
-use axum::extract::State;
-use axum::http::Uri;
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::scopes::{TopAnswer, TopPost};
@@ -9,11 +7,10 @@ use likewise_state::scope::Scope;
 use likewise_state::top::Ranking;
 use likewise_state::value::Time;
 
-use crate::api::Api;
 use crate::http::limits::TOP_DEFAULT;
+use crate::http::request::call::Call;
 use crate::http::request::cursor;
 use crate::http::request::parameter::{CURSOR, KINDS, LIMIT, PREFIX, SINCE, parameters};
-use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
 use crate::timestamp::now;
@@ -29,14 +26,11 @@ parameters!(ToRank: LIMIT.about("Number of posts, 10 by default"), SINCE, PREFIX
     params(ToRank),
     responses((status = 200, description = "The posts with exact counts", body = TopAnswer<'static>)),
 )]
-pub(crate) async fn list(
-    State(api): State<Api>,
-    requester: Requester,
-    uri: Uri,
-) -> Result<Response, ApiError> {
-    let parameters = ToRank::parse(&uri)?;
+pub(crate) async fn list(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, uri, .. } = call;
+    let parameters = ToRank::parse(uri)?;
     let (kinds, limit) =
-        (parameters.kinds(&requester, Disclosure::Counts)?, parameters.limit(TOP_DEFAULT)?);
+        (parameters.kinds(requester, Disclosure::Counts)?, parameters.limit(TOP_DEFAULT)?);
     let since = parameters.time(&SINCE)?.and_then(|since| Time::new(since.max(1)));
     let last = parameters.text(&CURSOR).map(|it| cursor::read(it, true, [true])).transpose()?;
     let ranking = Ranking {

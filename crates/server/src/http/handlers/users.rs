@@ -1,24 +1,20 @@
 //! What a user likes: the other direction of the lists in [`likers`](super::likers).
 
-use axum::extract::State;
-use axum::http::Uri;
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
-use likewise_api::time::At;
-use likewise_api::users::{LikedPost, LikedPostsAnswer, UserAnswer};
+use likewise_api::users::{LikedPostsAnswer, UserAnswer};
 use likewise_state::id::UserId;
-use likewise_state::page::Listed;
 use likewise_state::query::all::{CountOfUser, PageOfScope};
 use likewise_state::scope::Scope;
 
-use crate::api::Api;
-use crate::budgets::visitor::{Visitor, in_turn};
-use crate::http::request::page::{self, LIKED_SINCE, ListOf, ORDER, UNTIL, listed_kind};
+use crate::budgets::visitor::in_turn;
+use crate::http::request::call::Call;
+use crate::http::request::page::{self, LIKED_SINCE, ListOf, ORDER, UNTIL};
 use crate::http::request::parameter::{CURSOR, KINDS, LIMIT, PREFIX, USER, parameters};
 use crate::http::request::parameters::Parameters;
 use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
-use crate::http::response::{json, non_default};
+use crate::http::response::{json, list, non_default};
 
 parameters!(ToCount: USER, KINDS, PREFIX);
 parameters!(ToList: USER, LIMIT.about("Posts per page, 100 by default"), CURSOR, KINDS, PREFIX, ORDER, LIKED_SINCE, UNTIL);
@@ -29,18 +25,14 @@ parameters!(ToList: USER, LIMIT.about("Posts per page, 100 by default"), CURSOR,
     params(ToCount),
     responses((status = 200, description = "The count", body = UserAnswer<'static>)),
 )]
-pub(crate) async fn read(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-) -> Result<Response, ApiError> {
-    let parameters = ToCount::parse(&uri)?;
+pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, visitor, uri, .. } = call;
+    let parameters = ToCount::parse(uri)?;
     let user = parameters.user()?;
-    let scope = scope(&parameters, &requester, user)?;
+    let scope = scope(&parameters, requester, user)?;
     let query = CountOfUser(user, scope);
     let read = async { api.node.read_all(&query).await.map_err(ApiError::from) };
-    let (likes, erased) = in_turn(visitor.as_ref(), read).await?;
+    let (likes, erased) = in_turn(visitor, read).await?;
     // With shards, this node may not have heard of the erasure yet.
     let on_disk = erased.then(|| !api.node.state().is_erased(user) || api.node.has_on_disk(user));
     Ok(json(&UserAnswer {
@@ -61,23 +53,17 @@ pub(crate) async fn read(
     params(ToList),
     responses((status = 200, description = "A page of posts", body = LikedPostsAnswer)),
 )]
-pub(crate) async fn likes(
-    State(api): State<Api>,
-    requester: Requester,
-    visitor: Option<Visitor>,
-    uri: Uri,
-) -> Result<Response, ApiError> {
-    let parameters = ToList::parse(&uri)?;
+pub(crate) async fn likes(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, requester, visitor, uri, .. } = call;
+    let parameters = ToList::parse(uri)?;
     let user = parameters.user()?;
-    let scope = scope(&parameters, &requester, user)?;
+    let scope = scope(&parameters, requester, user)?;
     let page = parameters.page(ListOf::User, scope.kinds)?;
     let query = PageOfScope { scope, user: Some(user), page };
     let read = async { api.node.read_all(&query).await.map_err(ApiError::from) };
-    let mut likes = in_turn(visitor.as_ref(), read).await?;
+    let mut likes = in_turn(visitor, read).await?;
     let next = page::cut(&mut likes, &query.page);
-    let like =
-        |Listed { post, kind, at, .. }| LikedPost { post, kind: listed_kind(kind), at: at.map(At) };
-    Ok(json(&LikedPostsAnswer { likes: likes.into_iter().map(like).collect(), next }))
+    Ok(list::likes(&likes, next.as_deref()).into_response())
 }
 
 /// What to read of a user, if the requester may.

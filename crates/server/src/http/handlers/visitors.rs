@@ -1,14 +1,12 @@
 //! `POST /v1/visitors`: a user id and a token for a visitor without an account.
 
-use axum::extract::{Request, State};
 use axum::response::Response;
 use likewise_access::anonymous::NewVisitor;
 use likewise_api::problem::ProblemDocument;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::api::Api;
-use crate::http::middleware::client_address::client_key;
+use crate::http::request::call::Call;
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
@@ -26,10 +24,11 @@ use crate::http::response::json;
         (status = 429, description = "The client's address has created too many visitors (`over-budget`)", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
     ),
 )]
-pub(crate) async fn create(State(api): State<Api>, request: Request) -> Result<Response, ApiError> {
-    Parameters::parse(request.uri(), &[])?;
+pub(crate) async fn create(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, client, uri, .. } = call;
+    Parameters::parse(uri, &[])?;
     let secrets = api.access.anonymous_secrets().ok_or(ApiError::NoAnonymous)?;
-    api.budgets.visitor_at(client_key(&request)).take_anonymous_id()?;
+    api.budgets.visitor_at(client).take_anonymous_id()?;
     let NewVisitor { user, token } =
         secrets.new_visitor().expect("the system had random numbers when the node started");
     Ok(json(&VisitorAnswer { user, token }))

@@ -4,13 +4,8 @@
 //! request ──> token ──> caller ──> required permission ──> handler: asks its `Requester`
 //!               └─> 401                  └─> 403                └─> 403
 //! ```
-//!
-//! Without access control this middleware is not installed, so it costs nothing.
 
-use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue};
-use axum::middleware::Next;
-use axum::response::Response;
 use likewise_access::denial::Denial;
 use likewise_access::permission::{Caller, Permission, RequiredPermission};
 
@@ -18,42 +13,27 @@ use crate::api::Api;
 use crate::http::middleware::bearer;
 use crate::http::response::error::ApiError;
 
-/// Checks the requests to one method of a route.
-#[derive(Clone)]
-pub(crate) struct PermissionCheck {
-    api: Api,
+/// Returns the caller of a request that has the required permission. `None` on a node without access control.
+pub(crate) async fn authorize(
+    api: &Api,
     required: RequiredPermission,
-}
-
-impl PermissionCheck {
-    /// `None` if the method is public.
-    pub(crate) fn new(api: &Api, required: RequiredPermission) -> Option<Self> {
-        let is_open = api.access.is_open() || required == RequiredPermission::Public;
-        (!is_open).then(|| Self { api: api.clone(), required })
+    headers: &HeaderMap,
+) -> Result<Option<Caller>, ApiError> {
+    if api.access.is_open() {
+        return Ok(None);
     }
-
-    /// Passes a permitted request on, with its [`Caller`] as an extension.
-    pub(crate) async fn run(
-        State(check): State<Self>,
-        mut request: Request,
-        next: Next,
-    ) -> Result<Response, ApiError> {
-        let caller =
-            check.authorize(request.headers()).await.map_err(|denial| check.api.denied(denial))?;
-        request.extensions_mut().insert(caller);
-        Ok(next.run(request).await)
+    if required == RequiredPermission::Public {
+        return Ok(Some(Caller::Public));
     }
-
-    async fn authorize(&self, headers: &HeaderMap) -> Result<Caller, Denial> {
-        let access = &self.api.access;
-        let caller = match bearer::token(headers) {
-            // An invalid token is never treated as no token: its client must learn that it needs a new one.
-            Err(Denial::Missing) if access.visitors().public.is_some() => Caller::Public,
-            token => access.wait_for_caller(token?).await?,
-        };
-        require(&caller, self.required)?;
-        Ok(caller)
-    }
+    let caller = match bearer::token(headers) {
+        Ok(token) => api.access.wait_for_caller(token).await,
+        // An invalid token is never treated as no token: its client must learn that it needs a new one.
+        Err(Denial::Missing) if api.access.visitors().public.is_some() => Ok(Caller::Public),
+        Err(denial) => Err(denial),
+    };
+    let caller = caller.map_err(|denial| api.denied(denial))?;
+    require(&caller, required).map_err(|denial| api.denied(denial))?;
+    Ok(Some(caller))
 }
 
 /// Returns an error unless the caller has a permission. Without a token, the remedy is to send one.

@@ -3,15 +3,13 @@
 //! Off by default, because a path contains the ids of posts and users. The query string is left
 //! out: a cursor in it contains a user id too.
 
-use std::time::Instant;
+use std::net::IpAddr;
+use std::time::Duration;
 
 use axum::body::HttpBody;
-use axum::extract::{Request, State};
-use axum::http::{HeaderName, HeaderValue};
-use axum::middleware::Next;
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use axum::response::Response;
-
-use crate::http::middleware::client_address::ClientAddress;
 
 /// The target of the events; `--log likewise::access=warn` turns them off.
 const TARGET: &str = "likewise::access";
@@ -25,35 +23,35 @@ const REQUEST_ID_BYTES_MAX: usize = 128;
 static X_REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 
 /// Logs a request once the head of its response is ready. `node` is the name of the node.
-pub(crate) async fn log(State(node): State<HeaderValue>, request: Request, next: Next) -> Response {
-    let begun = Instant::now();
-    let method = request.method().clone();
-    let uri = request.uri().clone();
-    let client = request.extensions().get::<ClientAddress>().copied();
-    let id = request_id(&request);
-    let mut response = next.run(request).await;
+pub(crate) fn log(
+    node: &HeaderValue,
+    request: &Parts,
+    client: Option<IpAddr>,
+    took: Duration,
+    response: &mut Response,
+) {
+    let id = request_id(&request.headers);
     let shown = |id: &HeaderValue| id.to_str().map(str::to_owned).ok();
     tracing::info!(
         target: TARGET,
-        method = %method,
-        path = shortened(uri.path()),
+        method = %request.method,
+        path = shortened(request.uri.path()),
         status = response.status().as_u16(),
-        microseconds = u64::try_from(begun.elapsed().as_micros()).unwrap_or(u64::MAX),
+        microseconds = u64::try_from(took.as_micros()).unwrap_or(u64::MAX),
         bytes = response.body().size_hint().exact(),
-        client = client.map(|client| tracing::field::display(client.0)),
-        node = shown(&node),
+        client = client.map(tracing::field::display),
+        node = shown(node),
         request_id = id.as_ref().and_then(shown),
         "request"
     );
     if let Some(id) = id {
         response.headers_mut().insert(X_REQUEST_ID.clone(), id);
     }
-    response
 }
 
 /// The `X-Request-ID` that the client or a proxy has set, if it can be logged and returned unchanged.
-fn request_id(request: &Request) -> Option<HeaderValue> {
-    let id = request.headers().get(&X_REQUEST_ID)?;
+fn request_id(headers: &HeaderMap) -> Option<HeaderValue> {
+    let id = headers.get(&X_REQUEST_ID)?;
     let fits = (1..=REQUEST_ID_BYTES_MAX).contains(&id.len());
     (fits && id.as_bytes().iter().all(u8::is_ascii_graphic)).then(|| id.clone())
 }
@@ -70,8 +68,7 @@ mod tests {
     fn only_short_printable_request_ids_are_logged() {
         let id = |id: &str| {
             let value = HeaderValue::from_bytes(id.as_bytes()).unwrap();
-            let request = Request::builder().header(&X_REQUEST_ID, value).body(().into()).unwrap();
-            request_id(&request).is_some()
+            request_id(&HeaderMap::from_iter([(X_REQUEST_ID.clone(), value)])).is_some()
         };
         assert!(id("7f-3") && id(&"x".repeat(128)));
         for other in ["", "a b", "\u{e9}", "a\tb", &"x".repeat(129)] {

@@ -4,11 +4,10 @@
 //! so the client's address is the right-most entry that is not a trusted proxy. Clients can forge
 //! everything to the left of it.
 //!
-//! Requests have a [`ClientAddress`] only if the rate limit, the access log, `--public` or `--anonymous` needs it.
+//! The address is computed only if the rate limit, the access log, `--public` or `--anonymous` needs it.
 
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
-use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName};
 use ipnet::IpNet;
 
@@ -16,17 +15,13 @@ use crate::client_key::ClientKey;
 
 static X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
-/// The address of the client, as a request extension.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct ClientAddress(pub(crate) IpAddr);
-
 /// The proxies whose `X-Forwarded-For` is trusted.
 #[derive(Debug, Default)]
 pub(crate) struct TrustedProxies(pub(crate) Vec<IpNet>);
 
 impl TrustedProxies {
     /// Returns the client's address for a connection from `peer` and these headers.
-    pub(crate) fn client(&self, peer: IpAddr, headers: &HeaderMap) -> ClientAddress {
+    pub(crate) fn client(&self, peer: IpAddr, headers: &HeaderMap) -> IpAddr {
         let mut client = peer.to_canonical();
         let lists = headers.get_all(&X_FORWARDED_FOR).iter().rev();
         let entries = lists.flat_map(|list| list.as_bytes().rsplit(|&byte| byte == b','));
@@ -38,7 +33,7 @@ impl TrustedProxies {
             let Some(address) = address(entry) else { break };
             client = address;
         }
-        ClientAddress(client)
+        client
     }
 
     fn trusts(&self, address: IpAddr) -> bool {
@@ -47,9 +42,8 @@ impl TrustedProxies {
 }
 
 /// The client that a request counts for. Requests without an address count as one client.
-pub(crate) fn client_key(request: &Request) -> ClientKey {
-    let address = request.extensions().get::<ClientAddress>();
-    address.map_or(IpAddr::V6(Ipv6Addr::UNSPECIFIED), |address| address.0).into()
+pub(crate) fn client_key(address: Option<IpAddr>) -> ClientKey {
+    address.unwrap_or(IpAddr::V6(Ipv6Addr::UNSPECIFIED)).into()
 }
 
 /// Parses an address or a network.
@@ -89,7 +83,7 @@ mod tests {
         for list in lists {
             headers.append(&X_FORWARDED_FOR, list.parse().unwrap());
         }
-        proxies.client(peer.parse().unwrap(), &headers).0.to_string()
+        proxies.client(peer.parse().unwrap(), &headers).to_string()
     }
 
     #[test]

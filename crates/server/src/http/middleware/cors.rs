@@ -1,22 +1,20 @@
 //! Cross-origin resource sharing (CORS): which web pages of other origins may call the API.
 //!
-//! Source: the Fetch standard, "HTTP-CORS protocol". [`add_headers`] runs outside of every layer that can
-//! respond, so that pages can read errors too. [`preflight`] runs before access control, because
-//! preflight requests carry no token. Credentials mode is not supported: clients send tokens in a
-//! header.
-
-use std::sync::Arc;
+//! Source: the Fetch standard, "HTTP-CORS protocol". Every response gets the headers, so that pages can read errors too.
+//! Preflight requests are answered before access control, because they carry no token. Credentials mode is not supported:
+//! clients send tokens in a header.
 
 use axum::body::Body;
-use axum::extract::{Request, State};
 use axum::http::header::{
     ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,
     ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE, ACCESS_CONTROL_REQUEST_METHOD, ORIGIN,
     VARY,
 };
-use axum::http::{HeaderValue, Method, StatusCode};
-use axum::middleware::Next;
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::Response;
+
+use crate::http::route::Route;
 
 /// How many seconds a browser may cache a preflight response. Kept short, so that removing an origin takes effect soon.
 const PREFLIGHT_SECONDS: u32 = 600;
@@ -46,64 +44,46 @@ impl CorsOrigins {
             (Self::Listed(_), _) => None,
         }
     }
-}
 
-/// Adds the CORS headers to a response.
-pub(crate) async fn add_headers(
-    State(cors): State<Arc<CorsOrigins>>,
-    request: Request,
-    next: Next,
-) -> Response {
-    let allowed = cors.allowed(request.headers().get(ORIGIN));
-    let mut response = next.run(request).await;
-    let headers = response.headers_mut();
-    if matches!(*cors, CorsOrigins::Listed(_)) {
-        // Caches must not serve the response for one origin to another.
-        headers.append(VARY, HeaderValue::from_static("origin"));
-    }
-    if let Some(allowed) = allowed {
-        headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, allowed);
-        headers.insert(ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static(RESPONSE_HEADERS));
-    }
-    response
-}
-
-/// The preflight response of a route. Cheap to clone.
-#[derive(Clone)]
-pub(crate) struct Preflights {
-    cors: Arc<CorsOrigins>,
-    methods: HeaderValue,
-}
-
-impl Preflights {
-    /// For a route that accepts `methods`.
-    pub(crate) fn new(cors: &Arc<CorsOrigins>, methods: &[Method]) -> Self {
-        let names: Vec<&str> = methods.iter().map(Method::as_str).collect();
-        let methods = HeaderValue::from_str(&names.join(", ")).expect("methods are tokens");
-        Self { cors: cors.clone(), methods }
-    }
-}
-
-/// Answers preflight requests.
-pub(crate) async fn preflight(
-    State(preflights): State<Preflights>,
-    request: Request,
-    next: Next,
-) -> Response {
-    let headers = request.headers();
-    let is_preflight =
-        headers.contains_key(ORIGIN) && headers.contains_key(ACCESS_CONTROL_REQUEST_METHOD);
-    if request.method() != Method::OPTIONS || !is_preflight {
-        return next.run(request).await;
-    }
-    let mut response = Response::new(Body::empty());
-    *response.status_mut() = StatusCode::NO_CONTENT;
-    // Without these headers, the browser blocks the request.
-    if preflights.cors.allowed(headers.get(ORIGIN)).is_some() {
+    /// Adds the CORS headers to the response to a request with these headers.
+    pub(crate) fn add_headers(&self, request: &HeaderMap, response: &mut Response) {
         let headers = response.headers_mut();
-        headers.insert(ACCESS_CONTROL_ALLOW_METHODS, preflights.methods.clone());
-        headers.insert(ACCESS_CONTROL_ALLOW_HEADERS, HeaderValue::from_static(REQUEST_HEADERS));
-        headers.insert(ACCESS_CONTROL_MAX_AGE, HeaderValue::from(PREFLIGHT_SECONDS));
+        if matches!(self, Self::Listed(_)) {
+            // Caches must not serve the response for one origin to another.
+            headers.append(VARY, HeaderValue::from_static("origin"));
+        }
+        if let Some(allowed) = self.allowed(request.get(ORIGIN)) {
+            headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, allowed);
+            headers
+                .insert(ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static(RESPONSE_HEADERS));
+        }
     }
-    response
+
+    /// The response to a preflight request, or `None` for any other request.
+    pub(crate) fn preflight(&self, route: &Route, request: &Parts) -> Option<Response> {
+        let is_preflight = request.method == Method::OPTIONS
+            && request.headers.contains_key(ORIGIN)
+            && request.headers.contains_key(ACCESS_CONTROL_REQUEST_METHOD);
+        if !is_preflight {
+            return None;
+        }
+        let mut response = Response::new(Body::empty());
+        *response.status_mut() = StatusCode::NO_CONTENT;
+        // Without these headers, the browser blocks the request.
+        if self.allowed(request.headers.get(ORIGIN)).is_some() {
+            let headers = response.headers_mut();
+            headers.insert(ACCESS_CONTROL_ALLOW_METHODS, allowed_methods(route));
+            headers.insert(ACCESS_CONTROL_ALLOW_HEADERS, HeaderValue::from_static(REQUEST_HEADERS));
+            headers.insert(ACCESS_CONTROL_MAX_AGE, HeaderValue::from(PREFLIGHT_SECONDS));
+        }
+        Some(response)
+    }
+}
+
+/// An unknown path allows all methods. Otherwise a browser would report a CORS error, and hide the 404.
+fn allowed_methods(route: &Route) -> HeaderValue {
+    let all = [Method::GET, Method::PUT, Method::POST, Method::DELETE];
+    let allowed = all.iter().filter(|method| route.is_unknown() || route.method(method).is_some());
+    let names = Vec::from_iter(allowed.map(Method::as_str));
+    HeaderValue::try_from(names.join(", ")).expect("methods are tokens")
 }

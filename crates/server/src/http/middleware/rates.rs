@@ -9,22 +9,16 @@
 //! again. If none is left, `t` is the time until the next request is allowed, like `Retry-After`.
 
 use std::num::NonZeroU32;
-use std::sync::Arc;
 use std::time::Duration;
 
-use axum::extract::{Request, State};
-use axum::http::{HeaderName, HeaderValue};
-use axum::middleware::Next;
-use axum::response::{IntoResponse, Response};
+use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use governor::clock::{Clock, DefaultClock};
 use governor::middleware::StateInformationMiddleware;
 use governor::state::keyed::HashMapStateStore;
 use governor::{Quota, RateLimiter};
 use parking_lot::RwLock;
-use prometheus_client::metrics::counter::Counter;
 
 use crate::client_key::ClientKey;
-use crate::http::middleware::client_address::client_key;
 use crate::http::response::error::ApiError;
 use crate::timestamp::seconds;
 
@@ -49,11 +43,8 @@ pub struct Rate {
 type Buckets<C> =
     RateLimiter<ClientKey, HashMapStateStore<ClientKey>, C, StateInformationMiddleware>;
 
-/// The buckets of all clients. Cheap to clone.
-#[derive(Clone)]
-pub(crate) struct Rates<C: Clock = DefaultClock>(Arc<Shared<C>>);
-
-struct Shared<C: Clock> {
+/// The buckets of all clients.
+pub(crate) struct Rates<C: Clock = DefaultClock> {
     quota: Quota,
     clock: C,
     buckets: RwLock<Buckets<C>>,
@@ -63,7 +54,7 @@ struct Shared<C: Clock> {
 
 /// Whether a request is within the limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Verdict {
+pub(crate) enum Verdict {
     /// `remaining` more requests are allowed now. The bucket is full again after `full_in`.
     Allowed { remaining: u32, full_in: Duration },
     /// The next request is allowed after `next_in`.
@@ -83,19 +74,19 @@ impl<C: Clock + Clone> Rates<C> {
         let quota = Quota::per_second(number(rate.per_second)).allow_burst(number(rate.burst));
         let window = rate.burst.div_ceil(rate.per_second);
         let policy = format!("\"client\";q={};w={window}", rate.burst);
-        Self(Arc::new(Shared {
+        Self {
             buckets: RwLock::new(buckets(quota, clock.clone())),
             policy: HeaderValue::from_str(&policy).expect("the text is printable ASCII"),
             quota,
             clock,
             clients_max,
-        }))
+        }
     }
 
-    fn check(&self, client: ClientKey) -> Verdict {
-        let shared = &*self.0;
-        let buckets = shared.buckets.read();
-        if buckets.len() >= shared.clients_max {
+    /// Counts a request, unless the client is over the limit.
+    pub(crate) fn check(&self, client: ClientKey) -> Verdict {
+        let buckets = self.buckets.read();
+        if buckets.len() >= self.clients_max {
             drop(buckets);
             self.make_room();
             return self.check(client);
@@ -103,25 +94,30 @@ impl<C: Clock + Clone> Rates<C> {
         match buckets.check_key(&client) {
             Ok(state) => {
                 let remaining = state.remaining_burst_capacity();
-                let used = shared.quota.burst_size().get() - remaining;
-                Verdict::Allowed { remaining, full_in: shared.quota.replenish_interval() * used }
+                let used = self.quota.burst_size().get() - remaining;
+                Verdict::Allowed { remaining, full_in: self.quota.replenish_interval() * used }
             }
-            Err(until) => Verdict::Limited { next_in: until.wait_time_from(shared.clock.now()) },
+            Err(until) => Verdict::Limited { next_in: until.wait_time_from(self.clock.now()) },
         }
     }
 
+    /// Tells the client about the limit, and about what is left of it.
+    pub(crate) fn add_headers(&self, verdict: Verdict, headers: &mut HeaderMap) {
+        headers.insert(RATE_LIMIT_POLICY.clone(), self.policy.clone());
+        headers.insert(RATE_LIMIT.clone(), verdict.header());
+    }
+
     fn make_room(&self) {
-        let shared = &*self.0;
-        let mut buckets = shared.buckets.write();
-        if buckets.len() < shared.clients_max {
+        let mut buckets = self.buckets.write();
+        if buckets.len() < self.clients_max {
             // Another thread has made room.
             return;
         }
         buckets.retain_recent();
-        if buckets.len() > shared.clients_max / 2 {
-            *buckets = self::buckets(shared.quota, shared.clock.clone());
+        if buckets.len() > self.clients_max / 2 {
+            *buckets = self::buckets(self.quota, self.clock.clone());
             tracing::warn!(
-                clients = shared.clients_max,
+                clients = self.clients_max,
                 "too many clients for the rate limit; all buckets were reset"
             );
         }
@@ -132,27 +128,15 @@ fn buckets<C: Clock>(quota: Quota, clock: C) -> Buckets<C> {
     RateLimiter::new(quota, HashMapStateStore::default(), clock)
 }
 
-/// Passes a request on or responds with 429, and adds the rate limit headers either way. `limited` counts the 429s.
-pub(crate) async fn limit(
-    State((rates, limited)): State<(Rates, Counter)>,
-    request: Request,
-    next: Next,
-) -> Response {
-    let verdict = rates.check(client_key(&request));
-    let mut response = match verdict {
-        Verdict::Allowed { .. } => next.run(request).await,
-        Verdict::Limited { next_in } => {
-            limited.inc();
-            ApiError::RateLimited { seconds: seconds(next_in) }.into_response()
-        }
-    };
-    let headers = response.headers_mut();
-    headers.insert(RATE_LIMIT_POLICY.clone(), rates.0.policy.clone());
-    headers.insert(RATE_LIMIT.clone(), verdict.header());
-    response
-}
-
 impl Verdict {
+    /// The error for a request that is over the limit.
+    pub(crate) fn refusal(self) -> Option<ApiError> {
+        match self {
+            Self::Allowed { .. } => None,
+            Self::Limited { next_in } => Some(ApiError::RateLimited { seconds: seconds(next_in) }),
+        }
+    }
+
     fn header(self) -> HeaderValue {
         let (remaining, time) = match self {
             Self::Allowed { remaining, full_in } => (remaining, full_in),

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use axum::body::Body;
-use axum::extract::{FromRequest, Request};
 use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderMap, Method};
 use bytes::Bytes;
@@ -19,12 +18,13 @@ use crate::api::Api;
 use crate::budgets::pool::{Lease, Resource, SMALL_BYTES_MAX};
 use crate::budgets::visitor::{REQUEST_WORK, Visitor};
 use crate::http::limits::{BULK_BYTES_MAX, JSON_BYTES_MAX};
+use crate::http::request::call::Call;
 use crate::http::request::pace::Pace;
 use crate::http::response::error::ApiError;
 
 /// Reads the whole body, up to [`JSON_BYTES_MAX`] bytes. They count towards the budget of bytes until they are dropped.
 pub(crate) async fn read(
-    mut body: Body,
+    body: &mut Body,
     api: &Api,
     visitor: Option<&Visitor>,
 ) -> Result<Bytes, ApiError> {
@@ -74,15 +74,15 @@ async fn reserve(
 }
 
 /// The body of a bulk request, which is read piece by piece.
-pub(crate) struct BulkBody {
-    body: Body,
+pub(crate) struct BulkBody<'a> {
+    body: &'a mut Body,
     pace: Pace,
     /// The bytes that have arrived.
     pub(crate) bytes: u64,
 }
 
-impl BulkBody {
-    pub(crate) const fn new(body: Body, pace_time: Duration) -> Self {
+impl<'a> BulkBody<'a> {
+    pub(crate) const fn new(body: &'a mut Body, pace_time: Duration) -> Self {
         Self { body, pace: Pace::new(pace_time), bytes: 0 }
     }
 
@@ -98,22 +98,16 @@ impl BulkBody {
     }
 }
 
-/// Refuses options in the body of a write. Ignoring `{"kind":"down"}` would write another like than the client
-/// meant. Other bodies pass, because some clients always send one.
-pub(crate) struct NoBody;
-
-impl FromRequest<Api> for NoBody {
-    type Rejection = ApiError;
-
-    async fn from_request(request: Request, api: &Api) -> Result<Self, ApiError> {
-        if request.body().is_end_stream() {
-            return Ok(Self);
+impl Call<'_> {
+    /// Refuses options in the body of a write. Ignoring `{"kind":"down"}` would write another like than the client
+    /// meant. Other bodies pass, because some clients always send one.
+    pub(crate) async fn check_no_body(&mut self) -> Result<(), ApiError> {
+        if self.body.is_end_stream() {
+            return Ok(());
         }
-        let visitor: Option<Visitor> = request.extensions().get().cloned();
-        let is_put = request.method() == Method::PUT;
         // Boxed, so that the futures of requests without a body stay small.
-        let body = Box::pin(read(request.into_body(), api, visitor.as_ref())).await?;
-        let Some(option) = ignored_option(&body, is_put) else { return Ok(Self) };
+        let body = Box::pin(read(self.body, self.api, self.visitor)).await?;
+        let Some(option) = ignored_option(&body, self.method == Method::PUT) else { return Ok(()) };
         Err(ApiError::Body(format!(
             "this route reads no body, and would ignore {option:?}; use PUT to like and DELETE to unlike, with options \
              as query parameters, such as ?kind=down"

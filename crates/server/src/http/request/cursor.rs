@@ -4,17 +4,18 @@
 //! needs no escaping in URLs and shells. A number that sorts the list comes first, and dots separate the ids that differ
 //! from item to item: `69a3f5c4-616e6e.2b31` has a time, a user and a kind.
 
-use std::fmt::Write as _;
-
 use crate::http::request::parameter::CURSOR;
 use crate::http::response::error::ApiError;
 
 /// The cursor for the page after an item. Empty ids are left out.
 pub(crate) fn write(number: Option<u64>, ids: &[&str]) -> String {
     let mut text = number.map(|number| format!("{number:x}-")).unwrap_or_default();
+    text.reserve(ids.iter().map(|id| 2 * id.len() + 1).sum());
     for (index, id) in ids.iter().filter(|id| !id.is_empty()).enumerate() {
         text.extend((index > 0).then_some('.'));
-        id.bytes().for_each(|byte| write!(text, "{byte:02x}").expect("a string takes any text"));
+        for digit in id.bytes().flat_map(|byte| [byte >> 4, byte & 15]) {
+            text.push(char::from(b"0123456789abcdef"[usize::from(digit)]));
+        }
     }
     text
 }

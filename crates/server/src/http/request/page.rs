@@ -1,6 +1,7 @@
 //! The parameters of a list of likes: its order, its times, and the page.
 
 use likewise_state::id::Kinds;
+use likewise_state::like_list::LikeList;
 use likewise_state::page::{Listed, Order, Page};
 use likewise_state::value::Time;
 
@@ -58,14 +59,12 @@ impl<const N: usize> Parameters<'_, N> {
 }
 
 /// Cuts the likes of a [page](Parameters::page) to what the client wants. Returns the cursor for the next page, if there is one.
-pub(crate) fn cut(likes: &mut Vec<Listed>, page: &Page) -> Option<String> {
-    cursor::cut(likes, page.limit - 1, |Listed { post, user, kind, at }| {
-        let seconds = at.map_or(0, Time::seconds).into();
-        cursor::write((page.order != Order::ById).then_some(seconds), &[post, user, kind])
-    })
-}
-
-/// The kind of a like in a list of several kinds.
-pub(crate) fn listed_kind(kind: String) -> Option<String> {
-    (!kind.is_empty()).then_some(kind)
+pub(crate) fn cut(list: &mut LikeList, page: &Page) -> Option<String> {
+    if list.len() < page.limit {
+        return None;
+    }
+    list.truncate(page.limit - 1);
+    let Listed { post, user, kind, at } = list.likes().next_back()?;
+    let seconds = at.map_or(0, Time::seconds).into();
+    Some(cursor::write((page.order != Order::ById).then_some(seconds), &[post, user, kind]))
 }

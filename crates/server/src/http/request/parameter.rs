@@ -28,7 +28,7 @@ macro_rules! parameters {
 
             impl $name {
                 #[allow(dead_code, reason = "pages leave their query string to their scripts")]
-                fn parse(uri: &Uri) -> Result<Parsed<'_>, response::error::ApiError> {
+                fn parse(uri: &axum::http::Uri) -> Result<Parsed<'_>, response::error::ApiError> {
                     Parsed::parse(uri, &DECLARED)
                 }
             }

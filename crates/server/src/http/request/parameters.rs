@@ -29,7 +29,10 @@ impl Parameter {
         if !raw.contains('%') {
             return Ok(Some(Cow::Borrowed(raw)));
         }
-        let decoded = percent_decode_str(raw).decode_utf8().map(Some);
+        // The library's own decoding grows its buffer several times.
+        let mut bytes = Vec::with_capacity(raw.len());
+        bytes.extend(percent_decode_str(raw));
+        let decoded = String::from_utf8(bytes).map(|id| Some(id.into()));
         decoded.map_err(|_| ApiError::IdEncoding { field: self.name, value: raw.to_owned() })
     }
 

@@ -3,8 +3,6 @@
 //! A handler gets the kind of a request only together with its [`Disclosure`], from [`Requester::read`], or for a write
 //! from [`Requester::permit`]. So no route can skip `--public`, `--private-kinds` or `--kinds`.
 
-use axum::extract::FromRequestParts;
-use axum::http::request::Parts;
 use likewise_access::denial::Denial;
 use likewise_access::permission::{Caller, RequiredPermission};
 use likewise_access::visitors::Disclosure;
@@ -25,6 +23,11 @@ pub(crate) struct Requester {
 }
 
 impl Requester {
+    /// `caller` is what [`authorize`](crate::http::middleware::access::authorize) has returned.
+    pub(crate) fn new(api: &Api, caller: Option<Caller>) -> Self {
+        Self { api: api.clone(), caller }
+    }
+
     /// Returns the kinds to read, in their listed spelling, if the caller may learn this much about them.
     pub(crate) fn read<'a>(
         &'a self,
@@ -92,18 +95,5 @@ impl Requester {
             return Err(self.api.denied(Denial::User { user: user.to_owned() }));
         }
         Ok(())
-    }
-}
-
-impl FromRequestParts<Api> for Requester {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, ApiError> {
-        if api.access.is_open() {
-            return Ok(Self { api: api.clone(), caller: None });
-        }
-        // The permission check inserts the caller. Without it, the request must fail.
-        let caller = parts.extensions.remove().ok_or_else(|| api.denied(Denial::Missing))?;
-        Ok(Self { api: api.clone(), caller: Some(caller) })
     }
 }

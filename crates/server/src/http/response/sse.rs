@@ -6,7 +6,7 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use axum::body::Body;
-use axum::extract::Request;
+use axum::http::HeaderMap;
 use axum::http::header::RETRY_AFTER;
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::Response;
@@ -87,8 +87,8 @@ impl EventSender {
 }
 
 /// Whether the client of a stream is an `EventSource`, as in browsers.
-pub(crate) fn is_event_source(request: &Request) -> bool {
-    prefers(request.headers(), EVENT_STREAM, "*/*")
+pub(crate) fn is_event_source(headers: &HeaderMap) -> bool {
+    prefers(headers, EVENT_STREAM, "*/*")
 }
 
 /// Replaces an error that asks for a retry by an empty stream that does. An `EventSource` never tries again after an

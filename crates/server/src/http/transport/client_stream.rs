@@ -2,7 +2,7 @@
 //!
 //! **A connection may be idle for longer than a request head may take.** Load balancers keep connections open, often for
 //! 60 s. If the node closed one of them first, the balancer's next request would fail with a 502. hyper has one timer,
-//! which starts when it begins to wait for a head. [`HeadTimer`] counts from the first byte of the head instead. A new
+//! which starts when it begins to wait for a head. [`Progress::until_overdue`] counts from the first byte of the head instead. A new
 //! connection has no such extra time, so that clients that never send anything don't use up all connections.
 //!
 //! **A client may close its side after the request** (`nc -N` does), and still gets the response. hyper would take the
@@ -14,7 +14,6 @@ use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker, ready};
-use std::time::{Duration, Instant};
 
 use axum::body::{Body, HttpBody};
 use axum::http::header::CONTENT_TYPE;
@@ -22,19 +21,20 @@ use axum::response::Response;
 use bytes::Bytes;
 use hyper::Request;
 use hyper::body::{Frame, Incoming, SizeHint};
-use hyper::rt::{Sleep, Timer};
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::time::{Instant, sleep_until};
 
 use crate::http::response::sse::EVENT_STREAM;
 use crate::limits::ServeLimits;
 
 /// What a connection is doing.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub(crate) struct Progress(Arc<Mutex<State>>);
 
-#[derive(Default)]
 struct State {
+    /// When the last response was sent, or else when the connection began.
+    idle_since: Instant,
     /// When data arrived first since the last response.
     first_byte: Option<Instant>,
     phase: Phase,
@@ -44,25 +44,67 @@ struct State {
     reader: Option<Waker>,
 }
 
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum Phase {
     /// A request is expected.
-    #[default]
     Idle,
     /// The handler has not read the whole request.
     Receiving,
     /// The response is not complete.
     Responding,
+    /// The response is an event stream.
+    Streaming,
     /// hyper has the complete response, and may not have sent all of it.
     Flushing,
 }
 
+impl State {
+    fn idle(is_used: bool) -> Self {
+        Self {
+            idle_since: Instant::now(),
+            first_byte: None,
+            phase: Phase::Idle,
+            is_used,
+            reader: None,
+        }
+    }
+
+    /// When the head of the next request must be complete, if the connection waits for one.
+    fn deadline(&self, limits: &ServeLimits) -> Option<Instant> {
+        let deadline = match self.first_byte {
+            Some(first_byte) => first_byte + limits.head_time,
+            None if self.is_used => self.idle_since + limits.idle_time,
+            None => self.idle_since + limits.head_time,
+        };
+        (self.phase == Phase::Idle).then_some(deadline)
+    }
+}
+
 impl Progress {
+    pub(crate) fn new() -> Self {
+        Self(Arc::new(Mutex::new(State::idle(false))))
+    }
+
+    /// Waits until the connection has been idle for too long, or the head of a request takes too long.
+    ///
+    /// A timer for each request would cost more than a look now and then. No new deadline can pass between two looks.
+    pub(crate) async fn until_overdue(&self, limits: &ServeLimits) {
+        loop {
+            let now = Instant::now();
+            let next_look = now + limits.head_time.min(limits.idle_time);
+            let deadline = self.0.lock().deadline(limits).unwrap_or(next_look);
+            if deadline <= now {
+                return;
+            }
+            sleep_until(deadline.min(next_look)).await;
+        }
+    }
+
     /// Notes when the body of a request has arrived.
     pub(crate) fn of_request(&self, request: Request<Incoming>) -> Request<Body> {
         if request.body().is_end_stream() {
             self.0.lock().phase = Phase::Responding;
-            return request.map(Body::new);
+            return request.map(|_| Body::empty());
         }
         self.0.lock().phase = Phase::Receiving;
         request.map(|body| Body::new(Observed { body, progress: self.clone(), is_request: true }))
@@ -73,10 +115,9 @@ impl Progress {
         let is_endless = response.headers().get(CONTENT_TYPE).is_some_and(|it| it == EVENT_STREAM);
         if is_endless {
             self.finish();
-            return response;
-        }
-        // hyper takes a body of known length as a whole.
-        if response.body().size_hint().exact().is_some() {
+            self.0.lock().phase = Phase::Streaming;
+        } else if response.body().size_hint().exact().is_some() {
+            // hyper takes a body of known length as a whole.
             self.0.lock().phase = Phase::Flushing;
             return response;
         }
@@ -84,8 +125,7 @@ impl Progress {
     }
 
     fn finish(&self) {
-        let used = State { is_used: true, ..State::default() };
-        let reader = std::mem::replace(&mut *self.0.lock(), used).reader;
+        let reader = std::mem::replace(&mut *self.0.lock(), State::idle(true)).reader;
         reader.into_iter().for_each(Waker::wake);
     }
 }
@@ -158,7 +198,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for ClientStream<S> {
         let mut state = self.progress.0.lock();
         if buffer.filled().len() > before {
             state.first_byte.get_or_insert_with(Instant::now);
-        } else if state.phase != Phase::Idle {
+        } else if !matches!(state.phase, Phase::Idle | Phase::Streaming) {
             if state.phase == Phase::Receiving && state.reader.is_none() {
                 // Polls the handler once more: what it still needs may have arrived just before the end.
                 context.waker().wake_by_ref();
@@ -201,56 +241,5 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for ClientStream<S> {
 
     fn is_write_vectored(&self) -> bool {
         self.stream.is_write_vectored()
-    }
-}
-
-/// The timer for the head of a request, in place of hyper's deadline.
-pub(crate) struct HeadTimer {
-    progress: Progress,
-    idle_time: Duration,
-    head_time: Duration,
-}
-
-impl HeadTimer {
-    pub(crate) const fn new(limits: &ServeLimits, progress: Progress) -> Self {
-        Self { progress, idle_time: limits.idle_time, head_time: limits.head_time }
-    }
-}
-
-impl Timer for HeadTimer {
-    fn sleep(&self, _duration: Duration) -> Pin<Box<dyn Sleep>> {
-        let is_used = self.progress.0.lock().is_used;
-        let time = if is_used { self.idle_time } else { self.head_time };
-        let sleep = Box::pin(tokio::time::sleep(time));
-        let (progress, head_time) = (self.progress.clone(), self.head_time);
-        Box::pin(HeadSleep { sleep, progress, head_time, is_in_head: false })
-    }
-
-    fn sleep_until(&self, _deadline: Instant) -> Pin<Box<dyn Sleep>> {
-        self.sleep(Duration::ZERO)
-    }
-}
-
-/// Ends when the connection has been idle for too long, or the head takes too long.
-struct HeadSleep {
-    sleep: Pin<Box<tokio::time::Sleep>>,
-    progress: Progress,
-    head_time: Duration,
-    is_in_head: bool,
-}
-
-impl Sleep for HeadSleep {}
-
-impl Future for HeadSleep {
-    type Output = ();
-
-    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
-        let first_byte = self.progress.0.lock().first_byte;
-        if let Some(first_byte) = first_byte.filter(|_| !self.is_in_head) {
-            let deadline = first_byte + self.head_time;
-            self.is_in_head = true;
-            self.sleep.as_mut().reset(deadline.into());
-        }
-        self.sleep.as_mut().poll(context)
     }
 }

@@ -11,22 +11,22 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use axum::Router;
+use axum::body::Body;
 use axum::http::Request;
+use axum::response::Response;
 use bytes::Bytes;
 use h2::server::{Builder, SendResponse};
 use h2::{Ping, PingPong, RecvStream};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::watch;
 use tokio_util::io::{InspectReader, InspectWriter};
-use tower::Service;
 
-use crate::api::Api;
 use crate::http::limits::HEAD_BYTES_MAX;
 use crate::http::transport::http2::activity::Activity;
 use crate::http::transport::http2::read_quota::ReadQuota;
 use crate::http::transport::http2::request_body::RequestBodies;
-use crate::http::transport::{Arrival, serve_until_close, until_close, with_write_timeout};
+use crate::http::transport::{serve_until_close, until_close, with_write_timeout};
+use crate::limits::ServeLimits;
 
 mod activity;
 mod request_body;
@@ -56,25 +56,24 @@ const PONG_TIME: Duration = Duration::from_secs(20);
 const CLOSE_TIME: Duration = Duration::from_secs(5);
 
 /// Serves one connection until it ends, is idle for too long, or until `stopped` and the requests in flight are finished.
-pub(crate) async fn serve(
+pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
     stream: impl AsyncRead + AsyncWrite,
-    arrival: Arrival,
-    router: Router,
-    api: Api,
+    age_max: Option<Duration>,
+    answer: impl Fn(Request<Body>) -> F + Unpin,
+    limits: &ServeLimits,
     stopped: watch::Receiver<()>,
 ) {
-    let (api, activity) = (&api, &Activity::new());
-    let age_max = arrival.age_max;
+    let activity = &Activity::new();
     let should_close = |mut stopped: watch::Receiver<()>| async move {
         tokio::select! {
             () = until_close(age_max, &mut stopped) => {}
-            () = activity.idle(api.limits.head_time, api.limits.idle_time) => {}
+            () = activity.idle(limits.head_time, limits.idle_time) => {}
             () = activity.crowded() => {}
         }
     };
     let is_overdue = || activity.idle(CLOSE_TIME, CLOSE_TIME);
     let quota = ReadQuota::new();
-    let stream = quota.limit(with_write_timeout(stream, api.limits.stall_time));
+    let stream = quota.limit(with_write_timeout(stream, limits.stall_time));
     let stream = InspectReader::new(stream, |_: &[u8]| activity.received());
     let stream = InspectWriter::new(stream, |bytes: &[u8]| activity.sent(bytes.len()));
     let handshake = Builder::new()
@@ -100,7 +99,8 @@ pub(crate) async fn serve(
     };
     let pings = frames.ping_pong().expect("this is the first call");
     let bodies = RequestBodies::default();
-    let connection = Connection { frames, quota, bodies, activity, arrival, router, api };
+    let connection =
+        Connection { frames, quota, bodies, activity, answer, stall_time: limits.stall_time };
     let shutdown = Connection::graceful_shutdown;
     tokio::select! {
         () = serve_until_close(connection, shutdown, should_close(stopped), is_overdue()) => {}
@@ -125,26 +125,28 @@ async fn until_gone(mut pings: PingPong, activity: &Activity) {
 }
 
 /// Exchanges frames with the client, and starts a task for each request.
-struct Connection<'a, S> {
+struct Connection<'a, S, A> {
     frames: h2::server::Connection<S, Bytes>,
     quota: ReadQuota,
     bodies: RequestBodies,
     activity: &'a Arc<Activity>,
-    arrival: Arrival,
-    router: Router,
-    api: &'a Api,
+    answer: A,
+    stall_time: Duration,
 }
 
-impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
+impl<S, A, F> Connection<'_, S, A>
+where
+    S: AsyncRead + AsyncWrite + Unpin,
+    A: Fn(Request<Body>) -> F + Unpin,
+    F: Future<Output = Response> + Send + 'static,
+{
     fn graceful_shutdown(mut self: Pin<&mut Self>) {
         self.frames.graceful_shutdown();
     }
 
     fn start(&mut self, request: Request<RecvStream>, to: SendResponse<Bytes>) {
-        let mut request = self.bodies.add(request);
-        self.arrival.note_client(&mut request);
-        let (open, stall_time) = (self.activity.open(), self.api.limits.stall_time);
-        let answer = self.router.call(request);
+        let answer = (self.answer)(self.bodies.add(request));
+        let (open, stall_time) = (self.activity.open(), self.stall_time);
         tokio::spawn(async move {
             if let Err(error) = response::send(answer, to, open, stall_time).await {
                 tracing::debug!(%error, "the response ended early");
@@ -153,7 +155,12 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
     }
 }
 
-impl<S: AsyncRead + AsyncWrite + Unpin> Future for Connection<'_, S> {
+impl<S, A, F> Future for Connection<'_, S, A>
+where
+    S: AsyncRead + AsyncWrite + Unpin,
+    A: Fn(Request<Body>) -> F + Unpin,
+    F: Future<Output = Response> + Send + 'static,
+{
     type Output = Result<(), h2::Error>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {

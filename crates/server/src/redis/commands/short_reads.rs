@@ -18,10 +18,13 @@ use crate::redis::protocol::reply::Replies;
 use crate::redis::protocol::request::Arguments;
 use crate::redis::session::{CommandError, Next, Session};
 
+/// Stands for the user of a count, so that counts can be prefetched like the other reads.
+const NO_USER: &str = "-";
+
 /// The reads whose replies are not written yet, in the order of the commands.
 #[derive(Default)]
 pub(crate) struct PendingReads {
-    /// Each with its post and its user in `ids`. A count has its post for both.
+    /// Each with its post and its user in `ids`. A count has [`NO_USER`].
     commands: Vec<(Run, [Range<usize>; 2])>,
     ids: String,
     begun: VecDeque<ShortRead>,
@@ -81,7 +84,7 @@ impl Session {
             Run::Sismember | Run::Zscore => {
                 like(arguments).map(|it| (it.post, it.user.as_str()))?
             }
-            _ => post(arguments.at(1)).map(|post| (post, post.as_str()))?,
+            _ => post(arguments.at(1)).map(|post| (post, NO_USER))?,
         };
         self.reads.push(run, post.as_str(), user);
         if self.reads.commands.len() == PENDING_READS_MAX {

@@ -60,18 +60,18 @@ fn buckets_are_bounded_and_full_ones_are_dropped_first() {
         assert!(is_allowed(&rates, &format!("192.0.2.{other}")));
     }
     clock.advance(Duration::from_millis(250));
-    assert_eq!(rates.0.buckets.read().len(), 7);
+    assert_eq!(rates.buckets.read().len(), 7);
     // Two more clients: this drops the buckets that are full again and keeps the empty one.
     empty("192.0.2.1");
     for other in 8..10 {
         assert!(is_allowed(&rates, &format!("192.0.2.{other}")));
     }
-    assert!(rates.0.buckets.read().len() <= 3);
+    assert!(rates.buckets.read().len() <= 3);
     assert!(!is_allowed(&rates, "192.0.2.1"));
     // A flood of clients whose buckets are not full: all buckets are reset, and the limit holds.
     for other in 0..100 {
         assert!(is_allowed(&rates, &format!("198.51.100.{other}")));
-        assert!(rates.0.buckets.read().len() <= 8);
+        assert!(rates.buckets.read().len() <= 8);
     }
     assert!(is_allowed(&rates, "192.0.2.1"));
 }
@@ -80,7 +80,7 @@ fn buckets_are_bounded_and_full_ones_are_dropped_first() {
 fn headers_round_up_to_whole_seconds() {
     let slow = Rate { per_second: 2, burst: 5 };
     let rates = Rates::with_clock(slow, FakeRelativeClock::default(), CLIENTS_MAX);
-    assert_eq!(rates.0.policy, "\"client\";q=5;w=3");
+    assert_eq!(rates.policy, "\"client\";q=5;w=3");
     let header = || rates.check(key("192.0.2.1")).header().to_str().unwrap().to_owned();
     let headers: Vec<String> = (0..6).map(|_| header()).collect();
     let expected = ["r=4;t=1", "r=3;t=1", "r=2;t=2", "r=1;t=2", "r=0;t=3", "r=0;t=1"];

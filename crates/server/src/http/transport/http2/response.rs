@@ -3,7 +3,6 @@
 //! A client can pause one response while it still reads the socket and answers pings. Such a response is cancelled after
 //! a time, because it holds memory, and perhaps one of the few slots for exports. The connection stays open.
 
-use std::convert::Infallible;
 use std::future::poll_fn;
 use std::time::Duration;
 
@@ -25,12 +24,12 @@ use crate::http::transport::http2::activity::OpenRequest;
 
 /// Waits for the handler's response and sends it. Drops the handler if the client cancels the request.
 pub(super) async fn send(
-    answer: impl Future<Output = Result<Response, Infallible>>,
+    answer: impl Future<Output = Response>,
     mut to: SendResponse<Bytes>,
     mut request: OpenRequest,
     stall_time: Duration,
 ) -> Result<(), h2::Error> {
-    let Ok(response) = tokio::select! {
+    let response = tokio::select! {
         biased;
         response = answer => response,
         reason = poll_fn(|context| to.poll_reset(context)) => return Err(reason?.into()),

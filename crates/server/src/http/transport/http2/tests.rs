@@ -1,10 +1,6 @@
 //! Flow control, and when HTTP/2 connections are closed. The clock is virtual, and the client only does what a test tells it to.
 
-use std::net::Ipv4Addr;
-
-use axum::body::Body;
 use axum::response::IntoResponse;
-use axum::routing::get;
 use http_body_util::{BodyExt, Channel};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, ReadHalf, WriteHalf};
 use tokio::task::JoinHandle;
@@ -12,7 +8,6 @@ use tokio::task::coop::unconstrained;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::*;
-use crate::fuzz::Service;
 use crate::http::response::sse::EVENT_STREAM;
 
 /// What each client sends first, with an empty SETTINGS frame.
@@ -45,27 +40,28 @@ struct Client {
     sending: WriteHalf<DuplexStream>,
     /// Ends with the connection, whose duration it returns in seconds.
     receiving: JoinHandle<(Vec<Received>, u64)>,
-    service: Service,
     /// Dropping it stops the server.
     stop: Option<watch::Sender<()>>,
 }
 
+async fn answer(request: Request<Body>) -> Response {
+    match request.uri().path() {
+        "/" => "short".into_response(),
+        "/long" => vec![b'x'; LONG].into_response(),
+        "/count" => count_later(request.into_body()).await.into_response(),
+        "/events" => events().into_response(),
+        _ => pending().await,
+    }
+}
+
 impl Client {
     async fn connect(first: &[u8]) -> Self {
-        let router = Router::new()
-            .route("/", get(async || "short"))
-            .route("/long", get(async || vec![b'x'; LONG]))
-            .route("/count", get(count_later))
-            .route("/events", get(events))
-            .route("/endless", get(pending::<()>));
         let (client, server) = tokio::io::duplex(1 << 20);
         let (stop, stopped) = watch::channel(());
-        let arrival = Arrival { address: Ipv4Addr::LOCALHOST.into(), proxies: None, age_max: None };
-        let service = Service::new();
-        tokio::spawn(serve(server, arrival, router, service.api().clone(), stopped));
+        tokio::spawn(async { serve(server, None, answer, &ServeLimits::default(), stopped).await });
         let (receiving, mut sending) = tokio::io::split(client);
         sending.write_all(first).await.unwrap();
-        Self { sending, receiving: tokio::spawn(receive(receiving)), service, stop: Some(stop) }
+        Self { sending, receiving: tokio::spawn(receive(receiving)), stop: Some(stop) }
     }
 
     async fn send(&mut self, kind: u8, flags: u8, stream: u16, payload: &[u8]) {
@@ -105,9 +101,7 @@ impl Client {
     /// Waits until the server closes the connection.
     async fn closed(self) -> (Vec<Received>, u64) {
         let received = timeout(Duration::from_secs(3_600), self.receiving).await;
-        let received = received.expect("the connection stays open").unwrap();
-        self.service.stop();
-        received
+        received.expect("the connection stays open").unwrap()
     }
 }
 
@@ -122,7 +116,7 @@ async fn count_later(mut body: Body) -> String {
 }
 
 /// An event stream that ends with one event after 40 seconds.
-async fn events() -> impl IntoResponse {
+fn events() -> impl IntoResponse {
     let (mut sender, body) = Channel::<Bytes>::new(1);
     tokio::spawn(async move {
         sleep(Duration::from_secs(40)).await;

@@ -1,0 +1,98 @@
+//! The JSON of a page of likes, for the lists of a post, a user and a scope.
+
+use likewise_api::time::At;
+use likewise_state::like_list::LikeList;
+use likewise_state::page::Listed;
+
+use crate::http::response::json_writer::JsonWriter;
+
+/// The bytes of a like apart from its ids: field names, punctuation and a time.
+const LIKE_BYTES: usize = 64;
+
+/// A [`LikersAnswer`](likewise_api::posts::LikersAnswer), which has `likes` only `with_details`.
+pub(crate) fn likers(list: &LikeList, with_details: bool, next: Option<&str>) -> JsonWriter {
+    let mut json = with_room_for(list, 2, next);
+    json.syntax("{\"users\":").array(list.likes(), |json, like| json.text(like.user));
+    if with_details {
+        json.syntax(",\"likes\":").array(list.likes(), |json, like| write_like(json, &like));
+    }
+    finish(json, next)
+}
+
+/// A [`LikedPostsAnswer`](likewise_api::users::LikedPostsAnswer), or a page of the likes of a scope.
+pub(crate) fn likes(list: &LikeList, next: Option<&str>) -> JsonWriter {
+    let mut json = with_room_for(list, 1, next);
+    json.syntax("{\"likes\":").array(list.likes(), |json, like| write_like(json, &like));
+    finish(json, next)
+}
+
+fn with_room_for(list: &LikeList, copies_of_ids: usize, next: Option<&str>) -> JsonWriter {
+    let bytes = copies_of_ids * list.id_bytes() + (list.len() + 1) * LIKE_BYTES;
+    JsonWriter::with_capacity(bytes + next.map_or(0, str::len))
+}
+
+/// Leaves out the ids that all likes of the list have in common, which are empty. That is never both the post and the user.
+fn write_like(json: &mut JsonWriter, like: &Listed<&str>) {
+    if like.post.is_empty() {
+        json.syntax("{\"user\":").text(like.user);
+    } else {
+        json.syntax("{\"post\":").text(like.post);
+        if !like.user.is_empty() {
+            json.syntax(",\"user\":").text(like.user);
+        }
+    }
+    if !like.kind.is_empty() {
+        json.syntax(",\"kind\":").text(like.kind);
+    }
+    if let Some(at) = like.at {
+        json.syntax(",\"at\":").time(At(at));
+    }
+    json.syntax("}");
+}
+
+fn finish(mut json: JsonWriter, next: Option<&str>) -> JsonWriter {
+    json.syntax(",\"next\":").value(&next);
+    json.syntax("}");
+    json
+}
+
+#[cfg(test)]
+mod tests {
+    use likewise_api::posts::LikersAnswer;
+    use likewise_api::users::LikedPostsAnswer;
+    use likewise_state::value::Time;
+    use serde::Serialize;
+    use serde::de::DeserializeOwned;
+
+    use super::*;
+
+    /// Returns the JSON, if the response type reads it and writes it again unchanged.
+    fn checked<T: Serialize + DeserializeOwned>(json: JsonWriter) -> String {
+        let text = String::from_utf8(json.0).unwrap();
+        let answer: T = serde_json::from_str(&text).unwrap();
+        assert_eq!(serde_json::to_string(&answer).unwrap(), text);
+        text
+    }
+
+    fn list(post: &str, user: &str) -> LikeList {
+        let like =
+            |kind: &str, at| Listed { post: post.into(), user: user.into(), kind: kind.into(), at };
+        vec![like("", None), like("+1", Time::new(60))].into()
+    }
+
+    #[test]
+    fn lists_have_the_form_of_their_response_types() {
+        assert_eq!(
+            checked::<LikersAnswer>(likers(&list("", "a\"b"), true, None)),
+            r#"{"users":["a\"b","a\"b"],"likes":[{"user":"a\"b"},{"user":"a\"b","kind":"+1","at":"1970-01-01T00:01:00Z"}],"next":null}"#
+        );
+        assert_eq!(
+            checked::<LikersAnswer>(likers(&LikeList::default(), false, Some("61"))),
+            r#"{"users":[],"next":"61"}"#
+        );
+        assert_eq!(
+            checked::<LikedPostsAnswer>(likes(&list("p", ""), None)),
+            r#"{"likes":[{"post":"p"},{"post":"p","kind":"+1","at":"1970-01-01T00:01:00Z"}],"next":null}"#
+        );
+    }
+}

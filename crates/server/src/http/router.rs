@@ -1,0 +1,203 @@
+//! The way of a request to its handler, and the way of the response back.
+//!
+//! ```text
+//! route ──> limits ──> CORS preflight ──> rate limit ──> permission ──> budgets ──> handler
+//!                                                                                      │
+//! access log <── CORS headers <── metrics <── unread body <── large response <─────────┘
+//! ```
+//!
+//! A step that refuses a request skips the later steps of the first row. Every response passes the second row, so pages
+//! can read a 503, and operators see it in the log.
+
+use std::net::IpAddr;
+use std::time::Instant;
+
+use axum::body::{Body, HttpBody};
+use axum::http::header::{ALLOW, CONTENT_LENGTH};
+use axum::http::request::Parts;
+use axum::http::{HeaderName, Method, Request};
+use axum::response::{IntoResponse, Response};
+use likewise_node::traces::{RequestSpan, RootSpan};
+use opentelemetry::context::FutureExt;
+
+use crate::api::Api;
+use crate::audit;
+use crate::budgets::visitor::Visitor;
+use crate::client_key::ClientKey;
+use crate::http::handlers;
+use crate::http::middleware::client_address::client_key;
+use crate::http::middleware::{Middleware, access, access_log, admission, budgets, unread_body};
+use crate::http::request::call::Call;
+use crate::http::request::requester::Requester;
+use crate::http::response::error::{ApiError, excerpt};
+use crate::http::response::sse;
+use crate::http::route::{Route, Shedding};
+use crate::metrics::RouteMeter;
+
+/// The header with the name of the node, part of every response.
+pub(crate) static NODE_HEADER: HeaderName = HeaderName::from_static("likewise-node");
+
+/// Answers the requests of all connections.
+pub(crate) struct Router {
+    pub(crate) api: Api,
+    pub(crate) middleware: Middleware,
+    routes: matchit::Router<(Route, RouteMeter)>,
+    unknown: (Route, RouteMeter),
+}
+
+/// A request on its way through the steps.
+struct Exchange<'a> {
+    route: &'a Route,
+    head: Parts,
+    body: Body,
+    client: ClientKey,
+    span: Option<RequestSpan>,
+    /// Set once the request is within the budgets of a visitor.
+    visitor: Option<Visitor>,
+}
+
+impl Router {
+    pub(crate) fn new(api: Api, middleware: Middleware) -> Self {
+        let with_meter = |route: Route| {
+            let meter = api.metrics.meter(route.template);
+            (route, meter)
+        };
+        let mut routes = matchit::Router::new();
+        for route in handlers::routes() {
+            let inserted = routes.insert(route.template, with_meter(route));
+            inserted.expect("no two templates match the same path");
+        }
+        let unknown = with_meter(Route::unknown());
+        Self { api, middleware, routes, unknown }
+    }
+
+    /// Answers a request that has arrived on a connection from `peer`.
+    pub(crate) async fn answer(&self, request: Request<Body>, peer: IpAddr) -> Response {
+        let begun = Instant::now();
+        let (api, middleware) = (&self.api, &self.middleware);
+        let (head, body) = request.into_parts();
+        let (route, meter) = self.routes.at(head.uri.path()).map_or(&self.unknown, |it| it.value);
+        let address = middleware.proxies.as_ref().map(|it| it.client(peer, &head.headers));
+        let span = self.span(route, &head);
+        let mut exchange =
+            Exchange { route, head, body, client: client_key(address), span, visitor: None };
+
+        let mut response = match admission::admit(api, route.shedding, &exchange.head) {
+            Ok(_in_flight) => self.answer_admitted(&mut exchange).await,
+            Err(error) => error.into_response(),
+        };
+
+        let head = &exchange.head;
+        // The boxes keep the future of a common request small.
+        if route.shedding == Shedding::Sheds && budgets::is_large(&response) {
+            let is_read = head.method.is_safe() || route.template == "/v1/query";
+            let visitor = exchange.visitor.as_ref();
+            response = Box::pin(budgets::hold(api, visitor, response, is_read)).await;
+        }
+        if response.status().as_u16() >= 400 {
+            Box::pin(unread_body::discard(head, &mut exchange.body, &mut response)).await;
+        }
+        if route.template.ends_with("/events") && sse::is_event_source(&head.headers) {
+            response = sse::with_retry(response);
+        }
+        response.headers_mut().insert(NODE_HEADER.clone(), api.node_header.clone());
+        let took = begun.elapsed();
+        meter.count(&head.method, response.status(), took);
+        if let Some(span) = &exchange.span {
+            span.answered(response.status());
+        }
+        if let Some(cors) = &middleware.cors {
+            cors.add_headers(&head.headers, &mut response);
+        }
+        if middleware.access_log {
+            access_log::log(&api.node_header, head, address, took, &mut response);
+        }
+        if head.method == Method::HEAD {
+            remove_body(&mut response);
+        }
+        response
+    }
+
+    /// Answers a request that is within the limits of the node.
+    async fn answer_admitted(&self, exchange: &mut Exchange<'_>) -> Response {
+        let Middleware { cors, rates, .. } = &self.middleware;
+        let route = exchange.route;
+        if let Some(response) = cors.as_ref().and_then(|it| it.preflight(route, &exchange.head)) {
+            return response;
+        }
+        let rates = rates.as_ref().filter(|_| route.shedding != Shedding::AlwaysServed);
+        let verdict = rates.map(|rates| rates.check(exchange.client));
+        let result = match verdict.and_then(|verdict| verdict.refusal()) {
+            Some(error) => {
+                self.api.metrics.rate_limited.inc();
+                Err(error)
+            }
+            None => self.call_handler(exchange).await,
+        };
+        let mut response = result.unwrap_or_else(IntoResponse::into_response);
+        if let Some((rates, verdict)) = rates.zip(verdict) {
+            rates.add_headers(verdict, response.headers_mut());
+        }
+        response
+    }
+
+    /// Checks the permission and the budgets of the caller, and calls the handler.
+    async fn call_handler(&self, exchange: &mut Exchange<'_>) -> Result<Response, ApiError> {
+        let (api, route, head) = (&self.api, exchange.route, &exchange.head);
+        let Some(method) = route.method(&head.method) else { return Ok(no_handler(route, head)) };
+        let caller = access::authorize(api, method.required, &head.headers).await?;
+        let visitor = budgets::visitor(api, method.required, caller.as_ref(), exchange.client);
+        let _lease = visitor.as_ref().map(|visitor| budgets::admit(api, visitor)).transpose()?;
+        exchange.visitor = visitor;
+        if audit::is_audited(method.required) {
+            audit::log_request(route.template, head, caller.as_ref());
+        }
+        let requester = Requester::new(api, caller);
+        let answer = (method.handler)(Call {
+            api,
+            requester: &requester,
+            visitor: exchange.visitor.as_ref(),
+            client: exchange.client,
+            method: &head.method,
+            uri: &head.uri,
+            headers: &head.headers,
+            body: &mut exchange.body,
+        });
+        match &exchange.span {
+            Some(span) => answer.with_context(span.context()).await,
+            None => answer.await,
+        }
+    }
+
+    /// The span of a request, if the request is traced.
+    fn span(&self, route: &Route, head: &Parts) -> Option<RequestSpan> {
+        let traces = self.api.node.traces()?;
+        let root = match route.shedding {
+            Shedding::Sheds | Shedding::ShedsOverload => RootSpan::Sampled,
+            Shedding::AlwaysServed => RootSpan::Never,
+        };
+        traces.request(head, (!route.is_unknown()).then_some(route.template), root)
+    }
+}
+
+/// The 404 for an unknown path, or the 405 for a method that a route does not have.
+fn no_handler(route: &Route, head: &Parts) -> Response {
+    let path = excerpt(head.uri.path());
+    if route.is_unknown() {
+        let has_id = ["/v1/posts/", "/v1/users/"].iter().any(|start| path.starts_with(start));
+        let error = if has_id { ApiError::SplitId(path) } else { ApiError::NotFound(path) };
+        return error.into_response();
+    }
+    let error = ApiError::MethodNotAllowed { method: head.method.clone(), path };
+    let mut response = error.into_response();
+    response.headers_mut().insert(ALLOW, route.allow_header());
+    response
+}
+
+/// Turns the response to a GET into that to a HEAD.
+fn remove_body(response: &mut Response) {
+    let body = std::mem::take(response.body_mut());
+    if let Some(length) = body.size_hint().exact() {
+        response.headers_mut().insert(CONTENT_LENGTH, length.into());
+    }
+}
