@@ -146,7 +146,7 @@ pub struct Settings {
     pub consistency: Option<String>,
 
     /// File of accepted tokens; by default, clients need no token. The file has a line from `likewise token` for each
-    /// client. Any client can do everything unless you set --tokens-file, --jwks-file, --jwks-url, --public or --anonymous
+    /// client. Unless you set this file, --jwks-file, --jwks-url, --public or --anonymous, any client can do everything
     #[arg(long, env = "LIKEWISE_TOKENS_FILE", value_name = "FILE")]
     pub tokens_file: Option<PathBuf>,
 
