@@ -100,6 +100,9 @@ impl Router {
         if route.template.ends_with("/events") && sse::is_event_source(&head.headers) {
             response = sse::with_retry(response);
         }
+        if !route.is_unknown() && route.method(&head.method).is_none() {
+            response.headers_mut().insert(ALLOW, route.allow_header());
+        }
         response.headers_mut().insert(NODE_HEADER.clone(), api.node_header.clone());
         let took = begun.elapsed();
         meter.count(&head.method, response.status(), took);
@@ -144,7 +147,7 @@ impl Router {
     /// Checks the permission and the budgets of the caller, and calls the handler.
     async fn call_handler(&self, exchange: &mut Exchange<'_>) -> Result<Response, ApiError> {
         let (api, route, head) = (&self.api, exchange.route, &exchange.head);
-        let Some(method) = route.method(&head.method) else { return Ok(no_handler(route, head)) };
+        let method = route.method(&head.method).ok_or_else(|| no_handler(route, head))?;
         let caller = access::authorize(api, method.required, &head.headers).await?;
         let visitor = budgets::visitor(api, method.required, caller.as_ref(), exchange.client);
         let _lease = visitor.as_ref().map(|visitor| budgets::admit(api, visitor)).transpose()?;
@@ -181,17 +184,13 @@ impl Router {
 }
 
 /// The 404 for an unknown path, or the 405 for a method that a route does not have.
-fn no_handler(route: &Route, head: &Parts) -> Response {
+fn no_handler(route: &Route, head: &Parts) -> ApiError {
     let path = excerpt(head.uri.path());
-    if route.is_unknown() {
-        let has_id = ["/v1/posts/", "/v1/users/"].iter().any(|start| path.starts_with(start));
-        let error = if has_id { ApiError::SplitId(path) } else { ApiError::NotFound(path) };
-        return error.into_response();
+    if !route.is_unknown() {
+        return ApiError::MethodNotAllowed { method: head.method.clone(), path };
     }
-    let error = ApiError::MethodNotAllowed { method: head.method.clone(), path };
-    let mut response = error.into_response();
-    response.headers_mut().insert(ALLOW, route.allow_header());
-    response
+    let has_id = ["/v1/posts/", "/v1/users/"].iter().any(|start| path.starts_with(start));
+    if has_id { ApiError::SplitId(path) } else { ApiError::NotFound(path) }
 }
 
 /// Turns the response to a GET into that to a HEAD.
