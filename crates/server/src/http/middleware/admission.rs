@@ -1,4 +1,4 @@
-//! The limits that hold for every request, whoever sends it.
+//! The limits that apply to the requests of all clients.
 
 use axum::http::header::{IF_MATCH, IF_UNMODIFIED_SINCE};
 use axum::http::request::Parts;
