@@ -268,7 +268,9 @@ impl Node {
             None => changes.clone(),
         };
         let writer = journal.map(|journal| start_writer(journal, state.clone(), &events));
-        let replica = Replica::new(me, state.clone()).with_copies(peer.copies.clone());
+        let replica = Replica::new(me, state.clone())
+            .with_copies(peer.copies.clone())
+            .with_stopwatch(clock::stopwatch);
         let (replica, own_shard) = role.assign(replica, me);
         let node = Self(Arc::new(Shared {
             me: Followed::new(me.0, &name),

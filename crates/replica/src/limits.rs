@@ -24,6 +24,8 @@ pub struct Bounds {
     pub sketch_step: usize,
     /// See [`FORWARDED_MAX`].
     pub forwarded: usize,
+    /// See [`MOVED_CHUNK_BYTES`].
+    pub moved_chunk_bytes: usize,
 }
 
 impl Default for Bounds {
@@ -38,6 +40,7 @@ impl Default for Bounds {
             sketch_entries: SKETCH_ENTRIES_MAX,
             sketch_step: SKETCH_STEP,
             forwarded: FORWARDED_MAX,
+            moved_chunk_bytes: MOVED_CHUNK_BYTES,
         }
     }
 }
@@ -314,34 +317,33 @@ pub const FORWARDED_ANSWER_BYTES_MAX: usize = 7 << 19;
 
 // Moving slots.
 
-/// Bytes of a chunk for a node of another shard, which merges it in a third of a millisecond.
-pub const MOVED_CHUNK_BYTES: usize = 2 << 10;
-/// The time between two such chunks of one shard, in which its takers have turns. So it sends about 0.5 MB a second. More
-/// would delay likes, and less would add relayed likes to the bytes of a move.
-pub const MOVED_CHUNK_INTERVAL: Duration = Duration::from_micros(3_500);
+/// How long a node rests after a step of a move, in percent of the time that the step took. A shorter rest makes moves
+/// faster, and likes slower during a move.
+pub const MOVE_REST_PERCENT: u32 = 50;
+/// The longest such rest. A step seems very long if the process was suspended during it.
+pub const MOVE_REST_MAX: Duration = Duration::from_millis(50);
+/// The time between two steps at a replica that has no [stopwatch](crate::replica::Replica::with_stopwatch).
+pub const UNTIMED_STEP_INTERVAL: Duration = Duration::from_millis(2);
+/// Bytes of a chunk for a node of another shard. That node merges it in one step of about half a millisecond.
+pub const MOVED_CHUNK_BYTES: usize = 4 << 10;
 /// How long such a chunk waits to be synced together with others, or with a like. A sync for each would delay likes.
 pub const MOVED_CHUNK_PATIENCE: Duration = Duration::from_millis(50);
 /// Entries that one step of a sketch reads of slots that move. It takes a fifth of a millisecond.
 pub const MOVED_SKETCH_STEP: usize = 256;
-/// A node sends and drops so many times as fast if that delays no like: its memory is full, or nothing changes.
-pub const HURRY_FACTOR: u32 = 8;
-/// For how long nothing must have changed.
-pub const HURRY_AFTER: Duration = Duration::from_secs(1);
 /// Offers before the slots that still differ are sketched. Most differ only by changes on their way.
 pub const OFFERS_MAX: u32 = 3;
-/// The time between two steps of a move that wait for nothing else.
+/// The time between two stages of a move that wait for nothing else.
 pub const MOVE_STEP_INTERVAL: Duration = Duration::from_millis(50);
 /// The time until a step is tried again, and between two looks for orphans.
 pub const MOVE_RETRY_INTERVAL: Duration = Duration::from_secs(1);
-/// That time doubles after each refusal, up to this. A peer refuses offers for as long as another node sends it slots.
+/// That time doubles after each refusal, up to this. A peer refuses offers for as long as another node sends it slots. The
+/// wait ends early when the peer begins to serve those slots.
 pub const REFUSED_INTERVAL_MAX: Duration = Duration::from_secs(4);
 /// How long requests wait while their slots are handed over. Then the old node answers them, and tries again later.
 /// After a handover, requests avoid the other old nodes for the same time.
 pub const HANDOVER_TIME_MAX: Duration = Duration::from_secs(2);
-/// Entries that one step drops of a slot. It takes a fifth of a millisecond.
-pub const DROP_STEP: usize = 128;
-/// The time between two such steps.
-pub const DROP_INTERVAL: Duration = Duration::from_millis(2);
+/// Entries that one step drops of a slot. It takes about half a millisecond.
+pub const DROP_STEP: usize = 384;
 /// How long a node waits to hear who serves the slots: after it has caught up, and before it serves those that nobody does.
 pub const HEARING_TIME: Duration = Duration::from_secs(3);
 

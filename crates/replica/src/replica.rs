@@ -112,6 +112,14 @@ impl Replica {
         self
     }
 
+    /// Lets the replica time the steps of a move, so that slots move as fast as the machine allows. `stopwatch` returns
+    /// the time since a fixed moment. Without it, the replica depends on nothing but its inputs.
+    #[must_use]
+    pub fn with_stopwatch(mut self, stopwatch: fn() -> Duration) -> Self {
+        self.replication.peers.pace.stopwatch = Some(stopwatch);
+        self
+    }
+
     /// Makes this the replica of a node in a cluster with voters. The node may be a voter or not.
     #[must_use]
     pub fn with_voters(mut self, me: NodeId, config: QuorumConfig) -> Self {

@@ -16,6 +16,7 @@
 //! | [`peers`], `outbox`, `backlogs` | the links, and the changes that wait for each peer |
 //! | `proofs` | with `min_copies` above 1, clients also wait for the disks of other zones |
 //! | `repair` | anti-entropy |
+//! | `pace` | how fast slots move |
 //! | `sweeping`, `old_deletions` | the work that deletions leave |
 //! | `write_pause`, `recent` | what the quorum needs: short pauses of writes, and the order of recent changes |
 //!
@@ -67,6 +68,7 @@ pub(crate) mod outbox;
 mod backlogs;
 pub(crate) mod proofs;
 pub(crate) mod repair;
+pub(crate) mod pace;
 mod sweeping;
 mod old_deletions;
 pub(crate) mod write_pause;
@@ -81,6 +83,8 @@ pub(crate) struct Replication {
     pub(crate) repair: Repair,
     /// Frames of peers that have not been merged yet, in order: at most [`Bounds::frames_in_flight`] a link.
     frames: VecDeque<(LinkId, Frame)>,
+    /// When the next chunk from another shard may be merged.
+    moved_chunk_due: Duration,
     pub(crate) pauses: WritePauses,
     /// Kept where there are voters.
     pub(crate) recent: Option<RecentChanges>,
@@ -119,6 +123,7 @@ impl Replication {
             state,
             commit: GroupCommit::new(shared),
             frames: VecDeque::new(),
+            moved_chunk_due: Duration::ZERO,
             pauses: WritePauses::default(),
             recent: None,
             answers: VecDeque::new(),
@@ -384,11 +389,35 @@ impl Replication {
         while !self.frames.is_empty()
             && self.takes_entries()
             && self.commit.bytes() < self.batch_bytes_from_peers()
-            && !self.is_next_frame_paused()
+            && let Some(index) = self.next_frame()
+            && !self.is_frame_paused(index)
+            && let Some((link, frame)) = self.frames.remove(index)
         {
-            let Some((link, frame)) = self.frames.pop_front() else { break };
-            self.merge_frame(link, frame);
+            if self.is_moved_chunk(link, &frame) {
+                let (pace, now) = (self.peers.pace, self.now());
+                ((), self.moved_chunk_due) = pace.step(now, || self.merge_frame(link, frame));
+            } else {
+                self.merge_frame(link, frame);
+            }
         }
+    }
+
+    /// The index of the frame to merge next. During a rest, a chunk from another shard holds up only its own link.
+    fn next_frame(&self) -> Option<usize> {
+        if self.now() >= self.moved_chunk_due {
+            return Some(0);
+        }
+        let mut held_up = BTreeSet::new();
+        self.frames.iter().position(|(link, frame)| {
+            if self.is_moved_chunk(*link, frame) {
+                held_up.insert(*link);
+            }
+            !held_up.contains(link)
+        })
+    }
+
+    fn is_moved_chunk(&self, link: LinkId, frame: &Frame) -> bool {
+        matches!(frame.entries, Entries::Chunk { .. }) && !self.peers.is_same_shard(link)
     }
 
     /// The node measures its memory between batches, so a full node takes smaller steps.
@@ -401,13 +430,13 @@ impl Replication {
         }
     }
 
-    /// Whether the next frame waits for a write pause. It waits only once, and the frames after it wait too.
-    fn is_next_frame_paused(&mut self) -> bool {
+    /// Whether a frame waits for a write pause. It waits only once, and the frames after it wait too.
+    fn is_frame_paused(&mut self, index: usize) -> bool {
         if self.pauses.is_empty() {
             return false;
         }
         let Some((_, Frame { entries: Entries::Delta(delta, until), .. })) =
-            self.frames.front_mut()
+            self.frames.get_mut(index)
         else {
             return false;
         };
@@ -526,9 +555,10 @@ impl Replication {
     /// The time of the next timer.
     pub(crate) fn next_deadline(&self) -> Option<Duration> {
         let frame = self.frames.front().and_then(|(_, frame)| match frame.entries {
-            Entries::Delta(_, until) => until.filter(|&until| until > self.now()),
-            Entries::Chunk { .. } => None,
+            Entries::Delta(_, until) => until,
+            Entries::Chunk { .. } => Some(self.moved_chunk_due),
         });
+        let frame = frame.filter(|&until| until > self.now());
         let pause = self.pauses.next_deadline();
         let repair = self.repair.next_deadline(&self.peers);
         let sweep = self.sweeping.next_deadline(&self.state);

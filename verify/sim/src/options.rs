@@ -379,6 +379,7 @@ fn bounds(rng: &mut Rng) -> Bounds {
         sketch_entries: *rng.choose(&[64, 128, 262_144]),
         sketch_step: *rng.choose(&[1, 5, 8_192]),
         forwarded: Bounds::default().forwarded,
+        moved_chunk_bytes: 2 << 10,
     }
 }
 

@@ -4,8 +4,9 @@
 //! both directions, because it can't tell a correction from a mistake. Only a date at which no node ran is replaced by
 //! the last valid time: some machines start in 1970, and are right a few seconds later.
 
+use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 /// 2005-01-01, in microseconds since 1970. No node ran before.
 const EARLIEST: u64 = 1_104_537_600_000_000;
@@ -54,6 +55,12 @@ pub(crate) fn corrected(then: SystemTime, elapsed: Duration) -> SystemTime {
     let by_now = (SystemTime::now() - elapsed).max(UNIX_EPOCH);
     let step = by_now.duration_since(then).unwrap_or_else(|back| back.duration());
     if step > STEP_MIN { by_now } else { then }
+}
+
+/// The monotonic time since the first call. The replica times the steps of a move with it.
+pub(super) fn stopwatch() -> Duration {
+    static START: LazyLock<Instant> = LazyLock::new(Instant::now);
+    START.elapsed()
 }
 
 /// Microseconds since 1970. 0 before that, and after 2106.

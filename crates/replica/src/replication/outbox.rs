@@ -16,8 +16,9 @@ use likewise_state::mistake;
 use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
 
-use crate::limits::{Bounds, IN_FLIGHT_BYTES_MAX, MOVED_CHUNK_BYTES};
+use crate::limits::{Bounds, IN_FLIGHT_BYTES_MAX};
 use crate::message::Message;
+use crate::replication::pace::Pace;
 use crate::request::trace::{TraceContext, WaitingContexts};
 
 /// The outbox of one open link.
@@ -76,7 +77,7 @@ impl Outbox {
         }
     }
 
-    /// Sends whole slots slowly, because the peer has clients too.
+    /// Sends whole slots in short steps with rests between them, because both nodes have clients.
     pub(crate) const fn pace(&mut self) {
         self.chunk_due = Some(Duration::ZERO);
     }
@@ -157,13 +158,13 @@ impl Outbox {
             && self.in_flight_bytes < IN_FLIGHT_BYTES_MAX
     }
 
-    /// The next frame, if one is due, or the trace contexts that precede it. Frames of changes are a `tick` apart, and paced
-    /// chunks a `pause`.
+    /// The next frame, if one is due, or the trace contexts that precede it. Frames of changes are a `tick` apart.
     pub(crate) fn poll(
         &mut self,
         state: &State,
         now: Duration,
-        [tick, pause]: [Duration; 2],
+        tick: Duration,
+        pace: Pace,
     ) -> Option<Message> {
         if let Some(frame) = self.after_contexts.take() {
             return Some(frame);
@@ -194,11 +195,15 @@ impl Outbox {
             self.after_contexts = Some(delta);
             return Some(Message::Contexts { frame, contexts });
         }
-        if self.chunk_due.is_some_and(|due| now < due) {
-            return None;
-        }
-        let chunk = self.next_chunk(state)?;
-        self.chunk_due = self.chunk_due.map(|_| now + pause);
+        let chunk = match self.chunk_due {
+            None => self.next_chunk(state)?,
+            Some(due) if now < due || !self.is_transferring() => return None,
+            Some(_) => {
+                let (chunk, due) = pace.step(now, || self.next_chunk(state));
+                self.chunk_due = Some(due);
+                chunk?
+            }
+        };
         self.chunks_sent += 1;
         let frame = self.next_frame(None, Vec::new(), chunk.len(), now);
         Some(Message::Chunk { frame, first: self.chunks_sent == 1, chunk })
@@ -233,7 +238,8 @@ impl Outbox {
                     if self.stream.is_none() && !mistake!("a second transfer has no start flag") {
                         self.chunks_sent = 0;
                     }
-                    let bytes = self.chunk_due.map_or(usize::MAX, |_| MOVED_CHUNK_BYTES);
+                    let bytes =
+                        self.chunk_due.map_or(usize::MAX, |_| self.bounds.moved_chunk_bytes);
                     let new = || ChunkWriter::with_chunks_of(bytes);
                     self.stream.get_or_insert_with(new).begin(state, usize::from(slot));
                 }

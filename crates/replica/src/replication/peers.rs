@@ -12,7 +12,6 @@
 //! | `schedule`, `missing`, `transfer` | when repair runs, and how its findings are sent and received |
 //! | `copying` | which peers confirm writes before clients are answered |
 //! | `readiness` | whether the likes of this node are fit to be read |
-//! | `pace` | how fast slots move |
 //! | `status`, `progress` | what operators see |
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -28,13 +27,13 @@ use crate::cluster::copies::{CopySettings, CopyStatus};
 use crate::cluster::member::{Direction, LinkId, NodeId, Peer};
 use crate::cluster::shard::Shard;
 use crate::limits::{
-    BACKLOG_TIMEOUT, Bounds, MOVED_CHUNK_INTERVAL, PEERS_MAX, PENDING_REPAIR_ROUNDS, TICK_MAX,
-    TICK_MIN, TICK_PER_PEER,
+    BACKLOG_TIMEOUT, Bounds, PEERS_MAX, PENDING_REPAIR_ROUNDS, TICK_MAX, TICK_MIN, TICK_PER_PEER,
 };
 use crate::message::Message;
 use crate::output::Output;
 use crate::replication::backlogs::Backlogs;
 use crate::replication::outbox::Outbox;
+use crate::replication::pace::Pace;
 use crate::request::trace::TraceContext;
 
 pub(crate) mod view;
@@ -42,7 +41,6 @@ pub(crate) mod spreading;
 mod copying;
 mod schedule;
 mod missing;
-mod pace;
 mod progress;
 mod readiness;
 mod resuming;
@@ -50,7 +48,6 @@ mod status;
 mod transfer;
 
 use copying::Copying;
-use pace::Pace;
 use progress::Progress;
 use readiness::Readiness;
 use schedule::RepairSchedule;
@@ -86,6 +83,8 @@ pub(crate) struct Peers {
     pub(crate) readiness: Readiness,
     schedule: RepairSchedule,
     pub(crate) pace: Pace,
+    /// When an entry has last changed here.
+    last_change: Duration,
     progress: Progress,
     outputs: VecDeque<Output>,
     metrics: RepairMetrics,
@@ -166,6 +165,7 @@ impl Peers {
             readiness: Readiness::new(came_with_data),
             schedule: RepairSchedule::new(me),
             pace: Pace::default(),
+            last_change: Duration::ZERO,
             progress: Progress::default(),
             outputs: VecDeque::new(),
             metrics: RepairMetrics::default(),
@@ -200,7 +200,7 @@ impl Peers {
 
     /// The time since an entry has last changed here.
     pub(crate) const fn quiet_time(&self) -> Duration {
-        self.pace.quiet_time(self.now)
+        self.now.saturating_sub(self.last_change)
     }
 
     pub(crate) fn opened(&mut self, link: LinkId, peer: Peer, direction: Direction) {
@@ -314,7 +314,7 @@ impl Peers {
     pub(crate) fn merged(&mut self, link: LinkId, missing: u64, new: u64) {
         self.metrics.merged += new;
         if new > 0 {
-            self.pace.changed(self.now);
+            self.last_change = self.now;
             self.progress.merged(new);
         }
         if let Some(known) = self.links.get(&link)
@@ -404,13 +404,12 @@ impl Peers {
         let peers = self.of_this_shard().count() as u32;
         // With more peers, each gets frames less often, so that the number of frames in a second stays bounded.
         let tick = (TICK_PER_PEER * peers).clamp(TICK_MIN, TICK_MAX);
-        let pause = self.paced(MOVED_CHUNK_INTERVAL) * self.pace.shares();
         let mut frames = Vec::new();
         self.frames_due = Duration::MAX;
         for receiver in self.receivers.values_mut() {
             // No client waits for changes of slots that only one side serves, and each frame costs the peer a sync.
             let tick = if receiver.wanted.is_apart { TICK_MAX } else { tick };
-            while let Some(frame) = receiver.outbox.poll(&self.state, self.now, [tick, pause]) {
+            while let Some(frame) = receiver.outbox.poll(&self.state, self.now, tick, self.pace) {
                 frames.push((receiver.link, frame));
             }
             self.frames_due = self.frames_due.min(receiver.outbox.next_deadline());

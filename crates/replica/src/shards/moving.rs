@@ -241,6 +241,11 @@ impl Moving {
         self.merge(map, replication);
         let Some(heard) = self.heard.get_mut(&link) else { return };
         heard.map = Some(map.hash());
+        if !heard.held.serving.includes(&held.serving)
+            && let Some(gift) = self.gifts.get_mut(&heard.node)
+        {
+            gift.end_rest();
+        }
         heard.held = held;
         self.told.get_or_insert_default();
         self.changed();

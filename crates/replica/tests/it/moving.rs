@@ -1,5 +1,7 @@
 //! Slots move between shards. The simulator does that under faults; these tests show single rules.
 
+use std::cell::Cell;
+
 use likewise_replica::cluster::copies::{CopySettings, Storage};
 use likewise_replica::cluster::shard::map::ShardMap;
 use likewise_replica::cluster::shard::{OwnShard, Shard};
@@ -346,33 +348,64 @@ fn nodes_that_ran_out_of_memory_during_a_transfer_drop_it_when_the_move_is_undon
     assert_eq!(likes(&cluster), [all, all, 0, 0]);
 }
 
-/// How long shard b takes to get a copy of its slots, while the old nodes have this memory and get a like in each `interval`.
-fn time_to_copy(memory: Memory, interval: Duration) -> Duration {
+/// A fake stopwatch by which every step takes so many microseconds.
+fn stopwatch<const MICROS: u64>() -> Duration {
+    thread_local!(static READINGS: Cell<u64> = const { Cell::new(0) });
+    Duration::from_micros(MICROS * READINGS.replace(READINGS.get() + 1))
+}
+
+const FAST: fn() -> Duration = stopwatch::<100>;
+const SLOW: fn() -> Duration = stopwatch::<24_000>;
+
+/// A cluster whose nodes have these stopwatches, and in which shard b has just been opened.
+fn timed_move(stopwatches: [fn() -> Duration; 4]) -> Cluster {
     let mut cluster = with_many_likes();
-    (0..2).for_each(|node| cluster.handle(node, Input::Memory(memory)));
-    cluster.handle(0, Input::Map(grown()));
-    let (start, mut likes) = (cluster.now, 0);
-    while !status(&cluster, 2).incoming.is_empty() || status(&cluster, 2).held.is_empty() {
-        if cluster.now >= start + interval * (likes + 1) {
-            likes += 1;
-            // A full node takes unlikes too.
-            let post = format!("post-{}", likes as usize % POSTS);
-            let user = format!("user-{}", likes as usize % POSTS);
-            cluster.write(0, Like::new(&post, "like", &user).unwrap(), Action::Unlike);
-        }
-        cluster.run_for(Duration::from_millis(5));
+    for (node, stopwatch) in cluster.nodes.iter_mut().zip(stopwatches) {
+        let placeholder = Replica::new(NodeId(0), Arc::new(State::new(Keys::for_tests())));
+        node.replica = std::mem::replace(&mut node.replica, placeholder).with_stopwatch(stopwatch);
     }
-    cluster.now - start
+    cluster.handle(0, Input::Map(grown()));
+    cluster
+}
+
+fn serves(cluster: &Cluster, node: usize) -> bool {
+    !status(cluster, node).held.is_empty()
 }
 
 #[test]
-fn slots_move_slowly_only_while_that_spares_likes() {
-    let (often, never) = (Duration::from_millis(20), Duration::from_secs(3_600));
-    let busy = time_to_copy(Memory::Available, often);
-    for (memory, interval) in [(Memory::Available, never), (Memory::Full, often)] {
-        let time = time_to_copy(memory, interval);
-        assert!(time < busy / 2, "{time:?} with {memory:?} and {interval:?}, else {busy:?}");
+fn slots_are_copied_at_the_pace_of_the_slower_side() {
+    let time_to_copy =
+        |stopwatches| timed_move(stopwatches).run_until("copied", |cluster| serves(cluster, 2));
+    let fast = time_to_copy([FAST; 4]);
+    for stopwatches in [[SLOW, SLOW, FAST, FAST], [FAST, FAST, SLOW, SLOW]] {
+        let slow = time_to_copy(stopwatches);
+        assert!(slow > 2 * fast, "{slow:?}, and {fast:?} with fast nodes");
     }
+}
+
+#[test]
+fn a_slow_taker_delays_neither_another_taker_nor_the_frames_of_other_links() {
+    let mut cluster = timed_move([FAST, FAST, FAST, SLOW]);
+    cluster.run_until("copied", |cluster| serves(cluster, 2));
+    cluster.run_for(Duration::from_millis(10));
+    // A new post, which no chunk has.
+    let slots = grown().owners().slots(&b());
+    let slot = |name: &str| cluster.nodes[2].state.slot(PostId::new(name).unwrap());
+    let name = (0..99).map(|n| format!("new-{n}")).find(|name| slots.contains(slot(name))).unwrap();
+    let like = Like::new(&name, "like", "user-0").unwrap();
+    cluster.write(2, like, Action::Like);
+    let time = cluster.run_until("replicated", |it| it.nodes[3].state.value(like).liked());
+    assert!(time < Duration::from_millis(200) && !serves(&cluster, 3), "{time:?}");
+}
+
+#[test]
+fn a_giver_that_was_refused_goes_on_when_the_takers_serve_the_slots() {
+    let mut cluster = timed_move([FAST, FAST, SLOW, SLOW]);
+    cluster.run_until("copied", |cluster| serves(cluster, 2) && serves(cluster, 3));
+    let time = cluster.run_until("handed over", |cluster| {
+        (0..2).all(|node| status(cluster, node).outgoing.is_empty())
+    });
+    assert!(time < Duration::from_millis(400), "{time:?}");
 }
 
 #[test]
@@ -382,7 +415,7 @@ fn chunks_share_their_syncs() {
     settle(&mut cluster, &grown());
     cluster.nodes[2].disk_is_paused = true;
     cluster.like(2, posts_of_b(&cluster)[0], POSTS * 300);
-    // The node has got more than a hundred chunks.
+    // The node has got about a hundred chunks.
     let next = cluster.nodes[2].unpersisted[0];
     assert!(next < BatchId(50), "{next:?}");
 }

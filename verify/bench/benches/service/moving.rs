@@ -1,4 +1,6 @@
 //! What a move costs: the latency of likes during it, and the bytes on the links.
+//!
+//! The limit for likes during a move is a p99 of 10 ms.
 
 mod steady;
 

@@ -59,17 +59,17 @@ fn replicated_clicks_stand_after_a_kill_on_each_side_and_the_loss_of_a_disk() {
     let mut drill = Drill::start(true);
     drill.add("b");
     let begun = drill.change("open", "b");
-    drill.wait_for_half(&begun);
+    drill.wait_for_copying(&begun);
     drill.kill(&["0-1"]);
     drill.settle(&["0", "b"]);
     drill.add("c");
     let begun = drill.change("open", "c");
-    drill.wait_for_half(&begun);
+    drill.wait_for_copying(&begun);
     drill.kill(&["c-1", "b-2"]);
     drill.settle(&["0", "b", "c"]);
     drill.wait_for_repairs("c-2");
     let begun = drill.change("close", "b");
-    drill.wait_for_half(&begun);
+    drill.wait_for_copying(&begun);
     let unreplicated = drill.lose_disk("c-2");
     drill.settle(&["0", "c"]);
     let (clicks, export) = drill.finish();
@@ -115,11 +115,12 @@ impl Drill {
         self.cluster.survey().unwrap()
     }
 
-    /// Waits until half of the entries are copied. The move must not be over then.
-    fn wait_for_half(&self, begun: &Survey) {
-        let survey = wait_until("half of the entries are copied", self.cluster.timeout, || {
+    /// Waits until a tenth of the entries is copied. That is early, because a move is short and must not be over then.
+    fn wait_for_copying(&self, begun: &Survey) {
+        let survey = wait_until("some entries are copied", self.cluster.timeout, || {
             let survey = self.cluster.survey()?;
-            check(survey.to_copy <= begun.to_copy / 2, || format!("{survey:?}")).map(|()| survey)
+            check(survey.to_copy <= begun.to_copy * 9 / 10, || format!("{survey:?}"))
+                .map(|()| survey)
         });
         assert!(!survey.settled, "the move is over before the fault");
         self.tell(&format!("{} entries to copy, {} to drop", survey.to_copy, survey.to_drop));

@@ -121,6 +121,11 @@ impl Peers {
         }
     }
 
+    /// A peer has said that it has sent all its slots. Other peers need not wait for the transfer to time out.
+    pub(crate) fn end_transfer_from(&mut self, node: NodeId) {
+        self.schedule.end_transfer_from(node);
+    }
+
     /// Whether another peer than this one sends whole slots.
     pub(crate) fn has_other_transfer(&self, node: NodeId) -> bool {
         self.schedule.running_transfer(self.now).is_some_and(|(from, _)| from != node)

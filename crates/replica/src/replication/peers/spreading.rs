@@ -52,7 +52,7 @@ impl Peers {
 
     /// Spreads a change of a client.
     pub(crate) fn changed(&mut self, entry: EntryRef) {
-        self.pace.changed(self.now);
+        self.last_change = self.now;
         self.progress.changed(1);
         self.backlogs.push(entry);
         self.push(entry, |wanted| match entry.is_of_user_floor() {
@@ -64,7 +64,7 @@ impl Peers {
     /// An entry of another node has changed the state.
     #[inline]
     pub(crate) fn changed_by_peer(&mut self, entry: EntryRef) {
-        self.pace.changed(self.now);
+        self.last_change = self.now;
         let is_relayed = |slots: &Slots| match entry.is_of_user_floor() {
             true => !slots.is_empty(),
             false => slots.contains(entry.slot()),

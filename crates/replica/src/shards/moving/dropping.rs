@@ -16,7 +16,7 @@ use likewise_state::state::State;
 use likewise_state::state::dropping::Remainder;
 
 use super::Moving;
-use crate::limits::{DROP_INTERVAL, DROP_STEP};
+use crate::limits::DROP_STEP;
 use crate::replication::peers::Peers;
 
 /// The slot that is being dropped.
@@ -75,8 +75,10 @@ impl Moving {
             "a slot is dropped that this node owns or serves"
         );
         // The step stops early if a new entry has arrived in the slot. The rest is then an orphan again.
-        self.dropping.remainder = state.drop_step(remainder, DROP_STEP);
-        self.dropping.next_step = Some(peers.now + peers.paced(DROP_INTERVAL));
+        let (remainder, next) =
+            peers.pace.step(peers.now, || state.drop_step(remainder, DROP_STEP));
+        self.dropping.remainder = remainder;
+        self.dropping.next_step = Some(next);
     }
 
     /// No orphan may be dropped at present.

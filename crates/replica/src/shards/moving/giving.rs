@@ -98,6 +98,14 @@ impl Gift {
         }
     }
 
+    /// The taker has got slots from another giver, so its reason for a refusal is probably gone.
+    pub(super) const fn end_rest(&mut self) {
+        self.rest = MOVE_RETRY_INTERVAL;
+        if let Stage::Resting(until) = &mut self.stage {
+            *until = Duration::ZERO;
+        }
+    }
+
     /// Whether the gift rests after a refusal, and has achieved nothing that relaying would have to keep true.
     fn is_put_off(&self, now: Duration) -> bool {
         matches!(self.stage, Stage::Resting(until) if now < until)
@@ -199,7 +207,6 @@ impl Moving {
             }
             self.adapt_outbox(&self.heard[&link], peers);
         }
-        peers.pace.set_takers(self.gifts.len());
     }
 
     /// Takes the next step of each gift. A gift that rests goes on only if the node `is_looking` for work.

@@ -84,6 +84,7 @@ impl Moving {
         if self.placement.saved_hash() != Some(request.map) {
             return send(peers, link, MoveMessage::Refusal { number: request.number });
         }
+        peers.end_transfer_from(peers.links[&link].peer.node);
         self.taking.covered.insert(link, self.held_on(link).orphans);
         // This causes a save even if no slot is new. A save syncs the journal, whatever `--durability` says, and the giver
         // drops its copy on the strength of that sync.
