@@ -20,7 +20,7 @@ pub fn import_requests(file: &[u8]) -> Result<Vec<(usize, Vec<u8>)>, ClientError
     let refused = |fault| import::unusable(&source, fault);
     let mut look = Look::at(&source, &Reading::default(), &[]).map_err(refused)?;
     let mut requests = Vec::new();
-    let read = for_each_batch(&source, &mut look, false, &mut |batch| {
+    let read = for_each_batch(&source, &mut look, false, 1, &mut |batch| {
         requests.push((batch.numbers.len(), batch.lines));
         true
     });

@@ -16,6 +16,7 @@ use crate::output::{note, print_and_go_on};
 use crate::transfer::{BLOCK_BYTES, is_dash, progress};
 
 pub(crate) mod write;
+mod lanes;
 mod verify;
 
 /// Runs `likewise import`.

@@ -1,4 +1,9 @@
 //! The second pass: turns the likes of a file into the bodies of bulk writes.
+//!
+//! A node works on a request with one thread. So the likes of a large file are divided among *lanes*, whose requests can
+//! be sent at the same time. All rows of a post are in one lane, in the order of the file.
+
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use crate::Fault;
 use crate::like::{LINE_BYTES_MAX, Line};
@@ -12,6 +17,8 @@ pub const REQUEST_BYTES_MAX: usize = 8 << 20;
 /// The lines of one request.
 #[derive(Debug, Default)]
 pub struct Batch {
+    /// The lane, counted from 0. The requests of one lane must reach the node in order.
+    pub lane: usize,
     /// The body of the request, as NDJSON.
     pub lines: Vec<u8>,
     /// The number in the file of each line.
@@ -19,7 +26,7 @@ pub struct Batch {
 }
 
 /// Passes the requests for a file to `send`, until `send` returns `false`. Likes are written `again` by omitting their
-/// versions.
+/// versions. The requests of several `lanes` are smaller, so that they need no more memory than those of one lane.
 ///
 /// # Errors
 /// If the file can't be read to its end.
@@ -27,28 +34,35 @@ pub fn for_each_batch(
     source: &Source,
     look: &mut Look,
     again: bool,
+    lanes: usize,
     send: &mut dyn FnMut(Batch) -> bool,
 ) -> Result<(), Fault> {
-    let mut batch = Batch::default();
+    let empty = |lane| Batch { lane, ..Batch::default() };
+    let mut batches = Vec::from_iter((0..lanes).map(empty));
+    let bytes_max = REQUEST_BYTES_MAX / lanes - LINE_BYTES_MAX;
     // `Err(None)` means that the sender takes no more batches, and has its own error.
     let read = look.for_each_line(source, Some, |number, mut line: Line<'_>| {
         if again {
             line.seen = None;
         }
-        serde_json::to_writer(&mut batch.lines, &line).expect("likes serialize to JSON");
-        batch.lines.push(b'\n');
+        let lane = lane_of(&line.post, lanes);
+        let batch = &mut batches[lane];
+        line.write(&mut batch.lines);
         batch.numbers.push(number);
-        let is_full = batch.lines.len() > REQUEST_BYTES_MAX - LINE_BYTES_MAX;
-        if is_full && !send(std::mem::take(&mut batch)) {
+        if batch.lines.len() > bytes_max && !send(std::mem::replace(batch, empty(lane))) {
             return Err(None);
         }
         Ok(())
     });
-    if read.is_ok() && !batch.numbers.is_empty() {
-        send(batch);
+    if read.is_ok() {
+        batches.into_iter().filter(|batch| !batch.numbers.is_empty()).all(send);
     }
     match read {
         Err(Some(fault)) => Err(fault),
         Ok(()) | Err(None) => Ok(()),
     }
+}
+
+fn lane_of(post: &str, lanes: usize) -> usize {
+    BuildHasherDefault::<DefaultHasher>::new().hash_one(post) as usize % lanes
 }

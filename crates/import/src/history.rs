@@ -24,11 +24,16 @@ const REPEATED_MAX: usize = 14_000_000;
 /// The likes whose rows are [compared](crate::repeats). Each takes about 100 bytes, and 4 for each ignored column.
 pub(crate) const COMPARED_MAX: usize = 500_000;
 
+/// The rows that are looked up in the filter together. Each lookup misses the cache, and in a short loop the misses overlap.
+const NOTED_MAX: usize = 256;
+
 /// The likes that may have several rows.
 #[derive(Debug, Default)]
 pub(crate) struct History {
     hasher: RandomState,
     filter: Vec<u64>,
+    /// The rows that are not in the filter yet: the hash of each, and whether its version depends on earlier rows.
+    noted: Vec<(u64, bool)>,
     /// By the hash of a like: digests of its last row, which are empty before its first one.
     pub(crate) compared: HashMap<u64, Vec<u32>>,
     /// By a hash of post, group and user: what the rows so far have made of the like.
@@ -52,17 +57,31 @@ impl History {
 
     /// Notes a row in the first pass.
     pub(crate) fn note(&mut self, line: &Line<'_>, plan: &Plan) -> Result<(), Fault> {
-        let (hash, words) = (self.hash(line), self.filter.len());
-        let bits = (0..4).fold(0, |bits, index| bits | 1 << (hash >> (6 * index) & 63));
-        let word = &mut self.filter[(hash >> 24) as usize % words];
-        let is_known = *word & bits == bits;
-        *word |= bits;
-        if is_known && self.compared.len() < COMPARED_MAX {
-            self.compared.insert(hash, Vec::new());
-        }
         let can_change = plan.has_unlikes || !line.liked || line.group() != line.kind();
-        if is_known && can_change && line.seen.is_none() {
-            self.repeated.insert(hash, Entry::default());
+        self.noted.push((self.hash(line), can_change && line.seen.is_none()));
+        if self.noted.len() < NOTED_MAX { Ok(()) } else { self.look_up_noted() }
+    }
+
+    /// Ends the first pass, and frees the filter.
+    pub(crate) fn finish(&mut self) -> Result<(), Fault> {
+        self.look_up_noted()?;
+        self.filter = Vec::new();
+        Ok(())
+    }
+
+    fn look_up_noted(&mut self) -> Result<(), Fault> {
+        let words = self.filter.len();
+        for (hash, needs_entry) in self.noted.drain(..) {
+            let bits = (0..4).fold(0, |bits, index| bits | 1 << (hash >> (6 * index) & 63));
+            let word = &mut self.filter[(hash >> 24) as usize % words];
+            let is_known = *word & bits == bits;
+            *word |= bits;
+            if is_known && self.compared.len() < COMPARED_MAX {
+                self.compared.insert(hash, Vec::new());
+            }
+            if is_known && needs_entry {
+                self.repeated.insert(hash, Entry::default());
+            }
         }
         if self.repeated.len() > REPEATED_MAX {
             return Err(Fault(format!(

@@ -17,6 +17,7 @@ pub mod source;
 mod layout;
 mod row;
 mod rows;
+mod pipeline;
 mod table;
 mod json;
 // From cells to values.

@@ -45,6 +45,29 @@ impl Line<'_> {
         self.kind.as_deref().unwrap_or("like")
     }
 
+    /// Appends the line as `serde_json` would write it, and a line feed. Only the values are searched for characters to escape.
+    pub(crate) fn write(&self, to: &mut Vec<u8>) {
+        fn field(to: &mut Vec<u8>, start: &str, value: &impl Serialize) {
+            to.extend_from_slice(start.as_bytes());
+            serde_json::to_writer(to, value).expect("texts and numbers serialize to JSON");
+        }
+        field(to, "{\"post\":", &self.post);
+        field(to, ",\"user\":", &self.user);
+        if let Some(kind) = &self.kind {
+            field(to, ",\"kind\":", kind);
+        }
+        field(to, ",\"liked\":", &self.liked);
+        if let Some(seen) = &self.seen {
+            field(to, ",\"seen\":", seen);
+        }
+        if let Some(at) = self.at {
+            to.extend_from_slice(b",\"at\":\"");
+            to.extend_from_slice(&at.to_ascii());
+            to.push(b'"');
+        }
+        to.extend_from_slice(b"}\n");
+    }
+
     /// Whether the line says that the user has no choice in a group. No node takes such a line.
     pub(crate) fn is_abstention(&self) -> bool {
         self.kind.as_deref().is_some_and(|kind| Kind::new_or_group(kind).is_ok_and(Kind::is_group))
@@ -65,6 +88,19 @@ impl Plan {
         row: &'a Row,
         now: Timestamp,
     ) -> Result<Option<Line<'a>>, String> {
+        self.read_with(row, || self.time_of(row, now))
+    }
+
+    /// The same without the time, so a row whose time is invalid gives a line too.
+    pub(crate) fn read_undated<'a>(&'a self, row: &'a Row) -> Result<Option<Line<'a>>, String> {
+        self.read_with(row, || Ok(None))
+    }
+
+    fn read_with<'a>(
+        &'a self,
+        row: &'a Row,
+        time: impl FnOnce() -> Result<Option<At>, String>,
+    ) -> Result<Option<Line<'a>>, String> {
         if let Some(problem) = &row.problem {
             return Err(problem.clone());
         }
@@ -76,7 +112,7 @@ impl Plan {
         let kind = self.kind_of(row)?;
         if !self.map.is_empty() && kind.as_deref() == Some("") {
             // In a log of votes, such a row takes back the user's vote.
-            let at = self.time_of(row, now).unwrap_or_default();
+            let at = time().unwrap_or_default();
             let none = |group: &'a str| Line {
                 post,
                 user,
@@ -91,7 +127,7 @@ impl Plan {
         let seen =
             self.seen.and_then(|column| row.cell(column).value()).map(str::parse).transpose();
         let seen = seen.map_err(|_| "its `seen` is not a version, an integer from 0")?;
-        let line = Line { post, user, kind, liked, seen, at: self.time_of(row, now)? };
+        let line = Line { post, user, kind, liked, seen, at: time()? };
         Like::new(&line.post, line.kind(), &line.user).map_err(|error| error.to_string())?;
         Ok(Some(line))
     }

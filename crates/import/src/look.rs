@@ -4,6 +4,7 @@
 //! pass is repeated with that one.
 
 use std::ops::Bound::{Included, Unbounded};
+use std::ops::ControlFlow;
 
 use jiff::Timestamp;
 
@@ -11,8 +12,10 @@ use crate::doubt::refusal;
 use crate::history::History;
 use crate::layout::Layout;
 use crate::like::Line;
+use crate::pipeline::for_each_row;
 use crate::plan::Plan;
 use crate::reading::Reading;
+use crate::row::Row;
 use crate::rows::Rows;
 use crate::source::Source;
 use crate::summary::{Rejected, Summary};
@@ -71,6 +74,12 @@ impl Look {
         &self.pass.summary.rejected
     }
 
+    /// The number of rows that are likes or unlikes.
+    #[must_use]
+    pub const fn lines(&self) -> u64 {
+        self.pass.summary.likes + self.pass.summary.unlikes
+    }
+
     /// What messages call a row of this file.
     #[must_use]
     pub const fn unit(&self) -> &'static str {
@@ -102,9 +111,10 @@ impl Look {
         mut take: impl FnMut(u64, Line<'_>) -> Result<(), E>,
     ) -> Result<(), E> {
         let mut rows = Rows::new(source, &self.layout).map_err(&fault)?;
-        while let Some(row) = rows.next().map_err(&fault)? {
+        let mut row = Row::default();
+        while rows.read(&mut row).map_err(&fault)? {
             // The first pass has reported the rows that can't be read.
-            if let Ok(Some(line)) = self.plan.read(row, self.now)
+            if let Ok(Some(line)) = self.plan.read(&row, self.now)
                 && let Some(line) = self.pass.history.place(line, &self.plan)
             {
                 take(row.number, line)?;
@@ -125,24 +135,33 @@ impl Pass {
         let (mut survey, mut summary) = (Survey::default(), Summary::default());
         let mut history = History::new(source.bytes);
         let mut rows = Rows::new(source, layout)?;
-        while survey.rows < limit
-            && let Some(row) = rows.next()?
-        {
+        let inspect = |row: &Row| {
+            if row.problem.is_none() {
+                survey.add(row);
+            }
+            survey.rows < limit
+        };
+        let check = |row: &Row| {
             if let Some(problem) = &row.problem {
                 summary.rejected.add(row.number, problem.clone());
-                continue;
-            }
-            survey.add(row);
-            let Some((plan, now)) = plan else { continue };
-            match plan.read(row, now) {
-                Ok(Some(line)) => {
-                    history.note(&line, plan)?;
-                    summary.add(&line);
+            } else if let Some((plan, now)) = plan {
+                match plan.read(row, now) {
+                    Ok(Some(line)) => {
+                        summary.add(&line);
+                        if let Err(fault) = history.note(&line, plan) {
+                            return ControlFlow::Break(fault);
+                        }
+                    }
+                    Ok(None) => summary.left_out += 1,
+                    Err(problem) => summary.rejected.add(row.number, problem),
                 }
-                Ok(None) => summary.left_out += 1,
-                Err(problem) => summary.rejected.add(row.number, problem),
             }
+            ControlFlow::Continue(())
+        };
+        if let Some(fault) = for_each_row(&mut rows, inspect, check)? {
+            return Err(fault);
         }
+        history.finish()?;
         let names = rows.names().to_vec();
         survey.columns.resize_with(names.len(), Default::default);
         Ok(Self { names, survey, summary, history })

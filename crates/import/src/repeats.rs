@@ -3,13 +3,17 @@
 //! This needs no names of columns, so it works in any language. It takes one more pass, unless the
 //! [history](crate::history) knows that every like has only one row.
 
+use std::ops::ControlFlow;
+
 use crate::Fault;
 use crate::doubt::{Doubt, excerpt};
 use crate::history::COMPARED_MAX;
 use crate::like::Line;
 use crate::look::{Look, Pass};
 use crate::names::{LISTED_MAX, Names};
+use crate::pipeline::for_each_row;
 use crate::plan::Plan;
+use crate::row::Row;
 use crate::rows::Rows;
 use crate::source::Source;
 use crate::survey::KEYS;
@@ -22,6 +26,9 @@ const GUEST: &str = "0";
 pub(crate) fn compare(look: &mut Look, source: &Source) -> Result<Option<Doubt>, Fault> {
     let Look { layout, plan, pass: Pass { names, survey, summary, history }, now } = look;
     let (names, mut earlier) = (Names::new(names), std::mem::take(&mut history.compared));
+    if earlier.is_empty() {
+        return Ok(None);
+    }
     summary.has_more_repeats = earlier.len() == COMPARED_MAX;
     // A double click gives two rows with different keys and times, which are still one like.
     let has_named_key = plan.ignored.iter().any(|&column| KEYS.contains(&&*names.plain[column]));
@@ -29,16 +36,14 @@ pub(crate) fn compare(look: &mut Look, source: &Source) -> Result<Option<Doubt>,
         |column: usize| survey.columns[column].is_key(&names.plain[column], column, has_named_key);
     let is_timeless = |&column: &usize| !survey.columns[column].tells_time(&names.plain[column]);
     let columns = Vec::from_iter(plan.ignored.iter().copied().filter(is_timeless).take(LISTED_MAX));
-    let mut rows = Rows::new(source, layout)?;
-    while !earlier.is_empty()
-        && let Some(row) = rows.next()?
-    {
-        let Ok(Some(line)) = plan.read(row, *now) else { continue };
-        let Some(last) = earlier.get_mut(&history.hash(&line)) else { continue };
+    let mut doubt_about = |row: &Row| {
+        // Few rows are compared, so the others are spared the reading of their time.
+        let last = earlier.get_mut(&history.hash(&plan.read_undated(row).ok()??))?;
+        let line = plan.read(row, *now).ok()??;
         let cells = columns.iter().map(|&column| history.digest(row.cell(column).value()));
         let state = history.digest((line.kind(), line.liked));
         let before = std::mem::replace(last, Vec::from_iter(cells.chain([state])));
-        let Some(is_repeat) = before.last().map(|&it| it == state) else { continue };
+        let is_repeat = *before.last()? == state;
         summary.repeated += u64::from(is_repeat);
         summary.displaced += u64::from(!is_repeat);
         let differing = (columns.iter().enumerate())
@@ -48,11 +53,10 @@ pub(crate) fn compare(look: &mut Look, source: &Source) -> Result<Option<Doubt>,
             true => merged(&line, &Vec::from_iter(differing), plan, &names),
             false => displaced(&line, plan, &names),
         };
-        if let Some(doubt) = doubt.filter(|_| line.liked) {
-            return Ok(Some(doubt.about(layout.unit(), row.number)));
-        }
-    }
-    Ok(None)
+        Some(doubt.filter(|_| line.liked)?.about(layout.unit(), row.number))
+    };
+    let check = |row: &Row| doubt_about(row).map_or(ControlFlow::Continue(()), ControlFlow::Break);
+    for_each_row(&mut Rows::new(source, layout)?, |_| true, check)
 }
 
 /// The doubt about a row that repeats a like, if it differs from the earlier row in any columns.

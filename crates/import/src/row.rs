@@ -89,6 +89,13 @@ impl Row {
         self.cells.len()
     }
 
+    /// The memory that the row takes, in bytes.
+    pub(crate) fn bytes(&self) -> usize {
+        let cells = self.cells.capacity() * size_of::<(Form, usize, usize)>();
+        let problem = self.problem.as_ref().map_or(0, String::capacity);
+        size_of::<Self>() + self.text.capacity() + cells + problem
+    }
+
     /// The text of all cells.
     pub(crate) fn text(&self) -> &str {
         &self.text

@@ -12,23 +12,21 @@ pub(crate) struct Rows<'a> {
     /// Reads the layouts of JSON.
     objects: Objects,
     text: Text,
-    row: Row,
 }
 
 impl<'a> Rows<'a> {
     pub(crate) fn new(source: &Source, layout: &'a Layout) -> Result<Self, Fault> {
-        Ok(Self { layout, objects: Objects::default(), text: source.text()?, row: Row::default() })
+        Ok(Self { layout, objects: Objects::default(), text: source.text()? })
     }
 
-    /// The next row, unless the file has ended.
-    pub(crate) fn next(&mut self) -> Result<Option<&Row>, Fault> {
-        let Self { layout, objects, text, row } = self;
-        let has_row = match *layout {
-            Layout::Table(table) => table.read(text, row)?,
-            Layout::Lines => objects.read_line(text, row)?,
-            Layout::Values => objects.read_value(text, row)?,
-        };
-        Ok(has_row.then_some(row))
+    /// Fills a row with the next one of the file. Returns `false` if the file has ended.
+    pub(crate) fn read(&mut self, row: &mut Row) -> Result<bool, Fault> {
+        let Self { layout, objects, text } = self;
+        match *layout {
+            Layout::Table(table) => table.read(text, row),
+            Layout::Lines => objects.read_line(text, row),
+            Layout::Values => objects.read_value(text, row),
+        }
     }
 
     /// The names of the columns so far.

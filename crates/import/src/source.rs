@@ -133,6 +133,18 @@ impl Text {
         Ok(self.input.fill_buf()?.trim_ascii().is_empty())
     }
 
+    /// Whether the rest of the text can be read, and does not have this byte.
+    pub(crate) fn lacks(mut self, byte: u8) -> bool {
+        loop {
+            let bytes = match self.input.fill_buf() {
+                Ok([]) => return true,
+                Ok(buffer) if !buffer.contains(&byte) => buffer.len(),
+                _ => return false,
+            };
+            self.input.consume(bytes);
+        }
+    }
+
     /// A part of the text as a string. One part in another encoding casts doubt on all others.
     pub(crate) fn checked<'a>(
         &self,

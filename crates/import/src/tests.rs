@@ -9,6 +9,7 @@ use crate::look::Look;
 use crate::reading::Reading;
 use crate::source::Source;
 
+mod batches;
 mod forms;
 mod ids;
 mod meaning;
@@ -29,7 +30,7 @@ fn lines(file: &[u8], flags: &str) -> Result<Vec<String>, String> {
     let source = Source::of_bytes(file, reading.encoding);
     let mut look = Look::at(&source, &reading, &command).map_err(|Fault(problem)| problem)?;
     let mut found = Vec::new();
-    let written = for_each_batch(&source, &mut look, false, &mut |batch| {
+    let written = for_each_batch(&source, &mut look, false, 1, &mut |batch| {
         found.extend(String::from_utf8_lossy(&batch.lines).lines().map(str::to_owned));
         true
     });

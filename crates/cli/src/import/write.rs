@@ -1,11 +1,8 @@
 //! The second pass: writes the likes of a file to a node, and reports what the node has made of them.
 
-use std::sync::mpsc;
-use std::thread;
-
 use likewise_api::wording::counted;
 use likewise_api::writes::BulkAnswer;
-use likewise_import::batch::{Batch, for_each_batch};
+use likewise_import::batch::for_each_batch;
 use likewise_import::look::Look;
 use likewise_import::source::Source;
 use likewise_import::summary::Rejected;
@@ -14,8 +11,14 @@ use serde_json::json;
 use crate::args::import::ImportArgs;
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::import::unusable;
+use crate::import::{lanes, unusable};
 use crate::output::{note, print_and_go_on};
+
+/// The requests that a large file keeps in flight. More would take more of a node's cores from its other clients.
+const LANES: usize = 2;
+
+/// A file with fewer lines takes less than a second, so it is sent in one lane, and the node gets it in order.
+const DIVIDED_LINES_MIN: u64 = 100_000;
 
 /// The answers so far.
 #[derive(Debug, Default)]
@@ -38,22 +41,22 @@ pub(super) fn run(
 ) -> Result<(), ClientError> {
     let path = if args.anew { "/v1/likes?anew=all" } else { "/v1/likes" };
     let mut imported = Imported { rejected: look.rejected().clone(), ..Imported::default() };
-    // The next request is prepared while the node works on this one. One thread sends all, so they stay in order.
-    let (sender, batches) = mpsc::sync_channel::<Batch>(0);
-    let result = thread::scope(|scope| {
-        let sending = scope.spawn(|| {
-            batches.into_iter().try_for_each(|batch| {
-                imported.add(&client.write_lines(path, &batch.lines)?, &batch.numbers);
-                Ok(())
-            })
-        });
-        let read =
-            for_each_batch(source, look, args.again, &mut |batch| sender.send(batch).is_ok());
-        // The sending thread ends when the channel is closed.
-        drop(sender);
-        let sent = sending.join().expect("a panic aborts the process");
-        sent.and_then(|_| read.map_err(|fault| unusable(source, fault)))
-    });
+    // A client moves to its next node at each failure. Two failures at once would make it skip a node.
+    let is_divided = look.lines() >= DIVIDED_LINES_MIN && !args.node.url.contains(',');
+    let count = if is_divided { LANES } else { 1 };
+    let mut answers = Vec::from_iter((0..count).map(|_| Imported::default()));
+    let result = lanes::run(
+        &mut answers,
+        |lane, batch| {
+            lane.add(&client.write_lines(path, &batch.lines)?, &batch.numbers);
+            Ok(())
+        },
+        |send| {
+            for_each_batch(source, look, args.again, count, send)
+                .map_err(|fault| unusable(source, fault))
+        },
+    );
+    imported.add_lanes(answers);
     source.bar.finish_and_clear();
     if imported.lines > 0 || args.json {
         imported.report(look.unit(), args.json)?;
@@ -90,6 +93,21 @@ impl Imported {
             self.rejected.describe(number, error.detail.clone());
         }
         self.lines += numbers.len() as u64;
+    }
+
+    /// Adds the answers of all lanes. The earliest of their rejected lines are described, as with one lane.
+    fn add_lanes(&mut self, lanes: Vec<Self>) {
+        let mut errors = Vec::new();
+        for lane in lanes {
+            self.lines += lane.lines;
+            self.accepted = self.accepted.saturating_add(lane.accepted);
+            self.changed = self.changed.saturating_add(lane.changed);
+            self.void = self.void.saturating_add(lane.void);
+            self.rejected.count = self.rejected.count.saturating_add(lane.rejected.count);
+            errors.extend(lane.rejected.shown);
+        }
+        errors.sort_by_key(|(number, _)| *number);
+        errors.into_iter().for_each(|(number, cause)| self.rejected.describe(number, cause));
     }
 
     fn report(&mut self, unit: &str, as_json: bool) -> Result<(), ClientError> {
@@ -136,5 +154,22 @@ mod tests {
         let answer = BulkAnswer { accepted: u64::MAX, errors: error(u64::MAX), ..answer };
         imported.add(&answer, &[17]);
         assert_eq!((imported.lines, imported.accepted), (6, u64::MAX));
+    }
+
+    #[test]
+    fn lanes_add_up_and_describe_the_earliest_rejected_lines() {
+        let lane = |first: u64| {
+            let numbers = Vec::from_iter((first..300).step_by(2));
+            let errors = (1..=100).map(|line| LineError { line, detail: String::new() }).collect();
+            let answer = BulkAnswer { accepted: 30, changed: 2, void: 1, rejected: 120, errors };
+            let mut lane = Imported::default();
+            lane.add(&answer, &numbers);
+            lane
+        };
+        let mut all = Imported::default();
+        all.add_lanes(vec![lane(1), lane(0)]);
+        assert_eq!([all.lines, all.accepted, all.changed, all.void], [300, 60, 4, 2]);
+        assert_eq!(all.rejected.count, 240);
+        assert!(all.rejected.shown.iter().map(|(number, _)| *number).eq(0..100));
     }
 }

@@ -29,6 +29,10 @@ pub(super) fn decide(
         table.dialect.has_escapes = quoting == Quoting::Backslashes;
         return Ok(());
     }
+    // In CSV, only backslashes can change the decision. Searching for one is much faster than splitting the rows.
+    if is_csv && source.text()?.lacks(b'\\') {
+        return Ok(());
+    }
     let mut marks = Marks::of(table, source)?;
     if is_csv {
         table.dialect.has_escapes = marks.has_escaped_quote && !marks.has_stray;

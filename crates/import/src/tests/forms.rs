@@ -182,7 +182,7 @@ fn requests_are_bounded_and_have_every_like_once() {
     let source = Source::of_bytes(lines.as_bytes(), None);
     let mut look = Look::at(&source, &Reading::default(), &[]).unwrap();
     let mut requests = Vec::new();
-    let read = for_each_batch(&source, &mut look, false, &mut |batch| {
+    let read = for_each_batch(&source, &mut look, false, 1, &mut |batch| {
         requests.push((batch.numbers.len(), batch.lines));
         true
     });

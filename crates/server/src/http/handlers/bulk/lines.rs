@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::fmt;
+use std::io::BufRead;
 
 use likewise_api::time::At;
 use likewise_state::id::Like;
@@ -13,6 +14,8 @@ use utoipa::ToSchema;
 use crate::http::limits::LINE_BYTES_MAX;
 use crate::http::request::body::object;
 use crate::http::request::id::Id;
+
+mod compact;
 
 /// Splits a stream into lines. A line that lies within one piece of the stream is not copied.
 #[derive(Debug, Default)]
@@ -38,7 +41,10 @@ pub(crate) struct NumberedLine<'a> {
 impl Lines {
     /// Takes the next line from the front of `piece`. `None` once `piece` is used up.
     pub(crate) fn next<'a, 'p: 'a>(&'a mut self, piece: &mut &'p [u8]) -> Option<NumberedLine<'a>> {
-        let end = piece.iter().position(|&byte| byte == b'\n');
+        // `skip_until` compares many bytes at once.
+        let mut unread = *piece;
+        let bytes = unread.skip_until(b'\n').expect("a slice can be read");
+        let end = bytes.checked_sub(1).filter(|&last| piece[last] == b'\n');
         self.next_until(end, piece)
     }
 
@@ -170,6 +176,9 @@ impl<'de> Visitor<'de> for SeenVisitor {
 impl<'a> WriteLine<'a> {
     /// Parses a line.
     pub(crate) fn parse(line: &'a [u8]) -> Result<Self, String> {
+        if let Some(write) = compact::parse(line) {
+            return Ok(write);
+        }
         // serde_json counts lines within this line, which would confuse readers.
         object(line).map_err(|error| error.replace(" at line 1 column ", " at column "))
     }
