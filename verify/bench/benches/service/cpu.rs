@@ -74,6 +74,12 @@ impl CpuClock {
         }
     }
 
+    /// Like [`Self::wait_until_idle`], but returns after `time` even if the process is still busy.
+    pub(crate) fn settle(&mut self, time: Duration) {
+        let started = Instant::now();
+        while self.share_of_core() >= IDLE_SHARE && started.elapsed() < time {}
+    }
+
     /// The share of a core that the process uses during the next [`IDLE_WINDOW`].
     fn share_of_core(&mut self) -> f64 {
         let before = self.read();

@@ -1,158 +1,140 @@
-//! Memory, restarts and latencies of a node with very many likes.
+//! Memory, starts, requests, snapshots, backups and repair of a node with very many likes.
+//!
+//! The node gets its likes in four quarters. The table has a column after the first quarter and one after the last, which
+//! shows what grows faster than the data. The node and the benchmark share all cores.
+//!
+//! - `LIKEWISE_BENCH_LIKES=4000000` makes 400 million likes.
+//! - `LIKEWISE_BENCH_PEER_QUARTERS` is the number of quarters after which a peer is measured, or 0 for no peer. The default
+//!   is 2, so two nodes need no more memory than the full node.
+//! - `LIKEWISE_BENCH_BASELINE` names another binary, whose top of the day is measured with up to 100 million likes.
 
-use std::path::Path;
+mod table;
+mod data;
+mod restore;
+mod requests;
+mod files;
+mod peer;
+
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use likewise_cli::load::Measured;
 use likewise_harness::node::Setup;
+use likewise_harness::wait::{check, wait_until};
 
 use crate::Scale;
-use crate::cores::Cores;
-use crate::figures::{grouped, median, median_by, milliseconds, print_head, print_row};
-use crate::http::call;
-use crate::ids::Ids;
-use crate::likes::{END, Like, Random, arrival};
-use crate::load::{Connection, Pool, write_all};
+use crate::figures::{grouped, megabytes};
 use crate::node::Node;
-use crate::protocol::{Protocol, Request};
-use crate::service::{Durability, Service};
+use crate::service::{Durability, START_TIMEOUT, Service};
 
-/// Likes per post, or a few less if a user is chosen twice.
-const LIKES_PER_POST: u32 = 10;
+use data::{Data, QUARTERS, Series};
+use table::{Table, seconds};
 
-/// The average number of posts that a user likes.
-const POSTS_PER_USER: u32 = 20;
+/// The most likes with which the baseline is measured.
+const BASELINE_LIKES_MAX: u32 = 100_000_000;
 
-/// The post with a hundredth of all likes.
-const POPULAR_POST: u32 = 0;
+/// How long a request, a snapshot, a backup or the catching up of a peer may take.
+const PHASE_TIMEOUT: Duration = Duration::from_secs(3600);
 
-/// The number of clients for the rates.
-const CONNECTIONS: usize = 64;
-
-/// The number of starts after a stop. The table shows the median.
-const STARTS: usize = 3;
-
-/// Appends a request about a random post and user, so that requests don't benefit from the CPU cache.
-type Ask = fn(Like, &mut Vec<u8>) -> usize;
-
-const QUERIES: [(&str, Ask); 4] = [
-    ("newest 50 likes of the most liked post", |_, to| {
-        append(to, &Request::NewestOfPost { post: POPULAR_POST })
-    }),
-    ("likes of a user", |like, to| append(to, &Request::NewestOfUser { user: like.user })),
-    ("top 10", |_, to| call(to, "GET", "/v1/top?limit=10")),
-    ("top 10 of the last day", |_, to| append(to, &Request::TopOfDay)),
-];
-
-const RATES: [(&str, Ask); 2] = [
-    ("counts", |like, to| append(to, &Request::Count { post: like.post })),
-    ("likes", |like, to| append(to, &Request::Like(like))),
-];
-
-/// The name of a row, and its figure.
-type Figure = (String, String);
+/// The default of `LIKEWISE_BENCH_PEER_QUARTERS`.
+const PEER_QUARTERS: u32 = 2;
 
 pub(crate) fn run(folder: &Path, scale: Scale) {
-    let cores = Cores::divide();
-    let data = Data { likes: scale.growth_likes };
-    let setup = Setup::single(&folder.join("measured"));
-    let mut node = cores.start_server(|| Node::start(setup, Durability::Never));
-    let mut figures = vec![fill_and_stop(&mut node, data)];
-    figures.extend(restarts(&mut node, data, &cores));
-    figures.extend(QUERIES.map(|(name, ask)| latency(&node, data, scale, name, ask)));
-    figures.extend(RATES.map(|(name, ask)| rate(&node, data, scale, name, ask)));
-    let [likes, posts, users] = [data.likes, data.posts(), data.users()].map(grouped);
-    let title = format!("{likes} likes of {posts} posts by {users} users: {cores}");
-    print_head(&title, &["", "Likewise"]);
-    for (name, figure) in figures {
-        print_row(&name, &[figure]);
-    }
-}
-
-fn fill_and_stop(node: &mut Node, data: Data) -> Figure {
-    let empty = node.memory_bytes();
-    write_all(node.http(), Ids::Short, 0..data.likes, move |number| data.like(number));
-    node.wait_until_idle();
-    let bytes = (node.memory_bytes() - empty) / f64::from(data.likes);
-    node.stop();
-    ("bytes of memory a like".to_owned(), format!("{bytes:.1}"))
-}
-
-/// Times the starts of a stopped node, and leaves it running.
-fn restarts(node: &mut Node, data: Data, cores: &Cores) -> [Figure; 2] {
-    let restart = |node: &mut Node| {
-        node.child.kill();
+    let peer_quarters = std::env::var("LIKEWISE_BENCH_PEER_QUARTERS")
+        .map_or(PEER_QUARTERS, |text| text.parse().expect("the peer's quarters are a number"));
+    assert!(peer_quarters <= QUARTERS, "LIKEWISE_BENCH_PEER_QUARTERS is too large; use 0 to 4");
+    let data_after = |quarters| Data::new(scale.growth_likes, quarters);
+    let mut table = Table::new([1, QUARTERS].map(|quarters| data_after(quarters).likes()));
+    let mut node = Node::start(Setup::new("measured", folder), Durability::Never);
+    node.child.wait_until_ready();
+    let empty_bytes = node.memory_bytes();
+    let mut load_time = Duration::ZERO;
+    for quarter in 1..=QUARTERS {
+        let data = data_after(quarter);
+        table.select_column(usize::from(quarter > 1));
         let started = Instant::now();
-        cores.start_server(|| node.child.restart());
-        node.child.wait_until_ready();
-        started.elapsed()
-    };
-    // Nothing is written between these starts, so each finds the folder as the stop left it.
-    let after_stop = median((0..STARTS).map(|_| restart(node)).collect());
-    // A fixed number of likes after the snapshot, so that all binaries repeat the same journal.
-    let more = data.likes / 100;
-    write_all(node.http(), Ids::Short, 0..more, move |number| data.random_like(!u64::from(number)));
-    let after_kill = restart(node);
-    node.wait_until_idle();
-    let seconds = |time: Duration| format!("{:.2} s", time.as_secs_f64());
-    [
-        ("start after a stop".to_owned(), seconds(after_stop)),
-        (format!("start after {} more likes and `kill -9`", grouped(more)), seconds(after_kill)),
-    ]
-}
-
-/// The latency for one client. The first request may have to build an index.
-fn latency(node: &Node, data: Data, scale: Scale, name: &str, ask: Ask) -> Figure {
-    let mut connection = Connection::open(node.http());
-    let started = Instant::now();
-    connection.send(|to| ask(data.random_like(0), to));
-    let first = started.elapsed();
-    let run = Pool::open(node.http(), 1)
-        .measure(2 * scale.time, move |number, to| ask(data.random_like(number), to));
-    let times = [first, run.measured.quantile(0.5), run.measured.quantile(0.99)];
-    (format!("{name}: first request / p50 / p99"), times.map(milliseconds).join(" / "))
-}
-
-fn rate(node: &Node, data: Data, scale: Scale, name: &str, ask: Ask) -> Figure {
-    let runs = (1..=scale.runs as u64).map(|run| {
-        let ask = move |number, to: &mut Vec<u8>| ask(data.random_like(run << 40 | number), to);
-        Pool::open(node.http(), CONNECTIONS).measure(scale.time, ask).measured
-    });
-    let run = median_by(runs.collect(), Measured::rate);
-    let figure = format!("{} ({})", grouped(run.rate()), milliseconds(run.quantile(0.99)));
-    (format!("{name} a second (p99), {CONNECTIONS} clients"), figure)
-}
-
-fn append(to: &mut Vec<u8>, request: &Request) -> usize {
-    Protocol::Http.append(to, Ids::Short, request)
-}
-
-/// The likes of the node, which arrive during a year.
-#[derive(Clone, Copy)]
-struct Data {
-    likes: u32,
-}
-
-impl Data {
-    const fn posts(self) -> u32 {
-        self.likes / LIKES_PER_POST
-    }
-
-    const fn users(self) -> u32 {
-        self.likes / POSTS_PER_USER
-    }
-
-    fn like(self, number: u32) -> Like {
-        let at = arrival(number, self.likes);
-        if number.is_multiple_of(100) {
-            return Like { post: POPULAR_POST, user: number / 100, at };
+        restore::write_all(node.http(), data.last_quarter(), move |number| data.like(number));
+        let took = started.elapsed();
+        load_time += took;
+        table.report_progress(&format!("quarter {quarter} is loaded in {}", seconds(took)));
+        if quarter == 1 || quarter == QUARTERS {
+            table.add("posts / users", [data.posts(), data.users()].map(grouped).join(" / "));
+            table.add("time to load, as a restore", seconds(load_time));
+            table.add("memory after loading", memory(&node, empty_bytes));
+            measure(&mut node, folder, data, empty_bytes, scale, &mut table);
         }
-        let user = Random::new(number.into()).below(self.users());
-        Like { post: 1 + number / LIKES_PER_POST, user, at }
+        if quarter == peer_quarters {
+            table.attempt("a peer", |table| peer::measure(&mut node, folder, data, table));
+        }
     }
+    table.finish();
+}
 
-    fn random_like(self, seed: u64) -> Like {
-        let mut random = Random::new(seed);
-        Like { post: random.below(self.posts()), user: random.below(self.users()), at: *END }
+/// Measures a column of the table. The reads come before the writes, which add likes to the last day.
+fn measure(
+    node: &mut Node,
+    folder: &Path,
+    data: Data,
+    empty_bytes: f64,
+    scale: Scale,
+    table: &mut Table,
+) {
+    let started = Instant::now();
+    node.stop();
+    table.add("stop", seconds(started.elapsed()));
+    table.attempt("size on disk", |table| files::measure_size(&node.child.setup.data, table));
+    if let Some(binary) = std::env::var_os("LIKEWISE_BENCH_BASELINE")
+        && data.likes() <= BASELINE_LIKES_MAX
+    {
+        let setup = &node.child.setup;
+        table.attempt("baseline", |table| baseline(binary.into(), setup, data, scale, table));
     }
+    table.add("start after a stop", seconds(start(node)));
+    table.add("memory after that start", memory(node, empty_bytes));
+
+    requests::measure_reads(node, data, scale, table);
+    table.add("memory after the reads", memory(node, empty_bytes));
+    table.attempt("rates", |table| requests::measure_rates(node, data, scale, table));
+
+    // A fixed share of likes follows the snapshot of the stop, so that all binaries replay about the same journal.
+    let extra = move |number| data.extra(Series::BeforeKill, number);
+    restore::write_all(node.http(), 0..data.likes() / 100, extra);
+    node.child.kill();
+    table.add("start after 1% more likes and `kill -9`", seconds(start(node)));
+
+    table.attempt("snapshot", |table| files::measure_snapshot(node, data, table));
+    table.attempt("backup", |table| files::measure_backup(node, folder, table));
+}
+
+/// Measures another binary on a copy of the stopped node's folder. Without a cluster port, the copy meets no other node.
+fn baseline(binary: PathBuf, stopped: &Setup, data: Data, scale: Scale, table: &mut Table) {
+    let copy = stopped.data.with_file_name("baseline");
+    files::copy_folder(&stopped.data, &copy);
+    let setup = Setup { binary, name: stopped.name.clone(), ..Setup::single(&copy) };
+    let mut node = Node::start(setup, Durability::Never);
+    wait_until_ready(&node);
+    requests::measure_baseline(&node, data, scale, table);
+    node.child.wipe();
+}
+
+/// Starts a node that is down, and returns the time until the node is ready.
+fn start(node: &mut Node) -> Duration {
+    let started = Instant::now();
+    node.child.restart();
+    wait_until_ready(node);
+    started.elapsed()
+}
+
+fn wait_until_ready(node: &Node) {
+    wait_until("the node is ready", START_TIMEOUT, || {
+        let status = node.child.readiness()?;
+        check(status == 200, || format!("/readyz: {status}"))
+    });
+}
+
+/// The resident memory for each like and in total, and the peak since the last start.
+fn memory(node: &Node, empty_bytes: f64) -> String {
+    let bytes = node.memory_bytes();
+    let per_like = (bytes - empty_bytes) / node.metric("likewise_likes", "");
+    let peak = megabytes(bytes.max(node.process().peak_anonymous_bytes() as f64));
+    format!("{per_like:.1} bytes a like, {}, peak {peak}", megabytes(bytes))
 }

@@ -97,10 +97,20 @@ pub(crate) fn in_bulk(
     numbers: Range<u32>,
     ask: impl Fn(Range<u32>, &mut Vec<u8>) -> usize + Send + Sync + 'static,
 ) {
-    let requests = numbers.len().div_ceil(BULK_LIKES as usize) as u64;
+    in_parts(endpoint, numbers, BULK_LIKES, ask);
+}
+
+/// Like [`in_bulk`], with `size` numbers in each request.
+pub(crate) fn in_parts(
+    endpoint: Endpoint,
+    numbers: Range<u32>,
+    size: u32,
+    ask: impl Fn(Range<u32>, &mut Vec<u8>) -> usize + Send + Sync + 'static,
+) {
+    let requests = numbers.len().div_ceil(size as usize) as u64;
     let run = Pool::open(endpoint, BULK_CONNECTIONS).measure(LOAD_TIMEOUT, move |request, to| {
-        let first = numbers.start + request as u32 * BULK_LIKES;
-        if first < numbers.end { ask(first..numbers.end.min(first + BULK_LIKES), to) } else { 0 }
+        let first = numbers.start + request as u32 * size;
+        if first < numbers.end { ask(first..numbers.end.min(first + size), to) } else { 0 }
     });
     assert_eq!(run.measured.requests, requests, "the bulk load took over {LOAD_TIMEOUT:?}");
 }
@@ -125,8 +135,13 @@ pub(crate) struct Connection {
 
 impl Connection {
     pub(crate) fn open(endpoint: Endpoint) -> Self {
+        Self::with_timeout(endpoint, TIMEOUT)
+    }
+
+    /// Opens a connection on which a response may take `timeout`.
+    pub(crate) fn with_timeout(endpoint: Endpoint, timeout: Duration) -> Self {
         let stream = endpoint.connect().expect("the server listens");
-        stream.set_read_timeout(Some(TIMEOUT)).expect("a socket has this option");
+        stream.set_read_timeout(Some(timeout)).expect("a socket has this option");
         Self { protocol: endpoint.protocol, stream }
     }
 

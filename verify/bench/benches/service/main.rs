@@ -5,7 +5,7 @@
 //! - `comparison`: throughput and memory next to Valkey and PostgreSQL. Missing servers are skipped with a message.
 //! - `scaling`: what each request costs at ten times the data.
 //! - `kinds`: what a feed with several kinds costs.
-//! - `growth`: a node with a hundred times the data.
+//! - `growth`: a node with a hundred times the data; see [`growth`].
 //! - `changes`: how fast consumers read the change feed.
 //! - `import`: the time and the memory of `likewise import`.
 //! - `moving`: latency and bytes while shards are opened and closed.
