@@ -51,7 +51,7 @@ pub enum Command {
     Watch(WatchArgs),
     /// Print every change as a line of JSON, and continue where the last run stopped
     Changes(ChangesArgs),
-    /// Keep tables of counts and likes in PostgreSQL equal to the cluster
+    /// Copy counts and likes to PostgreSQL tables, and keep the tables current
     Mirror(MirrorArgs),
     /// Import likes from a file: CSV, JSON, or one from `export`
     Import(ImportArgs),

@@ -130,7 +130,8 @@ impl Metrics {
         let requests = register(registry, "http_requests", help);
         let histogram: fn() -> Histogram = || Histogram::new(DURATION_BUCKETS);
         let durations = Durations::new_with_constructor(histogram);
-        let help = "Time from the head of a request to the head of its response";
+        let help =
+            "Time from receiving the headers of a request to sending the headers of its response";
         registry.register_with_unit(
             "http_request_duration",
             help,
@@ -158,14 +159,14 @@ impl Metrics {
         for reason in Denial::REASONS {
             drop(denied.get_or_create(&[("reason", reason)]));
         }
-        let help = "Completed likes and unlikes, by whether they changed anything; that is unknown for quorum and linearizable writes";
+        let help = "Completed likes and unlikes. The label `changed` says whether they changed anything, which is unknown for quorum and linearizable writes";
         let operations: Counters<2> = register(registry, "operations", help);
         let known_operations = ["unlike", "like"].map(|action| {
             let labels = CHANGES.map(|changed| [("action", action), ("changed", changed)]);
             labels.map(|labels| operations.get_or_create_owned(&labels))
         });
 
-        let help = "Certificates, keys and token files that could not be reloaded, so that the previous version is in use";
+        let help = "Certificate, key and token files that the node could not reload. The node still uses their previous contents";
         registry.register("files_stale", help, stale);
         registry.register_collector(Box::new(NodeCollector(cluster)));
         let mut process_registry = Registry::default();

@@ -19,7 +19,7 @@ pub struct BackupArgs {
     /// Print a summary of the backup as JSON
     #[arg(long)]
     pub json: bool,
-    /// Keep running: write a full backup, and then the changes; --url may have several nodes, separated by commas
+    /// Write a full backup, then keep running and save each later change. You can give --url several nodes, separated by commas
     #[arg(long, conflicts_with_all = ["force", "json"])]
     pub follow: bool,
     /// The settings of `--follow`.

@@ -14,16 +14,16 @@ const PREFIX_BYTES_MAX: usize = NAME_BYTES_MAX - "counts".len();
 /// `likewise changes`
 #[derive(Debug, clap::Args)]
 pub struct ChangesArgs {
-    /// File that keeps the position in the feed; if it is missing, the output begins with all likes
+    /// File that stores the position in the change feed. If the file does not exist yet, the output begins with all existing likes
     #[arg(long, value_name = "FILE")]
     pub cursor_file: Option<PathBuf>,
     /// Wait for further changes, instead of ending when all are printed
     #[arg(long, short)]
     pub follow: bool,
-    /// Without a saved position: skip the existing likes
+    /// Skip the existing likes, unless the cursor file already has a position
     #[arg(long)]
     pub from_now: bool,
-    /// Print only the changes of counts. The cursor file keeps the choice of the first run
+    /// Print only the changes of counts. Pass this flag in the run that creates the cursor file. Later runs with that file can't change the setting
     #[arg(long, value_name = "ITEMS")]
     pub only: Option<Only>,
     /// The feed.
@@ -47,7 +47,7 @@ pub struct MirrorArgs {
     /// Also keep a table with a row for each like
     #[arg(long)]
     pub rows: bool,
-    /// End when the tables have caught up
+    /// Exit as soon as the tables are up to date
     #[arg(long)]
     pub once: bool,
     /// Schema of the tables. The default is the first schema in the search path

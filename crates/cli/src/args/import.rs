@@ -24,7 +24,7 @@ pub struct ImportArgs {
     /// List the differences between the file and the cluster, and write nothing
     #[arg(long, conflicts_with_all = ["anew", "again"])]
     pub verify: bool,
-    /// Like --anew, but also undo the unlikes and changed votes of users. Use a file that you have just exported
+    /// Import each like even if it was removed in Likewise, by an unlike, a changed vote, a clear or a deletion. This overrides what users did after the export, so use a fresh file. Reopen deleted posts and erased users first
     #[arg(long, conflicts_with = "anew")]
     pub again: bool,
     /// Also import likes that a clear or a deletion has removed. Reopen deleted posts and erased users first
@@ -38,5 +38,6 @@ pub struct ImportArgs {
     pub node: NodeArgs,
 }
 
-const COLUMNS: &str = "A COLUMN is a name, a number from 1, or a path in JSON such as subject.uri.\n\
-    --post, --user, --kind and --at also take a template, '{type}/{id}', or one text for all rows, '=TEXT'.";
+const COLUMNS: &str = "A COLUMN is a name, a position (the first column is 1), or a JSON path such as subject.uri.\n\
+    --post, --user, --kind and --at also accept a template that joins columns, such as '{type}/{id}'.\n\
+    To give all rows the same constant value, write '=' before it, as in --kind '=bookmark'.";

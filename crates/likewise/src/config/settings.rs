@@ -215,7 +215,7 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_VISITOR_PREFIXES", value_name = "PREFIX", value_delimiter = ',')]
     pub visitor_prefixes: Option<Vec<String>>,
 
-    /// Hide from visitors which other users gave likes of this kind. Visitors still see the counts and their own likes.
+    /// Don't let visitors see who gave a like of this kind. Visitors still see the counts and their own likes.
     /// The value can also be a group such as `vote:`, or * for all kinds. Can be repeated
     #[arg(long, env = "LIKEWISE_PRIVATE_KINDS", value_name = "KIND", value_delimiter = ',')]
     pub private_kinds: Option<Vec<String>>,

@@ -142,11 +142,11 @@ fn of_repair(lines: &mut Lines<'_>, cluster: &Cluster) -> fmt::Result {
         "result",
         rounds,
     )?;
-    let help = "Bytes sent to find differences, without the entries";
+    let help = "Bytes that repair sent to compare likes with peers. The missing entries themselves are not counted";
     lines.bytes("repair", help, repair.bytes_sent)?;
     let help = "Entries added to outboxes by repair rounds";
     lines.counter("repair_entries", help, repair.entries_sent)?;
-    let help = "Slots sent by bulk transfer";
+    let help = "Slots (buckets of posts) that repair sent to a peer in full";
     lines.counter("repair_whole_slots", help, repair.transferred_slots)?;
     let help = "New entries received from peers, by replication or repair";
     lines.counter("cluster_merged_entries", help, repair.merged)?;

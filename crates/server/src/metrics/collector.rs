@@ -81,8 +81,7 @@ impl Collector for NodeCollector {
 }
 
 fn encode_memory(lines: &mut Lines<'_>, node: &Node) -> fmt::Result {
-    let help =
-        "1 while the node lacks the memory or disk space for the likes that its peers accept";
+    let help = "1 while this node can't store new likes from its peers, because its memory or disk is full";
     lines.gauge("behind", help, node.is_behind().into())?;
     let Some((level, usage)) = node.memory() else { return Ok(()) };
     lines.size("memory_used", "Memory that counts towards the limit", usage.used)?;

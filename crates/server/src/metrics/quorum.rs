@@ -36,7 +36,7 @@ pub(super) fn encode(lines: &mut Lines<'_>, view: &QuorumStatus) -> fmt::Result 
     let help = "Quorum and linearizable requests that clients sent to this node, by outcome";
     lines.counters("votes_requests", help, None, "outcome", outcomes)?;
     let rounds = ROUNDS.into_iter().zip(metrics.rounds);
-    let help = "Times that a majority of voters agreed on the likes of a post, by the rounds of messages needed";
+    let help = "How often a majority of voters agreed on the likes of a post. The label says how many rounds of messages they needed";
     lines.counters("votes_agreements", help, None, "rounds", rounds)?;
     let help = "Requests to voters that were retried";
     lines.counter("votes_asked_again", help, metrics.retries)?;
@@ -44,7 +44,11 @@ pub(super) fn encode(lines: &mut Lines<'_>, view: &QuorumStatus) -> fmt::Result 
     lines.bytes("votes_sent", help, metrics.bytes_sent)?;
     let help = "Entries sent to resolve differences between voters";
     lines.counter("votes_entries_sent", help, metrics.entries_sent)?;
-    let help = "Write pauses, which let a linearizable read finish";
+    let help = "How often writes were paused so that a linearizable read could finish";
     lines.counter("votes_holds", help, metrics.write_pauses)?;
-    lines.counter("votes_held_writes", "Writes delayed by a write pause", metrics.paused_writes)
+    lines.counter(
+        "votes_held_writes",
+        "Writes that were delayed so that a linearizable read could finish",
+        metrics.paused_writes,
+    )
 }

@@ -29,7 +29,8 @@ impl RedisMetrics {
         let connections = register(registry, "redis_connections", help);
         let help = "Connections of Redis clients rejected at the limit";
         let rejected = register(registry, "redis_connections_turned_away", help);
-        let help = "Connections of Redis clients closed because they took no replies";
+        let help =
+            "Redis connections that the node closed because the client stopped reading replies";
         let stalled = register(registry, "redis_connections_stalled", help);
         let queued: Gauge = Gauge::default();
         let help = "Memory used by replies that Redis clients have not read yet. Short queues of replies are not counted";

@@ -13,7 +13,7 @@ pub(super) fn encode(lines: &mut Lines<'_>, shards: &[ShardView]) -> fmt::Result
     let Some(own) = shards.iter().find(|shard| shard.forwarded.is_none()) else { return Ok(()) };
     lines.info("shard", "The shard of this node", ("shard", &own.name))?;
     let reachable = shards.iter().map(|it| (&it.name, u64::from(it.is_reachable)));
-    let help = "1 if this node can reach the shard; at 0, its posts can't be read or liked here";
+    let help = "1 if this node can reach the shard. Otherwise this node can't serve the posts of that shard";
     lines.gauges("shard_reachable", help, None, "shard", reachable)?;
     let others = || shards.iter().filter_map(|it| Some((it.name.as_str(), it.forwarded?)));
     let waiting = others().map(|(name, it)| (name, it.waiting as u64));
@@ -44,7 +44,7 @@ pub(super) fn of_moves(lines: &mut Lines<'_>, moves: &MoveStatus) -> fmt::Result
     let states = states.map(|(state, slots)| (state, slots.len() as u64));
     lines.gauges(
         "shard_slots",
-        "Slots of this node by state; all but `held` are moving",
+        "Slots (buckets of posts) on this node. The state `held` counts the slots that stay here. The other states count slots that are moving between shards",
         None,
         "state",
         states,

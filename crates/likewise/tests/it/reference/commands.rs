@@ -15,11 +15,11 @@ const OUTPUT: &str = "
 
 | word | meaning |
 |---|---|
-| `standing` | voter status |
+| `standing` | the status of a voter, which is a node listed in `--voters` |
 | `resuming`, `fresh` | the voter is copying likes from other voters, after a restart (`resuming`) or because it has no usable data (`fresh`) |
-| `settling` | the voter is persisting what it has synced |
-| `owed` | repair pending |
-| `seats`, a file in the data folder | voter identities |
+| `settling` | the voter has copied the likes from other voters, and is writing them to its disk |
+| `owed` | the peer may have missed some changes, so this node still has to compare likes with the peer and send the missing ones |
+| `seats`, a file in the data folder | the file in which the node records the identity of each voter |
 ";
 
 /// The commands that have no subcommands.

@@ -44,7 +44,7 @@ problems! {
     UNKNOWN_PARAMETER = "unknown-parameter", BAD_REQUEST, "Unknown query parameter", None,
         "The route does not accept this parameter. It is rejected rather than ignored, so that typos are noticed.";
     INVALID_CURSOR = "invalid-cursor", BAD_REQUEST, "Invalid cursor of the change feed", None,
-        "`after` is not a cursor that this route of this cluster has returned: it was cut or changed, or the cluster has another name or key. A cursor never expires. To start over, omit `after`. The change feed then sends all likes again, and a `sweep` item that says which of your rows to delete.";
+        "`after` must be a cursor that the same route has returned. This cursor was truncated or changed, or it comes from a cluster with another name or key. A cursor never expires. To start over, omit `after`. The change feed then sends all likes again. If you keep a copy of the likes, the final `sweep` item tells you which of them are outdated.";
     INVALID_BODY = "invalid-body", BAD_REQUEST, "Invalid body", None,
         "The body is not the JSON that the route expects. The detail says where it differs. /openapi.json documents all bodies.";
     NOTHING_ACCEPTED = "nothing-accepted", BAD_REQUEST, "No line was accepted", None,
@@ -54,7 +54,7 @@ problems! {
     TOO_MANY_POSTS = "too-many-posts", BAD_REQUEST, "Too many posts in one query", None,
         "A query can name up to 1000 posts. Send the rest in another query.";
     MISSING_TOKEN = "missing-token", UNAUTHORIZED, "Missing token", None,
-        "This request requires a token. Send it in the header `Authorization: Bearer TOKEN`. --public opens only counts, or also the list of who likes a post, to clients without a token. Operators create tokens with `likewise token`, or accept the JWTs of an issuer. /openapi.json lists the permission that each route requires.";
+        "This request requires a token. Send it in the header `Authorization: Bearer TOKEN`. If the node runs with --public counts, clients can read counts without a token. With --public likers, they can also list the users who like a post. Operators create tokens with `likewise token`, or accept the JWTs of an issuer. /openapi.json lists the permission that each route requires.";
     INVALID_TOKEN = "invalid-token", UNAUTHORIZED, "Invalid token", None,
         "The token is unknown or invalid. A JWT may have expired, or have the wrong signature, issuer or audience. An anonymous token may be signed with a replaced secret. The detail says which, and what to do.";
     KEYS_UNAVAILABLE = "keys-unavailable", SERVICE_UNAVAILABLE, "The keys of the JWT issuer are unavailable", Some(2),
@@ -66,17 +66,17 @@ problems! {
     METHOD_NOT_ALLOWED = "method-not-allowed", METHOD_NOT_ALLOWED, "Method not allowed", None,
         "The Allow header lists the methods that the route accepts.";
     REQUEST_TIMEOUT = "request-timeout", REQUEST_TIMEOUT, "The body did not arrive in time", None,
-        "A JSON body must arrive within 30 seconds. Of a bulk body, at least 1 KiB must arrive every 30 seconds. Retrying a write is safe.";
+        "A JSON body must arrive within 30 seconds. A bulk write must send at least 1 KiB every 30 seconds. Retrying a write is safe.";
     SEEN_TOO_FAR = "seen-too-far", CONFLICT, "The version in `seen` is too far ahead", None,
-        "`seen` must be the version from an earlier response for the same post, kind and user. This one is far ahead of the node's version, so it can't be from such a response.";
+        "`seen` must be the version from an earlier response for the same post, kind and user. The value that you sent is far above the node's version, so it can't come from such a response.";
     FROZEN = "frozen", CONFLICT, "The like can't change any more", None,
         "The version of this like has reached its maximum, for example after 2147483647 changes. It keeps its current state.";
     POST_DELETED = "post-deleted", GONE, "The post was deleted", None,
-        "The post takes no likes. To open it again, send PUT /v1/posts/{post}: it then begins without likes.";
+        "The post is deleted, and accepts no likes. To reopen it, send PUT /v1/posts/{post}. The post then starts with no likes.";
     USER_ERASED = "user-erased", GONE, "The user was erased", None,
-        "The user can't like posts. To let the user return, send PUT /v1/users/{user}: they then begin without likes.";
+        "The user is erased, and can't like posts. To reopen the user, send PUT /v1/users/{user}. The user then starts with no likes.";
     BEHIND = "behind", SERVICE_UNAVAILABLE, "The node is behind the version in `seen`", Some(1),
-        "`seen` shows that the post or the user was cleared, deleted or reopened, but this node has not received that change yet. If you unlike a group such as `vote:`, the missing change may also be the user's vote. Retry after the number of seconds in Retry-After, or use another node. If all nodes keep returning this error, the change was lost, for example in a disk failure. Make that change again, read the new version, and send it as `seen`.";
+        "`seen` shows that the post or the user was cleared, deleted or reopened, but this node has not received that change yet. The error also occurs if you remove a user's vote with `kind=vote:` before the vote has reached this node. Retry after the number of seconds in Retry-After, or use another node. If all nodes keep returning this error, the change was lost, for example in a disk failure. Make that change again, read the new version, and send it as `seen`.";
     OLDER_MEMBERS = "older-members", CONFLICT, "Some members run an older release", None,
         "A member runs a release that would misread this deletion, restore, import or kind. Update all members, then repeat the request.";
     BODY_TOO_LARGE = "body-too-large", PAYLOAD_TOO_LARGE, "The body is too large", None,
@@ -88,19 +88,19 @@ problems! {
     UNSUPPORTED_MEDIA_TYPE = "unsupported-media-type", UNSUPPORTED_MEDIA_TYPE, "The Content-Type is not JSON", None,
         "Send the body as JSON, with the header `Content-Type: application/json`.";
     RATE_LIMITED = "rate-limited", TOO_MANY_REQUESTS, "Too many requests", Some(1),
-        "The client exceeded its rate limit, and this request was not processed. Retry after the number of seconds in Retry-After. The RateLimit-Policy header says how many requests (q) are allowed in how many seconds (w), and RateLimit how many are left (r). A bulk request counts as one request.";
+        "The client exceeded its rate limit, and this request was not processed. Retry after the number of seconds in Retry-After. The RateLimit-Policy header says how many requests (q) are allowed in how many seconds (w). The RateLimit header says how many requests are left (r). A bulk request counts as one request.";
     OVER_BUDGET = "over-budget", TOO_MANY_REQUESTS, "The user has exceeded a budget", Some(1),
-        "The visitor has used up a budget. Budgets limit likes and unlikes, processing time, bytes, requests, streams and new anonymous ids. Visitors without a JWT share the budgets of their address. The detail says which one this request exceeds, and which setting raises it. Retry after the number of seconds in Retry-After. Of a bulk write, the first lines may have been written.";
+        "The visitor has used up a budget. Budgets limit likes and unlikes, processing time, bytes, requests, streams and new anonymous ids. Visitors without a JWT share the budgets of their address. The detail names the exceeded budget and the setting that raises it. Retry after the number of seconds in Retry-After. If the request was a bulk write, its first lines may have been written.";
     TOO_MANY_KINDS = "too-many-kinds", CONFLICT, "The user has too many kinds on the post", None,
         "A visitor can add only a limited number of kinds to a post. A kind counts towards that limit even after an unlike. Kinds that the post already has remain open to all users.";
     OVERLOADED = "overloaded", SERVICE_UNAVAILABLE, "The node is overloaded", Some(1),
         "The node has reached one of its limits, and this request was not processed. Retry after the number of seconds in Retry-After, or use another node.";
     READ_ONLY = "read-only", SERVICE_UNAVAILABLE, "The node is read-only", Some(5),
-        "The node's disk is full or has failed, or the node reaches fewer zones than --min-copies asks for. With shards, this can also be true of the nodes that hold the post. Reads still work, and acknowledged writes are safe. Retrying a write is safe, on this node later or on another node.";
+        "The node's disk is full or has failed, or the node reaches fewer zones than --min-copies asks for. With shards, the problem can also be on the nodes that hold the post. Reads still work, and acknowledged writes are safe. Retrying a write is safe, on this node later or on another node.";
     MEMORY_FULL = "memory-full", SERVICE_UNAVAILABLE, "The memory is full", Some(5),
         "The node that holds the post is near its memory limit, and refuses writes that need more memory. Reads and backups still work. Unlikes and deletions work until the node reaches the limit. Acknowledged writes are safe. Retry after the operator has added memory or raised --memory-max.";
     OUTCOME_UNKNOWN = "outcome-unknown", SERVICE_UNAVAILABLE, "The outcome of the write is unknown", Some(1),
-        "The node did not learn in time whether the write is durable, or whether as many zones have it as --min-copies asks for. It may still take effect. Retrying it is safe. Send the same `seen`, so that the retry can't undo a newer like or unlike.";
+        "The node could not confirm in time that the write is on disk in as many zones as --min-copies requires. The write may still take effect. Retrying it is safe. Send the same `seen`, so that the retry can't undo a newer like or unlike.";
     SHARD_UNREACHABLE = "shard-unreachable", SERVICE_UNAVAILABLE, "The shard that holds the post is unreachable", Some(1),
         "The posts of this cluster are divided between shards, and this node can't reach the shard that it needs. Nothing was written there. A bulk write, or a request to clear or erase a user, may have taken effect in other shards; repeat it. Retry, or use another node. /v1/cluster lists the nodes of each shard.";
     SHUTTING_DOWN = "shutting-down", SERVICE_UNAVAILABLE, "The node is shutting down", Some(1),
