@@ -2,14 +2,20 @@
 //!
 //! A *board* has all posts of a kind and a prefix that are better than its *cut*. Writers don't know of boards. The next query
 //! reads the posts on the board again, and those that have changed since, which the [bounds](super::bounds) lead to.
+//!
+//! The board of a period, such as the last day, also serves a period that begins later, as the last day does a minute later.
+//! A later beginning can only take likes away from a post, so a post below the cut stays there. A later end can add the likes
+//! that were in the future when the board was made, so the query also reads the posts that have such likes.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 
+use crate::algebra::value::Time;
 use crate::indexes::tallies::ScopeKey;
 use crate::storage::slot::PostRef;
 
@@ -19,6 +25,13 @@ const BOARDS_MAX: usize = 1_024;
 /// The place of a post in a ranking: more likes come first, then lower ids.
 type Place = (Reverse<u64>, String);
 
+/// A board serves a period if the board's own period began earlier by at most one of so many parts of that period. The posts of
+/// a much longer period would seldom pass its cut.
+const PERIOD_PARTS: u32 = 8;
+
+/// The times of the likes that count. `None` stands for all likes, also those whose time is unknown.
+pub(crate) type Period = Option<RangeInclusive<Time>>;
+
 /// A scope, and the size of the board.
 pub(crate) type BoardKey = (ScopeKey, usize);
 
@@ -26,13 +39,15 @@ pub(crate) type BoardKey = (ScopeKey, usize);
 #[derive(Default)]
 pub(crate) struct Leaders {
     epoch: AtomicU64,
-    boards: Mutex<BTreeMap<BoardKey, Arc<Board>>>,
+    /// By their keys, and then by the beginnings of their periods.
+    boards: Mutex<BTreeMap<(BoardKey, Option<Time>), Arc<Board>>>,
 }
 
 /// The leaders as they were at the start of an epoch, or later.
 #[derive(Default)]
 pub(crate) struct Board {
     pub(crate) epoch: u64,
+    pub(crate) period: Period,
     /// Sorted.
     pub(crate) posts: Vec<PostRef>,
     cut: Option<Place>,
@@ -58,18 +73,36 @@ impl Leaders {
         self.epoch.fetch_add(1, Ordering::Relaxed) + 1
     }
 
-    pub(crate) fn get(&self, key: &BoardKey) -> Option<Arc<Board>> {
-        self.boards.lock().get(key).cloned()
+    /// The board that serves a period best: the last one that began no later.
+    pub(crate) fn get(&self, key: &BoardKey, period: &Period) -> Option<Arc<Board>> {
+        let earliest = period.as_ref().and_then(|times| {
+            let (start, end) = (times.start().seconds(), times.end().seconds());
+            Time::new(start.saturating_sub(end.saturating_sub(start) / PERIOD_PARTS).max(1))
+        });
+        let keys = (key.clone(), earliest)..=(key.clone(), start_of(period));
+        self.boards.lock().range(keys).next_back().map(|(_, board)| board.clone())
     }
 
-    pub(crate) fn put(&self, key: BoardKey, board: Board) {
+    /// Keeps a board, in place of the one that it was made from. So a period that moves with the clock has only one board.
+    pub(crate) fn put(&self, key: BoardKey, board: Board, made_from: Option<&Board>) {
         let mut boards = self.boards.lock();
-        boards.insert(key, Arc::new(board));
+        if let Some(old) = made_from {
+            boards.remove(&(key.clone(), start_of(&old.period)));
+        }
+        boards.insert((key, start_of(&board.period)), Arc::new(board));
         if boards.len() > BOARDS_MAX {
             let oldest = boards.values().map(|board| board.epoch).min();
             boards.retain(|_, board| Some(board.epoch) > oldest);
         }
     }
+}
+
+fn start_of(period: &Period) -> Option<Time> {
+    period.as_ref().map(|times| *times.start())
+}
+
+pub(crate) fn end_of(period: &Period) -> Option<Time> {
+    period.as_ref().map(|times| *times.end())
 }
 
 /// The likes that it takes to pass a cut.
@@ -110,11 +143,16 @@ impl Best {
     }
 
     /// The first `limit` posts with their likes, and the board of all that were selected.
-    pub(crate) fn finish(self, limit: usize, epoch: u64) -> (Vec<(String, u64)>, Board) {
+    pub(crate) fn finish(
+        self,
+        limit: usize,
+        epoch: u64,
+        period: Period,
+    ) -> (Vec<(String, u64)>, Board) {
         let mut posts: Vec<PostRef> = self.posts.iter().map(|&(_, post)| post).collect();
         posts.sort_unstable();
         let first = self.posts.into_sorted_vec().into_iter().take(limit);
         let first = first.map(|((Reverse(likes), id), _)| (id, likes));
-        (first.collect(), Board { epoch, posts, cut: self.cut })
+        (first.collect(), Board { epoch, period, posts, cut: self.cut })
     }
 }

@@ -174,10 +174,10 @@ impl State {
     }
 
     /// About how many posts are in the runs whose bounds reach this one.
-    pub(super) fn work_to_reach(&self, mut least: Bound) -> u64 {
+    pub(super) fn work_to_reach(&self, least: Bound) -> u64 {
         let mut posts = 0;
         for slot in self.store.slots.iter().step_by(SAMPLED) {
-            slot.read().bounds.search(&mut least, &mut |range, _| posts += range.len());
+            slot.read().bounds.search(&|it| it.reaches(least), &mut |range| posts += range.len());
         }
         (posts * SAMPLED) as u64
     }
@@ -188,14 +188,14 @@ impl State {
             return read(&self.tally_of(scope, posts));
         }
         self.store.tallies.read(scope.key(), |tally| {
-            let (mut least, epoch) =
+            let (least, epoch) =
                 (scope.changed_since(tally.epoch), self.store.leaders.begin_epoch());
             match self.posts_in(scope.prefix, self.work_to_reach(least) as usize / 2) {
                 Some(posts) => *tally = self.tally_of(scope, posts),
                 None => {
                     for (number, slot) in self.store.slots.iter().enumerate() {
                         let slot = slot.read();
-                        slot.bounds.search(&mut least, &mut |run, _| {
+                        slot.bounds.search(&|it| it.reaches(least), &mut |run| {
                             let first = PostRef::new(number, run.start);
                             self.count_run(tally, scope, &slot.posts, first, run);
                         });

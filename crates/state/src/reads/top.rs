@@ -3,12 +3,12 @@
 //! | query | candidates |
 //! |---|---|
 //! | with the prefix of a few posts | those in its [scope](crate::indexes::scopes) |
-//! | within some time | those that the [bounds](crate::indexes::bounds) show to be liked since then |
-//! | any other, the first time, and later pages | those that the bounds show to have enough likes |
+//! | any other, the first time, and later pages | those that the [bounds](crate::indexes::bounds) show to have enough likes, and one in the period |
 //! | from then on | those on its [board](crate::indexes::leaders), and those that have changed since |
 //!
 //! Bounds know the likes of single kinds. So a search for the sum of several reads all posts that may have these kinds.
 
+use std::cell::Cell;
 use std::cmp::Reverse;
 use std::ops::RangeInclusive;
 
@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::algebra::id::Kind;
 use crate::algebra::value::Time;
 use crate::indexes::bounds::Bound;
-use crate::indexes::leaders::{Best, Board, BoardKey};
+use crate::indexes::leaders::{Best, Board, BoardKey, end_of};
 use crate::reads::scope::{FEW_POSTS, Scope};
 use crate::state::State;
 use crate::storage::likers::Likers;
@@ -63,16 +63,18 @@ impl<'a> Ranking<'a> {
     /// their likes.
     fn board_key(&self) -> Option<BoardKey> {
         let len = self.limit.clamp(16, usize::MAX / 8).next_power_of_two() * 2;
-        (self.times.is_none() && self.after.is_none()).then(|| (self.scope.key(), len))
+        self.after.is_none().then(|| (self.scope.key(), len))
     }
 
-    /// What the bound of a post has to reach if it has changed since an epoch, and has so many likes.
-    fn least(&self, epoch: u64, likes: u64) -> Bound {
-        Bound {
-            likes: if self.scope.kinds.one().is_some() { likes as u32 } else { 0 },
-            newest: self.times.as_ref().map(|times| *times.start()),
-            ..self.scope.changed_since(epoch)
-        }
+    /// What the bound of a post has to reach if the post has so many likes in the ranking.
+    fn least(&self, likes: u64) -> Bound {
+        let newest = self.times.as_ref().map(|times| *times.start());
+        self.with_likes(Bound { newest, ..self.scope.changed_since(0) }, likes)
+    }
+
+    /// A bound that also asks for so many likes, unless several kinds are added up.
+    fn with_likes(&self, bound: Bound, likes: u64) -> Bound {
+        Bound { likes: if self.scope.kinds.one().is_some() { likes as u32 } else { 0 }, ..bound }
     }
 }
 
@@ -94,14 +96,16 @@ impl State {
         };
         let few = self.posts_in(ranking.scope.prefix, FEW_POSTS);
         let Some(key) = ranking.board_key().filter(|_| few.is_none()) else {
-            return first(limit, few.or_else(|| self.candidates_of(ranking))).finish(limit, 0).0;
+            let best = first(limit, few.or_else(|| self.candidates_of(ranking)));
+            return best.finish(limit, 0, None).0;
         };
         let epoch = leaders.begin_epoch();
-        let updated = leaders.get(&key).map(|board| search(key.1, &board).in_slots(&board));
+        let old = leaders.get(&key, &ranking.times);
+        let updated = old.as_ref().map(|board| search(key.1, board).in_slots(board));
         let updated = updated.filter(|best| best.has(limit));
         let best = updated.unwrap_or_else(|| first(key.1, self.candidates_of(ranking)));
-        let (top, board) = best.finish(limit, epoch);
-        leaders.put(key, board);
+        let (top, board) = best.finish(limit, epoch, ranking.times.clone());
+        leaders.put(key, board, old.as_deref());
         top
     }
 
@@ -111,17 +115,19 @@ impl State {
         if let Some(posts) = self.posts_in(ranking.scope.prefix, FEW_POSTS) {
             return posts.len() as u64;
         }
-        let board = ranking.board_key().and_then(|key| self.store.leaders.get(&key));
-        let board = board.unwrap_or_default();
+        // The posts on the board of a period lose their likes as time passes, so any query may have to make a new board.
+        let key = ranking.board_key().filter(|_| ranking.times.is_none());
+        let board = key.and_then(|key| self.store.leaders.get(&key, &None)).unwrap_or_default();
+        let least = Bound { changed: board.epoch, ..ranking.least(board.likes_min()) };
         // Even the shortest search locks each slot.
-        SLOTS as u64 + self.work_to_reach(ranking.least(board.epoch, board.likes_min()))
+        SLOTS as u64 + self.work_to_reach(least)
     }
 
     /// The posts that can have the prefix, if reading them is less work than a search of the slots.
     fn candidates_of(&self, ranking: &Ranking<'_>) -> Option<Vec<PostRef>> {
         let work = match ranking.times {
             _ if ranking.scope.prefix.is_empty() => return None,
-            Some(_) => self.work_to_reach(ranking.least(0, 1)),
+            Some(_) => self.work_to_reach(ranking.least(1)),
             None => self.totals().posts,
         };
         self.posts_in(ranking.scope.prefix, (work / SCOPE_COST) as usize)
@@ -129,27 +135,32 @@ impl State {
 }
 
 impl Search<'_> {
-    /// Reads the posts on a board, and those that have changed since its epoch.
+    /// Reads the posts on a board, and those that can have gained likes since the board was made.
     fn in_slots(mut self, board: &Board) -> Best {
         let (store, ranking) = (self.store, self.ranking);
         for &post in &board.posts {
             self.offer(&store.slots[post.slot()].read().posts, post);
         }
-        let mut least = ranking.least(board.epoch, self.best.likes_min());
+        // The search raises this bound as it finds better posts.
+        let least = Cell::new(ranking.least(self.best.likes_min()));
+        let old_end = end_of(&board.period);
+        let ends_later = old_end < end_of(&ranking.times);
+        let is_wanted = |bound: Bound| {
+            let has_later_likes = ends_later && bound.newest > old_end;
+            (bound.changed >= board.epoch || has_later_likes) && bound.reaches(least.get())
+        };
         for (number, slot) in store.slots.iter().enumerate() {
             if !ranking.scope.reaches(number) {
                 continue;
             }
             let slot = slot.read();
-            slot.bounds.search(&mut least, &mut |range, least| {
+            slot.bounds.search(&is_wanted, &mut |range| {
                 let range = range.start..range.end.min(slot.posts.end());
                 range.clone().for_each(|post| slot.posts.prefetch(post));
                 let posts = range.map(|post| PostRef::new(number, post));
                 let posts = posts.filter(|post| board.posts.binary_search(post).is_err());
                 posts.for_each(|post| self.offer(&slot.posts, post));
-                if least.likes > 0 {
-                    least.likes = self.best.likes_min() as u32;
-                }
+                least.set(ranking.with_likes(least.get(), self.best.likes_min()));
             });
         }
         self.best
@@ -176,10 +187,7 @@ impl Search<'_> {
         let Ranking { scope: Scope { prefix, kinds, .. }, ref times, after, .. } = *self.ranking;
         let Some((name, likers)) = posts.get(post.number) else { return };
         let count = |likers: Likers<'_>| {
-            let Some(times) = times else { return likers.count() };
-            let mut likes = 0;
-            likers.for_each_time(times, |_| likes += 1);
-            likes
+            times.as_ref().map_or(likers.count(), |times| likers.count_within(times))
         };
         let likes = match (self.kind, name) {
             // Most posts are skipped by their count, without reading their times or ids.

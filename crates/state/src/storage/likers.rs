@@ -225,6 +225,25 @@ impl<'a> Likers<'a> {
         times().min().flatten()..=times().max().flatten()
     }
 
+    /// How many likes were given within these times. It reads at most one block of times for each like since the first time.
+    #[inline]
+    pub(crate) fn count_within(self, times: &RangeInclusive<Time>) -> u64 {
+        let (first, last) = (times.start().seconds(), times.end().seconds());
+        // Without a branch, so that the processor compares several times at once.
+        let is_within = |time: Option<Time>| {
+            let seconds = time.map_or(0, Time::seconds);
+            u32::from((first <= seconds) & (seconds <= last))
+        };
+        let mut likes: u32 = 0;
+        match self.large {
+            Some(large) => large.times.visit_since(*times.start(), |block| {
+                likes += block.iter().map(|&time| is_within(time)).sum::<u32>();
+            }),
+            None => gaps::entries(self.list()).for_each(|(_, it)| likes += is_within(it.at())),
+        }
+        likes.into()
+    }
+
     /// Calls `visit` with the time of each like within these times. It reads little more than the likes since the first.
     #[inline]
     pub(crate) fn for_each_time(self, times: &RangeInclusive<Time>, mut visit: impl FnMut(Time)) {

@@ -2,10 +2,11 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 use likewise_state::chunk::ChunkLoader;
 use likewise_state::floor::{Floor, FloorChange, Rule};
-use likewise_state::id::{Kind, Like, PostId, UserId};
+use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::Action;
 use likewise_state::page::Listed;
 use likewise_state::scope::Scope;
@@ -197,6 +198,29 @@ fn check_reads(state: &State) {
     scopes::check(state, &Vec::from_iter(likes), [&post(1), &post(3)], [&user(0), &user(1)]);
 }
 
+/// Checks the top of a period for one kind, for a group and for all kinds, in all posts and in a scope with many.
+fn check_trending(state: &State, times: &RangeInclusive<Time>) {
+    let entries = Vec::from_iter((0..SLOTS).flat_map(|slot| state.entries(slot)));
+    let is_within = |value: Value| value.at().is_some_and(|at| times.contains(&at));
+    for kinds in ["like", "vote:up", "vote:", "*"].map(|kinds| Kinds::new(kinds).unwrap()) {
+        let mut counts = BTreeMap::<&str, u64>::new();
+        for (post, kind, _, value) in &entries {
+            if is_within(*value) && kinds.contains(Kind::new(kind).unwrap()) {
+                *counts.entry(post).or_default() += 1;
+            }
+        }
+        let mut ranking = Vec::from_iter(counts);
+        ranking.sort_by_key(|&(_, likes)| Reverse(likes));
+        for (prefix, limit) in [("", 3), ("", 17), ("a/", 16)] {
+            let expected = ranking.iter().filter(|(post, _)| post.starts_with(prefix)).take(limit);
+            let expected = Vec::from_iter(expected.map(|&(post, likes)| (post.to_owned(), likes)));
+            let (scope, times) = (Scope::new(prefix, kinds), Some(times.clone()));
+            let ranking = Ranking { scope, times, after: None, limit };
+            assert_eq!(state.top(&ranking), expected, "{ranking:?}");
+        }
+    }
+}
+
 /// Totals and digests are those of the entries, and nothing is left of users without any.
 fn check_totals(state: &State) {
     let mut entries = Vec::new();
@@ -239,6 +263,28 @@ proptest! {
         state.settle();
         check_reads(&state);
         check_totals(&state);
+    }
+
+    /// Likes are given around the clock: before the period, in it, and in its future. The clock sometimes goes back.
+    #[test]
+    fn the_top_of_a_moving_period_agrees_with_a_scan(
+        steps in prop::collection::vec((any_step(), prop::collection::vec(-1..4i32, 1..4)), 10..30),
+    ) {
+        const PERIOD: u32 = 32;
+        let (mut state, mut now) = (State::new(Keys::for_tests()), 200u32);
+        // Enough posts for a board in the scope too, and more than a board holds.
+        apply(&mut state, &Step::Write(Action::Like, [0, 600], [0, 1], 0, now - 3));
+        for (mut step, ticks) in steps {
+            if let Step::Write(.., at) = &mut step {
+                *at = now - PERIOD - 2 + *at * 5 / 2;
+            }
+            apply(&mut state, &step);
+            state.settle();
+            for tick in ticks {
+                now = now.saturating_add_signed(tick);
+                check_trending(&state, &(Time::new(now - PERIOD).unwrap()..=Time::new(now).unwrap()));
+            }
+        }
     }
 }
 

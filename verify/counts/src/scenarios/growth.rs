@@ -27,6 +27,7 @@ macro_rules! at_two_sizes {
 pub(super) const SCENARIOS: &[Scenario] = at_two_sizes! {
     "top" => |likes| top(likes, "like", false, ""),
     "top since" => |likes| top(likes, "like", true, ""),
+    "top of a period with half the likes" => trending,
     "top with a prefix" => |likes| top(likes, "like", false, "author-7/"),
     "top of a rare kind" => |likes| top(likes, "rare", false, ""),
     "top of all kinds" => |likes| top(likes, "*", false, ""),
@@ -83,6 +84,19 @@ fn top(likes: u32, kinds: &str, is_recent: bool, prefix: &str) {
     rounds(|round| {
         like(&state, &post_id(70 + round % 10), kind, &format!("new-{round}"), NOW);
         let top = state.top(&Ranking { scope, times: times.clone(), after: None, limit: 10 });
+        assert_eq!(top.len(), 10);
+    });
+}
+
+/// The period moves on by a second with each request.
+fn trending(likes: u32) {
+    let state = state(likes, |number| (number / 10, number % 100));
+    let time = |seconds| Time::new(seconds).expect("it is after 1970");
+    rounds(|round| {
+        like(&state, &post_id(70 + round % 10), "like", &format!("new-{round}"), NOW + round);
+        let times = Some(time(likes / 6 + round)..=time(NOW + round));
+        let top =
+            state.top(&Ranking { times, ..Ranking::first(Scope::everywhere(Kind::LIKE), 10) });
         assert_eq!(top.len(), 10);
     });
 }
