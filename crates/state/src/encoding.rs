@@ -6,6 +6,7 @@
 //! | [`packed`], [`delta`] | changes, as they are written to disk and sent to peers |
 //! | [`removals`] | the likes that floors have removed, for the journal |
 //! | [`digest`] | a hash of a set of likes that is updated in constant time |
+//! | [`hex`] | bytes as text |
 //! | `wire` | ids and values in the queries between nodes |
 
 pub mod codec;
@@ -13,4 +14,5 @@ pub mod packed;
 pub mod delta;
 pub mod removals;
 pub mod digest;
+pub mod hex;
 mod wire;

@@ -52,7 +52,7 @@ mod reconciliation;
 pub mod image;
 
 pub use algebra::{entry, exclusive, floor, id, lattice, length, life, value};
-pub use encoding::{codec, delta, digest, packed, removals};
+pub use encoding::{codec, delta, digest, hex, packed, removals};
 #[cfg(mistakes)]
 pub use likewise_mistakes::mistake;
 pub use reads::{by_time, footprint, kinds, like_list, listing, page, posts, scope, top};

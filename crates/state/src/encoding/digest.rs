@@ -17,6 +17,7 @@ use siphasher::sip128::{Hasher128, SipHasher24};
 use crate::algebra::id::{Kind, PostId};
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::{Time, Value};
+use crate::encoding::hex;
 
 /// The digest of a set of entries. The digest of the empty set is 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -202,13 +203,8 @@ impl Digest {
         let mut hasher = SipHasher24::new_with_key(&key.0);
         hasher.write(b"tag\0");
         hasher.write(&self.0.to_le_bytes());
-        let mut tag = String::with_capacity(32);
-        for byte in hasher.finish128().as_u128().to_be_bytes() {
-            tag.extend(
-                [byte >> 4, byte & 15]
-                    .map(|digit| char::from(b"0123456789abcdef"[usize::from(digit)])),
-            );
-        }
+        let mut tag = String::new();
+        hex::append(&hasher.finish128().as_u128().to_be_bytes(), &mut tag);
         tag
     }
 }

@@ -14,6 +14,7 @@ use crate::algebra::id::{Kind, Like, PostId, UserId};
 use crate::algebra::length::CausalLength;
 use crate::encoding::codec::DecodeError;
 use crate::encoding::delta::Delta;
+use crate::encoding::hex;
 
 /// A keyed hash of post, kind and user. It is the same on all nodes, and can outlive an erased user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,7 +46,8 @@ impl LikeId {
     /// The 32 hexadecimal digits.
     #[must_use]
     pub fn digits(self) -> [u8; 32] {
-        std::array::from_fn(|at| b"0123456789abcdef"[(self.0 >> (124 - 4 * at)) as usize & 15])
+        let pairs = self.0.to_be_bytes().map(hex::digits);
+        std::array::from_fn(|at| pairs[at / 2][at % 2])
     }
 }
 

@@ -177,9 +177,7 @@ impl State {
             }
             let kind_name = if kinds.one().is_some() { "" } else { kind };
             let kind = (Kind::stored(kind), kind_name);
-            for like in self.likes_of_kind((post, name), kind, page, &merger.times()).to_vec() {
-                merger.offer(like);
-            }
+            merger.offer(&self.likes_of_kind((post, name), kind, page, &merger.times()));
         }
     }
 

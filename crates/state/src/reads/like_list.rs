@@ -79,22 +79,14 @@ impl LikeList {
     /// Copies of the likes that own their ids.
     #[must_use]
     pub fn to_vec(&self) -> Vec<Listed> {
-        let copy = |Listed { post, user, kind, at }: Listed<&str>| Listed {
-            post: post.to_owned(),
-            user: user.to_owned(),
-            kind: kind.to_owned(),
-            at,
-        };
-        self.likes().map(copy).collect()
+        self.likes().map(Listed::owned).collect()
     }
 }
 
 impl From<Vec<Listed>> for LikeList {
     fn from(likes: Vec<Listed>) -> Self {
         let mut list = Self::with_capacity(likes.len());
-        for Listed { post, user, kind, at } in &likes {
-            list.push(Listed { post, user, kind, at: *at });
-        }
+        likes.iter().for_each(|like| list.push(like.borrowed()));
         list
     }
 }

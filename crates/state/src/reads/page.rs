@@ -52,6 +52,23 @@ pub(super) struct Merger<'a> {
     likes: BinaryHeap<(u32, Listed)>,
 }
 
+impl Listed {
+    pub(super) fn borrowed(&self) -> Listed<&str> {
+        Listed { post: &self.post, user: &self.user, kind: &self.kind, at: self.at }
+    }
+}
+
+impl Listed<&str> {
+    pub(super) fn owned(self) -> Listed {
+        Listed {
+            post: self.post.into(),
+            user: self.user.into(),
+            kind: self.kind.into(),
+            at: self.at,
+        }
+    }
+}
+
 impl Order {
     /// Likes with a lower rank come first.
     fn rank(self, at: Option<Time>) -> u32 {
@@ -77,7 +94,7 @@ impl Page {
     #[must_use]
     pub fn combine(&self, parts: &[LikeList]) -> LikeList {
         let mut merger = Merger::new(self);
-        parts.iter().flat_map(LikeList::to_vec).for_each(|like| merger.offer(like));
+        parts.iter().for_each(|part| merger.offer(part));
         merger.finish().into()
     }
 }
@@ -114,11 +131,19 @@ impl<'a> Merger<'a> {
             && self.last().is_none_or(|last| (best, post) <= (order.rank(last.at), &last.post))
     }
 
-    /// Adds a like that comes after the page before.
-    pub(super) fn offer(&mut self, like: Listed) {
-        self.likes.push((self.page.order.rank(like.at), like));
-        if self.likes.len() > self.page.limit {
-            self.likes.pop();
+    /// Adds the likes of a list that begins after the page before. It copies only those that get onto the page.
+    pub(super) fn offer(&mut self, list: &LikeList) {
+        let order = self.page.order;
+        for like in list.likes() {
+            let rank = order.rank(like.at);
+            let is_after = |last: &Listed| (rank, &like) > (order.rank(last.at), &last.borrowed());
+            if self.last().is_some_and(is_after) {
+                continue;
+            }
+            self.likes.push((rank, like.owned()));
+            if self.likes.len() > self.page.limit {
+                self.likes.pop();
+            }
         }
     }
 

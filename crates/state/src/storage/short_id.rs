@@ -17,6 +17,7 @@ use std::sync::OnceLock;
 
 use crate::algebra::id::PostId;
 use crate::encoding::codec::{DecodeCause, DecodeError, Reader, for_varint, put_varint};
+use crate::encoding::hex;
 
 /// The most prefixes with a number, which has seven bits. Ids with further prefixes are kept as text.
 const PREFIXES_MAX: usize = 128;
@@ -239,8 +240,7 @@ fn uuid_text<'a>(value: &[u8], buffer: &'a mut [u8]) -> &'a [u8] {
             buffer[at] = b'-';
             at += 1;
         }
-        buffer[at] = b"0123456789abcdef"[usize::from(byte >> 4)];
-        buffer[at + 1] = b"0123456789abcdef"[usize::from(byte & 15)];
+        buffer[at..at + 2].copy_from_slice(&hex::digits(*byte));
         at += 2;
     }
     &buffer[..at]

@@ -41,7 +41,10 @@ pub(crate) async fn list(call: Call<'_>) -> Result<Response, ApiError> {
         limit: limit + 1,
     };
     let mut top = api.node.read_all(&ranking).await?;
-    let next = cursor::cut(&mut top, limit, |(post, likes)| cursor::write(Some(*likes), &[post]));
+    let has_more = top.len() > limit;
+    top.truncate(limit);
+    let last = top.last().filter(|_| has_more);
+    let next = last.map(|(post, likes)| cursor::write(Some(*likes), &[post]));
     let posts = top.into_iter().map(|(post, likes)| TopPost { post, likes }).collect();
     Ok(json(&TopAnswer { kind: non_default(kinds), posts, next }))
 }

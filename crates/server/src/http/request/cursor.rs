@@ -4,6 +4,8 @@
 //! needs no escaping in URLs and shells. A number that sorts the list comes first, and dots separate the ids that differ
 //! from item to item: `69a3f5c4-616e6e.2b31` has a time, a user and a kind.
 
+use likewise_state::hex;
+
 use crate::http::request::parameter::CURSOR;
 use crate::http::response::error::ApiError;
 
@@ -13,9 +15,7 @@ pub(crate) fn write(number: Option<u64>, ids: &[&str]) -> String {
     text.reserve(ids.iter().map(|id| 2 * id.len() + 1).sum());
     for (index, id) in ids.iter().filter(|id| !id.is_empty()).enumerate() {
         text.extend((index > 0).then_some('.'));
-        for digit in id.bytes().flat_map(|byte| [byte >> 4, byte & 15]) {
-            text.push(char::from(b"0123456789abcdef"[usize::from(digit)]));
-        }
+        hex::append(id.as_bytes(), &mut text);
     }
     text
 }
@@ -38,17 +38,6 @@ pub(crate) fn read<T: TryFrom<u64> + Default, const N: usize>(
     let valid =
         "`next` from an earlier response to the same request, or omit it to start at the beginning";
     read().ok_or_else(|| CURSOR.invalid(cursor, valid))
-}
-
-/// Cuts a page that was read with one item more than `limit`. Returns the cursor for the next page, if there is one.
-pub(crate) fn cut<T>(
-    page: &mut Vec<T>,
-    limit: usize,
-    cursor_after: impl FnOnce(&T) -> String,
-) -> Option<String> {
-    let is_last = page.len() <= limit;
-    page.truncate(limit);
-    page.last().filter(|_| !is_last).map(cursor_after)
 }
 
 fn read_id(hex: &str) -> Option<String> {
