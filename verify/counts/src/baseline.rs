@@ -14,8 +14,8 @@ const UPDATE: &str = "LIKEWISE_BLESS=1 cargo run --release -p likewise-counts";
 /// Precedes the toolchain in the file.
 const TOOLCHAIN: &str = "# Of ";
 
-/// The tolerance in per cent. The same program always takes exactly the same number of instructions, but a change
-/// elsewhere can affect which functions the compiler inlines.
+/// The tolerance in per cent. A change elsewhere can affect which functions the compiler inlines. The same program always
+/// takes the same number of instructions, apart from slight differences in the HTTP scenarios.
 const TOLERANCE: f64 = 5.0;
 
 /// How many times the instructions a scenario may take with ten times the likes.

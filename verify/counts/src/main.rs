@@ -1,9 +1,9 @@
-//! Counts the instructions of scenarios of the core, and compares them with a baseline.
+//! Counts the instructions of scenarios of the core and the server, and compares them with a baseline.
 //!
 //! `cargo run --release -p likewise-counts` runs each scenario under callgrind, in a process of its own, and fails if
 //! one takes more instructions than in `baseline.txt`, or over twice as many with ten times the likes.
-//! Times vary from run to run, but the number of instructions only
-//! changes with the code. It does not include I/O, cache misses and other threads, which the benchmarks measure.
+//! Times vary from run to run, but the number of instructions hardly
+//! changes unless the code does. It does not include I/O, cache misses and other threads, which the benchmarks measure.
 //!
 //! Arguments select scenarios by a part of their names: `-- journal`. `LIKEWISE_BLESS=1` updates the baseline.
 #![expect(

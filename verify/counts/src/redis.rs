@@ -1,5 +1,4 @@
-//! The parser of Redis commands. It is private to the node, and this package includes its sources, so that it doesn't
-//! have to compile the whole node.
+//! The parser of Redis commands. It is private to the server, so this package includes its sources.
 
 #[path = "../../../crates/server/src/redis/limits.rs"]
 pub(crate) mod limits;

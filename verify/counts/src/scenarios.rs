@@ -2,6 +2,7 @@
 //! [`counted`](crate::callgrind::counted). So it does the same on each run.
 
 mod growth;
+mod http;
 mod journal;
 mod queries;
 mod redis;
@@ -27,6 +28,7 @@ pub(crate) fn all() -> impl Iterator<Item = &'static Scenario> {
         replica::SCENARIOS,
         journal::SCENARIOS,
         redis::SCENARIOS,
+        http::SCENARIOS,
     ]
     .into_iter()
     .flatten()

@@ -50,7 +50,12 @@ impl Service {
             copies: Default::default(),
         };
         let cluster = Cluster::standalone("fuzz".to_owned(), me, node);
-        let api = Api::new(cluster, ApiConfig::default());
+        Self::of(Api::new(cluster, ApiConfig::default()), thread)
+    }
+
+    /// Serves a node that the caller has started. `verify/counts` needs one with likes and access control.
+    #[must_use]
+    pub fn of(api: Api, thread: NodeThread) -> Self {
         Self { router: Router::new(api, Middleware::default()), thread }
     }
 
