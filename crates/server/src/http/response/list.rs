@@ -19,7 +19,8 @@ pub(crate) fn likers(list: &LikeList, with_details: bool, next: Option<&str>) ->
     finish(json, next)
 }
 
-/// A [`LikedPostsAnswer`](likewise_api::users::LikedPostsAnswer), or a page of the likes of a scope.
+/// A [`LikedPostsAnswer`](likewise_api::users::LikedPostsAnswer), or a [`ReceivedAnswer`](likewise_api::scopes::ReceivedAnswer)
+/// with the likes of a scope.
 pub(crate) fn likes(list: &LikeList, next: Option<&str>) -> JsonWriter {
     let mut json = with_room_for(list, 1, next);
     json.syntax("{\"likes\":").array(list.likes(), |json, like| write_like(json, &like));
@@ -59,6 +60,7 @@ fn finish(mut json: JsonWriter, next: Option<&str>) -> JsonWriter {
 #[cfg(test)]
 mod tests {
     use likewise_api::posts::LikersAnswer;
+    use likewise_api::scopes::ReceivedAnswer;
     use likewise_api::users::LikedPostsAnswer;
     use likewise_state::value::Time;
     use serde::Serialize;
@@ -93,6 +95,10 @@ mod tests {
         assert_eq!(
             checked::<LikedPostsAnswer>(likes(&list("p", ""), None)),
             r#"{"likes":[{"post":"p"},{"post":"p","kind":"+1","at":"1970-01-01T00:01:00Z"}],"next":null}"#
+        );
+        assert_eq!(
+            checked::<ReceivedAnswer>(likes(&list("p", "u"), Some("3c-70.75"))),
+            r#"{"likes":[{"post":"p","user":"u"},{"post":"p","user":"u","kind":"+1","at":"1970-01-01T00:01:00Z"}],"next":"3c-70.75"}"#
         );
     }
 }
