@@ -64,6 +64,12 @@ impl Written {
 
 /// Reads a time. `None` for a placeholder, such as 0, 0001-01-01 or 9999-12-31.
 pub(crate) fn read(text: &str, order: DateOrder) -> Result<Option<Written>, String> {
+    // A shortcut for the usual time: ISO 8601, from the year 2000 on.
+    if let [b'2', _, _, _, b'-', ..] = text.as_bytes()
+        && let Some(written) = iso(text)
+    {
+        return Ok(Some(written));
+    }
     if is_placeholder(text) {
         return Ok(None);
     }

@@ -4,7 +4,7 @@
 //! removed the like since. If the file itself removes a like, gives it again or switches a vote, its rows count on from there.
 //! So the last row wins, and importing the file again changes nothing.
 //!
-//! Only likes that have several rows take memory. The first pass finds them with a Bloom filter.
+//! Only likes that have several rows take memory. The first pass finds them with a [Bloom filter](crate::filter).
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, Hash, RandomState};
@@ -12,11 +12,9 @@ use std::hash::{BuildHasher, Hash, RandomState};
 use likewise_state::value::Time;
 
 use crate::Fault;
+use crate::filter::Filter;
 use crate::like::Line;
 use crate::plan::Plan;
-
-/// The largest filter. With 100 million rows, it takes 3 in 100 for repeated, which costs only their memory.
-const FILTER_BYTES_MAX: u64 = 64 << 20;
 
 /// The likes that can have several rows. Each takes about 50 bytes.
 const REPEATED_MAX: usize = 14_000_000;
@@ -24,14 +22,14 @@ const REPEATED_MAX: usize = 14_000_000;
 /// The likes whose rows are [compared](crate::repeats). Each takes about 100 bytes, and 4 for each ignored column.
 pub(crate) const COMPARED_MAX: usize = 500_000;
 
-/// The rows that are looked up in the filter together. Each lookup misses the cache, and in a short loop the misses overlap.
+/// The rows that are looked up in the filter together, so that their cache misses overlap.
 const NOTED_MAX: usize = 256;
 
 /// The likes that may have several rows.
 #[derive(Debug, Default)]
 pub(crate) struct History {
     hasher: RandomState,
-    filter: Vec<u64>,
+    filter: Filter,
     /// The rows that are not in the filter yet: the hash of each, and whether its version depends on earlier rows.
     noted: Vec<(u64, bool)>,
     /// By the hash of a like: digests of its last row, which are empty before its first one.
@@ -49,10 +47,8 @@ struct Entry {
 }
 
 impl History {
-    /// For a file of this size.
-    pub(crate) fn new(bytes: u64) -> Self {
-        let words = (bytes.clamp(64, FILTER_BYTES_MAX) / 8) as usize;
-        Self { filter: vec![0; words], ..Self::default() }
+    pub(crate) fn new(filter: Filter) -> Self {
+        Self { filter, ..Self::default() }
     }
 
     /// Notes a row in the first pass.
@@ -65,17 +61,14 @@ impl History {
     /// Ends the first pass, and frees the filter.
     pub(crate) fn finish(&mut self) -> Result<(), Fault> {
         self.look_up_noted()?;
-        self.filter = Vec::new();
+        self.filter = Filter::default();
         Ok(())
     }
 
     fn look_up_noted(&mut self) -> Result<(), Fault> {
-        let words = self.filter.len();
+        self.filter.prefetch(self.noted.iter().map(|&(hash, _)| hash));
         for (hash, needs_entry) in self.noted.drain(..) {
-            let bits = (0..4).fold(0, |bits, index| bits | 1 << (hash >> (6 * index) & 63));
-            let word = &mut self.filter[(hash >> 24) as usize % words];
-            let is_known = *word & bits == bits;
-            *word |= bits;
+            let is_known = self.filter.add(hash);
             if is_known && self.compared.len() < COMPARED_MAX {
                 self.compared.insert(hash, Vec::new());
             }

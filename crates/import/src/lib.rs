@@ -35,6 +35,7 @@ pub mod summary;
 pub mod preview;
 // From rows to likes.
 pub mod like;
+mod filter;
 mod history;
 mod repeats;
 pub mod batch;

@@ -9,6 +9,7 @@ use std::ops::ControlFlow;
 use jiff::Timestamp;
 
 use crate::doubt::refusal;
+use crate::filter::Filter;
 use crate::history::History;
 use crate::layout::Layout;
 use crate::like::Line;
@@ -133,8 +134,8 @@ impl Pass {
         limit: u64,
     ) -> Result<Self, Fault> {
         let (mut survey, mut summary) = (Survey::default(), Summary::default());
-        let mut history = History::new(source.bytes);
         let mut rows = Rows::new(source, layout)?;
+        let mut history = History::new(Filter::new(source.bytes, rows.estimate(source.bytes)));
         let inspect = |row: &Row| {
             if row.problem.is_none() {
                 survey.add(row);

@@ -84,6 +84,14 @@ impl Row {
         self.start = self.text.len();
     }
 
+    /// Adds a whole cell after the last one.
+    #[inline]
+    pub(crate) fn push(&mut self, form: Form, text: &str) {
+        self.append(text);
+        self.cells.push((form, self.start, self.text.len()));
+        self.start = self.text.len();
+    }
+
     /// The number of cells.
     pub(crate) const fn len(&self) -> usize {
         self.cells.len()

@@ -29,6 +29,14 @@ impl<'a> Rows<'a> {
         }
     }
 
+    /// About how many rows a file of this size has, judging by its first lines. `None` if they don't tell.
+    pub(crate) fn estimate(&self, bytes: u64) -> Option<u64> {
+        let Text { head, is_compressed, .. } = &self.text;
+        let row_bytes = head.len() / head.split(|&byte| byte == b'\n').count();
+        let has_lines = !is_compressed && !matches!(self.layout, Layout::Values);
+        bytes.checked_div(row_bytes as u64).filter(|_| has_lines)
+    }
+
     /// The names of the columns so far.
     pub(crate) fn names(&self) -> &[String] {
         match self.layout {

@@ -69,6 +69,9 @@ impl Table {
     /// Reads the next row of data. Returns `false` at the end of the text.
     pub(crate) fn read(&self, text: &mut Text, row: &mut Row) -> Result<bool, Fault> {
         while let Some(end) = self.read_fields(text, row)? {
+            if self.is_plainly_data(row) {
+                return Ok(true);
+            }
             // Joined exports repeat their header.
             let is_header = || self.header_lines > 0 && row.cells().map(name).eq(&self.names);
             if is_filler(row) || is_header() {
@@ -81,6 +84,15 @@ impl Table {
             return Ok(true);
         }
         Ok(false)
+    }
+
+    /// A shortcut for the usual row, which has all fields and begins with a digit. No filler or remark does that, and a
+    /// header does it only with the name of a column.
+    fn is_plainly_data(&self, row: &Row) -> bool {
+        let first = row.cell(0).text.trim_ascii_end();
+        row.len() == self.names.len()
+            && first.starts_with(|it: char| it.is_ascii_digit())
+            && self.names.iter().all(|name| name != first)
     }
 
     /// Reads the next row after the header, whatever it holds.

@@ -62,6 +62,9 @@ impl Dialect {
     /// Adds the fields of a line to a row. Returns whether the line ends within quotes.
     fn split(self, line: &str, mut is_in_quotes: bool, row: &mut Row) -> bool {
         let content = line.trim_end_matches(['\n', '\r']);
+        if !is_in_quotes && self.split_plain(content, row) {
+            return false;
+        }
         let mut rest = Some(content);
         while let Some(text) = rest.filter(|_| row.len() <= COLUMNS_MAX) {
             let inside = |quote| match std::mem::take(&mut is_in_quotes) {
@@ -90,6 +93,25 @@ impl Dialect {
             }
         }
         false
+    }
+
+    /// A shortcut for the usual line, which has neither quotes nor backslashes. Returns `false` for any other line, and
+    /// then adds nothing.
+    fn split_plain(self, line: &str, row: &mut Row) -> bool {
+        let &[separator] = self.separator.as_bytes() else { return false };
+        // Without an early exit, the compiler compares many bytes at once.
+        let is_special =
+            line.bytes().fold(false, |any, byte| any | (byte == b'"') | (byte == b'\\'));
+        if is_special || self.quote == Some("'") || line.len() > COLUMNS_MAX {
+            return false;
+        }
+        let mut start = 0;
+        for field in line.as_bytes().split(|&byte| byte == separator) {
+            let form = if field.is_empty() { Form::Null } else { Form::Bare };
+            row.push(form, &line[start..start + field.len()]);
+            start += field.len() + 1;
+        }
+        true
     }
 
     /// The text before the next separator, and the text after it.
