@@ -64,6 +64,8 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         }
         if quarter == peer_quarters {
             table.attempt("a peer", |table| peer::measure(&mut node, folder, data, table));
+            // Later starts have no cluster port, because the node would wait ten seconds for its peer.
+            node.child.setup.cluster = None;
         }
     }
     table.finish();

@@ -11,9 +11,8 @@ use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use super::data::{Data, Series};
 use super::table::{Table, seconds};
-use super::{PHASE_TIMEOUT, restore, start};
+use super::{PHASE_TIMEOUT, restore};
 use crate::figures::{grouped, megabytes};
-use crate::http::call;
 use crate::node::{Node, sent_bytes};
 use crate::service::{Durability, START_TIMEOUT, Service};
 
@@ -24,7 +23,7 @@ const MISSED_LIKES: u32 = 1_100_000;
 /// The time between two checks of the digests. The checks count as CPU time of the nodes.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Measures a peer, and removes the peer from the cluster again.
+/// Measures a peer, and then kills the peer and deletes its folder.
 pub(super) fn measure(node: &mut Node, folder: &Path, data: Data, table: &mut Table) {
     let name = |row: &str| format!("with {} likes, {row}", grouped(data.likes()));
 
@@ -41,7 +40,7 @@ pub(super) fn measure(node: &mut Node, folder: &Path, data: Data, table: &mut Ta
     if missed < MISSED_LIKES {
         // The likes of a small run fit into the backlog. But a backlog is only in memory, so a restart drops it too.
         node.child.kill();
-        start(node);
+        node.child.restart();
     }
 
     let repaired_before = repaired(node);
@@ -55,7 +54,6 @@ pub(super) fn measure(node: &mut Node, folder: &Path, data: Data, table: &mut Ta
     });
 
     peer.child.wipe();
-    remove(node, &id);
 }
 
 /// The counters of the node before the peer starts.
@@ -100,13 +98,4 @@ fn wait_until_unlinked(node: &Node, id: &str) {
         let view = node.child.view()?;
         check(view.member(id).is_none_or(|member| !member.linked), || format!("{view:?}"))
     });
-}
-
-/// Removes the dead peer, so that later starts of the node don't wait for the peer.
-fn remove(node: &Node, id: &str) {
-    wait_until("the node marks the peer as down", START_TIMEOUT, || {
-        let view = node.child.view()?;
-        check(!matches!(view.state(id), "alive" | "suspect"), || format!("{view:?}"))
-    });
-    node.connection().send(|to| call(to, "DELETE", "/v1/cluster/members/peer"));
 }
