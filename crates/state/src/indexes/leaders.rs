@@ -35,12 +35,14 @@ pub(crate) type Period = Option<RangeInclusive<Time>>;
 /// A scope, and the size of the board.
 pub(crate) type BoardKey = (ScopeKey, usize);
 
+/// Boards by their keys, and then by the beginnings of their periods.
+type Boards = BTreeMap<(BoardKey, Option<Time>), Arc<Board>>;
+
 /// The boards.
 #[derive(Default)]
 pub(crate) struct Leaders {
     epoch: AtomicU64,
-    /// By their keys, and then by the beginnings of their periods.
-    boards: Mutex<BTreeMap<(BoardKey, Option<Time>), Arc<Board>>>,
+    boards: Mutex<Boards>,
 }
 
 /// The leaders as they were at the start of an epoch, or later.

@@ -186,8 +186,9 @@ impl Search<'_> {
     fn offer(&mut self, posts: &Posts, post: PostRef) {
         let Ranking { scope: Scope { prefix, kinds, .. }, ref times, after, .. } = *self.ranking;
         let Some((name, likers)) = posts.get(post.number) else { return };
-        let count = |likers: Likers<'_>| {
-            times.as_ref().map_or(likers.count(), |times| likers.count_within(times))
+        let count = |likers: Likers<'_>| match times {
+            Some(times) => likers.count_within(times),
+            None => likers.count(),
         };
         let likes = match (self.kind, name) {
             // Most posts are skipped by their count, without reading their times or ids.
