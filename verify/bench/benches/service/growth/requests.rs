@@ -12,7 +12,7 @@ use crate::cpu::CpuClock;
 use crate::figures::{grouped, median_by, milliseconds, quantile};
 use crate::http::{self, call};
 use crate::ids::Ids;
-use crate::likes::DAY;
+use crate::likes::{DAY, Random};
 use crate::load::{Connection, Pool};
 use crate::node::Node;
 use crate::protocol::Request;
@@ -72,9 +72,8 @@ const TOP_OF_DAY: Read = read("top 10 of the last day", |_, _, to| append(to, &R
 /// The rows that the baseline has too.
 const TRENDING: [Read; 3] = [
     TOP_OF_DAY,
-    read("top 10 of about a day, each with another `since`", |_, number, to| {
-        // The start of the period moves forward with the clock too, so no start repeats.
-        let period = DAY + REQUESTS_MAX as u32 / 2 - number;
+    read("top 10 of a random period of 12 to 36 hours", |_, number, to| {
+        let period = DAY / 2 + Random::new(number.into()).below(DAY);
         call(to, "GET", &format!("/v1/top?since={period}s&limit=10"))
     }),
     Read { name: "top 10 of the last day, each after a like", follows_like: true, ..TOP_OF_DAY },

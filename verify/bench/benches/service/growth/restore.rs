@@ -5,9 +5,9 @@
 
 use std::io::Write;
 use std::ops::Range;
-use std::sync::LazyLock;
 
 use likewise_cli::load::http;
+use miniz_oxide::deflate::compress_to_vec;
 
 use crate::ids::Ids;
 use crate::likes::Like;
@@ -19,6 +19,9 @@ const BLOCK_LIKES: u32 = 4_000;
 
 /// The first bytes of a backup of version 3.
 const PREAMBLE: &[u8] = b"LIKEWISE BACKUP\n\x03\0\0\0";
+
+/// The level at which DEFLATE only copies bytes.
+const NO_COMPRESSION: u8 = 0;
 
 /// The kinds of frames.
 const HEADER_FRAME: u8 = 1;
@@ -49,7 +52,12 @@ pub(super) fn write_all(
         let entries = entries(part.map(&like));
         let mut body = PREAMBLE.to_vec();
         append_frame(&mut body, HEADER_FRAME, HEADER.len(), &HEADER);
-        append_frame(&mut body, BLOCK_FRAME, entries.len(), &deflate_stored(&entries));
+        append_frame(
+            &mut body,
+            BLOCK_FRAME,
+            entries.len(),
+            &compress_to_vec(&entries, NO_COMPRESSION),
+        );
         http::request(to, "POST", "/v1/restore", &body);
         1
     });
@@ -81,43 +89,12 @@ fn append_id(to: &mut Vec<u8>, id: impl std::fmt::Display) {
     to[length_at] = (to.len() - length_at - 1) as u8;
 }
 
-/// Wraps bytes in the uncompressed blocks of DEFLATE (RFC 1951, section 3.2.4).
-fn deflate_stored(plain: &[u8]) -> Vec<u8> {
-    let mut stored = Vec::new();
-    let mut blocks = plain.chunks(u16::MAX.into()).peekable();
-    while let Some(block) = blocks.next() {
-        let (is_last, length) = (blocks.peek().is_none(), block.len() as u16);
-        stored.push(is_last.into());
-        stored.extend_from_slice(&length.to_le_bytes());
-        stored.extend_from_slice(&(!length).to_le_bytes());
-        stored.extend_from_slice(block);
-    }
-    stored
-}
-
 fn append_frame(to: &mut Vec<u8>, kind: u8, plain_bytes: usize, payload: &[u8]) {
     let start = to.len();
     to.push(kind);
     to.extend_from_slice(&(plain_bytes as u32).to_le_bytes());
     to.extend_from_slice(&(payload.len() as u32).to_le_bytes());
-    let checksum = crc32c([&to[start..], payload]);
+    let checksum = crc32c::crc32c_append(crc32c::crc32c(&to[start..]), payload);
     to.extend_from_slice(&checksum.to_le_bytes());
     to.extend_from_slice(payload);
-}
-
-/// The CRC32C (RFC 3720, section 12.1) of two parts.
-fn crc32c(parts: [&[u8]; 2]) -> u32 {
-    const POLYNOMIAL: u32 = 0x82f6_3b78;
-    static REMAINDERS: LazyLock<[u32; 256]> = LazyLock::new(|| {
-        let divide = |rest: u32, _| (rest >> 1) ^ ((rest & 1) * POLYNOMIAL);
-        std::array::from_fn(|byte| (0..8).fold(byte as u32, divide))
-    });
-    let remainders = &*REMAINDERS;
-    let mut sum = u32::MAX;
-    for part in parts {
-        for &byte in part {
-            sum = (sum >> 8) ^ remainders[usize::from(sum as u8 ^ byte)];
-        }
-    }
-    !sum
 }
