@@ -259,6 +259,7 @@ impl Client {
             attempts += 1;
             let mut wait = None;
             for untried in (0..self.bases.len()).rev() {
+                let failures = self.failures.load(Ordering::Relaxed);
                 match send() {
                     Ok(mut response) => match self.time_to_retry(&mut response, problem)? {
                         Some(time) if attempts < ATTEMPTS_MAX => wait = Some(time),
@@ -269,7 +270,8 @@ impl Client {
                     }
                     Err(_) => {}
                 }
-                self.failures.fetch_add(1, Ordering::Relaxed);
+                // Requests of several threads that fail at the same node count once, so that no node is skipped.
+                self.failures.fetch_max(failures + 1, Ordering::Relaxed);
             }
             std::thread::sleep(wait.unwrap_or_default().min(RETRY_AFTER_MAX));
         }

@@ -41,9 +41,7 @@ pub(super) fn run(
 ) -> Result<(), ClientError> {
     let path = if args.anew { "/v1/likes?anew=all" } else { "/v1/likes" };
     let mut imported = Imported { rejected: look.rejected().clone(), ..Imported::default() };
-    // A client moves to its next node at each failure. Two failures at once would make it skip a node.
-    let is_divided = look.lines() >= DIVIDED_LINES_MIN && !args.node.url.contains(',');
-    let count = if is_divided { LANES } else { 1 };
+    let count = if look.lines() >= DIVIDED_LINES_MIN { LANES } else { 1 };
     let mut answers = Vec::from_iter((0..count).map(|_| Imported::default()));
     let result = lanes::run(
         &mut answers,
