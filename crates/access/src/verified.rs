@@ -3,27 +3,20 @@
 //!
 //! The cache belongs to one [`Verifier`](crate::jwt::Verifier), so it ends when the keys change. Only valid JWTs enter it.
 //!
-//! A JWT that finds room in the protected part of the cache stays there until its entry ends. Further JWTs share the rest, where a
-//! new one replaces the oldest. Uses don't count, because a flood can use each of its JWTs as often as a real client does.
+//! A JWT that finds room in the protected part of the cache stays there until its entry ends. Further JWTs go to the overflow,
+//! which is emptied when it is full. Uses don't count, because a flood can use each of its JWTs as often as a real client does.
 
+use std::collections::HashMap;
 use std::ops::RangeInclusive;
 
-use parking_lot::Mutex;
-use quick_cache::sync::Cache;
-use quick_cache::{OptionsBuilder, Weighter};
+use parking_lot::RwLock;
 use sha2::{Digest, Sha256};
 
-/// The size of all entries together, each counted as [`ENTRY_BYTES`] and the id of its user.
-const BYTES_MAX: u64 = 16 << 20;
+/// The size of all entries together. The protected part has three quarters of it.
+const BYTES_MAX: usize = 16 << 20;
 
 /// An estimate of the memory of an entry without the id of its user.
-const ENTRY_BYTES: u64 = 140;
-
-/// The share of the cache whose entries are never replaced.
-const PROTECTED_SHARE: f64 = 0.75;
-
-/// The parts of the cache that have their own lock. So few that each has room for many of the longest ids.
-const SHARDS: usize = 16;
+const ENTRY_BYTES: usize = 140;
 
 /// How long an entry lasts at most, so that abandoned JWTs with a distant expiry don't keep the protected part.
 const ENTRY_SECONDS_MAX: u64 = 3_600;
@@ -31,29 +24,35 @@ const ENTRY_SECONDS_MAX: u64 = 3_600;
 /// The shortest time between two removals of all entries that have ended.
 const SWEEP_SECONDS: u64 = 60;
 
-/// Verified JWTs by their SHA-256 hash, which is shorter than a JWT and of no use to a thief.
-pub(crate) struct VerifiedJwts {
-    /// The protected part is what the library calls hot. The library replaces a hot entry only for one that was read with
-    /// `get`, inserted twice, or remembered as a ghost. So this module does none of that.
-    entries: Cache<[u8; 32], Verified, Bytes>,
-    /// The time of the last sweep. Locked during each insertion.
-    swept_at: Mutex<u64>,
+/// The SHA-256 hash of a JWT, which is shorter than the JWT and of no use to a thief.
+type Hash = [u8; 32];
+
+/// The cache.
+pub(crate) struct VerifiedJwts(RwLock<Parts>);
+
+struct Parts {
+    protected: Part,
+    overflow: Part,
+    /// When the entries that had ended were last removed from the protected part.
+    swept_at: u64,
+}
+
+struct Part {
+    entries: HashMap<Hash, Verified>,
+    bytes: usize,
+    bytes_max: usize,
 }
 
 /// What a valid JWT says.
-#[derive(Clone)]
 pub(crate) struct Verified {
     pub(crate) user: String,
     /// From the verification to the expiry, in seconds since 1970. After the clock is set back, a JWT may not be valid yet.
     pub(crate) valid: RangeInclusive<u64>,
 }
 
-#[derive(Clone)]
-struct Bytes;
-
-impl Weighter<[u8; 32], Verified> for Bytes {
-    fn weight(&self, _: &[u8; 32], verified: &Verified) -> u64 {
-        ENTRY_BYTES + verified.user.len() as u64
+impl Verified {
+    const fn bytes(&self) -> usize {
+        ENTRY_BYTES + self.user.len()
     }
 }
 
@@ -64,17 +63,10 @@ impl Default for VerifiedJwts {
 }
 
 impl VerifiedJwts {
-    fn with_bytes_max(bytes_max: u64) -> Self {
-        let options = OptionsBuilder::new()
-            .shards(SHARDS)
-            .estimated_items_capacity((bytes_max / ENTRY_BYTES) as usize)
-            .weight_capacity(bytes_max)
-            .hot_allocation(PROTECTED_SHARE)
-            .ghost_allocation(0.0)
-            .build()
-            .expect("the options have a capacity");
-        let entries = Cache::with_options(options, Bytes, Default::default(), Default::default());
-        Self { entries, swept_at: Mutex::new(0) }
+    fn with_bytes_max(bytes_max: usize) -> Self {
+        let part = |bytes_max| Part { entries: HashMap::new(), bytes: 0, bytes_max };
+        let (protected, overflow) = (part(bytes_max / 4 * 3), part(bytes_max / 4));
+        Self(RwLock::new(Parts { protected, overflow, swept_at: 0 }))
     }
 
     /// Returns the user of a JWT. Calls `verify` unless the JWT is known to be valid at the time `now`.
@@ -85,28 +77,56 @@ impl VerifiedJwts {
         verify: impl FnOnce() -> Result<Verified, E>,
     ) -> Result<String, E> {
         let hash = Sha256::digest(jwt).into();
-        if let Some(known) = self.entries.peek(&hash) {
-            if known.valid.contains(&now) {
-                return Ok(known.user);
-            }
-            self.entries.remove(&hash);
+        if let Some(user) = self.0.read().user(&hash, now) {
+            return Ok(user.to_owned());
         }
         let Verified { user, valid } = verify()?;
         let valid = *valid.start()..=(now + ENTRY_SECONDS_MAX).min(*valid.end());
-        self.insert(hash, Verified { user: user.clone(), valid }, now);
+        self.0.write().insert(hash, Verified { user: user.clone(), valid }, now);
         Ok(user)
     }
+}
 
-    fn insert(&self, hash: [u8; 32], verified: Verified, now: u64) {
-        let mut swept_at = self.swept_at.lock();
-        if now.abs_diff(*swept_at) >= SWEEP_SECONDS {
-            *swept_at = now;
-            self.entries.retain(|_, known| known.valid.contains(&now));
+impl Parts {
+    fn user(&self, hash: &Hash, now: u64) -> Option<&str> {
+        let known = self.protected.entries.get(hash).or_else(|| self.overflow.entries.get(hash))?;
+        known.valid.contains(&now).then_some(&known.user)
+    }
+
+    fn insert(&mut self, hash: Hash, verified: Verified, now: u64) {
+        self.protected.remove(&hash);
+        self.overflow.remove(&hash);
+        if now.abs_diff(self.swept_at) >= SWEEP_SECONDS {
+            self.swept_at = now;
+            self.protected.retain(|known| known.valid.contains(&now));
         }
-        // Another thread may have verified the same JWT meanwhile.
-        if !self.entries.contains_key(&hash) {
-            self.entries.insert(hash, verified);
+        if self.protected.has_room_for(&verified) {
+            return self.protected.add(hash, verified);
         }
+        if !self.overflow.has_room_for(&verified) {
+            self.overflow.retain(|_| false);
+        }
+        self.overflow.add(hash, verified);
+    }
+}
+
+impl Part {
+    const fn has_room_for(&self, verified: &Verified) -> bool {
+        self.bytes + verified.bytes() <= self.bytes_max
+    }
+
+    fn add(&mut self, hash: Hash, verified: Verified) {
+        self.bytes += verified.bytes();
+        self.entries.insert(hash, verified);
+    }
+
+    fn remove(&mut self, hash: &Hash) {
+        self.bytes -= self.entries.remove(hash).as_ref().map_or(0, Verified::bytes);
+    }
+
+    fn retain(&mut self, stays: impl Fn(&Verified) -> bool) {
+        self.entries.retain(|_, known| stays(known));
+        self.bytes = self.entries.values().map(Verified::bytes).sum();
     }
 }
 
@@ -141,7 +161,7 @@ mod tests {
     }
 
     /// The size of a cache for fewer than 4,000 JWTs.
-    const SMALL: u64 = 4_000 * ENTRY_BYTES;
+    const SMALL: usize = 4_000 * ENTRY_BYTES;
 
     /// Uses JWTs that never expire, each several times in a row, and returns the number of verifications.
     fn verifications(cache: &VerifiedJwts, name: &str, jwts: u32, uses: u32, now: u64) -> u32 {
@@ -163,7 +183,9 @@ mod tests {
             let cache = VerifiedJwts::with_bytes_max(SMALL);
             assert_eq!(verifications(&cache, "user", 500, 2, 10), 500);
             assert_eq!(verifications(&cache, "flood", 20_000, uses, 100), 20_000);
-            assert!(cache.entries.weight() <= SMALL);
+            let entries =
+                |parts: &Parts| parts.protected.entries.len() + parts.overflow.entries.len();
+            assert!(entries(&cache.0.read()) < 4_000);
             assert_eq!(verifications(&cache, "user", 500, 1, 100), 0, "{uses} uses");
         }
     }
@@ -176,6 +198,13 @@ mod tests {
             verifications(&cache, &format!("flood-{}", round / 3), 1_500, 1, 10);
         }
         assert_eq!(verifications(&cache, "user", 500, 1, 10), 0);
+    }
+
+    #[test]
+    fn a_jwt_that_comes_after_a_flood_is_remembered_too() {
+        let cache = VerifiedJwts::with_bytes_max(SMALL);
+        verifications(&cache, "flood", 10_000, 1, 10);
+        assert_eq!(verifications(&cache, "user", 500, 3, 10), 500);
     }
 
     #[test]
