@@ -50,15 +50,15 @@ fn uncached(media_type: &'static str, body: Body) -> Response {
 }
 
 /// A 200 response with `value` as JSON and `tag` as its ETag, or a 304 if the client already has this version.
-pub(crate) fn tagged_json<T: Serialize>(headers: &HeaderMap, tag: &str, value: &T) -> Response {
-    let mut response = if has_tag(headers, tag) {
+pub(crate) fn tagged_json<T: Serialize>(headers: &HeaderMap, tag: String, value: &T) -> Response {
+    let mut response = if has_tag(headers, &tag) {
         let mut response = Response::new(Body::empty());
         *response.status_mut() = StatusCode::NOT_MODIFIED;
         response
     } else {
         json(value)
     };
-    let tag = HeaderValue::from_str(tag).expect("tags are printable ASCII");
+    let tag = HeaderValue::try_from(tag).expect("tags are printable ASCII");
     response.headers_mut().insert(ETAG, tag);
     response
 }

@@ -13,7 +13,9 @@ use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
 
+use axum::body::{Body, HttpBody};
 use axum::http::HeaderName;
+use futures_util::FutureExt;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -145,16 +147,17 @@ pub(crate) async fn serve_stream(
     let progress = &Progress::new();
     let stream = with_write_timeout(ClientStream::new(stream, progress.clone()), limits.stall_time);
     let service = service_fn(move |request: hyper::Request<Incoming>| {
-        let request = progress.of_request(request);
-        async move {
-            let response = router.answer(request, arrival.address).await;
-            Ok::<_, Infallible>(progress.of_response(response))
-        }
+        progress.begin_request();
+        let request =
+            request.map(|body| if body.is_end_stream() { Body::empty() } else { Body::new(body) });
+        let answer = router.answer(request, arrival.address);
+        answer.map(move |response| Ok::<_, Infallible>(progress.of_response(response)))
     });
     // Don't enable `pipeline_flush`: with it, hyper holds back a response while it has unread
     // bytes, and so drops the response to a rejected body.
     let connection = http1::Builder::new()
         .header_read_timeout(None)
+        .half_close(true)
         .max_buf_size(HEAD_BYTES_MAX)
         .serve_connection(TokioIo::new(stream), service);
     let graceful_shutdown = http1::Connection::graceful_shutdown;

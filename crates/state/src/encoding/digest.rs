@@ -203,9 +203,8 @@ impl Digest {
         let mut hasher = SipHasher24::new_with_key(&key.0);
         hasher.write(b"tag\0");
         hasher.write(&self.0.to_le_bytes());
-        let mut tag = String::new();
-        hex::append(&hasher.finish128().as_u128().to_be_bytes(), &mut tag);
-        tag
+        let digits = hex::digits_of_u128(hasher.finish128().as_u128());
+        String::from_utf8(digits.to_vec()).expect("digits are ASCII")
     }
 }
 

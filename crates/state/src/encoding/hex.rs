@@ -8,6 +8,14 @@ pub const fn digits(byte: u8) -> [u8; 2] {
     [DIGITS[(byte >> 4) as usize], DIGITS[(byte & 15) as usize]]
 }
 
+/// The 32 lowercase digits of a number, with leading zeros.
+#[inline]
+#[must_use]
+pub fn digits_of_u128(number: u128) -> [u8; 32] {
+    let pairs = number.to_be_bytes().map(digits);
+    std::array::from_fn(|at| pairs[at / 2][at % 2])
+}
+
 /// Appends the digits of some bytes to a text.
 #[inline]
 pub fn append(bytes: &[u8], text: &mut String) {

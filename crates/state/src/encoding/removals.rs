@@ -46,8 +46,7 @@ impl LikeId {
     /// The 32 hexadecimal digits.
     #[must_use]
     pub fn digits(self) -> [u8; 32] {
-        let pairs = self.0.to_be_bytes().map(hex::digits);
-        std::array::from_fn(|at| pairs[at / 2][at % 2])
+        hex::digits_of_u128(self.0)
     }
 }
 

@@ -245,14 +245,15 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     let seen = parameters.seen()?.unwrap_or_default();
     let voters = parameters.quorum_options(api.consistency)?;
     if like.kind.is_group() {
-        return read_choice(api, like, voters, headers).await;
+        // The boxes keep the future of a plain read small.
+        return Box::pin(read_choice(api, like, voters, headers)).await;
     }
     let value = match voters {
         None => api.node.read(&ValueOf(like)).await?.max(seen.into()),
         // Ignore `seen`: it may come from a write that never took effect.
         Some(QuorumOptions { level, timeout }) => {
             let operation = Operation::length(level, like);
-            value_of(api, like, &api.agree(operation, timeout).await?)
+            value_of(api, like, &Box::pin(api.agree(operation, timeout)).await?)
         }
     };
     // An earlier time replaces a later one without a new version.
@@ -260,7 +261,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
         Some(at) => format!("\"{}-{}\"", value.length(), at.seconds()),
         None => format!("\"{}\"", value.length()),
     };
-    Ok(tagged_json(headers, &tag, &LikeAnswer::new(like, value)))
+    Ok(tagged_json(headers, tag, &LikeAnswer::new(like, value)))
 }
 
 /// Reads the choices of the group that `like` has as its kind, with the likes of its user.
@@ -297,7 +298,7 @@ async fn read_choice(
     // The choices of one round have the same version.
     let seconds = answer.at.map_or(0, |At(time)| time.seconds());
     let choice = cursor::write(Some(seconds.into()), &[answer.choice.unwrap_or_default()]);
-    Ok(tagged_json(headers, &format!("\"{}-{choice}\"", answer.version), &answer))
+    Ok(tagged_json(headers, format!("\"{}-{choice}\"", answer.version), &answer))
 }
 
 /// Whether a user likes a post.

@@ -49,13 +49,14 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     let parameters = ToCount::parse(uri)?;
     let post = parameters.post()?;
     let kinds = parameters.kinds(requester, Disclosure::Counts)?;
+    // The boxes keep the future of a plain count small.
     let (likes, shown, digest) = match (kinds.one(), parameters.quorum_timeout(api.consistency)?) {
         (Some(kind), None) => {
             let (likes, digest) = api.node.read(&Summary { post, kind }).await?;
             (likes, None, digest)
         }
         (Some(kind), Some(timeout)) => {
-            let agreed = api.agree(Operation::count(post, kind, None), timeout).await?;
+            let agreed = Box::pin(api.agree(Operation::count(post, kind, None), timeout)).await?;
             (agreed.likes, None, agreed.digest)
         }
         (None, timeout) => {
@@ -65,7 +66,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
                     Some(timeout) => api.agree_on_group(post, kinds, None, timeout).await,
                 }
             };
-            let (all, digest) = in_turn(visitor, read).await?;
+            let (all, digest) = Box::pin(in_turn(visitor, read)).await?;
             (all.likes, Some(all.kinds.into_iter().map(|it| (it.kind, it.likes)).collect()), digest)
         }
     };
@@ -75,7 +76,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
         true => api.node.state().tag(digest),
         false => tag_of_counts(&answer),
     };
-    let mut response = tagged_json(headers, &["W/\"", &tag, "\""].concat(), &answer);
+    let mut response = tagged_json(headers, ["W/\"", &tag, "\""].concat(), &answer);
     // It names no user, so caches may store it if they ask each time whether it is current.
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
     Ok(response)

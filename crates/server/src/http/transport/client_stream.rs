@@ -5,28 +5,29 @@
 //! which starts when it begins to wait for a head. [`Progress::until_overdue`] counts from the first byte of the head instead. A new
 //! connection has no such extra time, so that clients that never send anything don't use up all connections.
 //!
-//! **A client may close its side after the request** (`nc -N` does), and still gets the response. hyper would take the
-//! end of the stream for a disconnect, and drop the request. [`ClientStream`] holds the end back until the response is
-//! complete. It does not if the handler waits for more of the request, or the response is an event stream, which has no
-//! end: there it is a disconnect.
+//! **A client may close its side after the request** (`nc -N` does), and still gets the response. So hyper is set up not
+//! to read while it responds, which also saves a new read buffer for each request. An event stream has no end, though.
+//! During one, [`ClientStream`] watches the client's side, and takes its end for a disconnect.
 
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll, Waker, ready};
+use std::task::{Context, Poll, ready};
 
 use axum::body::{Body, HttpBody};
 use axum::http::header::CONTENT_TYPE;
 use axum::response::Response;
 use bytes::Bytes;
-use hyper::Request;
-use hyper::body::{Frame, Incoming, SizeHint};
+use hyper::body::{Frame, SizeHint};
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Instant, sleep_until};
 
 use crate::http::response::sse::EVENT_STREAM;
 use crate::limits::ServeLimits;
+
+/// A response of up to this size is copied into one piece, because `send` costs the kernel less than `writev`.
+const JOINED_BYTES_MAX: usize = 1 << 10;
 
 /// What a connection is doing.
 #[derive(Clone)]
@@ -40,16 +41,12 @@ struct State {
     phase: Phase,
     /// Whether there was a response.
     is_used: bool,
-    /// Set while the end of the stream is held back. Waking it makes hyper read on.
-    reader: Option<Waker>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Phase {
     /// A request is expected.
     Idle,
-    /// The handler has not read the whole request.
-    Receiving,
     /// The response is not complete.
     Responding,
     /// The response is an event stream.
@@ -60,13 +57,7 @@ enum Phase {
 
 impl State {
     fn idle(is_used: bool) -> Self {
-        Self {
-            idle_since: Instant::now(),
-            first_byte: None,
-            phase: Phase::Idle,
-            is_used,
-            reader: None,
-        }
+        Self { idle_since: Instant::now(), first_byte: None, phase: Phase::Idle, is_used }
     }
 
     /// When the head of the next request must be complete, if the connection waits for one.
@@ -100,62 +91,49 @@ impl Progress {
         }
     }
 
-    /// Notes when the body of a request has arrived.
-    pub(crate) fn of_request(&self, request: Request<Incoming>) -> Request<Body> {
-        if request.body().is_end_stream() {
-            self.0.lock().phase = Phase::Responding;
-            return request.map(|_| Body::empty());
-        }
-        self.0.lock().phase = Phase::Receiving;
-        request.map(|body| Body::new(Observed { body, progress: self.clone(), is_request: true }))
+    /// Notes that the head of a request has arrived.
+    pub(crate) fn begin_request(&self) {
+        self.0.lock().phase = Phase::Responding;
     }
 
     /// Notes when a response is complete.
     pub(crate) fn of_response(&self, response: Response) -> Response {
         let is_endless = response.headers().get(CONTENT_TYPE).is_some_and(|it| it == EVENT_STREAM);
         if is_endless {
-            self.finish();
             self.0.lock().phase = Phase::Streaming;
         } else if response.body().size_hint().exact().is_some() {
             // hyper takes a body of known length as a whole.
             self.0.lock().phase = Phase::Flushing;
             return response;
         }
-        response.map(|body| Body::new(Observed { body, progress: self.clone(), is_request: false }))
+        response.map(|body| Body::new(Observed { body, progress: self.clone() }))
     }
 
-    fn finish(&self) {
-        let reader = std::mem::replace(&mut *self.0.lock(), State::idle(true)).reader;
-        reader.into_iter().for_each(Waker::wake);
+    /// Notes that all that hyper has written is sent, and returns the phase that follows.
+    fn flushed(&self) -> Phase {
+        let mut state = self.0.lock();
+        if state.phase == Phase::Flushing {
+            *state = State::idle(true);
+        }
+        state.phase
     }
 }
 
-/// A body whose end is noted.
-struct Observed<B> {
-    body: B,
+/// The body of a response, whose end is noted.
+struct Observed {
+    body: Body,
     progress: Progress,
-    is_request: bool,
 }
 
-impl<B: HttpBody<Data = Bytes> + Unpin> HttpBody for Observed<B> {
+impl HttpBody for Observed {
     type Data = Bytes;
-    type Error = B::Error;
+    type Error = axum::Error;
 
     fn poll_frame(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, B::Error>>> {
-        let polled = Pin::new(&mut self.body).poll_frame(context);
-        match &polled {
-            _ if !self.is_request => {}
-            Poll::Pending if self.progress.0.lock().reader.is_some() => self.progress.finish(),
-            Poll::Pending => {}
-            Poll::Ready(frame) if frame.is_none() || self.body.is_end_stream() => {
-                self.progress.0.lock().phase = Phase::Responding;
-            }
-            Poll::Ready(_) => {}
-        }
-        polled
+    ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
+        Pin::new(&mut self.body).poll_frame(context)
     }
 
     fn is_end_stream(&self) -> bool {
@@ -167,11 +145,9 @@ impl<B: HttpBody<Data = Bytes> + Unpin> HttpBody for Observed<B> {
     }
 }
 
-impl<B> Drop for Observed<B> {
+impl Drop for Observed {
     fn drop(&mut self) {
-        if !self.is_request {
-            self.progress.0.lock().phase = Phase::Flushing;
-        }
+        self.progress.0.lock().phase = Phase::Flushing;
     }
 }
 
@@ -179,11 +155,26 @@ impl<B> Drop for Observed<B> {
 pub(crate) struct ClientStream<S> {
     stream: S,
     progress: Progress,
+    /// The first byte of a request that the client has sent during an event stream.
+    early_byte: Option<u8>,
 }
 
-impl<S> ClientStream<S> {
+impl<S: AsyncRead + Unpin> ClientStream<S> {
     pub(crate) const fn new(stream: S, progress: Progress) -> Self {
-        Self { stream, progress }
+        Self { stream, progress, early_byte: None }
+    }
+
+    /// Fails if the client has closed its side. Otherwise the task is woken when the client does so.
+    fn watch_for_disconnect(&mut self, context: &mut Context<'_>) -> io::Result<()> {
+        if self.early_byte.is_some() {
+            return Ok(());
+        }
+        let mut byte = [0];
+        let mut buffer = ReadBuf::new(&mut byte);
+        if Pin::new(&mut self.stream).poll_read(context, &mut buffer)?.is_ready() {
+            self.early_byte = Some(*buffer.filled().first().ok_or(io::ErrorKind::UnexpectedEof)?);
+        }
+        Ok(())
     }
 }
 
@@ -194,23 +185,18 @@ impl<S: AsyncRead + Unpin> AsyncRead for ClientStream<S> {
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let before = buffer.filled().len();
-        ready!(Pin::new(&mut self.stream).poll_read(context, buffer))?;
-        let mut state = self.progress.0.lock();
+        match self.early_byte.take() {
+            Some(byte) => buffer.put_slice(&[byte]),
+            None => ready!(Pin::new(&mut self.stream).poll_read(context, buffer))?,
+        }
         if buffer.filled().len() > before {
-            state.first_byte.get_or_insert_with(Instant::now);
-        } else if !matches!(state.phase, Phase::Idle | Phase::Streaming) {
-            if state.phase == Phase::Receiving && state.reader.is_none() {
-                // Polls the handler once more: what it still needs may have arrived just before the end.
-                context.waker().wake_by_ref();
-            }
-            state.reader = Some(context.waker().clone());
-            return Poll::Pending;
+            self.progress.0.lock().first_byte.get_or_insert_with(Instant::now);
         }
         Poll::Ready(Ok(()))
     }
 }
 
-impl<S: AsyncWrite + Unpin> AsyncWrite for ClientStream<S> {
+impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for ClientStream<S> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -219,10 +205,11 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for ClientStream<S> {
         Pin::new(&mut self.stream).poll_write(context, bytes)
     }
 
+    /// hyper calls this whenever the task of the connection runs and no write is blocked.
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         ready!(Pin::new(&mut self.stream).poll_flush(context))?;
-        if self.progress.0.lock().phase == Phase::Flushing {
-            self.progress.finish();
+        if self.progress.flushed() == Phase::Streaming {
+            self.watch_for_disconnect(context)?;
         }
         Poll::Ready(Ok(()))
     }
@@ -236,7 +223,14 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for ClientStream<S> {
         context: &mut Context<'_>,
         buffers: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write_vectored(context, buffers)
+        let stream = Pin::new(&mut self.stream);
+        let length = buffers.iter().map(|buffer| buffer.len()).sum();
+        if length > JOINED_BYTES_MAX {
+            return stream.poll_write_vectored(context, buffers);
+        }
+        let mut joined = Vec::with_capacity(length);
+        buffers.iter().for_each(|buffer| joined.extend_from_slice(buffer));
+        stream.poll_write(context, &joined)
     }
 
     fn is_write_vectored(&self) -> bool {
