@@ -319,7 +319,7 @@ pub const FORWARDED_ANSWER_BYTES_MAX: usize = 7 << 19;
 
 /// How long a node rests after a step of a move, in percent of the time that the step took. A shorter rest makes moves
 /// faster, and likes slower during a move.
-pub const MOVE_REST_PERCENT: u32 = 50;
+pub const MOVE_REST_PERCENT: u32 = 400;
 /// The longest such rest. A step seems very long if the process was suspended during it.
 pub const MOVE_REST_MAX: Duration = Duration::from_millis(50);
 /// The time between two steps at a replica that has no [stopwatch](crate::replica::Replica::with_stopwatch).
