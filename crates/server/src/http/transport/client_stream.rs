@@ -237,3 +237,40 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for ClientStream<S> {
         self.stream.is_write_vectored()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, duplex};
+
+    use super::*;
+
+    /// The client's end and the node's end of a connection whose response has begun.
+    fn responding(phase: Phase) -> (DuplexStream, ClientStream<DuplexStream>) {
+        let (client, node) = duplex(64);
+        let progress = Progress::new();
+        progress.0.lock().phase = phase;
+        (client, ClientStream::new(node, progress))
+    }
+
+    #[tokio::test]
+    async fn the_end_of_the_clients_side_is_a_disconnect_only_during_an_event_stream() {
+        for (phase, is_disconnect) in [(Phase::Responding, false), (Phase::Streaming, true)] {
+            let (mut client, mut node) = responding(phase);
+            node.flush().await.unwrap();
+            client.shutdown().await.unwrap();
+            assert_eq!(node.flush().await.is_err(), is_disconnect);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_request_that_arrives_during_an_event_stream_stays_whole() {
+        let (mut client, mut node) = responding(Phase::Streaming);
+        client.write_all(b"GET /").await.unwrap();
+        client.shutdown().await.unwrap();
+        node.flush().await.unwrap();
+        node.flush().await.unwrap();
+        let mut request = String::new();
+        node.read_to_string(&mut request).await.unwrap();
+        assert_eq!(request, "GET /");
+    }
+}
