@@ -5,9 +5,11 @@ use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::thread;
 
 use crate::disk::{Disk, DiskFile};
 use crate::error::JournalError;
+use crate::limits::{FREE_SNAPSHOTS_MIN, FREED_LATER_BYTES_MIN};
 
 /// The file that is locked. It is never removed.
 pub const LOCK_NAME: &str = "LOCK";
@@ -58,6 +60,13 @@ impl FileDisk {
     fn path(&self, name: &str) -> PathBuf {
         self.folder.path.join(name)
     }
+
+    /// Whether a file is large, and the journal does not need the space of the file at once.
+    fn may_free_later(&self, file: &File) -> bool {
+        let bytes = file.size().unwrap_or(0);
+        let is_enough = |free| free / (FREE_SNAPSHOTS_MIN + 1) >= bytes;
+        bytes >= FREED_LATER_BYTES_MIN && self.free_bytes().is_some_and(is_enough)
+    }
 }
 
 /// Creates a folder and its parents, and makes their names durable.
@@ -107,7 +116,16 @@ impl Disk for FileDisk {
     }
 
     fn remove(&self, name: &str) -> io::Result<()> {
-        fs::remove_file(self.path(name))
+        let path = self.path(name);
+        // The system frees the space of a file when the file has no name and is closed. That takes about half a second for
+        // each gigabyte, which the writer of the journal must not wait for.
+        let open_file = File::open(&path).ok().filter(|file| self.may_free_later(file));
+        fs::remove_file(path)?;
+        if let Some(file) = open_file {
+            // If no thread can be started, the file is closed here.
+            let _ = thread::Builder::new().name("journal-remove".into()).spawn(|| drop(file));
+        }
+        Ok(())
     }
 
     fn list(&self) -> io::Result<Vec<String>> {

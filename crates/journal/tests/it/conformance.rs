@@ -1,11 +1,13 @@
 //! One test suite for all implementations of [`Disk`]: the file system and the simulated disk.
 
 use std::io::ErrorKind;
+use std::time::{Duration, Instant};
 
 use likewise_journal::disk::file::FileDisk;
 use likewise_journal::disk::memory::MemoryDisk;
 use likewise_journal::disk::{Disk, DiskFile};
 use likewise_journal::error::JournalError;
+use likewise_journal::limits::FREED_LATER_BYTES_MIN;
 
 use crate::{assert_holds_exactly, commit, open, take_snapshot};
 
@@ -106,4 +108,24 @@ fn a_folder_is_locked_while_it_is_in_use() {
     assert!(FileDisk::open(folder.path()).is_err(), "a clone keeps the lock");
     drop(clone);
     assert!(FileDisk::open(folder.path()).is_ok());
+}
+
+#[test]
+fn a_large_file_is_gone_at_once_and_its_space_is_freed_soon() {
+    let folder = tempfile::tempdir().unwrap();
+    let disk = FileDisk::open(folder.path()).unwrap();
+    disk.create("large").unwrap().set_len(FREED_LATER_BYTES_MIN).unwrap();
+    disk.remove("large").unwrap();
+    assert_eq!(disk.list().unwrap(), [""; 0]);
+    // Only Linux lists the open files of a process here.
+    let is_open = || {
+        let handles = std::fs::read_dir("/proc/self/fd").into_iter().flatten().flatten();
+        let mut files = handles.filter_map(|handle| handle.path().read_link().ok());
+        files.any(|file| file.ends_with("large (deleted)"))
+    };
+    let deadline = Instant::now() + Duration::from_secs(30);
+    while is_open() {
+        assert!(Instant::now() < deadline, "the file is never closed");
+        std::thread::sleep(Duration::from_millis(1));
+    }
 }
