@@ -11,7 +11,8 @@ use likewise_access::visitors::Disclosure;
 use likewise_api::time::At;
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
-use percent_encoding::percent_decode_str;
+use memchr::{memchr, memchr_iter};
+use percent_encoding::{percent_decode, percent_decode_str};
 
 use crate::http::limits::PAGE_MAX;
 use crate::http::request::parameter::{Form, KIND, LIMIT, POST, Parameter, Place, SEEN, USER};
@@ -23,16 +24,15 @@ impl Parameter {
     /// The value of a parameter in the path, percent-decoded.
     pub(crate) fn segment<'a>(&self, uri: &'a Uri) -> Result<Option<Cow<'a, str>>, ApiError> {
         let Place::Path(index) = self.place else { return Ok(None) };
-        // The path starts with a slash, so the first part is empty.
-        let raw = uri.path().split('/').nth(index + 1).unwrap_or_default();
+        let path = uri.path();
+        let mut slashes = memchr_iter(b'/', path.as_bytes());
+        let start = slashes.nth(index).map_or(path.len(), |slash| slash + 1);
+        let raw = &path[start..slashes.next().unwrap_or(path.len())];
         // Fast path: most ids need no decoding.
-        if !raw.contains('%') {
+        if memchr(b'%', raw.as_bytes()).is_none() {
             return Ok(Some(Cow::Borrowed(raw)));
         }
-        // The library's own decoding grows its buffer several times.
-        let mut bytes = Vec::with_capacity(raw.len());
-        bytes.extend(percent_decode_str(raw));
-        let decoded = String::from_utf8(bytes).map(|id| Some(id.into()));
+        let decoded = String::from_utf8(decode_segment(raw.as_bytes())).map(|id| Some(id.into()));
         decoded.map_err(|_| ApiError::IdEncoding { field: self.name, value: raw.to_owned() })
     }
 
@@ -209,6 +209,20 @@ fn has_lost_plus(kind: &str, raw: &str) -> bool {
     raw.contains('+') && (kind.starts_with(' ') || kind.ends_with(' ') || kind.contains(": "))
 }
 
+/// Decodes a segment of the path. The library takes a step for each byte, so it gets only the escapes.
+fn decode_segment(mut raw: &[u8]) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(raw.len());
+    while let Some(percent) = memchr(b'%', raw) {
+        let digits = raw[percent + 1..].iter().take(2).take_while(|it| it.is_ascii_hexdigit());
+        let end = percent + 1 + digits.count();
+        bytes.extend_from_slice(&raw[..percent]);
+        bytes.extend(percent_decode(&raw[percent..end]));
+        raw = &raw[end..];
+    }
+    bytes.extend_from_slice(raw);
+    bytes
+}
+
 /// Decodes a name or value of the query string, in which a plus sign is a space.
 fn decode(raw: &str) -> Option<Cow<'_, str>> {
     if raw.contains('+') {
@@ -232,6 +246,14 @@ mod tests {
         let uri = uri("/v1/posts/https%3A%2F%2Fa.b%2Fc/likes/%F0%9F%98%80");
         assert_eq!(POST.segment(&uri).unwrap().unwrap(), "https://a.b/c");
         assert_eq!(LIKER.segment(&uri).unwrap().unwrap(), "\u{1f600}");
+    }
+
+    #[test]
+    fn a_segment_is_decoded_as_the_library_does_it() {
+        for number in 0..1 << 12 {
+            let raw = [0, 2, 4, 6, 8, 10].map(|shift| b"%4Fx"[(number >> shift) & 3]);
+            assert_eq!(decode_segment(&raw), Vec::from_iter(percent_decode(&raw)), "{raw:?}");
+        }
     }
 
     #[test]
