@@ -59,8 +59,9 @@ pub const FREE_SNAPSHOTS_MIN: u64 = 2;
 /// The same for segments: enough for the fastest writers between two looks at the disk.
 pub const FREE_SEGMENTS_MIN: u64 = 8;
 
-/// From this size on, another thread frees the space of a removed file. A segment of the default size is smaller.
-pub const FREED_LATER_BYTES_MIN: u64 = 32 << 20;
+/// From this size on, another thread frees the space of a removed file. That includes segments of the default size,
+/// because their removal can wait in the file system until a large snapshot is freed.
+pub const FREED_LATER_BYTES_MIN: u64 = SEGMENT_BYTES / 2;
 
 /// The time between two looks at the retained segments and at the free space.
 pub const EXPIRY_INTERVAL: Duration = Duration::from_secs(1);
