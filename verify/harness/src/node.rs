@@ -174,6 +174,8 @@ impl Node {
     pub fn try_start(&mut self) -> Result<(), String> {
         assert!(self.process.is_none(), "{} is already running", self.setup.name);
         let first = self.log.len();
+        // A wait for the log must not end at a line of the process before.
+        self.read = first;
         let process = Process::start(&mut self.setup.command(), &self.log).unwrap();
         self.process = Some(process);
         let banner = |lines: &[String]| {
