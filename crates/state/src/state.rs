@@ -156,11 +156,13 @@ impl State {
         }
     }
 
-    /// Limits the memory of sorted lists and of the totals of scopes. Beyond it, those that were not read for the longest are dropped.
+    /// Limits the memory of sorted lists, of ladders and of the totals of scopes. Beyond the limit, those that were not read for
+    /// the longest are dropped.
     pub fn limit_sorted_lists(&self, bytes: usize) {
-        self.store.likers.set_bytes_max(bytes / 3);
-        self.store.histories.set_bytes_max(bytes / 3);
-        self.store.tallies.set_bytes_max(bytes / 3);
+        self.store.likers.set_bytes_max(bytes / 4);
+        self.store.histories.set_bytes_max(bytes / 4);
+        self.store.ladders.set_bytes_max(bytes / 4);
+        self.store.tallies.set_bytes_max(bytes / 4);
     }
 
     /// Yields the same likes or entries in the same order, and prefetches what the state holds of them.

@@ -12,10 +12,12 @@ use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
 use crate::encoding::digest::{DigestKey, Digests, PostHasher};
 use crate::indexes::bounds::Bounds;
+use crate::indexes::cache::{Cache, ScopeKey};
+use crate::indexes::ladders::Ladders;
 use crate::indexes::leaders::Leaders;
 use crate::indexes::orders::{OrderKey, Orders};
 use crate::indexes::scopes::Scopes;
-use crate::indexes::tallies::Tallies;
+use crate::indexes::tallies::Tally;
 use crate::indexes::totals::SlotTotals;
 use crate::storage::ids::Ids;
 use crate::storage::kinds::{Selected, own_floors};
@@ -44,7 +46,9 @@ pub(crate) struct Store {
     pub(crate) likers: Orders<u32>,
     pub(crate) histories: Orders<PostRef>,
     pub(crate) leaders: Leaders,
-    pub(crate) tallies: Tallies,
+    /// By scope, and by the seconds of the longest period that they serve.
+    pub(crate) ladders: Cache<(ScopeKey, u64), Ladders>,
+    pub(crate) tallies: Cache<ScopeKey, Tally>,
 }
 
 /// The posts of one slot, and what is derived from them alone.
@@ -99,7 +103,8 @@ impl Store {
             likers: Orders::default(),
             histories: Orders::default(),
             leaders: Leaders::default(),
-            tallies: Tallies::default(),
+            ladders: Cache::default(),
+            tallies: Cache::default(),
         }
     }
 

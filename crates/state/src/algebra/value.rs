@@ -27,6 +27,9 @@ pub struct Value {
 }
 
 impl Time {
+    /// The latest time.
+    pub const MAX: Self = Self(NonZeroU32::MAX);
+
     /// The time `seconds` after 1970, or `None` for 0, which formats use for an unknown time.
     #[must_use]
     pub const fn new(seconds: u32) -> Option<Self> {

@@ -89,18 +89,14 @@ impl Bounds {
         }
     }
 
-    /// Calls `visit` with the ranges of posts whose bound `is_wanted`. If a bound is wanted, each higher one must be too.
+    /// Calls `visit` with the ranges of posts whose bound reaches `least`, which it can raise.
     #[inline]
-    pub(crate) fn search(
-        &self,
-        is_wanted: &impl Fn(Bound) -> bool,
-        visit: &mut impl FnMut(Range<u32>),
-    ) {
+    pub(crate) fn search(&self, least: &mut Bound, visit: &mut impl FnMut(Range<u32>, &mut Bound)) {
         // Most slots are skipped by the bound of all their posts.
         if let Some((all, below)) = self.0.split_last()
-            && is_wanted(all[0])
+            && all[0].reaches(*least)
         {
-            search(below, 0..FAN_OUT, is_wanted, visit);
+            search(below, 0..FAN_OUT, least, visit);
         }
     }
 
@@ -112,15 +108,15 @@ impl Bounds {
 fn search(
     levels: &[Vec<Bound>],
     range: Range<usize>,
-    is_wanted: &impl Fn(Bound) -> bool,
-    visit: &mut impl FnMut(Range<u32>),
+    least: &mut Bound,
+    visit: &mut impl FnMut(Range<u32>, &mut Bound),
 ) {
     let Some((level, below)) = levels.split_last() else {
-        return visit(range.start as u32..range.end as u32);
+        return visit(range.start as u32..range.end as u32, least);
     };
     for (at, bound) in range.clone().zip(level.get(range.start..).unwrap_or_default()) {
-        if is_wanted(*bound) {
-            search(below, at * FAN_OUT..(at + 1) * FAN_OUT, is_wanted, visit);
+        if bound.reaches(*least) {
+            search(below, at * FAN_OUT..(at + 1) * FAN_OUT, least, visit);
         }
     }
 }
@@ -140,7 +136,7 @@ mod tests {
             let (mut bounds, bound) = (Bounds::default(), |likes| Bound { likes, ..Bound::default() });
             posts.iter().for_each(|&(post, likes)| bounds.raise(post, bound(likes)));
             let mut visited = Vec::new();
-            bounds.search(&|it| it.reaches(bound(least)), &mut |range| visited.push(range.start));
+            bounds.search(&mut bound(least), &mut |range, _| visited.push(range.start));
             let matches = posts.iter().filter(|&&(_, likes)| likes >= least);
             let expected = std::collections::BTreeSet::from_iter(matches.map(|(post, _)| post / 16 * 16));
             prop_assert_eq!(visited, Vec::from_iter(expected));

@@ -1,22 +1,16 @@
-//! The posts with the most likes, kept from one query to the next.
+//! The posts with the most likes of all times, kept from one query to the next.
 //!
 //! A *board* has all posts of a kind and a prefix that are better than its *cut*. Writers don't know of boards. The next query
 //! reads the posts on the board again, and those that have changed since, which the [bounds](super::bounds) lead to.
-//!
-//! The board of a period, such as the last day, also serves a period that begins later, as the last day does a minute later.
-//! A later beginning can only take likes away from a post, so a post below the cut stays there. A later end can add the likes
-//! that were in the future when the board was made, so the query also reads the posts that have such likes.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
-use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 
-use crate::algebra::value::Time;
-use crate::indexes::tallies::ScopeKey;
+use crate::indexes::cache::ScopeKey;
 use crate::storage::slot::PostRef;
 
 /// The boards that are kept: those that were read last. One takes 8 bytes for each post.
@@ -25,31 +19,20 @@ const BOARDS_MAX: usize = 1_024;
 /// The place of a post in a ranking: more likes come first, then lower ids.
 type Place = (Reverse<u64>, String);
 
-/// A board serves a period if the board's own period began earlier by at most one of so many parts of that period. The posts of
-/// a much longer period would seldom pass its cut.
-const PERIOD_PARTS: u32 = 8;
-
-/// The times of the likes that count. `None` stands for all likes, also those whose time is unknown.
-pub(crate) type Period = Option<RangeInclusive<Time>>;
-
 /// A scope, and the size of the board.
 pub(crate) type BoardKey = (ScopeKey, usize);
-
-/// Boards by their keys, and then by the beginnings of their periods.
-type Boards = BTreeMap<(BoardKey, Option<Time>), Arc<Board>>;
 
 /// The boards.
 #[derive(Default)]
 pub(crate) struct Leaders {
     epoch: AtomicU64,
-    boards: Mutex<Boards>,
+    boards: Mutex<BTreeMap<BoardKey, Arc<Board>>>,
 }
 
 /// The leaders as they were at the start of an epoch, or later.
 #[derive(Default)]
 pub(crate) struct Board {
     pub(crate) epoch: u64,
-    pub(crate) period: Period,
     /// Sorted.
     pub(crate) posts: Vec<PostRef>,
     cut: Option<Place>,
@@ -75,36 +58,18 @@ impl Leaders {
         self.epoch.fetch_add(1, Ordering::Relaxed) + 1
     }
 
-    /// The board that serves a period best: the last one that began no later.
-    pub(crate) fn get(&self, key: &BoardKey, period: &Period) -> Option<Arc<Board>> {
-        let earliest = period.as_ref().and_then(|times| {
-            let (start, end) = (times.start().seconds(), times.end().seconds());
-            Time::new(start.saturating_sub(end.saturating_sub(start) / PERIOD_PARTS).max(1))
-        });
-        let keys = (key.clone(), earliest)..=(key.clone(), start_of(period));
-        self.boards.lock().range(keys).next_back().map(|(_, board)| board.clone())
+    pub(crate) fn get(&self, key: &BoardKey) -> Option<Arc<Board>> {
+        self.boards.lock().get(key).cloned()
     }
 
-    /// Keeps a board, in place of the one that it was made from. So a period that moves with the clock has only one board.
-    pub(crate) fn put(&self, key: BoardKey, board: Board, made_from: Option<&Board>) {
+    pub(crate) fn put(&self, key: BoardKey, board: Board) {
         let mut boards = self.boards.lock();
-        if let Some(old) = made_from {
-            boards.remove(&(key.clone(), start_of(&old.period)));
-        }
-        boards.insert((key, start_of(&board.period)), Arc::new(board));
+        boards.insert(key, Arc::new(board));
         if boards.len() > BOARDS_MAX {
             let oldest = boards.values().map(|board| board.epoch).min();
             boards.retain(|_, board| Some(board.epoch) > oldest);
         }
     }
-}
-
-fn start_of(period: &Period) -> Option<Time> {
-    period.as_ref().map(|times| *times.start())
-}
-
-pub(crate) fn end_of(period: &Period) -> Option<Time> {
-    period.as_ref().map(|times| *times.end())
 }
 
 /// The likes that it takes to pass a cut.
@@ -130,8 +95,13 @@ impl Best {
         likes_at(self.cut.as_ref())
     }
 
+    /// Whether a post with these likes and this id is better than the cut.
+    pub(crate) fn takes(&self, likes: u64, id: &str) -> bool {
+        self.cut.as_ref().is_none_or(|(least, last)| (Reverse(likes), id) < (*least, last))
+    }
+
     pub(crate) fn offer(&mut self, likes: u64, id: &str, post: PostRef) {
-        if self.cut.as_ref().is_none_or(|(least, last)| (Reverse(likes), id) < (*least, last)) {
+        if self.takes(likes, id) {
             self.posts.push(((Reverse(likes), id.to_owned()), post));
             if self.posts.len() > self.len_max {
                 self.cut = self.posts.pop().map(|(place, _)| place);
@@ -145,16 +115,11 @@ impl Best {
     }
 
     /// The first `limit` posts with their likes, and the board of all that were selected.
-    pub(crate) fn finish(
-        self,
-        limit: usize,
-        epoch: u64,
-        period: Period,
-    ) -> (Vec<(String, u64)>, Board) {
+    pub(crate) fn finish(self, limit: usize, epoch: u64) -> (Vec<(String, u64)>, Board) {
         let mut posts: Vec<PostRef> = self.posts.iter().map(|&(_, post)| post).collect();
         posts.sort_unstable();
         let first = self.posts.into_sorted_vec().into_iter().take(limit);
         let first = first.map(|((Reverse(likes), id), _)| (id, likes));
-        (first.collect(), Board { epoch, period, posts, cut: self.cut })
+        (first.collect(), Board { epoch, posts, cut: self.cut })
     }
 }

@@ -8,7 +8,7 @@ use std::cmp::Reverse;
 use std::ops::{Range, RangeInclusive};
 
 use crate::algebra::value::Time;
-use crate::indexes::ranked_list::RankedList;
+use crate::storage::ranked_list::RankedList;
 
 /// The time of a like, and the number of its user or its post.
 pub(crate) type Timed<N> = (Option<Time>, N);

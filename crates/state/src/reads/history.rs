@@ -67,7 +67,7 @@ impl State {
                 posts.select(ids, post, scope.kinds).for_each(|it| counts.add(it.likers));
             }
         };
-        let least = least(scope, starts);
+        let mut least = least(scope, starts);
         // A list of the scope's posts is the shorter way if the scope is small, or if most other posts were liked too.
         let listed_max = FEW_POSTS.max(self.work_to_reach(least) as usize / 2);
         if let Some(posts) = self.posts_in(scope.prefix, listed_max) {
@@ -78,8 +78,8 @@ impl State {
             let mut numbers = Vec::new();
             for slot in (0..SLOTS).filter(|&slot| scope.reaches(slot)) {
                 numbers.clear();
-                let mut collect = |run| numbers.extend(run);
-                self.store.slots[slot].read().bounds.search(&|it| it.reaches(least), &mut collect);
+                let mut collect = |run, _: &mut Bound| numbers.extend(run);
+                self.store.slots[slot].read().bounds.search(&mut least, &mut collect);
                 numbers.chunks(FAN_OUT).for_each(|run| read(slot, run));
             }
         }

@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::algebra::id::{Kind, Kinds, PostId};
 use crate::indexes::bounds::{Bound, FAN_OUT, kind_bits};
-use crate::indexes::tallies::{Run, ScopeKey, Tally};
+use crate::indexes::cache::ScopeKey;
+use crate::indexes::tallies::{Run, Tally};
 use crate::reads::page::{Listed, Merger, Order, Page, overlap};
 use crate::state::State;
 use crate::storage::ids::Ids;
@@ -174,10 +175,10 @@ impl State {
     }
 
     /// About how many posts are in the runs whose bounds reach this one.
-    pub(super) fn work_to_reach(&self, least: Bound) -> u64 {
+    pub(super) fn work_to_reach(&self, mut least: Bound) -> u64 {
         let mut posts = 0;
         for slot in self.store.slots.iter().step_by(SAMPLED) {
-            slot.read().bounds.search(&|it| it.reaches(least), &mut |range| posts += range.len());
+            slot.read().bounds.search(&mut least, &mut |range, _| posts += range.len());
         }
         (posts * SAMPLED) as u64
     }
@@ -188,14 +189,14 @@ impl State {
             return read(&self.tally_of(scope, posts));
         }
         self.store.tallies.read(scope.key(), |tally| {
-            let (least, epoch) =
+            let (mut least, epoch) =
                 (scope.changed_since(tally.epoch), self.store.leaders.begin_epoch());
             match self.posts_in(scope.prefix, self.work_to_reach(least) as usize / 2) {
                 Some(posts) => *tally = self.tally_of(scope, posts),
                 None => {
                     for (number, slot) in self.store.slots.iter().enumerate() {
                         let slot = slot.read();
-                        slot.bounds.search(&|it| it.reaches(least), &mut |run| {
+                        slot.bounds.search(&mut least, &mut |run, _| {
                             let first = PostRef::new(number, run.start);
                             self.count_run(tally, scope, &slot.posts, first, run);
                         });

@@ -3,12 +3,13 @@
 //! | query | candidates |
 //! |---|---|
 //! | with the prefix of a few posts | those in its [scope](crate::indexes::scopes) |
-//! | any other, the first time, and later pages | those that the [bounds](crate::indexes::bounds) show to have enough likes, and one in the period |
+//! | within some time | those that the [bounds](crate::indexes::bounds) show to be liked since then |
+//! | with a period | those that the [ladders](crate::indexes::ladders) show to have enough likes in it: see `period` |
+//! | any other, the first time, and later pages | those that the [bounds](crate::indexes::bounds) show to have enough likes |
 //! | from then on | those on its [board](crate::indexes::leaders), and those that have changed since |
 //!
 //! Bounds know the likes of single kinds. So a search for the sum of several reads all posts that may have these kinds.
 
-use std::cell::Cell;
 use std::cmp::Reverse;
 use std::ops::RangeInclusive;
 
@@ -17,13 +18,15 @@ use serde::{Deserialize, Serialize};
 use crate::algebra::id::Kind;
 use crate::algebra::value::Time;
 use crate::indexes::bounds::Bound;
-use crate::indexes::leaders::{Best, Board, BoardKey, end_of};
+use crate::indexes::leaders::{Best, Board, BoardKey};
 use crate::reads::scope::{FEW_POSTS, Scope};
 use crate::state::State;
 use crate::storage::likers::Likers;
 use crate::storage::posts::{Name, Posts};
 use crate::storage::slot::{PostRef, SLOTS};
 use crate::store::Store;
+
+mod period;
 
 /// Reading a post of a scope takes as long as passing so many in a slot.
 const SCOPE_COST: u64 = 16;
@@ -66,15 +69,10 @@ impl<'a> Ranking<'a> {
         self.after.is_none().then(|| (self.scope.key(), len))
     }
 
-    /// What the bound of a post has to reach if the post has so many likes in the ranking.
-    fn least(&self, likes: u64) -> Bound {
-        let newest = self.times.as_ref().map(|times| *times.start());
-        self.with_likes(Bound { newest, ..self.scope.changed_since(0) }, likes)
-    }
-
-    /// A bound that also asks for so many likes, unless several kinds are added up.
-    fn with_likes(&self, bound: Bound, likes: u64) -> Bound {
-        Bound { likes: if self.scope.kinds.one().is_some() { likes as u32 } else { 0 }, ..bound }
+    /// What the bound of a post has to reach if it has changed since an epoch, and has so many likes.
+    fn least(&self, epoch: u64, likes: u64) -> Bound {
+        let likes = if self.scope.kinds.one().is_some() { likes as u32 } else { 0 };
+        Bound { likes, ..self.scope.changed_since(epoch) }
     }
 }
 
@@ -83,29 +81,23 @@ impl State {
     #[must_use]
     pub fn top(&self, ranking: &Ranking<'_>) -> Vec<(String, u64)> {
         let (leaders, limit) = (&self.store.leaders, ranking.limit);
-        let search = |len, board: &Board| Search {
-            store: &self.store,
-            ranking,
-            kind: ranking.scope.kinds.one(),
-            best: Best::new(len, board),
-            buffer: Vec::new(),
-        };
-        let first = |len, posts: Option<Vec<PostRef>>| match posts {
+        let search = |len, board: &Board| Search::new(&self.store, ranking, len, board);
+        if let Some(few) = self.posts_in(ranking.scope.prefix, FEW_POSTS) {
+            return search(limit, &Board::default()).in_scope(&few).finish(limit, 0).0;
+        }
+        if let Some(times) = &ranking.times {
+            return self.best_of_period(ranking, times).finish(limit, 0).0;
+        }
+        let first = |len| match self.candidates_of(ranking, || self.totals().posts) {
             Some(posts) => search(len, &Board::default()).in_scope(&posts),
             None => search(len, &Board::default()).in_slots(&Board::default()),
         };
-        let few = self.posts_in(ranking.scope.prefix, FEW_POSTS);
-        let Some(key) = ranking.board_key().filter(|_| few.is_none()) else {
-            let best = first(limit, few.or_else(|| self.candidates_of(ranking)));
-            return best.finish(limit, 0, None).0;
-        };
+        let Some(key) = ranking.board_key() else { return first(limit).finish(limit, 0).0 };
         let epoch = leaders.begin_epoch();
-        let old = leaders.get(&key, &ranking.times);
-        let updated = old.as_ref().map(|board| search(key.1, board).in_slots(board));
-        let updated = updated.filter(|best| best.has(limit));
-        let best = updated.unwrap_or_else(|| first(key.1, self.candidates_of(ranking)));
-        let (top, board) = best.finish(limit, epoch, ranking.times.clone());
-        leaders.put(key, board, old.as_deref());
+        let updated = leaders.get(&key).map(|board| search(key.1, &board).in_slots(&board));
+        let best = updated.filter(|best| best.has(limit)).unwrap_or_else(|| first(key.1));
+        let (top, board) = best.finish(limit, epoch);
+        leaders.put(key, board);
         top
     }
 
@@ -115,52 +107,54 @@ impl State {
         if let Some(posts) = self.posts_in(ranking.scope.prefix, FEW_POSTS) {
             return posts.len() as u64;
         }
-        // The posts on the board of a period lose their likes as time passes, so any query may have to make a new board.
-        let key = ranking.board_key().filter(|_| ranking.times.is_none());
-        let board = key.and_then(|key| self.store.leaders.get(&key, &None)).unwrap_or_default();
-        let least = Bound { changed: board.epoch, ..ranking.least(board.likes_min()) };
+        if let Some(times) = &ranking.times {
+            return self.work_of_period(ranking, times);
+        }
+        let board = ranking.board_key().and_then(|key| self.store.leaders.get(&key));
+        let board = board.unwrap_or_default();
         // Even the shortest search locks each slot.
-        SLOTS as u64 + self.work_to_reach(least)
+        SLOTS as u64 + self.work_to_reach(ranking.least(board.epoch, board.likes_min()))
     }
 
-    /// The posts that can have the prefix, if reading them is less work than a search of the slots.
-    fn candidates_of(&self, ranking: &Ranking<'_>) -> Option<Vec<PostRef>> {
-        let work = match ranking.times {
-            _ if ranking.scope.prefix.is_empty() => return None,
-            Some(_) => self.work_to_reach(ranking.least(1)),
-            None => self.totals().posts,
-        };
-        self.posts_in(ranking.scope.prefix, (work / SCOPE_COST) as usize)
+    /// The posts that can have the prefix, if reading them is less than the `work` of a search of the slots.
+    fn candidates_of(
+        &self,
+        ranking: &Ranking<'_>,
+        work: impl FnOnce() -> u64,
+    ) -> Option<Vec<PostRef>> {
+        let prefix = Some(ranking.scope.prefix).filter(|prefix| !prefix.is_empty())?;
+        self.posts_in(prefix, (work() / SCOPE_COST) as usize)
     }
 }
 
-impl Search<'_> {
-    /// Reads the posts on a board, and those that can have gained likes since the board was made.
+impl<'a> Search<'a> {
+    /// Selects up to `len` posts that are better than the cut of a board.
+    fn new(store: &'a Store, ranking: &'a Ranking<'a>, len: usize, board: &Board) -> Self {
+        let (kind, best) = (ranking.scope.kinds.one(), Best::new(len, board));
+        Self { store, ranking, kind, best, buffer: Vec::new() }
+    }
+
+    /// Reads the posts on a board, and those that have changed since its epoch.
     fn in_slots(mut self, board: &Board) -> Best {
         let (store, ranking) = (self.store, self.ranking);
         for &post in &board.posts {
             self.offer(&store.slots[post.slot()].read().posts, post);
         }
-        // The search raises this bound as it finds better posts.
-        let least = Cell::new(ranking.least(self.best.likes_min()));
-        let old_end = end_of(&board.period);
-        let ends_later = old_end < end_of(&ranking.times);
-        let is_wanted = |bound: Bound| {
-            let has_later_likes = ends_later && bound.newest > old_end;
-            (bound.changed >= board.epoch || has_later_likes) && bound.reaches(least.get())
-        };
+        let mut least = ranking.least(board.epoch, self.best.likes_min());
         for (number, slot) in store.slots.iter().enumerate() {
             if !ranking.scope.reaches(number) {
                 continue;
             }
             let slot = slot.read();
-            slot.bounds.search(&is_wanted, &mut |range| {
+            slot.bounds.search(&mut least, &mut |range, least| {
                 let range = range.start..range.end.min(slot.posts.end());
                 range.clone().for_each(|post| slot.posts.prefetch(post));
                 let posts = range.map(|post| PostRef::new(number, post));
                 let posts = posts.filter(|post| board.posts.binary_search(post).is_err());
                 posts.for_each(|post| self.offer(&slot.posts, post));
-                least.set(ranking.with_likes(least.get(), self.best.likes_min()));
+                if least.likes > 0 {
+                    least.likes = self.best.likes_min() as u32;
+                }
             });
         }
         self.best
@@ -168,6 +162,16 @@ impl Search<'_> {
 
     /// Reads some posts, by their default kinds.
     fn in_scope(mut self, scope: &[PostRef]) -> Best {
+        self.for_each_of(scope, Self::offer);
+        self.best
+    }
+
+    /// Calls `visit` with the records by which some posts are ranked. The posts are given by their default kinds.
+    fn for_each_of(
+        &mut self,
+        scope: &[PostRef],
+        mut visit: impl FnMut(&mut Self, &Posts, PostRef),
+    ) {
         for &post in scope.iter().filter(|it| self.ranking.scope.reaches(it.slot())) {
             let posts = &self.store.slots[post.slot()].read().posts;
             let number = match self.kind {
@@ -175,39 +179,62 @@ impl Search<'_> {
                 None => Some(post.number),
             };
             if let Some(number) = number {
-                self.offer(posts, PostRef::new(post.slot(), number));
+                visit(self, posts, PostRef::new(post.slot(), number));
             }
         }
-        self.best
     }
 
-    /// Offers the record of the wanted kind, or for several kinds that of the default kind. Other records are skipped.
+    /// Calls `visit` with the likes that count for a record, kind by kind. A post is ranked by the record of the wanted kind, which
+    /// is skipped if it has fewer than `likes_min`. For several kinds, a post is ranked by the record of its default kind.
     #[inline]
-    fn offer(&mut self, posts: &Posts, post: PostRef) {
-        let Ranking { scope: Scope { prefix, kinds, .. }, ref times, after, .. } = *self.ranking;
-        let Some((name, likers)) = posts.get(post.number) else { return };
-        let count = |likers: Likers<'_>| match times {
-            Some(times) => likers.count_within(times),
-            None => likers.count(),
-        };
-        let likes = match (self.kind, name) {
+    fn for_each_kind(
+        &self,
+        posts: &Posts,
+        post: PostRef,
+        likes_min: u64,
+        mut visit: impl FnMut(Likers<'_>),
+    ) {
+        let kinds = self.ranking.scope.kinds;
+        match (self.kind, posts.get(post.number)) {
             // Most posts are skipped by their count, without reading their times or ids.
-            (Some(_), _) if likers.count() < self.best.likes_min() || !name.is_of(kinds) => return,
-            (Some(_), _) => count(likers),
-            (None, Name::Kind(..)) => return,
-            (None, Name::Post(..)) => {
-                let selected = posts.select(&self.store.ids, Some(post.number), kinds);
-                selected.map(|it| count(it.likers)).sum()
+            (Some(_), Some((name, likers))) if likers.count() >= likes_min && name.is_of(kinds) => {
+                visit(likers);
             }
-        };
-        if likes >= self.best.likes_min()
-            && after.is_none_or(|(_, most)| likes <= most)
-            && let Some((id, _)) = posts.ids(&self.store.ids, post.number, &mut self.buffer)
-            && id.as_str().starts_with(prefix)
-            && after
-                .is_none_or(|(last, most)| (Reverse(likes), id.as_str()) > (Reverse(most), last))
-        {
-            self.best.offer(likes, id.as_str(), post);
+            (None, Some((Name::Post(..), _))) => {
+                let selected = posts.select(&self.store.ids, Some(post.number), kinds);
+                selected.for_each(|it| visit(it.likers));
+            }
+            _ => {}
         }
     }
+
+    /// Counts the likes of a record, and selects its post if that is among the best so far.
+    #[inline]
+    fn offer(&mut self, posts: &Posts, post: PostRef) {
+        let Ranking { ref times, after, .. } = *self.ranking;
+        let mut likes = 0;
+        self.for_each_kind(posts, post, self.best.likes_min(), |likers| {
+            likes += times.as_ref().map_or_else(|| likers.count(), |it| likers.count_within(it));
+        });
+        if likes >= self.best.likes_min()
+            && after.is_none_or(|(_, most)| likes <= most)
+            && let Some(id) = id_in_scope(self.store, self.ranking, posts, post, &mut self.buffer)
+            && after.is_none_or(|(last, most)| (Reverse(likes), id) > (Reverse(most), last))
+        {
+            self.best.offer(likes, id, post);
+        }
+    }
+}
+
+/// The id of a record's post, if the id has the prefix of the ranking.
+#[inline]
+fn id_in_scope<'a>(
+    store: &Store,
+    ranking: &Ranking<'_>,
+    posts: &Posts,
+    post: PostRef,
+    buffer: &'a mut Vec<u8>,
+) -> Option<&'a str> {
+    let (id, _) = posts.ids(&store.ids, post.number, buffer)?;
+    Some(id.as_str()).filter(|id| id.starts_with(ranking.scope.prefix))
 }

@@ -5,18 +5,24 @@
 
 use std::collections::BTreeMap;
 
+use parking_lot::MappedMutexGuard;
 use roaring::RoaringBitmap;
 
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::{Time, Value};
 use crate::storage::gaps::UserEntry;
+use crate::storage::recent_times::{RecentTimes, SortedTimes};
 use crate::storage::time_column::TimeColumn;
+
+/// Up to so many times are read in about a microsecond, so they are not worth sorting.
+const UNSORTED_LIKES_MAX: u64 = 4_096;
 
 /// Entries by user.
 #[derive(Clone, Default)]
 pub(crate) struct Large {
     pub(super) users: RoaringBitmap,
     pub(super) times: TimeColumn,
+    recent: RecentTimes,
     /// The lengths of 2 and more, including those of users who have removed their like.
     pub(super) longer: BTreeMap<u32, CausalLength>,
     pub(super) likes: u64,
@@ -65,7 +71,8 @@ impl Large {
     pub(super) fn set(&mut self, user: u32, value: Option<Value>) {
         if let Some(before) = self.length(user) {
             if before.liked() {
-                self.times.remove(&self.users, user);
+                let at = self.times.remove(&self.users, user);
+                self.recent.note(at, false);
                 self.users.remove(user);
                 self.likes -= 1;
             }
@@ -76,12 +83,25 @@ impl Large {
         if value.liked() {
             self.users.insert(user);
             self.times.insert(&self.users, user, value.at());
+            self.recent.note(value.at(), true);
             self.likes += 1;
         }
         if value.length() > CausalLength::LIKED_ONCE {
             self.longer.insert(user, value.length());
         }
         self.entries += 1;
+    }
+
+    /// Sorted times that include those from `since` on, if the post is very popular. O(1), unless `since` is earlier than ever.
+    pub(super) fn sorted_since(&self, since: Time) -> Option<MappedMutexGuard<'_, SortedTimes>> {
+        let load = || {
+            let mut times = Vec::new();
+            self.times.visit_since(since, |block| {
+                times.extend(block.iter().flatten().filter(|&&time| time >= since));
+            });
+            times
+        };
+        (self.likes > UNSORTED_LIKES_MAX).then(|| self.recent.since(since, load))
     }
 
     /// The entries from the user `first` on, in order.

@@ -225,9 +225,12 @@ impl<'a> Likers<'a> {
         times().min().flatten()..=times().max().flatten()
     }
 
-    /// How many likes were given within these times. It reads at most one block of times for each like since the first time.
+    /// How many likes were given within these times. O(log likes) if the post is very popular, and else O(likes).
     #[inline]
     pub(crate) fn count_within(self, times: &RangeInclusive<Time>) -> u64 {
+        if let Some(sorted) = self.large.and_then(|large| large.sorted_since(*times.start())) {
+            return sorted.count_within(times);
+        }
         let (first, last) = (times.start().seconds(), times.end().seconds());
         // Without a branch, so that the processor compares several times at once.
         let is_within = |time: Option<Time>| {
@@ -242,6 +245,16 @@ impl<'a> Likers<'a> {
             None => gaps::entries(self.list()).for_each(|(_, it)| likes += is_within(it.at())),
         }
         likes.into()
+    }
+
+    /// Calls `visit` with the times of the likes from `since` on, and with how many likes each time stands for. A very popular
+    /// post reports its likes in groups, each with its newest time.
+    #[inline]
+    pub(crate) fn outline_since(self, since: Time, mut visit: impl FnMut(Time, u32)) {
+        match self.large.and_then(|large| large.sorted_since(since)) {
+            Some(sorted) => sorted.outline(since, visit),
+            None => self.for_each_time(&(since..=Time::MAX), |time| visit(time, 1)),
+        }
     }
 
     /// Calls `visit` with the time of each like within these times. It reads little more than the likes since the first.

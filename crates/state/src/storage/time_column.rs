@@ -63,14 +63,15 @@ impl TimeColumn {
         }
     }
 
-    /// Removes the time of a user who is about to be removed from the bitmap.
-    pub(crate) fn remove(&mut self, users: &RoaringBitmap, user: u32) {
-        let Some(at) = self.block_of(user) else { return };
+    /// Removes and returns the time of a user who is about to be removed from the bitmap.
+    pub(crate) fn remove(&mut self, users: &RoaringBitmap, user: u32) -> Option<Time> {
+        let at = self.block_of(user)?;
         let rank = rank(users, &self.0[at], user);
-        self.0[at].times.remove(rank);
+        let time = self.0[at].times.remove(rank);
         if self.0[at].times.is_empty() && at > 0 {
             self.0.remove(at);
         }
+        time
     }
 
     /// No time is later.
@@ -150,7 +151,7 @@ mod tests {
             let time = Time::new(if step < 2_000 { 0 } else { random >> 20 });
             if let Some(held) = model.get(&user) {
                 assert_eq!(times.get(&users, user), *held);
-                times.remove(&users, user);
+                assert_eq!(times.remove(&users, user), *held);
                 users.remove(user);
                 model.remove(&user);
             } else {

@@ -198,25 +198,31 @@ fn check_reads(state: &State) {
     scopes::check(state, &Vec::from_iter(likes), [&post(1), &post(3)], [&user(0), &user(1)]);
 }
 
-/// Checks the top of a period for one kind, for a group and for all kinds, in all posts and in a scope with many.
-fn check_trending(state: &State, times: &RangeInclusive<Time>) {
+/// Checks two pages of the top of some periods: for one kind, for a group and for all kinds, in all posts and in scopes.
+fn check_trending(state: &State, periods: impl Iterator<Item = RangeInclusive<u32>>) {
     let entries = Vec::from_iter((0..SLOTS).flat_map(|slot| state.entries(slot)));
-    let is_within = |value: Value| value.at().is_some_and(|at| times.contains(&at));
-    for kinds in ["like", "vote:up", "vote:", "*"].map(|kinds| Kinds::new(kinds).unwrap()) {
+    let all_kinds = ["like", "vote:up", "vote:", "*"].map(|kinds| Kinds::new(kinds).unwrap());
+    for (period, kinds) in periods.flat_map(|it| all_kinds.map(|kinds| (it.clone(), kinds))) {
+        let is_within = |value: Value| value.at().is_some_and(|at| period.contains(&at.seconds()));
         let mut counts = BTreeMap::<&str, u64>::new();
         for (post, kind, _, value) in &entries {
             if is_within(*value) && kinds.contains(Kind::new(kind).unwrap()) {
                 *counts.entry(post).or_default() += 1;
             }
         }
-        let mut ranking = Vec::from_iter(counts);
-        ranking.sort_by_key(|&(_, likes)| Reverse(likes));
-        for (prefix, limit) in [("", 3), ("", 17), ("a/", 16)] {
-            let expected = ranking.iter().filter(|(post, _)| post.starts_with(prefix)).take(limit);
-            let expected = Vec::from_iter(expected.map(|&(post, likes)| (post.to_owned(), likes)));
-            let (scope, times) = (Scope::new(prefix, kinds), Some(times.clone()));
-            let ranking = Ranking { scope, times, after: None, limit };
-            assert_eq!(state.top(&ranking), expected, "{ranking:?}");
+        let mut all = Vec::from_iter(counts);
+        all.sort_by_key(|&(_, likes)| Reverse(likes));
+        let times = Some(Time::new(*period.start()).unwrap()..=Time::new(*period.end()).unwrap());
+        for (prefix, limit) in [("", 1), ("a", 3), ("a/", 16)] {
+            let in_scope = Vec::from_iter(all.iter().filter(|it| it.0.starts_with(prefix)));
+            let (scope, mut after) = (Scope::new(prefix, kinds), None);
+            for page in 0..2 {
+                let expected = in_scope.iter().skip(page * limit).take(limit);
+                let ranking = Ranking { scope, times: times.clone(), after, limit };
+                after = expected.clone().next_back().map(|&&last| last);
+                let expected = expected.map(|&&(post, likes)| (post.to_owned(), likes));
+                assert_eq!(state.top(&ranking), Vec::from_iter(expected), "{ranking:?}");
+            }
         }
     }
 }
@@ -265,27 +271,49 @@ proptest! {
         check_totals(&state);
     }
 
-    /// Likes are given around the clock: before the period, in it, and in its future. The clock sometimes goes back.
+    /// Likes are given around the clock: before the periods, in them, and in their future. The clock sometimes goes back.
     #[test]
-    fn the_top_of_a_moving_period_agrees_with_a_scan(
-        steps in prop::collection::vec((any_step(), prop::collection::vec(-1..4i32, 1..4)), 10..30),
+    fn the_top_of_any_period_agrees_with_a_scan(
+        steps in prop::collection::vec((any_step(), -3..9i32, 0..70u32), 10..30),
     ) {
         const PERIOD: u32 = 32;
         let (mut state, mut now) = (State::new(Keys::for_tests()), 200u32);
-        // Enough posts for a board in the scope too, and more than a board holds.
+        // The scope `a/` has too many posts to read them all for each query.
         apply(&mut state, &Step::Write(Action::Like, [0, 600], [0, 1], 0, now - 3));
-        for (mut step, ticks) in steps {
+        for (mut step, tick, period) in steps {
             if let Step::Write(.., at) = &mut step {
                 *at = now - PERIOD - 2 + *at * 5 / 2;
             }
             apply(&mut state, &step);
             state.settle();
-            for tick in ticks {
-                now = now.saturating_add_signed(tick);
-                check_trending(&state, &(Time::new(now - PERIOD).unwrap()..=Time::new(now).unwrap()));
-            }
+            now = now.saturating_add_signed(tick);
+            check_trending(&state, [PERIOD, period].map(|it| now - it..=now).into_iter());
         }
     }
+}
+
+/// Such posts keep their recent times sorted.
+#[test]
+fn the_top_of_a_period_follows_the_changes_of_very_popular_posts() {
+    let mut state = State::new(Keys::for_tests());
+    for step in [
+        Step::Write(Action::Like, [0, 2], [0, 4_200], 0, 100),
+        Step::Write(Action::Like, [1, 2], [0, 4_200], 1, 104),
+        Step::Write(Action::Like, [0, 1], [5_000, 300], 0, 108),
+        Step::Write(Action::Like, [1, 1], [5_000, 900], 0, 90),
+        Step::Write(Action::Unlike, [0, 2], [4_100, 1_000], 0, 0),
+        Step::User(7, FloorChange::Close),
+        Step::Write(Action::Unlike, [2, 1], [0, 200], 1, 0),
+        Step::Write(Action::Like, [2, 1], [0, 300], 1, 110),
+        Step::Post(0, FloorChange::Clear),
+        Step::Write(Action::Like, [0, 1], [0, 4_500], 0, 106),
+    ] {
+        apply(&mut state, &step);
+        state.settle();
+        let future = RangeInclusive::new(111, 109);
+        check_trending(&state, [106..=109, 101..=111, future].into_iter());
+    }
+    check_trending(&state, [1..=111].into_iter());
 }
 
 #[test]

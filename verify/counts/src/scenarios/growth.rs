@@ -27,7 +27,8 @@ macro_rules! at_two_sizes {
 pub(super) const SCENARIOS: &[Scenario] = at_two_sizes! {
     "top" => |likes| top(likes, "like", false, ""),
     "top since" => |likes| top(likes, "like", true, ""),
-    "top of a period with half the likes" => trending,
+    "top of any period" => |likes| trending(likes, 10),
+    "top of any period, two popular posts" => |likes| trending(likes, likes / 2),
     "top with a prefix" => |likes| top(likes, "like", false, "author-7/"),
     "top of a rare kind" => |likes| top(likes, "rare", false, ""),
     "top of all kinds" => |likes| top(likes, "*", false, ""),
@@ -88,16 +89,17 @@ fn top(likes: u32, kinds: &str, is_recent: bool, prefix: &str) {
     });
 }
 
-/// The period moves on by a second with each request.
-fn trending(likes: u32) {
-    let state = state(likes, |number| (number / 10, number % 100));
+/// The posts have so many likes each, which are spread over all times. Each request has another period, with 40 to 50% of them.
+fn trending(likes: u32, likes_per_post: u32) {
+    let (posts, now) = (likes / likes_per_post, likes / 3);
+    let state = state(likes, |number| (number % posts, number / posts));
     let time = |seconds| Time::new(seconds).expect("it is after 1970");
     rounds(|round| {
-        like(&state, &post_id(70 + round % 10), "like", &format!("new-{round}"), NOW + round);
-        let times = Some(time(likes / 6 + round)..=time(NOW + round));
+        like(&state, &post_id(round % posts), "like", &format!("new-{round}"), now);
+        let times = Some(time(now / 2 + round * 7 % ROUNDS * now / 200)..=time(now));
         let top =
             state.top(&Ranking { times, ..Ranking::first(Scope::everywhere(Kind::LIKE), 10) });
-        assert_eq!(top.len(), 10);
+        assert_eq!(top.len() as u32, posts.min(10));
     });
 }
 

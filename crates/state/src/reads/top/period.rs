@@ -1,0 +1,148 @@
+//! The posts with the most likes in a period, by the [ladders](crate::indexes::ladders) of their scope.
+//!
+//! Ladders for all posts and all times would take long to make. So a tree has only what its queries need:
+//!
+//! - Periods of a similar length share a tree, which leaves out the likes before the longest of these periods.
+//! - A tree begins with the posts that have the most likes of all times. It takes in smaller posts only if they could have more
+//!   likes in the period than the last post of an answer.
+
+use std::ops::RangeInclusive;
+
+use super::{Ranking, Search, id_in_scope};
+use crate::algebra::value::Time;
+use crate::indexes::bounds::Bound;
+use crate::indexes::cache::ScopeKey;
+use crate::indexes::ladders::{Ladders, Likes};
+use crate::indexes::leaders::{Best, Board};
+use crate::state::State;
+use crate::storage::posts::Posts;
+use crate::storage::slot::{PostRef, SLOTS};
+
+/// A tree takes in smaller posts in steps of this factor.
+const SIZE_STEP: u64 = 16;
+
+/// A new tree leaves out the posts with fewer likes.
+const FIRST_LIKES_MIN: u64 = SIZE_STEP.pow(6);
+
+/// A tree is made anew when its likes reach back so many times as far as its periods. That drops the posts that are no longer
+/// liked, and the bounds that unlikes have left too high.
+const AGE_MAX: u64 = 4;
+
+/// A walk reads about so many posts.
+const WALK_WORK: u64 = 1_024;
+
+/// The seconds of the longest period that shares a tree with this one.
+fn span_of(times: &RangeInclusive<Time>) -> u64 {
+    u64::from(times.end().seconds().saturating_sub(times.start().seconds())).next_power_of_two()
+}
+
+impl Ranking<'_> {
+    fn tree_key(&self, times: &RangeInclusive<Time>) -> (ScopeKey, u64) {
+        (self.scope.key(), span_of(times))
+    }
+
+    /// A tree without posts, for this period and similar ones.
+    fn new_tree(&self, times: &RangeInclusive<Time>) -> Ladders {
+        let since = u64::from(times.end().seconds()).saturating_sub(span_of(times)).max(1);
+        // Bounds know only the likes of single kinds, so each step would read all posts for a sum of kinds.
+        let likes_min = if self.scope.kinds.one().is_some() { FIRST_LIKES_MIN } else { 1 };
+        Ladders::new(Time::new(since as u32).expect("it is at least 1"), likes_min)
+    }
+}
+
+/// Whether a tree has the likes of a period, and not far more.
+fn serves(tree: &Ladders, times: &RangeInclusive<Time>) -> bool {
+    tree.since.is_some_and(|since| {
+        since <= *times.start()
+            && u64::from(times.end().seconds() - since.seconds()) <= AGE_MAX * span_of(times)
+    })
+}
+
+impl State {
+    /// The best posts of a ranking with these times.
+    pub(super) fn best_of_period(
+        &self,
+        ranking: &Ranking<'_>,
+        times: &RangeInclusive<Time>,
+    ) -> Best {
+        let search = || Search::new(&self.store, ranking, ranking.limit, &Board::default());
+        if times.is_empty() {
+            return search().best;
+        }
+        self.store.ladders.read(ranking.tree_key(times), |tree| {
+            if !serves(tree, times) {
+                *tree = ranking.new_tree(times);
+            }
+            loop {
+                self.update(tree, search());
+                let best = search().in_tree(tree, *times.start());
+                if best.likes_min() >= tree.likes_min {
+                    return best;
+                }
+                // A post that was left out could be among the best.
+                (tree.likes_min, tree.epoch) = (tree.likes_min / SIZE_STEP, 0);
+            }
+        })
+    }
+
+    /// The work of [`Self::best_of_period`], unless the tree has to be made anew or to take in smaller posts.
+    pub(super) fn work_of_period(
+        &self,
+        ranking: &Ranking<'_>,
+        times: &RangeInclusive<Time>,
+    ) -> u64 {
+        let epoch = self.store.ladders.epoch(&ranking.tree_key(times));
+        let least = Bound { newest: Some(*times.start()), ..ranking.least(epoch, 1) };
+        SLOTS as u64 + self.work_to_reach(least) + WALK_WORK
+    }
+
+    /// Raises a tree for the posts that have changed since its epoch.
+    fn update(&self, tree: &mut Ladders, mut search: Search<'_>) {
+        let (store, ranking) = (&self.store, search.ranking);
+        let mut least = Bound { newest: tree.since, ..ranking.least(tree.epoch, tree.likes_min) };
+        tree.epoch = store.leaders.begin_epoch();
+        let mut likes = Likes::new();
+        if let Some(scope) = self.candidates_of(ranking, || self.work_to_reach(least)) {
+            return search.for_each_of(&scope, |search, posts, post| {
+                search.raise(tree, posts, post, &mut likes);
+            });
+        }
+        let mut runs = Vec::new();
+        for slot in (0..SLOTS).filter(|&slot| ranking.scope.reaches(slot)) {
+            store.slots[slot].read().bounds.search(&mut least, &mut |run, _| runs.push(run));
+            // The slot is locked for a few posts at a time, because writers wait for it.
+            for run in runs.drain(..) {
+                let posts = &store.slots[slot].read().posts;
+                run.clone().for_each(|number| posts.prefetch(number));
+                run.for_each(|it| search.raise(tree, posts, PostRef::new(slot, it), &mut likes));
+            }
+        }
+    }
+}
+
+impl Search<'_> {
+    /// Raises a tree for a post, unless the tree leaves out the post. `likes` is a buffer.
+    fn raise(&mut self, tree: &mut Ladders, posts: &Posts, post: PostRef, likes: &mut Likes) {
+        let Some(since) = tree.since else { return };
+        likes.clear();
+        self.for_each_kind(posts, post, tree.likes_min, |likers| {
+            likers.outline_since(since, |time, count| likes.push((time, count)));
+        });
+        if !likes.is_empty()
+            && let Some(id) = id_in_scope(self.store, self.ranking, posts, post, &mut self.buffer)
+        {
+            tree.raise(post, id, likes);
+        }
+    }
+
+    /// Reads the posts of a tree that can be among the best since this time.
+    fn in_tree(mut self, tree: &Ladders, since: Time) -> Best {
+        let mut walk = tree.walk(since, &self.best);
+        while let Some((slot, numbers)) = walk.next(&self.best) {
+            let posts = &self.store.slots[slot].read().posts;
+            numbers.iter().for_each(|&number| posts.prefetch(number));
+            numbers.iter().for_each(|&number| self.offer(posts, PostRef::new(slot, number)));
+        }
+        self.best
+    }
+}
