@@ -71,7 +71,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     table.finish();
 }
 
-/// Measures a column of the table. The reads come before the writes, which add likes to the last day.
+/// Measures a column of the table. The reads come before the rates, which add an unknown number of likes to the last day.
 fn measure(
     node: &mut Node,
     folder: &Path,
@@ -84,24 +84,25 @@ fn measure(
     node.stop();
     table.add("stop", seconds(started.elapsed()));
     table.attempt("size on disk", |table| files::measure_size(&node.child.setup.data, table));
+    table.add("start after a stop", seconds(start(node)));
+    table.add("memory after that start", memory(node, empty_bytes));
+
+    // A fixed share of likes follows the snapshot of the stop, so that all binaries replay about the same journal.
+    let recent = move |number| data.recent(Series::BeforeKill, number);
+    restore::write_all(node.http(), 0..data.likes() / 100, recent);
+    node.child.kill();
     if let Some(binary) = std::env::var_os("LIKEWISE_BENCH_BASELINE")
         && data.likes() <= BASELINE_LIKES_MAX
     {
         let setup = &node.child.setup;
         table.attempt("baseline", |table| baseline(binary.into(), setup, data, scale, table));
     }
-    table.add("start after a stop", seconds(start(node)));
-    table.add("memory after that start", memory(node, empty_bytes));
+    table.add("start after 1% more likes and `kill -9`", seconds(start(node)));
 
+    table.add("memory before the reads", memory(node, empty_bytes));
     requests::measure_reads(node, data, scale, table);
     table.add("memory after the reads", memory(node, empty_bytes));
     table.attempt("rates", |table| requests::measure_rates(node, data, scale, table));
-
-    // A fixed share of likes follows the snapshot of the stop, so that all binaries replay about the same journal.
-    let extra = move |number| data.extra(Series::BeforeKill, number);
-    restore::write_all(node.http(), 0..data.likes() / 100, extra);
-    node.child.kill();
-    table.add("start after 1% more likes and `kill -9`", seconds(start(node)));
 
     table.attempt("snapshot", |table| files::measure_snapshot(node, data, table));
     table.attempt("backup", |table| files::measure_backup(node, folder, table));

@@ -65,6 +65,8 @@ impl Data {
     pub(super) fn like(self, number: u32) -> Like {
         let at = arrival(number % self.likes_per_quarter, self.likes_per_quarter);
         if number.is_multiple_of(100) {
+            // Likes in the same second are sorted by id. If only the later quarters had such likes, the columns would differ.
+            let at = at - self.quarters;
             return Like { post: POPULAR_POST, user: number / 100, at };
         }
         let user = Random::new(number.into()).below(self.users());
@@ -76,6 +78,14 @@ impl Data {
         let series = u64::from(series as u32 * QUARTERS + self.quarters);
         let mut random = Random::new(series << 32 | u64::from(number));
         Like { post: random.below(self.posts()), user: random.below(self.users()), at: *END }
+    }
+
+    /// A random like of this moment. The first quarter of the posts gets such likes only once, so that the likes of the last day
+    /// grow in proportion to all likes.
+    pub(super) fn recent(self, series: Series, number: u32) -> Like {
+        let like = self.random_like(series, number);
+        let had_some = self.quarters > 1 && like.post < self.posts() / self.quarters;
+        if had_some { self.extra(series, number) } else { like }
     }
 
     /// A random like that is older than two days, so that the top of the day stays the same.
