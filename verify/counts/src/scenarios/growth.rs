@@ -27,8 +27,7 @@ macro_rules! at_two_sizes {
 pub(super) const SCENARIOS: &[Scenario] = at_two_sizes! {
     "top" => |likes| top(likes, "like", false, ""),
     "top since" => |likes| top(likes, "like", true, ""),
-    "top of any period" => |likes| trending(likes, 10),
-    "top of any period, two popular posts" => |likes| trending(likes, likes / 2),
+    "top of any period" => trending,
     "top with a prefix" => |likes| top(likes, "like", false, "author-7/"),
     "top of a rare kind" => |likes| top(likes, "rare", false, ""),
     "top of all kinds" => |likes| top(likes, "*", false, ""),
@@ -89,17 +88,20 @@ fn top(likes: u32, kinds: &str, is_recent: bool, prefix: &str) {
     });
 }
 
-/// The posts have so many likes each, which are spread over all times. Each request has another period, with 40 to 50% of them.
-fn trending(likes: u32, likes_per_post: u32) {
-    let (posts, now) = (likes / likes_per_post, likes / 3);
-    let state = state(likes, |number| (number % posts, number / posts));
-    let time = |seconds| Time::new(seconds).expect("it is after 1970");
+/// Few posts have many likes, and many posts have few. Each request has another period, with 32 to 42% of the likes.
+fn trending(likes: u32) {
+    let state = state(likes, |number| {
+        let random = number.wrapping_mul(0x9e37_79b9);
+        (random >> (31 - number % (likes / 10).ilog2()), number)
+    });
+    let (time, now) = (|seconds| Time::new(seconds).expect("it is after 1970"), likes / 3);
     rounds(|round| {
-        like(&state, &post_id(round % posts), "like", &format!("new-{round}"), now);
-        let times = Some(time(now / 2 + round * 7 % ROUNDS * now / 200)..=time(now));
+        like(&state, &post_id(round % 2), "like", &format!("new-{round}"), now);
+        let period = now * (130 + round * 7 % ROUNDS * 2) / 400;
+        let times = Some(time(now - period)..=time(now));
         let top =
             state.top(&Ranking { times, ..Ranking::first(Scope::everywhere(Kind::LIKE), 10) });
-        assert_eq!(top.len() as u32, posts.min(10));
+        assert_eq!(top.len(), 10);
     });
 }
 
