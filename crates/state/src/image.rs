@@ -25,6 +25,7 @@ use crate::encoding::delta::Delta;
 use crate::state::State;
 use crate::storage::holds::Hold;
 use crate::storage::names::GROUPS;
+use crate::storage::posts::Posts;
 use crate::storage::short_id::PrefixSet;
 use crate::storage::slot::SLOTS;
 use crate::storage::table_key::TableKey;
@@ -100,13 +101,14 @@ const fn invalid(what: &'static str) -> DecodeError {
     DecodeError { offset: 0, cause: DecodeCause::Image(what) }
 }
 
-/// The parts of an image, without empty ones. Other threads can write meanwhile, but there can be only one image at a time.
-pub fn write(state: &State) -> impl Iterator<Item = Vec<u8>> {
+/// Begins an image. Other threads can write meanwhile, but there can be only one image at a time.
+#[must_use]
+pub fn write(state: &State) -> ImageWriter<'_> {
     let ids = &state.store.ids;
     let holds = [&ids.erased_users, &ids.idle_users, &ids.idle_posts].map(|it| it.hold()).into();
     note_changes(state, true);
-    let mut writer = Writer { state, holds, used: 0 };
-    Part::all().filter_map(move |part| writer.part(part))
+    let parts = Vec::from_iter(Part::all()).into_iter();
+    ImageWriter { state, holds, parts, used: 0, posts: Posts::default(), bytes: Vec::new() }
 }
 
 fn note_changes(state: &State, is_on: bool) {
@@ -115,31 +117,59 @@ fn note_changes(state: &State, is_on: bool) {
     }
 }
 
-struct Writer<'a> {
+/// The parts of an image, without empty ones. As an iterator, it returns copies of them.
+pub struct ImageWriter<'a> {
     state: &'a State,
     /// A slot that was written can refer to ids that nothing uses any more.
     holds: Vec<Hold>,
+    parts: std::vec::IntoIter<Part>,
     used: PrefixSet,
+    /// The buffers for a slot and for a part. The allocator would get large ones from the system anew for each part, which takes
+    /// longer than filling them.
+    posts: Posts,
+    bytes: Vec<u8>,
 }
 
-impl Writer<'_> {
-    fn part(&mut self, part: Part) -> Option<Vec<u8>> {
-        let (State { store, keys, user_floors, .. }, mut bytes) = (self.state, Vec::new());
+impl Iterator for ImageWriter<'_> {
+    type Item = Vec<u8>;
+
+    fn next(&mut self) -> Option<Vec<u8>> {
+        self.next_part().map(<[u8]>::to_vec)
+    }
+}
+
+impl ImageWriter<'_> {
+    /// The next part, or `None` at the end.
+    pub fn next_part(&mut self) -> Option<&[u8]> {
+        loop {
+            let part = self.parts.next()?;
+            if self.write(part) {
+                return Some(&self.bytes);
+            }
+        }
+    }
+
+    /// Writes a part into the buffer, and returns whether the part has any content.
+    fn write(&mut self, part: Part) -> bool {
+        let (State { store, keys, user_floors, .. }, bytes) = (self.state, &mut self.bytes);
+        bytes.clear();
         if part == Part::Users(0) {
             // Users must not be linked to posts that had lost their entries when their slots were written.
             self.state.finish_cuts();
         }
-        part.write(&mut bytes);
+        part.write(bytes);
         let head = bytes.len();
         match part {
             Part::Keys => {
                 bytes.extend(keys.table.0);
                 bytes.extend(keys.digest.fingerprint().to_le_bytes());
             }
-            Part::Posts(slot) => posts::write(store, slot, &mut self.used, &mut bytes),
-            Part::Users(group) => names::write(&store.ids.users, group, &mut self.used, &mut bytes),
-            Part::Folders(group) => names::write(&store.ids.folders, group, &mut 0, &mut bytes),
-            Part::Prefixes => store.ids.prefixes.write(self.used, &mut bytes),
+            Part::Posts(slot) => {
+                posts::write(&store.slots[slot], &mut self.posts, &mut self.used, bytes)
+            }
+            Part::Users(group) => names::write(&store.ids.users, group, &mut self.used, bytes),
+            Part::Folders(group) => names::write(&store.ids.folders, group, &mut 0, bytes),
+            Part::Prefixes => store.ids.prefixes.write(self.used, bytes),
             Part::UserFloors => {
                 let mut delta = Delta::default();
                 for (pseudonym, floor) in user_floors.read().iter() {
@@ -148,20 +178,15 @@ impl Writer<'_> {
                 bytes.extend_from_slice(if delta.is_empty() { &[] } else { delta.as_bytes() });
             }
             Part::CleanSnapshots => {
-                user_floors
-                    .read()
-                    .clean
-                    .of_floors
-                    .iter()
-                    .for_each(|&it| put_varint(&mut bytes, it));
+                user_floors.read().clean.of_floors.iter().for_each(|&it| put_varint(bytes, it));
             }
             Part::OlderPosts(_) | Part::OlderLinks(_) | Part::OlderUsers(_) => {}
         }
-        (bytes.len() > head).then_some(bytes)
+        bytes.len() > head
     }
 }
 
-impl Drop for Writer<'_> {
+impl Drop for ImageWriter<'_> {
     /// The next snapshot must not have the users who were erased during this one.
     fn drop(&mut self) {
         note_changes(self.state, false);

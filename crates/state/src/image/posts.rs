@@ -10,6 +10,8 @@
 //!
 //! Any number of entries can come with digests or without.
 
+use parking_lot::RwLock;
+
 use crate::algebra::floor::Floors;
 use crate::algebra::id::Kind;
 use crate::algebra::length::CausalLength;
@@ -21,18 +23,24 @@ use crate::mistake;
 use crate::state::State;
 use crate::storage::gaps::{self, Summary};
 use crate::storage::likers::Likers;
-use crate::storage::posts::{Name, PostsBuilder, Stored};
+use crate::storage::posts::{Name, Posts, PostsBuilder, Stored};
 use crate::storage::short_id::{PrefixSet, check, prefix_of};
 use crate::storage::slot::PostRef;
 use crate::storage::table::NUMBERS_MAX;
-use crate::store::{Slot, Store, floor_entries};
+use crate::store::{Slot, floor_entries};
 
-/// Appends a slot to `bytes`, unless it is empty.
-pub(super) fn write(store: &Store, slot: usize, used: &mut PrefixSet, bytes: &mut Vec<u8>) {
+/// Appends a slot to `bytes`, unless it is empty. `posts` is a buffer.
+pub(super) fn write(
+    slot: &RwLock<Slot>,
+    posts: &mut Posts,
+    used: &mut PrefixSet,
+    bytes: &mut Vec<u8>,
+) {
     // Copied, because encoding takes ten times as long, and writers wait for the lock.
-    let (posts, digests) = {
-        let slot = store.slots[slot].read();
-        (slot.posts.clone(), slot.digests)
+    let digests = {
+        let slot = slot.read();
+        posts.copy_from(&slot.posts);
+        slot.digests
     };
     if posts.table.len() == 0 {
         return;

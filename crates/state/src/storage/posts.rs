@@ -145,6 +145,13 @@ fn kind_key<'a>(key: &TableKey, post: u32, kind: Kind<'a>) -> Key<'a> {
 }
 
 impl Posts {
+    /// Becomes a copy of other posts, mostly in the memory that it has.
+    pub(crate) fn copy_from(&mut self, Self { table, kinds, large }: &Self) {
+        self.table.copy_from(table);
+        self.kinds.clone_from(kinds);
+        self.large.clone_from(large);
+    }
+
     /// One more than the highest number.
     pub(crate) const fn end(&self) -> u32 {
         self.table.records.end()

@@ -90,6 +90,17 @@ impl Records {
         self.end
     }
 
+    /// Becomes a copy of other records, in the memory that it has.
+    pub(crate) fn copy_from(&mut self, other: &Self) {
+        self.pages.resize_with(other.pages.len(), Page::default);
+        for (page, Page { offsets, heap, used }) in self.pages.iter_mut().zip(&other.pages) {
+            page.offsets.clone_from(offsets);
+            page.heap.clone_from(heap);
+            page.used = *used;
+        }
+        self.end = other.end;
+    }
+
     /// The bytes that the records take, without holes. O(pages).
     pub(crate) fn used_bytes(&self) -> usize {
         self.pages.iter().map(|page| page.used).sum()

@@ -37,6 +37,12 @@ impl Table {
         Self { index: Index::of(&all), records }
     }
 
+    /// Becomes a copy of another table, mostly in the memory that it has.
+    pub(crate) fn copy_from(&mut self, Self { records, index }: &Self) {
+        self.records.copy_from(records);
+        self.index.clone_from(index);
+    }
+
     /// How many records there are.
     pub(crate) const fn len(&self) -> usize {
         self.index.len()
