@@ -87,7 +87,8 @@ pub const READ_AHEAD_BYTES: usize = 16 << 10;
 /// The bytes of deltas that a thread merges at a time during recovery.
 pub const PIECE_BYTES: usize = 64 << 10;
 
-/// The bytes of a snapshot that are in memory during recovery, or one chunk if that is larger.
+/// The bytes of a snapshot of version 1 or 2 that are in memory during recovery, or one chunk if that is larger. Of a later
+/// snapshot, each thread has one chunk.
 pub const MERGED_BYTES: usize = 4 << 20;
 
 /// The largest voter state in bytes. Writing a larger one panics, and a larger file is rejected as damaged.

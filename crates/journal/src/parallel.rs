@@ -2,7 +2,7 @@
 
 use std::num::NonZeroUsize;
 use std::panic::resume_unwind;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Mutex, PoisonError};
 use std::thread;
 
 /// Calls `work` for each item on several threads, including the current one, and returns the sum of the results. With
@@ -10,23 +10,24 @@ use std::thread;
 ///
 /// # Errors
 /// The error of the first item that has one, regardless of the number of threads.
-pub(crate) fn sum<T: Sync, E: Send>(
+pub(crate) fn sum<T, E: Send>(
     threads: NonZeroUsize,
-    items: &[T],
-    work: impl Fn(&T) -> Result<u64, E> + Sync,
+    items: impl Iterator<Item = T> + Send,
+    work: impl Fn(T) -> Result<u64, E> + Sync,
 ) -> Result<u64, E> {
+    let threads = threads.get().min(items.size_hint().1.unwrap_or(usize::MAX));
     // Threads take the items in order. So when an item fails, all items before it are processed too.
-    let next = AtomicUsize::new(0);
+    let items = Mutex::new(items.enumerate());
     let take = || {
         let mut sum = 0;
         loop {
-            let at = next.fetch_add(1, Ordering::Relaxed);
-            let Some(item) = items.get(at) else { return Ok(sum) };
+            let next = items.lock().unwrap_or_else(PoisonError::into_inner).next();
+            let Some((at, item)) = next else { return Ok(sum) };
             sum += work(item).map_err(|error| (at, error))?;
         }
     };
     let sums = thread::scope(|scope| {
-        let others = (1..threads.get().min(items.len())).map(|_| scope.spawn(take));
+        let others = (1..threads).map(|_| scope.spawn(take));
         let others: Vec<_> = others.collect();
         let mut sums = vec![take()];
         sums.extend(others.into_iter().map(|it| it.join().unwrap_or_else(|it| resume_unwind(it))));
@@ -52,20 +53,20 @@ mod tests {
         for threads in (1..=5).filter_map(NonZeroUsize::new) {
             for len in [0, 1, 2, 1_000] {
                 let items: Vec<u64> = (0..len).collect();
-                let total = sum(threads, &items, |&item| Ok::<_, ()>(item));
+                let total = sum(threads, items.iter(), |&item| Ok::<_, ()>(item));
                 assert_eq!(total, Ok(items.iter().sum()));
             }
             // The barrier makes sure that each thread takes an item.
             let (barrier, items) =
                 (Barrier::new(threads.get()), Vec::from_iter(1..=threads.get() as u64));
-            let total = sum(threads, &items, |&item| {
+            let total = sum(threads, items.iter(), |&item| {
                 barrier.wait();
                 Ok::<_, ()>(item)
             });
             assert_eq!(total, Ok(items.iter().sum()));
             let items: Vec<u64> = (0..1_000).collect();
             let fails = |&item: &u64| if item % 300 == 299 { Err(item) } else { Ok(1) };
-            assert_eq!(sum(threads, &items, fails), Err(299));
+            assert_eq!(sum(threads, items.iter(), fails), Err(299));
         }
     }
 }

@@ -323,9 +323,10 @@ impl<D: Disk> Replay<'_, D> {
             }
             Ok(())
         })?;
-        report.record_entries += parallel::sum(self.threads, &pieces(&deltas), |deltas| {
-            merge(contents, deltas, self.state)
-        })?;
+        report.record_entries +=
+            parallel::sum(self.threads, pieces(&deltas).into_iter(), |deltas| {
+                merge(contents, deltas, self.state)
+            })?;
         self.sequence = end.sequence;
         if let Some(found) = end.found.clone() {
             if !is_last || !contents.is_torn(&end) {

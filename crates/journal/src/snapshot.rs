@@ -178,7 +178,8 @@ impl<D: Disk> SnapshotJob<D> {
         };
         out.block.extend_from_slice(&header.encode(&SNAPSHOT));
         let (mut chunks, mut bytes) = (0u64, 0u64);
-        for chunk in image::write(state) {
+        let mut image = image::write(state);
+        while let Some(chunk) = image.next_part() {
             if !go_on() {
                 return Err(JournalError::Interrupted { file: name.to_owned() });
             }
@@ -186,13 +187,14 @@ impl<D: Disk> SnapshotJob<D> {
                 chunk.len() <= CHUNK_BYTES_MAX,
                 "a slot with so many likes doesn't fit into a snapshot"
             );
-            let sum = checksum(self.number, chunks, &chunk);
+            let sum = checksum(self.number, chunks, chunk);
             out.put(&(chunk.len() as u32).to_le_bytes()).map_err(failed)?;
             out.put(&sum.to_le_bytes()).map_err(failed)?;
-            out.put(&chunk).map_err(failed)?;
+            out.put(chunk).map_err(failed)?;
             chunks += 1;
             bytes += chunk.len() as u64;
         }
+        drop(image);
         let totals = [chunks.to_le_bytes(), bytes.to_le_bytes()].concat();
         out.put(&[0; 4]).map_err(failed)?;
         out.put(&crc32c::crc32c(&totals).to_le_bytes()).map_err(failed)?;
@@ -292,18 +294,15 @@ fn load_image<F: DiskFile>(
     let (offset, first) = input.chunk()?.unwrap_or_default();
     let loader = ImageLoader::new(state, &first, image_format(input.version));
     let loader = loader.map_err(|error| input.corrupt(invalid(offset, error)))?;
-    let mut entries = 0;
-    while !input.is_at_end {
-        let parts = input.some_chunks(threads)?;
-        let loaded = parallel::sum(threads, &parts, |(offset, part)| {
-            loader.load(part).map_err(|error| invalid(*offset, error))
-        });
-        entries += loaded.map_err(|found| input.corrupt(found))?;
-    }
+    let name = input.name.clone();
+    // Each thread reads the next chunk when it is free. So all threads have work, whatever the size of the chunks.
+    let mut entries = parallel::sum(threads, input.chunks(), |chunk| {
+        let (offset, part) = chunk?;
+        loader.load(&part).map_err(|error| corrupt(&name, invalid(offset, error)))
+    })?;
     let loaded = loader.loaded().map_err(|error| input.corrupt(invalid(0, error)))?;
-    let shares: Vec<usize> = (0..threads.get()).collect();
-    let linked = parallel::sum(threads, &shares, |&share| {
-        loaded.link(share, shares.len()).map_err(|error| invalid(0, error))
+    let linked = parallel::sum(threads, 0..threads.get(), |share| {
+        loaded.link(share, threads.get()).map_err(|error| invalid(0, error))
     });
     entries += linked.map_err(|found| input.corrupt(found))?;
     loaded.finish();
@@ -312,6 +311,10 @@ fn load_image<F: DiskFile>(
 
 const fn invalid(offset: u64, error: DecodeError) -> (u64, Corruption) {
     (offset, Corruption::Content(error))
+}
+
+fn corrupt(file: &str, (offset, found): (u64, Corruption)) -> JournalError {
+    JournalError::corrupt(file, offset, found, SNAPSHOT.remedy)
 }
 
 fn load_stream<F: DiskFile>(
@@ -329,7 +332,7 @@ fn load_stream<F: DiskFile>(
             Ok((*offset, chunk))
         });
         let merged = resolved.collect::<Result<Vec<_>, _>>().and_then(|resolved| {
-            parallel::sum(threads, &resolved, |(offset, chunk)| {
+            parallel::sum(threads, resolved.iter(), |(offset, chunk)| {
                 let merged = loader.merge(state, chunk);
                 merged.map(|entries| entries as u64).map_err(|error| invalid(*offset, error))
             })
@@ -391,8 +394,19 @@ impl<F: DiskFile> Input<F> {
         self.read - (self.block.len() - self.taken) as u64
     }
 
-    fn corrupt(&self, (offset, found): (u64, Corruption)) -> JournalError {
-        JournalError::corrupt(&self.name, offset, found, SNAPSHOT.remedy)
+    fn corrupt(&self, found: (u64, Corruption)) -> JournalError {
+        corrupt(&self.name, found)
+    }
+
+    /// The remaining chunks with their offsets. An error is the last item.
+    fn chunks(&mut self) -> impl Iterator<Item = Result<(u64, Vec<u8>), JournalError>> {
+        let mut has_failed = false;
+        std::iter::from_fn(move || {
+            if has_failed || self.is_at_end {
+                return None;
+            }
+            self.chunk().inspect_err(|_| has_failed = true).transpose()
+        })
     }
 
     /// The next chunks with their offsets. A single thread gets one, which is then still in the cache.
