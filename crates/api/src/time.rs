@@ -21,7 +21,7 @@ impl At {
             |why: &str| format!("{text:?} is not a time{why}; write it like 2026-03-01T08:15:00Z");
         let time: Timestamp = text.parse().map_err(|_| invalid(""))?;
         let seconds = u32::try_from(time.as_second()).ok().and_then(Time::new);
-        seconds.map(Self).ok_or_else(|| invalid(" between 1970 and 2106"))
+        seconds.map(Self).ok_or_else(|| invalid(" after 1970-01-01T00:00:00Z and before 2106"))
     }
 
     /// The time as text. Lists have one for each like, so this avoids the slower formatting of the standard library.
@@ -80,8 +80,8 @@ mod tests {
             ("2026-03-01T08:15:00Z", Ok("2026-03-01T08:15:00Z")),
             ("2026-03-01T10:15:00.999+02:00", Ok("2026-03-01T08:15:00Z")),
             ("2026-03-01 08:15:00+00", Ok("2026-03-01T08:15:00Z")),
-            ("1970-01-01T00:00:00Z", Err("between 1970 and 2106")),
-            ("2106-02-08T00:00:00Z", Err("between 1970 and 2106")),
+            ("1970-01-01T00:00:00Z", Err("after 1970-01-01T00:00:00Z and before 2106")),
+            ("2106-02-08T00:00:00Z", Err("after 1970-01-01T00:00:00Z and before 2106")),
             ("2026-03-01", Err("write it like")),
             ("yesterday", Err("write it like")),
         ] {

@@ -175,7 +175,7 @@ impl<'a, const N: usize> Parameters<'a, N> {
         if let Some(ago) = ago {
             return Ok(Some(now().saturating_sub(ago)));
         }
-        let valid = "how long ago, such as 24h or 30d, or a time between 1970 and 2106, such as 2026-03-01T08:15:00Z";
+        let valid = "how long ago, such as 24h or 30d, or a time after 1970-01-01T00:00:00Z and before 2106, such as 2026-03-01T08:15:00Z";
         // A query turns a plus sign into a space.
         let hint =
             if text.contains(' ') { ", with %2B for the plus sign of an offset" } else { "" };
