@@ -3,7 +3,6 @@
 //! | query | candidates |
 //! |---|---|
 //! | with the prefix of a few posts | those in its [scope](crate::indexes::scopes) |
-//! | within some time | those that the [bounds](crate::indexes::bounds) show to be liked since then |
 //! | with a period | those that the [ladders](crate::indexes::ladders) show to have enough likes in it: see `period` |
 //! | any other, the first time, and later pages | those that the [bounds](crate::indexes::bounds) show to have enough likes |
 //! | from then on | those on its [board](crate::indexes::leaders), and those that have changed since |
