@@ -69,9 +69,9 @@ impl Caller {
         Self { address: Some(address.to_owned()), ..self.clone() }
     }
 
-    /// Sends a request such as `POST /path BODY`, in which `ME` is the caller's user. Of a stream, reads only the head.
+    /// Sends a request such as `POST /path BODY`, in which `<ME>` is the caller's user. Of a stream, reads only the head.
     fn begin(&self, node: &Node, request: &str) -> (Answer, Client) {
-        let request = request.replace("ME", &self.user);
+        let request = request.replace("<ME>", &self.user);
         let mut words = request.splitn(3, ' ');
         let [method, path, body] = [(); 3].map(|()| words.next().unwrap_or_default());
         let encode = |byte: u8| match byte.is_ascii() {
@@ -108,7 +108,7 @@ impl Caller {
         let address = node.redis.as_deref().unwrap().trim_start_matches("redis://");
         let stream = TcpStream::connect(address).unwrap();
         stream.set_read_timeout(Some(TIMEOUT)).unwrap();
-        let word = |word| if word == "ME" { self.user.as_str() } else { word };
+        let word = |word| if word == "<ME>" { self.user.as_str() } else { word };
         let words: Vec<&str> = command.split(' ').map(word).collect();
         let mut replies = BufReader::new(&stream).lines().map(Result::unwrap);
         if let Some(token) = &self.token {
@@ -151,12 +151,12 @@ const LIKERS: [&str; 11] = [
     r#"POST /v1/query {"posts":["blog/p"],"kind":"KIND","among":["bob"]}"#,
     r#"POST /v1/query {"posts":["blog/p"],"kind":"KIND","newest":1}"#,
     r#"POST /v1/query?kind=KIND {"posts":["blog/p"],"newest":1}"#,
-    r#"POST /v1/query {"posts":["blog/p"],"kind":"KIND","user":"ME","among":["bob"]}"#,
+    r#"POST /v1/query {"posts":["blog/p"],"kind":"KIND","user":"<ME>","among":["bob"]}"#,
 ];
 
 #[track_caller]
 fn expect_of_kind(caller: &Caller, node: &Node, status: u16, kind: &str, requests: &[&str]) {
-    for request in requests.iter().filter(|it| !it.contains("ME") || !caller.user.is_empty()) {
+    for request in requests.iter().filter(|it| !it.contains("<ME>") || !caller.user.is_empty()) {
         caller.expect(node, status, &[&request.replace("KIND", kind)]);
     }
 }
@@ -248,8 +248,8 @@ fn clients_without_an_account_share_the_budgets_of_their_address() {
     for caller in [stranger.at("2001:db8:0:1::1"), Caller::with_jwt("ann").at("2001:db8::1")] {
         caller.expect(&node, 200, &[stream]);
     }
-    first.expect(&node, 200, &["PUT /v1/posts/p/likes/ME"]);
-    second.expect(&node, 429, &["PUT /v1/posts/p/likes/ME"]);
+    first.expect(&node, 200, &["PUT /v1/posts/p/likes/<ME>"]);
+    second.expect(&node, 429, &["PUT /v1/posts/p/likes/<ME>"]);
 }
 
 #[test]
@@ -279,23 +279,27 @@ fn reads_that_grow_with_the_data_take_work_from_a_client_without_a_token() {
 fn visitors_like_only_posts_with_a_listed_prefix() {
     let (node, _folder) = start(&["--anonymous", "--visitor-prefixes=blog/,shop/"]);
     for visitor in [Caller::anonymous(&node), Caller::with_jwt("ann")] {
-        visitor.expect(&node, 200, &["PUT /v1/posts/blog%2Fp/likes/ME"]);
+        visitor.expect(&node, 200, &["PUT /v1/posts/blog%2Fp/likes/<ME>"]);
         visitor.expect(
             &node,
             403,
-            &["PUT /v1/posts/blog/likes/ME", r#"POST /like {"post":"p","user":"ME"}"#],
+            &["PUT /v1/posts/blog/likes/<ME>", r#"POST /like {"post":"p","user":"<ME>"}"#],
         );
-        let lines = r#"POST /v1/likes [{"post":"p","user":"ME"},{"post":"shop/p","user":"ME"}]"#;
+        let lines =
+            r#"POST /v1/likes [{"post":"p","user":"<ME>"},{"post":"shop/p","user":"<ME>"}]"#;
         let answer = visitor.send(&node, lines).json();
         assert_eq!((&answer["accepted"], &answer["errors"][0]["line"]), (&json!(1), &json!(1)));
-        for command in ["SADD p ME", "ZADD p 1 ME"] {
+        for command in ["SADD p <ME>", "ZADD p 1 <ME>"] {
             assert!(visitor.redis(&node, command).contains("--visitor-prefixes"), "{command}");
         }
-        assert_eq!(visitor.redis(&node, "SADD blog/q ME"), ":1");
+        assert_eq!(visitor.redis(&node, "SADD blog/q <ME>"), ":1");
         // The visitor can remove a like of another post, but can't leave an entry there.
         let path = format!("/v1/posts/old/likes/{}", visitor.user);
         Caller::admin().expect(&node, 200, &[&format!("PUT {path}")]);
         assert_eq!(visitor.send(&node, &format!("DELETE {path}?seen=1")).json()["changed"], true);
-        assert_eq!(visitor.send(&node, "DELETE /v1/posts/p/likes/ME?seen=1").json()["version"], 0);
+        assert_eq!(
+            visitor.send(&node, "DELETE /v1/posts/p/likes/<ME>?seen=1").json()["version"],
+            0
+        );
     }
 }

@@ -9,7 +9,7 @@ use likewise_node::cluster::key_file;
 use super::{Caller, start};
 use crate::access::{replace, written};
 
-const OWN_LIKE: &str = "GET /v1/posts/p/likes/ME";
+const OWN_LIKE: &str = "GET /v1/posts/p/likes/<ME>";
 
 #[test]
 fn tokens_outlive_a_crash_and_depend_on_the_secret_in_the_data_folder() {
@@ -19,7 +19,7 @@ fn tokens_outlive_a_crash_and_depend_on_the_secret_in_the_data_folder() {
     let mut node = Node::start(&data, &flags);
     let (ann, bob) = (Caller::anonymous(&node), Caller::anonymous(&node));
     assert!(ann.user.starts_with("anon:") && ann.user != bob.user);
-    ann.expect(&node, 200, &["PUT /v1/posts/blog%2Fp/likes/ME"]);
+    ann.expect(&node, 200, &["PUT /v1/posts/blog%2Fp/likes/<ME>"]);
     bob.expect(&node, 403, &[&format!("DELETE /v1/posts/blog%2Fp/likes/{}", ann.user)]);
     let mode = std::fs::metadata(data.join("anonymous.key")).unwrap().permissions().mode();
     assert_eq!(mode & 0o777, 0o600);
@@ -27,7 +27,7 @@ fn tokens_outlive_a_crash_and_depend_on_the_secret_in_the_data_folder() {
     node.kill();
     node.restart();
     assert_eq!(Caller::without_token().send(&node, "GET /v1/posts/blog%2Fp").json()["likes"], 1);
-    assert_eq!(ann.send(&node, "DELETE /v1/posts/blog%2Fp/likes/ME").json()["changed"], true);
+    assert_eq!(ann.send(&node, "DELETE /v1/posts/blog%2Fp/likes/<ME>").json()["changed"], true);
 
     // The same names and settings give another node another secret.
     let other = Node::start(&folder.path().join("other"), &flags);
@@ -50,7 +50,7 @@ fn a_token_is_valid_on_all_nodes_and_after_the_cluster_key_was_replaced() {
     let a = setup("a").start();
     let mut b = setup("b").join(&a.address).start();
     let visitor = Caller::anonymous(&a);
-    visitor.expect(&b, 200, &["PUT /v1/posts/p/likes/ME"]);
+    visitor.expect(&b, 200, &["PUT /v1/posts/p/likes/<ME>"]);
     wait_until("the like is replicated", TIMEOUT, || {
         check(visitor.send(&a, OWN_LIKE).json()["liked"] == true, String::new)
     });
@@ -112,10 +112,10 @@ fn an_address_gets_a_limited_number_of_ids() {
 fn an_identity_provider_can_not_issue_the_id_of_an_anonymous_visitor() {
     let (node, _folder) = start(&["--anonymous"]);
     let impostor = Caller::with_jwt(&Caller::anonymous(&node).user);
-    let answer = impostor.send(&node, "PUT /v1/posts/p/likes/ME");
+    let answer = impostor.send(&node, "PUT /v1/posts/p/likes/<ME>");
     assert!(answer.status == 401 && answer.text().contains("reserved"), "{answer:?}");
     let auth = format!("AUTH {}", impostor.token.as_ref().unwrap());
     assert!(Caller::without_token().redis(&node, &auth).starts_with("-WRONGPASS "));
     let (without_anonymous, _folder) = start(&[]);
-    impostor.expect(&without_anonymous, 200, &["PUT /v1/posts/p/likes/ME"]);
+    impostor.expect(&without_anonymous, 200, &["PUT /v1/posts/p/likes/<ME>"]);
 }

@@ -40,14 +40,14 @@ fn no_route_shows_a_visitor_the_private_like_of_another_user() {
 fn visitors_see_their_own_choice() {
     let (node, _folder) = start(&FLAGS);
     for visitor in &visitors(&node)[..2] {
-        visitor.expect(&node, 200, &["PUT /v1/posts/p/likes/ME?kind=vote:down"]);
+        visitor.expect(&node, 200, &["PUT /v1/posts/p/likes/<ME>?kind=vote:down"]);
         let read = |request| visitor.send(&node, request).json();
-        assert_eq!(read("GET /v1/posts/p/likes/ME?kind=vote:")["choice"], "vote:down");
-        assert_eq!(read("GET /v1/users/ME/likes?kind=*")["likes"][0]["kind"], "vote:down");
-        let feed = read(r#"POST /v1/query {"posts":["p"],"kind":"*","user":"ME"}"#);
+        assert_eq!(read("GET /v1/posts/p/likes/<ME>?kind=vote:")["choice"], "vote:down");
+        assert_eq!(read("GET /v1/users/<ME>/likes?kind=*")["likes"][0]["kind"], "vote:down");
+        let feed = read(r#"POST /v1/query {"posts":["p"],"kind":"*","user":"<ME>"}"#);
         assert_eq!(feed["posts"][0]["kinds"]["vote:down"]["liked"], true);
         let (_, stream) =
-            visitor.begin(&node, "GET /v1/events?post=p&kind=vote:&user=ME&changes=false");
+            visitor.begin(&node, "GET /v1/events?post=p&kind=vote:&user=<ME>&changes=false");
         assert_eq!(events(stream).next().unwrap()["liked"], true);
     }
 }
