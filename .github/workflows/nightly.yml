@@ -26,7 +26,7 @@ jobs:
       matrix:
         part: [advisories, simulator, fuzzer, schedules, drills, mixed]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - uses: ./.github/actions/prepare

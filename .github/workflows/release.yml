@@ -26,7 +26,7 @@ jobs:
     env:
       ARCHITECTURE: ${{ matrix.architecture }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - if: github.event_name == 'push'
@@ -36,7 +36,7 @@ jobs:
       - run: deploy/package/image-files "target/builds/image/$ARCHITECTURE"
       # An artifact would lose the modes of the files and the empty folder `data`.
       - run: tar --create --file "target/$ARCHITECTURE.tar" --directory target builds
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: build-${{ matrix.architecture }}
           path: target/${{ matrix.architecture }}.tar
@@ -46,20 +46,20 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: 20
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           pattern: build-*
       - run: for archive in build-*/*.tar; do tar --extract --file "$archive"; done
       - run: deploy/package/collect files builds/files/*
       # A trial, so that nothing is published if the image can't be built.
       - run: sudo deploy/package/push-image "dir:$RUNNER_TEMP/image" builds/image/*
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: files
           path: files
@@ -74,7 +74,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: files
           path: files
@@ -92,10 +92,10 @@ jobs:
     env:
       IMAGE: ${{ vars.IMAGE }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           pattern: build-*
       - run: for archive in build-*/*.tar; do tar --extract --file "$archive"; done
@@ -117,7 +117,7 @@ jobs:
       # PyPI trusts this workflow, so it needs no secret.
       id-token: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: files
           path: files
@@ -134,10 +134,10 @@ jobs:
     environment: release
     timeout-minutes: 15
     steps:
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: 20
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: files
           path: files
@@ -156,7 +156,7 @@ jobs:
     environment: release
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
       # .ci/package has built the crates from their published form. Here, no build script may run and see the token.

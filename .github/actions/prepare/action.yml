@@ -10,9 +10,9 @@ runs:
         git config --global --add safe.directory '*'
         rustup component add clippy rustfmt
         rustup target add wasm32-unknown-unknown
-    - uses: actions/setup-node@v4
+    - uses: actions/setup-node@v6
       with:
         node-version: 20
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
