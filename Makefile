@@ -42,7 +42,7 @@ lab: ## Make the lab, a web page that runs the protocol in a browser. Once befor
 package: ## Make the files of a release: archive, Debian package, Python wheels, SBOM and checksums
 	deploy/package/build
 
-wheels: ## Make only the Python wheels, one with the client and one with the command `likewise`
+wheels: ## Make only the Python wheels, one with the client and, on Linux, one with the command `likewise`
 	deploy/package/wheels
 
 manifests: ## Render the Kubernetes files and the chart into target/rendered, and validate them
