@@ -111,7 +111,16 @@ jobs:
     if: github.event_name == 'push'
     needs: collect
     runs-on: ubuntu-24.04
-    environment: release
+    strategy:
+      fail-fast: false
+      matrix:
+        # PyPI lets a workflow create only one new project from each environment, so each project has its own.
+        include:
+          - wheels: likewise
+            environment: release
+          - wheels: likewise_server
+            environment: release-server
+    environment: ${{ matrix.environment }}
     timeout-minutes: 15
     permissions:
       # PyPI trusts this workflow, so it needs no secret.
@@ -121,7 +130,7 @@ jobs:
         with:
           name: files
           path: files
-      - run: mkdir dist && mv files/*.whl dist
+      - run: mkdir dist && mv files/${{ matrix.wheels }}-*.whl dist
       - uses: pypa/gh-action-pypi-publish@release/v1
         with:
           # So that a repeated job uploads the remaining wheels.
@@ -133,33 +142,16 @@ jobs:
     runs-on: ubuntu-24.04
     environment: release
     timeout-minutes: 15
+    permissions:
+      # npm trusts this workflow, so it needs no secret.
+      id-token: write
     steps:
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          # Trusted publishing needs npm 11.5.1 or later, which comes with these versions.
+          node-version: ^24.5.0
       - uses: actions/download-artifact@v8
         with:
           name: files
           path: files
-      - run: |
-          registry=$(npm config get registry)
-          npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
-          npm publish ./files/*.tgz
-        env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
-
-  crates:
-    if: github.event_name == 'push'
-    needs: collect
-    runs-on: ubuntu-24.04
-    container: rust:1.95.0-bookworm
-    environment: release
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v6
-        with:
-          persist-credentials: false
-      # .ci/package has built the crates from their published form. Here, no build script may run and see the token.
-      - run: cargo publish --workspace --locked --no-verify
-        env:
-          CARGO_REGISTRY_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN }}
+      - run: npm publish ./files/*.tgz
