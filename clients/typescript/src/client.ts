@@ -1,13 +1,15 @@
 // The client: a method for each route of likes, posts and users.
 
 import type * as api from "./api.js";
-import type { Id } from "./api.js";
+import type { IdValue } from "./api.js";
+import { writeLines } from "./bulk.js";
 import { Call } from "./call.js";
 import { readChanges } from "./changes.js";
-import { Connection, LikewiseError, idText, segment } from "./embedded/connection.js";
+import { Connection, LikewiseError, segment } from "./embedded/connection.js";
 import { streamEvents } from "./embedded/events.js";
 import { endOfRound, groupOf, isCleared } from "./embedded/kind.js";
 import { readExport } from "./export.js";
+import { type WithIdValues, idText } from "./ids.js";
 import type * as options from "./options.js";
 import { Pages } from "./pages.js";
 
@@ -33,12 +35,12 @@ export class Likewise {
   }
 
   /** Likes a post. A kind such as `vote:up` replaces the user's other choice in its group. */
-  like(post: Id, user: Id, options: options.WriteOptions = {}): Promise<api.Written> {
+  like(post: IdValue, user: IdValue, options: options.WriteOptions = {}): Promise<api.Written> {
     return this.#write(post, user, true, options);
   }
 
   /** Removes a like. With a group such as `vote:` as `kind`, it removes whichever choice the user has. */
-  unlike(post: Id, user: Id, options: options.WriteOptions = {}): Promise<api.Written> {
+  unlike(post: IdValue, user: IdValue, options: options.WriteOptions = {}): Promise<api.Written> {
     return this.#write(post, user, false, options);
   }
 
@@ -46,7 +48,7 @@ export class Likewise {
    * Likes or unlikes while you move your likes to Likewise, so that an import of older rows can't undo the click.
    * Call it after each change of your old table, from before you export the table until the import has ended.
    */
-  async dualWrite(post: Id, user: Id, options: options.DualWriteOptions): Promise<api.Written> {
+  async dualWrite(post: IdValue, user: IdValue, options: options.DualWriteOptions): Promise<api.Written> {
     const { liked, kind = "like", signal } = options;
     const group = groupOf(kind);
     if (typeof liked !== "boolean") throw new TypeError(`invalid \`liked\` ${liked}; use true or false`);
@@ -69,23 +71,25 @@ export class Likewise {
     return this.#write(post, user, liked, { kind, signal }, call);
   }
 
-  /** Writes many likes in one request. Lines need their own `seen` to be safe against late duplicates. */
-  async write(lines: readonly api.BulkLine[], options: options.Abortable = {}): Promise<api.BulkWritten> {
-    const body = lines.map((line) => ({ ...line, post: idText(line.post), user: idText(line.user) }));
-    return this.#request("POST", "v1/likes", options, body);
+  /**
+   * Writes many likes in one request. Invalid lines are reported and skipped, and the call throws if no line is valid.
+   * Lines need their own `seen` to be safe against late duplicates.
+   */
+  write(lines: readonly WithIdValues<api.BulkLine>[], options: options.Abortable = {}): Promise<api.BulkWritten> {
+    return writeLines(lines, (body) => this.#request("POST", "v1/likes", options, body));
   }
 
   /** Whether a user likes a post. With a group as `kind`, `choice` says which kind. */
-  async state(post: Id, user: Id, options: options.ReadOptions = {}): Promise<api.Like> {
+  async state(post: IdValue, user: IdValue, options: options.ReadOptions = {}): Promise<api.Like> {
     return this.#request("GET", likePath(post, user), options);
   }
 
-  async count(post: Id, options: options.ReadOptions = {}): Promise<api.Count> {
+  async count(post: IdValue, options: options.ReadOptions = {}): Promise<api.Count> {
     return this.#request("GET", postPath(post), localIfAll(options));
   }
 
   /** The counts of up to 1,000 posts, in the order of `posts`. */
-  async query(posts: readonly Id[], options: options.QueryOptions = {}): Promise<api.FeedPost[]> {
+  async query(posts: readonly IdValue[], options: WithIdValues<options.QueryOptions> = {}): Promise<api.FeedPost[]> {
     const { user, kind, newest, among, ...rest } = localIfAll(options);
     // Voters don't answer `among` and `newest`.
     if (among || newest) rest.consistency ??= "local";
@@ -94,12 +98,12 @@ export class Likewise {
   }
 
   /** The users who like a post, the newest like first. */
-  likers(post: Id, options: options.ListOptions = {}): Pages<api.Liker> {
+  likers(post: IdValue, options: options.ListOptions = {}): Pages<api.Liker> {
     return this.#list(`${postPath(post)}/likes`, "likes", { ...localIfAll(options), order: options.order ?? "newest" });
   }
 
   /** The posts that a user likes, the newest like first. */
-  liked(user: Id, options: options.ListOptions & options.ScopeOptions = {}): Pages<api.LikedPost> {
+  liked(user: IdValue, options: options.ListOptions & options.ScopeOptions = {}): Pages<api.LikedPost> {
     return this.#list(`${userPath(user)}/likes`, "likes", options);
   }
 
@@ -118,12 +122,12 @@ export class Likewise {
     return this.#request("GET", "v1/total", options);
   }
 
-  async history(post: Id, options: options.HistoryOptions = {}): Promise<api.HistoryStep[]> {
+  async history(post: IdValue, options: options.HistoryOptions = {}): Promise<api.HistoryStep[]> {
     return (await this.#request<{ steps: api.HistoryStep[] }>("GET", `${postPath(post)}/history`, options)).steps;
   }
 
   /** How many likes a user has given. */
-  async user(user: Id, options: options.KindOptions = {}): Promise<api.User> {
+  async user(user: IdValue, options: options.KindOptions = {}): Promise<api.User> {
     return this.#request("GET", userPath(user), options);
   }
 
@@ -131,7 +135,7 @@ export class Likewise {
    * Streams changes and counts, until the loop is left or `signal` aborts. Once connected, the stream reconnects and
    * resumes without limit. It throws if a node refuses it, or if it can't connect at all.
    */
-  async *events(options: options.StreamOptions = {}): AsyncGenerator<api.StreamEvent, void, undefined> {
+  async *events(options: WithIdValues<options.StreamOptions> = {}): AsyncGenerator<api.StreamEvent, void, undefined> {
     const { posts, user, after, signal, onError, ...parameters } = options;
     if (posts?.length === 0) throw new TypeError("`posts` is empty; name a post, or leave it out to stream all posts");
     let wasOpen = false;
@@ -140,7 +144,7 @@ export class Likewise {
       if (!error.isTemporary || (!wasOpen && failures >= this.#connection.attempts)) throw error;
       onError?.(error);
     };
-    const query = { post: posts?.map(idText), user: optionalId(user), ...parameters };
+    const query = { post: [posts ?? []].flat().map(idText), user: optionalId(user), ...parameters };
     for await (const event of streamEvents(this.#connection, { query, after, signal, onBreak })) {
       wasOpen = true;
       yield event;
@@ -173,34 +177,34 @@ export class Likewise {
   }
 
   /** Removes a post's likes of one kind or group. */
-  async clearPost(post: Id, options: options.ReadOptions = {}): Promise<api.Removed> {
+  async clearPost(post: IdValue, options: options.ReadOptions = {}): Promise<api.Removed> {
     return this.#request("DELETE", `${postPath(post)}/likes`, options);
   }
 
   /** Removes all likes of a post, and refuses new ones. */
-  async deletePost(post: Id, options: options.ConsistencyOptions = {}): Promise<api.Changed> {
+  async deletePost(post: IdValue, options: options.ConsistencyOptions = {}): Promise<api.Changed> {
     return this.#request("DELETE", postPath(post), options);
   }
 
-  async reopenPost(post: Id, options: options.ConsistencyOptions = {}): Promise<api.Changed> {
+  async reopenPost(post: IdValue, options: options.ConsistencyOptions = {}): Promise<api.Changed> {
     return this.#request("PUT", postPath(post), options);
   }
 
   /** Removes all likes of a user. */
-  async clearUser(user: Id, options: options.ConsistencyOptions = {}): Promise<api.Removed> {
+  async clearUser(user: IdValue, options: options.ConsistencyOptions = {}): Promise<api.Removed> {
     return this.#request("DELETE", `${userPath(user)}/likes`, options);
   }
 
   /** Removes the likes and the id of a user, and refuses new likes. */
-  async eraseUser(user: Id, options: options.ConsistencyOptions = {}): Promise<api.Changed & api.Removed> {
+  async eraseUser(user: IdValue, options: options.ConsistencyOptions = {}): Promise<api.Changed & api.Removed> {
     return this.#request("DELETE", userPath(user), options);
   }
 
-  async reopenUser(user: Id, options: options.ConsistencyOptions = {}): Promise<api.Changed> {
+  async reopenUser(user: IdValue, options: options.ConsistencyOptions = {}): Promise<api.Changed> {
     return this.#request("PUT", userPath(user), options);
   }
 
-  async #write(post: Id, user: Id, liked: boolean, options: options.WriteOptions, call = this.#beginCall()) {
+  async #write(post: IdValue, user: IdValue, liked: boolean, options: options.WriteOptions, call = this.#beginCall()) {
     const { seen: given, replay, signal, ...query } = options;
     if (replay && given === undefined) throw new TypeError("`replay` needs `seen`; store the version with the write");
     const path = likePath(post, user);
@@ -232,10 +236,10 @@ export class Likewise {
   }
 }
 
-const optionalId = (id?: Id | null) => (id === undefined || id === null ? undefined : idText(id));
-const postPath = (post: Id) => `v1/posts/${segment(post)}`;
-const userPath = (user: Id) => `v1/users/${segment(user)}`;
-const likePath = (post: Id, user: Id) => `${postPath(post)}/likes/${segment(user)}`;
+const optionalId = (id?: IdValue | null) => (id === undefined || id === null ? undefined : idText(id));
+const postPath = (post: IdValue) => `v1/posts/${segment(idText(post))}`;
+const userPath = (user: IdValue) => `v1/users/${segment(idText(user))}`;
+const likePath = (post: IdValue, user: IdValue) => `${postPath(post)}/likes/${segment(idText(user))}`;
 
 /** Voters don't answer for all kinds, so such a read must not fall back to the node's default consistency. */
 function localIfAll<Given extends Query>(given: Given): Given {

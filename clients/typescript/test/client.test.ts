@@ -13,6 +13,15 @@ async function start(t: TestContext, ...flags: string[]) {
   return { node, proxy, direct: new Likewise(node.url), likes: new Likewise(proxy.url) };
 }
 
+/** Like the ids of MongoDB: no string, but its text is the id. */
+class ObjectId {
+  toString() {
+    return "65f1c0ffee0123456789abcd";
+  }
+}
+
+const INVALID_IDS: Id[] = [2 ** 53, 1.5, NaN, true, {}, Object.create(null), ["ann"], new Date(NaN), { toJSON: () => 2 ** 53 }];
+
 /** Skips to the next event of a type. */
 async function next<Type extends StreamEvent["type"]>(events: AsyncIterator<StreamEvent>, type: Type) {
   for (;;) {
@@ -39,8 +48,7 @@ test("every method takes the same ids", async (t) => {
   const calls = (id: Id) => [
     () => likes.like(id, "ann"),
     () => likes.unlike("p", id),
-    () => likes.write([{ post: id, user: "ann" }]),
-    () => likes.write([{ post: "p", user: id }]),
+    () => likes.dualWrite(id, id, { liked: false }),
     () => likes.query([id]),
     () => likes.query(["p"], { user: id }),
     () => likes.query(["p"], { among: [id] }),
@@ -54,18 +62,54 @@ test("every method takes the same ids", async (t) => {
   ];
   const stop = new AbortController();
   t.after(() => stop.abort());
-  for (const id of [2 ** 53, 1.5, NaN, true, {}, ["ann"], new Date()]) {
+  const warn = t.mock.method(console, "warn", () => {});
+  for (const id of INVALID_IDS) {
     const message = id === 2 ** 53 ? /invalid id 9007199254740992: JavaScript rounds/ : /invalid id/;
-    for (const call of calls(id as Id)) await rejects(async () => call(), { name: "TypeError", message });
+    for (const call of calls(id)) await rejects(async () => call(), { name: "TypeError", message });
   }
   deepEqual(proxy.requests, []);
-  for (const id of [0, 2n ** 70n + 1n, "3f2b8c1e-5d4a-4b6f-9a7e-0c1d2e3f4a5b"]) {
+  const plain = [0, 2n ** 70n + 1n, "3f2b8c1e-5d4a-4b6f-9a7e-0c1d2e3f4a5b"].map((id) => [id, `${id}`]);
+  const objects = [
+    [new ObjectId(), "65f1c0ffee0123456789abcd"],
+    [new URL("https://blog.example/a"), "https://blog.example/a"],
+    [new Date(0), "1970-01-01T00:00:00.000Z"],
+    [{ toJSON: () => 7, toString: () => "seven" }, "7"],
+    [Object(8), "8"],
+  ];
+  for (const [id, text] of [...plain, ...objects]) {
     equal((await likes.write([{ post: id, user: id }])).changed, 1);
     equal((await likes.like(id, id)).changed, false);
     const [post] = await likes.query([id], { user: id, among: [id] });
-    deepEqual([post.post, post.liked, post.among?.users], [`${id}`, true, [`${id}`]]);
+    deepEqual([post.post, post.liked, post.among?.users], [text, true, [text]]);
     for (const call of calls(id)) await call();
   }
+  const classes = warn.mock.calls.map((call) => /class (\w+) is used as an id/.exec(call.arguments[0])?.[1]);
+  deepEqual(classes, ["ObjectId", "URL", "Date", "Object", "Number"]);
+});
+
+test("a bulk write reports and skips a line with an invalid id", async (t) => {
+  const { likes } = await start(t);
+  const good = { post: "p", user: "ann" };
+  for (const id of [null, undefined, ...INVALID_IDS]) {
+    const lines = [good, { post: id, user: "ann" }, { post: "p", user: "" }, { post: "p", user: id }, good];
+    const { accepted, rejected, errors } = await likes.write(lines);
+    deepEqual([accepted, rejected, errors.map(({ line }) => line)], [2, 3, [2, 3, 4]]);
+    match(errors.map(({ detail }) => detail).join("\n"), /^invalid id.*\n.*empty.*\ninvalid id.*$/);
+    await rejects(likes.write([{ post: id, user: id }]), { type: "nothing-accepted", message: /line 1: invalid id/ });
+  }
+  equal((await collect(likes.export())).length, 1);
+});
+
+test("a program without types may pass rows with `toJSON`, and one value in place of a list", async (t) => {
+  const { likes } = await start(t);
+  const untyped = <Type>(value: unknown) => value as Type;
+  const row = { connection: "internal", toJSON: () => ({ post: "p", user: "ann" }) };
+  const report = await likes.write(untyped([null, row]));
+  deepEqual([report.accepted, report.errors[0].line], [1, 1]);
+  equal((await likes.write(untyped({ post: "p", user: "bob" }))).accepted, 1);
+  const events = likes.events({ posts: untyped<string[]>("p") });
+  t.after(() => events.return());
+  equal((await next(events, "count")).likes, 2);
 });
 
 test("a write stays a write when it is redirected", async (t) => {
@@ -75,6 +119,18 @@ test("a write stays a write when it is redirected", async (t) => {
     equal((await likes.write([{ post: `p${status}`, user: "ann" }])).changed, 1);
     equal((await likes.count(`p${status}`)).likes, 1);
   }
+});
+
+test("a redirect may spell the URL differently, but must keep the parameters of a write", async (t) => {
+  const { node, direct } = await start(t);
+  const redirecting = async (change: (path: string) => string) =>
+    new Likewise(await serve(t, ({ url = "" }, response) => response.writeHead(308, { Location: node.url + change(url) }).end()));
+  const respelled = await redirecting((path) => path.replaceAll("%40", "@").replaceAll("%3A", ":"));
+  equal((await respelled.like("p", "ann@example.org", { kind: "vote:up" })).likes, 1);
+  equal((await respelled.request<{ likes: number }>("GET", "v1/posts/p?kind=vote:up")).likes, 1);
+  const shortened = await redirecting((path) => path.split("?")[0]);
+  await rejects(shortened.like("p", "bob", { kind: "star", seen: 0 }), /redirects to/);
+  equal((await direct.count("p")).likes, 0);
 });
 
 test("a request that is redirected to another page is an error that names the page", async (t) => {

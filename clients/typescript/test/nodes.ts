@@ -88,6 +88,8 @@ export interface Proxy {
   /** The faults for the next requests that match `faulty`. */
   faults: Fault[];
   faulty: RegExp;
+  /** A header, in lower case, that the proxy removes from responses. */
+  removedHeader?: string;
   /** Ends all event streams. */
   cutStreams(): void;
 }
@@ -109,6 +111,7 @@ export async function startProxy(t: TestContext, target: string): Promise<Proxy>
     const forwarded = request(proxy.target + path, { method, headers }, (response) => {
       if (fault === "lose") return void outgoing.destroy();
       if (path?.startsWith("/v1/events")) streams.add(outgoing);
+      if (proxy.removedHeader) delete response.headers[proxy.removedHeader];
       response.on("error", () => outgoing.destroy());
       response.pipe(outgoing.writeHead(response.statusCode ?? 502, response.headers));
     });

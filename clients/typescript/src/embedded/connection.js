@@ -1,5 +1,5 @@
-// Requests to a cluster: tokens, time limits, retries and failover. Runs in browsers and in Node.js.
-/** @import { Id, Problem, Token } from "../api.js" */
+// Requests to a cluster: tokens, time limits, retries and failover. Runs in browsers and on servers.
+/** @import { Problem, Token } from "../api.js" */
 
 const ATTEMPTS = 6;
 const TIMEOUT_MS = 10_000;
@@ -11,11 +11,13 @@ const RETRY_AFTER_MS_MAX = 30_000;
 const REDIRECTS_MAX = 10;
 /** The time between two searches for a node that is not alone. A search may take the timeouts of dead nodes. */
 const SEARCH_MS = 30_000;
+/** Some servers have one of these two names. For example, Cloudflare Workers have `origin`. */
+const IS_BROWSER = "origin" in globalThis && "location" in globalThis;
 /**
  * Browsers reuse a CORS preflight only in the default mode, and the headers of a node keep their caches current.
- * Servers have no `origin` and no preflights, and there frameworks such as Next.js cache in spite of the headers.
+ * Servers have no preflights, and there frameworks such as Next.js cache in spite of the headers.
  */
-const CACHE_MODE = "origin" in globalThis ? "default" : "no-store";
+const CACHE_MODE = IS_BROWSER ? undefined : "no-store";
 
 /**
  * @typedef {object} Request
@@ -182,10 +184,9 @@ export class Connection {
     /** @type {RequestInit} */
     const options = { method, headers, body: JSON.stringify(body), keepalive, signal, cache };
     const response = await fetchWithSameMethod(url, path, options).catch((cause) => Promise.reject(failed(cause)));
-    // A login page must not pass for the answer of a node.
-    const isOtherPage = response.redirected && !new URL(response.url).pathname.endsWith(path);
-    if (response.ok && !isOtherPage) return { response, failed };
-    const error = isOtherPage || isRedirect(response) ? redirectError(response, url) : await errorOf(response);
+    const isMisled = response.redirected && !(await isIntendedResponse(response, method, url, path));
+    if (response.ok && !isMisled) return { response, failed };
+    const error = isMisled || isRedirect(response) ? redirectError(response, url) : await errorOf(response);
     // A rate limit is no reason to spread the load over the other nodes.
     if (error.isTemporary && error.status !== 429) failOver();
     throw error;
@@ -243,24 +244,10 @@ export async function pause(milliseconds, signal) {
 }
 
 /**
- * An id as a node stores it. Every method turns its ids into text here, so an id means the same in each.
- * @param {Id} id
- */
-export function idText(id) {
-  if (typeof id === "string" || typeof id === "bigint" || Number.isSafeInteger(id)) return String(id);
-  if (Number.isInteger(id)) {
-    throw new TypeError(`invalid id ${id}: JavaScript rounds numbers of this size; keep the id in a string or a bigint`);
-  }
-  const shown = id && typeof id === "object" ? "of type object" : String(id);
-  throw new TypeError(`invalid id ${shown}; use a string or an integer`);
-}
-
-/**
  * An id as a segment of a path. A URL drops the segments `.` and `..`, which would turn the request into another one.
- * @param {Id} id
+ * @param {string} text
  */
-export function segment(id) {
-  const text = idText(id);
+export function segment(text) {
   if (["", ".", ".."].includes(text)) throw new TypeError(`invalid id "${text}"; use one other than "", "." and ".."`);
   return encodeURIComponent(text);
 }
@@ -295,34 +282,96 @@ function resolveToken(source, signal) {
 }
 
 /**
- * Fetches, and follows redirects. `fetch` itself can turn a redirected write into a GET, whose answer would look like a
- * success. So this repeats a write at the new address, if the redirect is visible and leads to the same route.
+ * Fetches, and follows redirects. `fetch` itself turns a write into a GET after a 303, and a POST also after a 301 or 302.
+ * So on a server, this function repeats a write at the new address, if that address has the same route.
+ * A browser hides the new address from scripts, so there `fetch` has to follow the redirect.
  * @param {URL} url
  * @param {string} path The end of the URL's path, which names the route.
  * @param {RequestInit} options
  */
 async function fetchWithSameMethod(url, path, options) {
-  if (options.method === "GET") return fetch(url, options);
+  if (options.method === "GET" || IS_BROWSER) return fetch(url, options);
   const headers = new Headers(options.headers);
   for (let redirects = 0; ; redirects++) {
     const response = await fetch(url, { ...options, headers, redirect: "manual" });
     const location = response.status >= 300 && response.status < 400 ? response.headers.get("Location") : null;
-    const target = location === null ? null : new URL(location, url);
-    if (!target?.pathname.endsWith(path) || target.search !== url.search || redirects === REDIRECTS_MAX) return response;
+    if (location === null || redirects === REDIRECTS_MAX) return response;
+    const target = new URL(location, url);
+    if (!hasRoute(target, path) || !keepsParameters(target, url)) return response;
     response.body?.cancel().catch(() => {});
     if (target.origin !== url.origin) headers.delete("Authorization");
     url = target;
   }
 }
 
+/**
+ * Whether the path of a URL ends with a route. A proxy may change which characters are percent-encoded.
+ * @param {URL} url
+ * @param {string} path
+ */
+function hasRoute(url, path) {
+  // `unescape` gives one character for each byte. Unlike `decodeURIComponent`, it accepts any input.
+  const segmentsOf = (/** @type {URL} */ { pathname }) => pathname.split("/").slice(1).map(unescape);
+  const route = segmentsOf(new URL(`/${path}`, url));
+  const end = segmentsOf(url).slice(-route.length);
+  return route.every((name, place) => name === end[place]);
+}
+
+/**
+ * Whether a redirect has kept all parameters. Without its `kind` or its `seen`, a write would mean something else.
+ * @param {URL} target
+ * @param {URL} url
+ */
+function keepsParameters(target, url) {
+  return [...url.searchParams].every(([name, value]) => target.searchParams.getAll(name).includes(value));
+}
+
+/**
+ * Whether a response answers the request that was sent, after `fetch` has followed a redirect.
+ * The response could also be a login page, or the answer to a GET that has replaced a write.
+ * @param {Response} response
+ * @param {string} method
+ * @param {URL} url
+ * @param {string} path
+ */
+async function isIntendedResponse(response, method, url, path) {
+  const target = new URL(response.url);
+  if (!hasRoute(target, path)) return false;
+  if (method === "GET") return true;
+  // A route without a GET responds with 405.
+  if (response.status === 405 || !keepsParameters(target, url)) return false;
+  return !(await isAnswerToRead(response, method, url));
+}
+
+/**
+ * `fetch` does not say which method has reached the node, so the content of the response has to show the method.
+ * @param {Response} response
+ * @param {string} method of the write
+ * @param {URL} url
+ */
+async function isAnswerToRead(response, method, url) {
+  // If the body is not JSON, the caller reports that error.
+  const body = Object(await response.clone().json().catch(() => null));
+  if ("changed" in body) return false;
+  // A GET at the URL of a bulk write, a clear or a deletion returns a count or a list.
+  if (!("liked" in body)) return "likes" in body || "next" in body;
+  // A click that voters have confirmed has no `changed` either. But only the read of a like has an ETag.
+  if (response.headers.has("ETag")) return true;
+  // A proxy may have removed the ETag. No click is lost if the like has the wanted state, or if a later change, such as a
+  // clear, has overruled the click.
+  const isWanted = body.liked === (method === "PUT");
+  const isOverruled = Number(body.version) > Number(url.searchParams.get("seen") ?? Infinity);
+  return !isWanted && !isOverruled;
+}
+
 /** @param {Response} response */
 function isRedirect({ type, status, headers }) {
-  // A browser hides the status and the target of a redirect.
+  // A runtime that acts like a browser hides the status and the target of a redirect that it did not follow.
   return type === "opaqueredirect" || (status < 400 && headers.has("Location"));
 }
 
 /**
- * The error for a redirect that was not followed, or that has led to another page.
+ * The error for a redirect that was not followed, or that has changed the request.
  * @param {Response} response
  * @param {URL} url
  */
