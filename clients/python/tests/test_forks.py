@@ -5,6 +5,7 @@ import os
 import socket
 import subprocess
 import sys
+import warnings
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -76,8 +77,10 @@ class Forks(Case):
         events = self.enterContext(self.client(proxy.url).events(["p"]))
 
         def use_both() -> None:
-            self.assertRaisesRegex(RuntimeError, "after the fork", next, export)
-            self.assertRaisesRegex(RuntimeError, "after the fork", next, events)
+            # As an error, the warning stops the child before the child reads anything.
+            warnings.simplefilter("error", RuntimeWarning)
+            self.assertRaisesRegex(RuntimeWarning, "after the fork", next, export)
+            self.assertRaisesRegex(RuntimeWarning, "after the fork", next, events)
             events.close()
             likes.close()
 
@@ -86,3 +89,25 @@ class Forks(Case):
         next(event for event in events if event["event"] == "count" and event["likes"] == 1)
         self.assertEqual(len(proxy.requests), 1, "the stream had to reconnect")
         self.assertEqual(len(list(export)), 1)
+
+    def test_a_child_continues_the_streams_that_its_parent_leaves_alone(self) -> None:
+        likes = self.client(self.node().url)
+        likes.write({"post": "old", "user": user} for user in range(3))
+        export = likes.export()
+        next(export)
+        events = self.enterContext(likes.events(["p"]))
+        likes.like("p", "ann")
+
+        def read_both() -> None:
+            with warnings.catch_warnings(record=True, action="always") as caught:
+                self.assertEqual(len([line for line in export if line["post"] == "old"]), 2)
+                self.assertEqual(next(event["user"] for event in events if event["event"] == "change"), "ann")
+            self.assertEqual([warning.category for warning in caught], [RuntimeWarning] * 2)
+
+        self.in_child(read_both)
+
+    def test_a_child_does_not_wait_for_a_stream_that_its_parent_is_reading(self) -> None:
+        events = self.enterContext(self.client(self.node().url).events(["p"]))
+        # A thread that waits for an event holds this lock.
+        with events._reading:
+            self.in_child(lambda: self.assertRaisesRegex(RuntimeError, "after the fork", next, events))

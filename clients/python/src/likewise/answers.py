@@ -1,8 +1,6 @@
 """The JSON objects of the HTTP API. Times are in RFC 3339 format. An absent `kind` is the one of the request."""
 
-from typing import Literal, NotRequired, TypedDict
-
-from .ids import Id
+from typing import Any, Literal, NotRequired, TypedDict
 
 
 class Like(TypedDict):
@@ -100,8 +98,9 @@ class User(TypedDict):
 class Line(TypedDict):
     """A line of a bulk write or an export."""
 
-    post: Id
-    user: Id
+    # With `Any`, a program can both put a UUID into a line, and read the id of an exported line as `str | int`.
+    post: str | int | Any
+    user: str | int | Any
     kind: NotRequired[str]
     liked: NotRequired[bool]
     seen: NotRequired[int]

@@ -7,14 +7,15 @@ import threading
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 from itertools import islice
-from typing import Any, Literal, Self, TypeVar, cast
+from typing import Any, Literal, NamedTuple, Self, TypeVar, cast
 
 from . import answers
 from .changes import Changes
 from .deadline import Deadline
 from .errors import Refused, Unavailable
-from .forks import PerProcess, require_process
-from .ids import Id, id_text, id_texts
+from .forks import PerProcess, take_over
+from .ids import Id as Id  # noqa: PLC0414 - programs import the name from this module.
+from .ids import id_text, id_texts
 from .listing import Listing, Page
 from .stream import IDLE_TIMEOUT, Stream
 from .transport import Token, Transport, lines, target
@@ -45,7 +46,8 @@ class Likewise:
     list counts as one call. `events`, `changes` and `export` are meant to run for long, so they have no deadline.
     `tls` is for private authorities: `ssl.create_default_context(cafile=…)`.
 
-    The id of a post or a user is a string, an integer or a UUID. Anything else raises `TypeError`.
+    The id of a post or a user is a string, an integer or a UUID. Another object with a text of its own, such as an
+    `ObjectId`, stands for that text, and causes one warning. None, a rounded number or another value raises `TypeError`.
     In reads, `kind` may also be a group such as "vote:", or "*" for all kinds.
     Methods raise `Refused` or `Unavailable`.
     """
@@ -180,18 +182,16 @@ class Likewise:
         return like
 
     def write(self, likes: Iterable[answers.Line]) -> answers.BulkWritten:
-        """Writes many likes. Invalid lines are reported and skipped. Only lines with `seen` are safe to replay.
-
-        An id of a wrong type raises `TypeError`. Earlier lines may have been written by then.
-        """
+        """Writes many likes. Invalid lines are reported and skipped. Only lines with `seen` are safe to replay."""
         total: answers.BulkWritten = {"accepted": 0, "changed": 0, "void": 0, "rejected": 0, "errors": []}
         deadline = self._begin_call()
-        for number, batch in enumerate(_batches(map(_with_text_ids, likes))):
-            part = self._write_batch(deadline, batch)
+        for number, batch in enumerate(_batches(map(_prepare_line, likes))):
+            part = self._write_batch(deadline, [line.fields for line in batch])
             for name in ("accepted", "changed", "void", "rejected"):
                 total[name] += part.get(name, 0)
-            for line in part["errors"][: ERRORS_MAX - len(total["errors"])]:
-                total["errors"].append({"line": number * BATCH_MAX + line["line"], "detail": line["detail"]})
+            for error in part["errors"][: ERRORS_MAX - len(total["errors"])]:
+                detail = batch[error["line"] - 1].flaw or error["detail"]
+                total["errors"].append({"line": number * BATCH_MAX + error["line"], "detail": detail})
         return total
 
     def _write_batch(self, deadline: Deadline | None, lines: Sequence[object], anew: str | None = None) -> Any:
@@ -208,7 +208,7 @@ class Likewise:
         process = os.getpid()
         for line in lines(self._transport.send("GET", target(["export"], {}), idle=IDLE_TIMEOUT)):
             yield json.loads(line)
-            require_process(process, "export")
+            process = take_over(process, "export")
 
     def state(self, post: Id, user: Id, *, kind: str = "like", consistency: Consistency = None) -> answers.Like:
         """Whether a user likes a post, or the user's `choice` in a group."""
@@ -391,8 +391,22 @@ def _level(consistency: Consistency, *, is_local: bool) -> Consistency:
     return "local" if consistency is None and is_local else consistency
 
 
-def _with_text_ids(line: answers.Line) -> dict[str, object]:
-    return {name: id_text(value) if name in ("post", "user") else value for name, value in line.items()}
+class _PreparedLine(NamedTuple):
+    """A line of a bulk write as it is sent, and the reason if the client has found the line invalid."""
+
+    fields: dict[str, object]
+    flaw: str | None = None
+
+
+def _prepare_line(line: answers.Line) -> _PreparedLine:
+    """An invalid line becomes an empty one. The node rejects that, so its report has the right counts and numbers."""
+    if not hasattr(line, "items"):
+        return _PreparedLine({}, f"invalid line of type {type(line).__name__}; use a dict with a post and a user")
+    try:
+        fields = {name: id_text(value) if name in ("post", "user") else value for name, value in line.items()}
+    except TypeError as error:
+        return _PreparedLine({}, str(error))
+    return _PreparedLine(fields)
 
 
 def _batches(items: Iterable[T]) -> Iterator[list[T]]:

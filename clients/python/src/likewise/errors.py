@@ -1,6 +1,8 @@
-"""The ways in which a request fails."""
+"""The ways in which a request fails, and warnings about doubtful calls."""
 
+import inspect
 import json
+import warnings
 from typing import Any
 
 
@@ -33,3 +35,13 @@ class Refused(LikewiseError):
 
 class Unavailable(LikewiseError):
     """All attempts have failed; `__cause__` is the last failure. A write may have taken effect."""
+
+
+def warn(message: str) -> None:
+    """Issues a `RuntimeWarning` for the line of the application that has called the package."""
+    level = 1
+    frame = inspect.currentframe()
+    while frame is not None and frame.f_globals.get("__package__") == __package__:
+        frame = frame.f_back
+        level += 1
+    warnings.warn(f"Likewise: {message}", RuntimeWarning, stacklevel=level)

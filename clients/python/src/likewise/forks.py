@@ -8,6 +8,8 @@ import os
 from collections.abc import Callable
 from typing import Generic, TypeVar
 
+from .errors import warn
+
 T = TypeVar("T")
 
 
@@ -28,7 +30,14 @@ class PerProcess(Generic[T]):
         return value
 
 
-def require_process(opener: int, what: str) -> None:
-    """Refuses to read a response that another process has opened."""
-    if opener != os.getpid():
-        raise RuntimeError(f"the {what} belongs to process {opener}; open a new one after the fork")
+def take_over(reader: int, what: str) -> int:
+    """Returns the id of this process. Warns if another process, `reader`, has been reading the response so far.
+
+    A child can continue a response that its parent leaves alone. The child can't find out whether the parent does so.
+    """
+    if reader != os.getpid():
+        warn(
+            f"the {what} belongs to process {reader}, and each process misses lines if both read the {what}; "
+            "open a new one after the fork"
+        )
+    return os.getpid()

@@ -12,7 +12,7 @@ from urllib3 import BaseHTTPResponse
 
 from .answers import Event
 from .errors import Unavailable
-from .forks import require_process
+from .forks import take_over
 from .transport import Transport, lines
 
 # Seconds of silence after which a connection counts as lost. Nodes send at least a comment every 15 s.
@@ -43,7 +43,10 @@ class Stream:
         return self
 
     def __next__(self) -> Event:
-        require_process(self._process, "stream")
+        if self._process != os.getpid() and self._reading.locked():
+            # A thread of the parent was waiting for an event during the fork, so the lock would never be released.
+            raise RuntimeError(f"process {self._process} is reading the stream; open a new one after the fork")
+        self._process = take_over(self._process, "stream")
         with self._reading:
             if self._closed.is_set():
                 raise StopIteration
