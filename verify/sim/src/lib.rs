@@ -1,8 +1,8 @@
 //! A deterministic simulator that injects faults into Likewise.
 //!
 //! It runs many machines in one thread, each with the real replica, membership and journal on a disk in memory.
-//! Between them is a network that loses, duplicates, delays and blocks messages, and clients retry their requests. One
-//! seed decides everything, so each failure can be repeated:
+//! Between them is a network that loses, duplicates, delays and blocks messages, and clients retry their requests. A
+//! [`scenario`] and a seed decide everything, so each failure can be repeated:
 //!
 //! ```text
 //! cargo run --release -p likewise-sim -- --seed 17          one run, line by line
@@ -20,6 +20,7 @@
 
 pub mod rng;
 pub mod clock;
+pub mod scenario;
 pub mod options;
 pub mod schedule;
 pub mod trace;

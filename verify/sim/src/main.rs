@@ -8,8 +8,9 @@ use std::thread;
 use clap::Parser;
 use clap::builder::PossibleValuesParser;
 use likewise_sim::mistakes::MISTAKES;
-use likewise_sim::options::{FIRST_COPIES_SEED, FIRST_MOVING_SEED, Options};
+use likewise_sim::options::Options;
 use likewise_sim::run::{RunSpec, Totals, run, shrink};
+use likewise_sim::scenario::Scenario;
 use likewise_sim::sweep::Sweep;
 use likewise_sim::trace::Trace;
 use likewise_sim::world::Failure;
@@ -18,6 +19,10 @@ use likewise_sim::world::Failure;
 #[derive(Parser)]
 #[command(version)]
 struct Arguments {
+    /// What sort of cluster to run
+    #[arg(long, value_enum, default_value_t)]
+    scenario: Scenario,
+
     /// Run this seed and print its trace
     #[arg(long, conflicts_with = "runs")]
     seed: Option<u64>,
@@ -36,7 +41,7 @@ struct Arguments {
 
     /// Run this many seeds
     #[arg(long)]
-    runs: Option<u64>,
+    runs: Option<usize>,
 
     /// First seed
     #[arg(long, default_value_t = 1)]
@@ -45,14 +50,6 @@ struct Arguments {
     /// Run only seeds with several shards
     #[arg(long, requires = "runs")]
     sharded: bool,
-
-    /// Begin with the first seed in which shards are opened and closed; the next billion are such
-    #[arg(long, requires = "runs", conflicts_with = "start")]
-    moving: bool,
-
-    /// Begin with the first seed in which nodes wait for copies and zones are destroyed; all later ones are such
-    #[arg(long, requires = "runs", conflicts_with_all = ["start", "moving"])]
-    copies: bool,
 
     /// Run only seeds with a consumer of the change feed
     #[arg(long, requires = "runs", conflicts_with = "sharded")]
@@ -131,7 +128,8 @@ fn print(line: &str) {
 
 fn run_one(seed: u64, arguments: &Arguments) -> bool {
     let only = arguments.only.clone().map(|Numbers(only)| only);
-    let spec = RunSpec { seed, only, without: arguments.without.clone() };
+    let spec =
+        RunSpec { scenario: arguments.scenario, seed, only, without: arguments.without.clone() };
     describe(&spec);
     let trace = if arguments.quiet { Trace::hashing() } else { Trace::printing(print) };
     let (result, trace) = run(&spec, trace);
@@ -144,30 +142,28 @@ fn run_one(seed: u64, arguments: &Arguments) -> bool {
 }
 
 fn describe(spec: &RunSpec) {
+    print(&format!("seed        {}, scenario {}", spec.seed, spec.scenario));
     print(&spec.options().to_string());
     for (number, planned) in spec.schedule() {
         print(&format!("fault {number:>2}    {planned}"));
     }
 }
 
-fn run_many(runs: u64, arguments: &Arguments) -> bool {
+fn run_many(runs: usize, arguments: &Arguments) -> bool {
     // Panics are caught and reported with their seed.
     std::panic::set_hook(Box::new(|_| {}));
-    let is_wanted: fn(u64) -> bool = match (arguments.sharded, arguments.feed) {
-        (true, _) => |seed| Options::of(seed).shards > 1,
-        (_, true) => |seed| Options::of(seed).has_feed(),
-        (false, false) => |_| true,
+    let Arguments { scenario, start, sharded, feed, .. } = *arguments;
+    let is_wanted = move |seed| {
+        let options = Options::of(scenario, seed);
+        (!sharded || options.shards > 1) && (!feed || options.has_feed())
     };
-    let start = match (arguments.moving, arguments.copies) {
-        (true, _) => FIRST_MOVING_SEED,
-        (_, true) => FIRST_COPIES_SEED,
-        (false, false) => arguments.start,
-    };
-    let sweep = Mutex::new(Sweep::new(start, runs, arguments.failures, is_wanted));
+    let seeds = (start..=u64::MAX).filter(move |&seed| is_wanted(seed)).take(runs);
+    let sweep = Mutex::new(Sweep::new(seeds, arguments.failures));
+    print(&format!("scenario {scenario}, {runs} seeds from {start} on"));
     let work = || {
         loop {
             let Some(seed) = locked(&sweep).next_seed() else { return };
-            let (result, _) = run(&RunSpec::seed(seed), Trace::hashing());
+            let (result, _) = run(&RunSpec::new(scenario, seed), Trace::hashing());
             // Printed under the lock, so that the lines are in the order of the seeds.
             for (seed, failure) in locked(&sweep).ended(seed, result) {
                 print(&format!("seed {seed} FAILED: {failure}"));
@@ -183,7 +179,7 @@ fn run_many(runs: u64, arguments: &Arguments) -> bool {
     let sweep = locked(&sweep);
     print_totals(sweep.totals());
     if let Some((seed, failure)) = sweep.failures().first().filter(|_| !arguments.no_shrink) {
-        print_shrunk(*seed, failure, arguments.shrink_runs);
+        print_shrunk(&RunSpec::new(scenario, *seed), failure, arguments.shrink_runs);
     }
     let is_decided = sweep.totals().is_decided();
     if !is_decided {
@@ -241,9 +237,9 @@ fn print_totals(totals: &Totals) {
     ));
 }
 
-fn print_shrunk(seed: u64, failure: &Failure, runs_max: usize) {
-    let (spec, failure) = shrink(&RunSpec::seed(seed), failure, runs_max);
-    print(&format!("\nshortest run found for seed {seed}:\n"));
+fn print_shrunk(spec: &RunSpec, failure: &Failure, runs_max: usize) {
+    let (spec, failure) = shrink(spec, failure, runs_max);
+    print(&format!("\nshortest run found for seed {}:\n", spec.seed));
     describe(&spec);
     let (_, trace) = run(&spec, Trace::recording());
     print("\nlast lines of its trace:\n");

@@ -1,13 +1,13 @@
 //! How the simulator finds each planted mistake.
 
-use crate::options::{FIRST_COPIES_SEED as COPIES, FIRST_MOVING_SEED as MOVING};
+use crate::scenario::Scenario::{self, Copies, Default, Moving};
 
 /// A planted mistake: see [`likewise_mistakes`].
 pub struct Mistake {
     /// The name at its `mistake!` points in the sources.
     pub name: &'static str,
-    /// The seed that found it last.
-    pub seed: u64,
+    /// The scenario and the seed that found it last.
+    pub run: (Scenario, u64),
     /// The possible checks that find it, by the start of their names.
     pub found_by: &'static [&'static str],
 }
@@ -42,65 +42,85 @@ const JOURNALED: &[&str] =
 /// All planted mistakes.
 pub const MISTAKES: &[Mistake] = &[
     // Replication, membership, storage and state.
-    Mistake { name: "chunks are not merged", seed: 259, found_by: &["all nodes converge"] },
+    Mistake {
+        name: "chunks are not merged",
+        run: (Default, 259),
+        found_by: &["all nodes converge"],
+    },
     Mistake {
         name: "acknowledged before the sync",
-        seed: 2,
+        run: (Default, 2),
         found_by: &["an acknowledged write", "an acknowledged frame"],
     },
     Mistake {
         name: "writes are acknowledged before the sync",
-        seed: 2,
+        run: (Default, 2),
         found_by: &["an acknowledged write"],
     },
     Mistake {
         name: "frames are acknowledged before the sync",
-        seed: 2,
+        run: (Default, 2),
         found_by: &["an acknowledged frame"],
     },
-    Mistake { name: "no repair after an overflow", seed: 3, found_by: &["all nodes converge"] },
     Mistake {
-        name: "no deadline for a changed outbox",
-        seed: 1,
+        name: "no repair after an overflow",
+        run: (Default, 3),
         found_by: &["all nodes converge"],
     },
-    Mistake { name: "only roots are compared", seed: 2, found_by: &["all nodes converge"] },
+    Mistake {
+        name: "no deadline for a changed outbox",
+        run: (Default, 1),
+        found_by: &["all nodes converge"],
+    },
+    Mistake {
+        name: "only roots are compared",
+        run: (Default, 2),
+        found_by: &["all nodes converge"],
+    },
     Mistake {
         name: "suspicion is not refuted",
-        seed: 3,
+        run: (Default, 3),
         found_by: &["a live suspect", "all nodes converge"],
     },
     Mistake {
         name: "a refuted suspicion still marks a member down",
-        seed: 109,
+        run: (Default, 109),
         found_by: &["a live suspect"],
     },
     Mistake {
         name: "a member that was marked down does not rejoin",
-        seed: 4,
+        run: (Default, 4),
         // Two such nodes may also mark each other down repeatedly.
         found_by: &["all nodes converge", "a run ends"],
     },
-    Mistake { name: "seen is ignored", seed: 1, found_by: &["the state of a node", "an answer"] },
+    Mistake {
+        name: "seen is ignored",
+        run: (Default, 1),
+        found_by: &["the state of a node", "an answer"],
+    },
     Mistake {
         name: "the later write wins",
-        seed: 2,
+        run: (Default, 2),
         found_by: &["the state of a node", "nothing panics"],
     },
-    Mistake { name: "the later of two times wins", seed: 2, found_by: &["the state of a node"] },
+    Mistake {
+        name: "the later of two times wins",
+        run: (Default, 2),
+        found_by: &["the state of a node"],
+    },
     Mistake {
         name: "a snapshot is not synced",
-        seed: 16,
+        run: (Default, 16),
         found_by: &["a journal can be recovered", "durable entries"],
     },
     Mistake {
         name: "a second transfer has no start flag",
-        seed: 9,
+        run: (Default, 9),
         found_by: &["the state of a node", "no node rejects", "all nodes converge"],
     },
     Mistake {
         name: "each chunk starts with an empty user table",
-        seed: 259,
+        run: (Default, 259),
         found_by: &[
             "the state of a node",
             "no node rejects",
@@ -108,53 +128,61 @@ pub const MISTAKES: &[Mistake] = &[
             "durable entries",
         ],
     },
-    Mistake { name: "no repair after a stall", seed: 18, found_by: &["all nodes converge"] },
+    Mistake {
+        name: "no repair after a stall",
+        run: (Default, 18),
+        found_by: &["all nodes converge"],
+    },
     Mistake {
         name: "contexts are sent to peers that don't accept them",
-        seed: 1,
+        run: (Default, 1),
         found_by: &["only peers that accept"],
     },
     // Clients that merge their own writes.
     Mistake {
         name: "changes of clients are taken after the batch was closed",
-        seed: 12,
+        run: (Default, 12),
         found_by: &["an acknowledged write"],
     },
     Mistake {
         name: "a merged write waits for the batch before that of its changes",
-        seed: 12,
+        run: (Default, 12),
         found_by: &["an acknowledged write"],
     },
     // Deletions of posts and users. The first mistake is the rule of release 0.2.0.
     Mistake {
         name: "a deletion is a floor at the clock",
-        seed: 39,
+        run: (Default, 39),
         found_by: &[DELETED, ERASED, STAYS, REMOVED],
     },
-    Mistake { name: "an entry does not prove its lives", seed: 39, found_by: &[DELETED, ERASED] },
+    Mistake {
+        name: "an entry does not prove its lives",
+        run: (Default, 39),
+        found_by: &[DELETED, ERASED],
+    },
     Mistake {
         name: "the floor of a like is the highest floor",
-        seed: 29,
+        run: (Default, 29),
         found_by: &[DELETED, ERASED, REMOVED],
     },
     Mistake {
         name: "an entry under a floor is merged",
-        seed: 9,
+        run: (Default, 9),
         found_by: &[DELETED, ERASED, AGREE, REMOVED, "nothing panics"],
     },
     Mistake {
         name: "a floor is forgotten by a snapshot",
-        seed: 39,
+        run: (Default, 39),
         found_by: &[STAYS, REMOVED, "all nodes converge"],
     },
     Mistake {
         name: "a deletion that has not heard of another one does nothing",
-        seed: 49,
+        run: (Default, 49),
         found_by: &[STAYS, "all nodes converge", DELETED, ERASED, AGREE, REMOVED],
     },
     Mistake {
         name: "an entry under the floor of a user is merged",
-        seed: 39,
+        run: (Default, 39),
         found_by: &[
             DELETED,
             ERASED,
@@ -166,226 +194,274 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "the floor of a user leaves earlier likes",
-        seed: 39,
+        run: (Default, 39),
         found_by: &[DELETED, ERASED, AGREE, REMOVED],
     },
     Mistake {
         name: "a chunk brings an erased user back",
-        seed: 197,
+        run: (Default, 197),
         found_by: &[DELETED, ERASED, AGREE, REMOVED],
     },
     Mistake {
         name: "voters compare a post without its floors",
-        seed: 388,
+        run: (Default, 388),
         found_by: &["a post is linearizable", "voters answer in the recovery phase"],
     },
     // Exclusive kinds.
-    Mistake { name: "a displaced choice stays", seed: 33, found_by: &[ONE_CHOICE] },
+    Mistake { name: "a displaced choice stays", run: (Default, 33), found_by: &[ONE_CHOICE] },
     Mistake {
         name: "the choice that arrives first wins",
-        seed: 193,
+        run: (Default, 193),
         found_by: &["all nodes converge", "a switch leaves a choice"],
     },
     Mistake {
         name: "a new choice lacks the floor of its group",
-        seed: 93,
+        run: (Default, 93),
         found_by: &["versions only grow", "all nodes converge", REMOVED, "nothing panics"],
     },
     Mistake {
         name: "voters compare a choice without its group",
-        seed: 133,
+        run: (Default, 133),
         found_by: &["a choice is linearizable", "a switch leaves a choice"],
     },
     Mistake {
         name: "voters confirm a displaced choice without its winner",
-        seed: 33,
+        run: (Default, 33),
         found_by: &["a switch leaves a choice"],
     },
     Mistake {
         name: "a recovery counts snapshots from 0",
-        seed: 6846,
+        run: (Default, 6846),
         found_by: &["an erased id leaves"],
     },
     // The change feed.
-    Mistake { name: "there is no sweep", seed: 26, found_by: CONSUMER },
-    Mistake { name: "the sweep comes early", seed: 6, found_by: &["a sweep keeps"] },
-    Mistake { name: "the floor of a user leaves no removals", seed: 77, found_by: CONSUMER },
-    Mistake { name: "the floor of a post leaves no removals", seed: 77, found_by: CONSUMER },
+    Mistake { name: "there is no sweep", run: (Default, 26), found_by: CONSUMER },
+    Mistake { name: "the sweep comes early", run: (Default, 6), found_by: &["a sweep keeps"] },
+    Mistake {
+        name: "the floor of a user leaves no removals",
+        run: (Default, 77),
+        found_by: CONSUMER,
+    },
+    Mistake {
+        name: "the floor of a post leaves no removals",
+        run: (Default, 77),
+        found_by: CONSUMER,
+    },
     Mistake {
         name: "the floor of a post is taken to be above all that it removes",
-        seed: 377,
+        run: (Default, 377),
         found_by: CONSUMER,
     },
-    Mistake { name: "the feed skips a void unlike", seed: 77, found_by: CONSUMER },
-    Mistake { name: "a displaced choice is not journaled", seed: 37, found_by: CONSUMER },
-    Mistake { name: "a removal takes likes of any version", seed: 86, found_by: CONSUMER },
+    Mistake { name: "the feed skips a void unlike", run: (Default, 77), found_by: CONSUMER },
+    Mistake { name: "a displaced choice is not journaled", run: (Default, 37), found_by: CONSUMER },
+    Mistake {
+        name: "a removal takes likes of any version",
+        run: (Default, 86),
+        found_by: CONSUMER,
+    },
     Mistake {
         name: "the feed sends the values in the journal",
-        seed: 77,
+        run: (Default, 77),
         found_by: &["no removed like leaves"],
     },
-    Mistake { name: "runs are counted", seed: 823_786, found_by: CONSUMER },
+    Mistake { name: "runs are counted", run: (Default, 823_786), found_by: CONSUMER },
     Mistake {
         name: "a reader is accepted if its position exists",
-        seed: 104_717,
+        run: (Default, 104_717),
         found_by: CONSUMER,
     },
-    Mistake { name: "a barrier does not wait for the batch", seed: 77, found_by: JOURNALED },
-    Mistake { name: "a snapshot does not sync the journal", seed: 12_277, found_by: JOURNALED },
-    Mistake { name: "a bulk transfer is not journaled", seed: 37, found_by: JOURNALED },
-    Mistake { name: "expired records are skipped", seed: 26, found_by: CONSUMER },
-    Mistake { name: "a scan goes on in another process", seed: 2257, found_by: CONSUMER },
-    Mistake { name: "the first page of a replay has items", seed: 2937, found_by: CONSUMER },
+    Mistake {
+        name: "a barrier does not wait for the batch",
+        run: (Default, 77),
+        found_by: JOURNALED,
+    },
+    Mistake {
+        name: "a snapshot does not sync the journal",
+        run: (Default, 12_277),
+        found_by: JOURNALED,
+    },
+    Mistake { name: "a bulk transfer is not journaled", run: (Default, 37), found_by: JOURNALED },
+    Mistake { name: "expired records are skipped", run: (Default, 26), found_by: CONSUMER },
+    Mistake { name: "a scan goes on in another process", run: (Default, 2257), found_by: CONSUMER },
+    Mistake {
+        name: "the first page of a replay has items",
+        run: (Default, 2937),
+        found_by: CONSUMER,
+    },
     Mistake {
         name: "retained segments don't count as files",
-        seed: 97,
+        run: (Default, 97),
         found_by: &["an erased id leaves"],
     },
     // Voters and coordinators.
-    Mistake { name: "a read returns the merged state", seed: 32, found_by: &[POST] },
-    Mistake { name: "requests about one user read only one like", seed: 1, found_by: &[POST] },
-    Mistake { name: "a majority of reachable voters is enough", seed: 4, found_by: &[POST, LIKE] },
+    Mistake { name: "a read returns the merged state", run: (Default, 32), found_by: &[POST] },
+    Mistake {
+        name: "requests about one user read only one like",
+        run: (Default, 1),
+        found_by: &[POST],
+    },
+    Mistake {
+        name: "a majority of reachable voters is enough",
+        run: (Default, 4),
+        found_by: &[POST, LIKE],
+    },
     Mistake {
         name: "a wiped voter is active at once",
-        seed: 4,
+        run: (Default, 4),
         // The first node of a voter has no data to lose, so this affects only replacements.
         found_by: &[POST, LIKE],
     },
-    Mistake { name: "voters reply before the sync", seed: 230, found_by: &[POST, LIKE] },
-    Mistake { name: "replies of replaced voters count", seed: 10_189, found_by: &[POST, LIKE] },
-    Mistake { name: "readers join a round that has started", seed: 19, found_by: &[POST] },
+    Mistake { name: "voters reply before the sync", run: (Default, 230), found_by: &[POST, LIKE] },
     Mistake {
-        name: "a write without a target starts with a guess",
-        seed: 2,
+        name: "replies of replaced voters count",
+        run: (Default, 10_189),
         found_by: &[POST, LIKE],
     },
-    Mistake { name: "a list is not the agreed one", seed: 18, found_by: &[POST] },
-    Mistake { name: "the length of a like is not written back", seed: 148, found_by: &[LIKE] },
+    Mistake {
+        name: "readers join a round that has started",
+        run: (Default, 19),
+        found_by: &[POST],
+    },
+    Mistake {
+        name: "a write without a target starts with a guess",
+        run: (Default, 2),
+        found_by: &[POST, LIKE],
+    },
+    Mistake { name: "a list is not the agreed one", run: (Default, 18), found_by: &[POST] },
+    Mistake {
+        name: "the length of a like is not written back",
+        run: (Default, 148),
+        found_by: &[LIKE],
+    },
     // Shards.
     Mistake {
         name: "a write without a version is sent again",
-        seed: 10,
+        run: (Default, 10),
         found_by: &["no write is done twice"],
     },
     Mistake {
         name: "a node catches up with another shard",
-        seed: 26,
+        run: (Default, 26),
         found_by: &["a node catches up with its shard"],
     },
-    Mistake { name: "a node asks another one each time", seed: 10, found_by: &[GOES_BACK] },
+    Mistake {
+        name: "a node asks another one each time",
+        run: (Default, 10),
+        found_by: &[GOES_BACK],
+    },
     Mistake {
         name: "the floor of a user stays in one shard",
-        seed: 206,
+        run: (Default, 206),
         found_by: &["no like after a deletion is lost", STAYS, REMOVED],
     },
     Mistake {
         name: "the floors of a user differ between shards",
-        seed: 1311,
+        run: (Default, 1311),
         found_by: &["no like after a deletion is lost"],
     },
     Mistake {
         name: "outcomes come back in another order",
-        seed: 16,
+        run: (Default, 16),
         found_by: &["an answer has the requested length", "an acknowledged write is durable"],
     },
     // Moving slots.
-    Mistake { name: "one confirmation is enough", seed: MOVING + 13, found_by: &[DROPPED] },
+    Mistake { name: "one confirmation is enough", run: (Moving, 13), found_by: &[DROPPED] },
     Mistake {
         name: "a confirmation is given before the sync",
-        seed: MOVING + 14,
+        run: (Moving, 14),
         found_by: &[DROPPED],
     },
     Mistake {
         name: "the map is told before it is durable",
-        seed: MOVING + 1,
+        run: (Moving, 1),
         found_by: &["a map is durable"],
     },
-    Mistake { name: "the file still names a dropped slot", seed: MOVING + 1, found_by: &[DROPPED] },
+    Mistake { name: "the file still names a dropped slot", run: (Moving, 1), found_by: &[DROPPED] },
     Mistake {
         name: "a slot is served after its first chunk",
-        seed: MOVING + 198,
+        run: (Moving, 198),
         found_by: &["a node serves a slot only when", DROPPED],
     },
     Mistake {
         name: "a confirmation counts under another map",
-        seed: MOVING + 13,
+        run: (Moving, 13),
         found_by: &[DROPPED],
     },
     Mistake {
         name: "a confirmation counts although something came since",
-        seed: MOVING + 12,
+        run: (Moving, 12),
         found_by: &[DROPPED],
     },
-    Mistake { name: "a confirmation outlives its link", seed: MOVING + 514, found_by: &[DROPPED] },
+    Mistake { name: "a confirmation outlives its link", run: (Moving, 514), found_by: &[DROPPED] },
     Mistake {
         name: "a node answers for a slot that it has stopped serving",
-        seed: MOVING + 84,
+        run: (Moving, 84),
         found_by: &[GOES_BACK],
     },
     Mistake {
         name: "a node stops serving before its outbox has arrived",
-        seed: MOVING + 249,
+        run: (Moving, 249),
         found_by: &[GOES_BACK],
     },
     Mistake {
         name: "replication follows the map only",
-        seed: MOVING + 19,
+        run: (Moving, 19),
         found_by: &["a like reaches all"],
     },
     Mistake {
         name: "the assignment looks at who is alive",
-        seed: MOVING,
+        run: (Moving, 0),
         found_by: &["only an operator moves"],
     },
     Mistake {
         name: "the feed has slots that the node does not answer for",
-        seed: MOVING + 137,
+        run: (Moving, 137),
         found_by: CONSUMER,
     },
     Mistake {
         name: "a node that has missed a reopening drops an unlike",
-        seed: 879,
+        run: (Default, 879),
         found_by: &[CLICK],
     },
     // Copies and zones.
-    Mistake { name: "one disk is enough", seed: COPIES, found_by: &[CLICK] },
+    Mistake { name: "one disk is enough", run: (Copies, 0), found_by: &[CLICK] },
     Mistake {
         name: "a write that changes nothing needs no copies",
-        seed: COPIES + 6,
+        run: (Copies, 6),
         found_by: &[CLICK],
     },
-    Mistake { name: "a proof lacks the floors", seed: COPIES + 1, found_by: &[CLICK] },
-    Mistake { name: "a proof counts when it is sent", seed: COPIES, found_by: &[CLICK] },
-    Mistake { name: "a proof counts one piece too early", seed: COPIES, found_by: &[CLICK] },
+    Mistake { name: "a proof lacks the floors", run: (Copies, 1), found_by: &[CLICK] },
+    Mistake { name: "a proof counts when it is sent", run: (Copies, 0), found_by: &[CLICK] },
+    Mistake { name: "a proof counts one piece too early", run: (Copies, 0), found_by: &[CLICK] },
     Mistake {
         name: "the own disk counts before its sync",
-        seed: COPIES,
+        run: (Copies, 0),
         found_by: &[CLICK, "an acknowledged write"],
     },
     Mistake {
         name: "a write without copies is acknowledged at its deadline",
-        seed: COPIES + 9,
+        run: (Copies, 9),
         found_by: &[CLICK],
     },
     Mistake {
         name: "a node that does not sync counts as a copy",
-        seed: COPIES + 33,
+        run: (Copies, 33),
         found_by: &[CLICK],
     },
-    Mistake { name: "a write by majority needs no copies", seed: COPIES + 276, found_by: &[CLICK] },
+    Mistake { name: "a write by majority needs no copies", run: (Copies, 276), found_by: &[CLICK] },
     Mistake {
         name: "two nodes of one zone count as two copies",
-        seed: COPIES + 25,
+        run: (Copies, 25),
         found_by: &[CLICK, "what is dropped is in"],
     },
     Mistake {
         name: "a move does not count zones",
-        seed: COPIES + 59,
+        run: (Copies, 59),
         found_by: &["what is dropped is in"],
     },
     Mistake {
         name: "a stalled node looks only at its own shard",
-        seed: COPIES + 153,
+        run: (Copies, 153),
         found_by: &["a 200 from a ready node"],
     },
 ];

@@ -12,12 +12,13 @@ use likewise_journal::journal::Durability;
 use likewise_replica::limits::{Bounds, JOIN_TIMEOUT};
 
 use crate::rng::Rng;
+use crate::scenario::Scenario;
 use crate::schedule::Kind;
 
 mod copies;
 mod quorum;
 
-pub use copies::{CopyOptions, FIRST_COPIES_SEED};
+pub use copies::CopyOptions;
 pub use quorum::QuorumOptions;
 
 /// The fraction of runs with so many users and such long names that snapshots and slot transfers take more than one
@@ -38,8 +39,7 @@ const SHARDED: f64 = 0.5;
 const SHARDS_MAX: usize = 4;
 const SHARD_MACHINES_MAX: usize = 3;
 
-/// From this seed to [`FIRST_COPIES_SEED`], shards are opened and closed, up to so many times.
-pub const FIRST_MOVING_SEED: u64 = 1_000_000_000;
+/// How often an operator opens or closes a shard in one run, at most.
 const MOVES_MAX: usize = 6;
 
 /// The options of a run.
@@ -113,9 +113,19 @@ pub struct Options {
 pub type Simplification = (&'static str, fn(&mut Options));
 
 impl Options {
-    /// The options of a seed.
+    /// The options of a seed in a scenario.
     #[must_use]
-    pub fn of(seed: u64) -> Self {
+    pub fn of(scenario: Scenario, seed: u64) -> Self {
+        let drawn = Self::draw(scenario.random_seed(seed));
+        match scenario {
+            Scenario::Default => drawn.with_voters().with_shards().with_journals(),
+            Scenario::Moving => drawn.with_moves().with_journals(),
+            Scenario::Copies => drawn.with_copies(),
+        }
+    }
+
+    /// The options that all scenarios have.
+    fn draw(seed: u64) -> Self {
         let mut rng = Rng::new(seed, "options");
         let rng = &mut rng;
         let machines = *rng.choose(&[1, 2, 3, 3, 3, 4, 5, 5, 7]);
@@ -171,11 +181,7 @@ impl Options {
         // A batch has room for each request. Else clients would repeat it forever.
         let request_bytes = drawn.writes * (2 * drawn.padding + ENTRY_BYTES_MAX);
         drawn.bounds.batch_bytes = drawn.bounds.batch_bytes.max(request_bytes);
-        match seed {
-            FIRST_COPIES_SEED.. => drawn.with_copies(),
-            FIRST_MOVING_SEED.. => drawn.with_moves().with_journals(),
-            _ => drawn.with_voters().with_shards().with_journals(),
-        }
+        drawn
     }
 
     /// Adds voters if the seed has them, with enough machines and with their durability.
@@ -388,7 +394,6 @@ impl fmt::Display for Options {
         let of =
             self.durability.iter().map(|it| it.map_or("Memory".into(), |it| format!("{it:?}")));
         let durability: Vec<String> = of.collect();
-        writeln!(f, "seed        {}", self.seed)?;
         writeln!(f, "machines    {}: {}", self.machines, durability.join(", "))?;
         writeln!(
             f,

@@ -4,13 +4,16 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
 use crate::options::Options;
+use crate::scenario::Scenario;
 use crate::schedule::{Planned, schedule};
 use crate::trace::Trace;
 use crate::world::{Failure, Stats, World};
 
-/// A run: a seed, and what is left out of it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// A run: a scenario, a seed, and what is left out.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunSpec {
+    /// The scenario.
+    pub scenario: Scenario,
     /// The seed.
     pub seed: u64,
     /// The numbers of the faults that are injected; `None` for all.
@@ -20,16 +23,22 @@ pub struct RunSpec {
 }
 
 impl RunSpec {
-    /// The complete run of a seed.
+    /// The complete run of a seed in a scenario.
     #[must_use]
-    pub fn seed(seed: u64) -> Self {
-        Self { seed, ..Self::default() }
+    pub const fn new(scenario: Scenario, seed: u64) -> Self {
+        Self { scenario, seed, only: None, without: Vec::new() }
+    }
+
+    /// The complete run of a seed in the default scenario.
+    #[must_use]
+    pub const fn seed(seed: u64) -> Self {
+        Self::new(Scenario::Default, seed)
     }
 
     /// The options.
     #[must_use]
     pub fn options(&self) -> Options {
-        let mut options = Options::of(self.seed);
+        let mut options = Options::of(self.scenario, self.seed);
         for name in &self.without {
             options.simplify(name);
         }
@@ -40,7 +49,7 @@ impl RunSpec {
     #[must_use]
     pub fn schedule(&self) -> Vec<(usize, Planned)> {
         // Drawn from the unchanged options, so that each fault keeps its number.
-        let all = schedule(&Options::of(self.seed)).into_iter().enumerate();
+        let all = schedule(&Options::of(self.scenario, self.seed)).into_iter().enumerate();
         let is_in = |number: &usize| self.only.as_ref().is_none_or(|only| only.contains(number));
         all.filter(|(number, _)| is_in(number)).collect()
     }
@@ -49,6 +58,9 @@ impl RunSpec {
     #[must_use]
     pub fn arguments(&self) -> String {
         let mut arguments = format!("--seed {}", self.seed);
+        if self.scenario != Scenario::Default {
+            arguments += &format!(" --scenario {}", self.scenario);
+        }
         if let Some(only) = &self.only {
             let only: Vec<String> = only.iter().map(ToString::to_string).collect();
             arguments += &format!(

@@ -11,11 +11,9 @@ use crate::world::{Failure, Stats};
 
 /// A sweep of seeds.
 #[derive(Debug)]
-pub struct Sweep {
-    next: u64,
-    /// How many seeds are still to start.
-    left: u64,
-    is_wanted: fn(u64) -> bool,
+pub struct Sweep<Seeds> {
+    /// The seeds that are still to start, in ascending order.
+    seeds: Seeds,
     failures_max: usize,
     /// How many runs have failed, reported or not.
     failed: usize,
@@ -27,14 +25,12 @@ pub struct Sweep {
     failures: Vec<(u64, Failure)>,
 }
 
-impl Sweep {
-    /// A sweep over `runs` wanted seeds from `start` on, which ends after `failures_max` failures.
+impl<Seeds: Iterator<Item = u64>> Sweep<Seeds> {
+    /// A sweep over ascending seeds, which ends after `failures_max` failures.
     #[must_use]
-    pub fn new(start: u64, runs: u64, failures_max: usize, is_wanted: fn(u64) -> bool) -> Self {
+    pub fn new(seeds: Seeds, failures_max: usize) -> Self {
         Self {
-            next: start,
-            left: runs,
-            is_wanted,
+            seeds,
             failures_max,
             failed: 0,
             started: VecDeque::new(),
@@ -46,12 +42,10 @@ impl Sweep {
 
     /// The next seed to run, if there is one.
     pub fn next_seed(&mut self) -> Option<u64> {
-        if self.left == 0 || self.failed >= self.failures_max {
+        if self.failed >= self.failures_max {
             return None;
         }
-        self.left -= 1;
-        let seed = (self.next..).find(|&seed| (self.is_wanted)(seed))?;
-        self.next = seed + 1;
+        let seed = self.seeds.next()?;
         self.started.push_back(seed);
         Some(seed)
     }

@@ -9,9 +9,6 @@ use likewise_replica::limits::{Bounds, JOIN_TIMEOUT};
 use super::Options;
 use crate::rng::Rng;
 
-/// From this seed on, nodes have zones and wait for copies.
-pub const FIRST_COPIES_SEED: u64 = 2_000_000_000;
-
 /// The zones of a run. The machines of each shard belong to them in turn.
 #[derive(Clone, Copy, Debug)]
 pub struct CopyOptions {

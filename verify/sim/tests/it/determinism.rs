@@ -33,6 +33,17 @@ fn a_seed_gives_the_same_run_in_every_process() {
 }
 
 #[test]
+fn a_sweep_runs_the_scenario_that_it_is_given_and_passes() {
+    for scenario in ["default", "moving", "copies"] {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_likewise-sim"));
+        let output = command.args(["--runs", "3", "--scenario", scenario]).output().unwrap();
+        let text = String::from_utf8(output.stdout).unwrap();
+        assert!(output.status.success() && text.contains("\n3 runs passed"), "{text}");
+        assert!(scenario != "moving" || !text.contains(" 0 dropped slots"), "{text}");
+    }
+}
+
+#[test]
 fn different_seeds_give_different_runs() {
     let hashes = (1..20).map(|seed| run(&RunSpec::seed(seed), Trace::hashing()).1.hash());
     let hashes: std::collections::BTreeSet<u64> = hashes.collect();

@@ -11,7 +11,6 @@ use std::sync::Mutex;
 use std::thread;
 
 use likewise_sim::mistakes::{MISTAKES, Mistake};
-use likewise_sim::options::{FIRST_COPIES_SEED, FIRST_MOVING_SEED};
 
 const SIMULATOR: &str = env!("CARGO_BIN_EXE_likewise-sim");
 
@@ -69,12 +68,6 @@ fn an_unknown_mistake_is_refused() {
 }
 
 #[test]
-fn runs_pass_without_a_mistake() {
-    let output = Command::new(SIMULATOR).args(["--runs", "100"]).output().unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
-}
-
-#[test]
 fn each_planted_mistake_is_found() {
     let remaining = Mutex::new(MISTAKES.iter());
     let missed = Mutex::new(Vec::new());
@@ -122,22 +115,18 @@ fn output_does_not_depend_on_threads() {
 
 /// Searches with the known seed first, then with all, and returns how the mistake was found.
 fn search(mistake: &Mistake) -> Result<String, String> {
-    let known = mistake.seed.to_string();
+    let known = mistake.run.1.to_string();
     if let Ok(found) = search_in(mistake, &["--start", &known, "--runs", "1"]) {
         return Ok(found);
     }
-    let first = match mistake.seed {
-        FIRST_COPIES_SEED.. => FIRST_COPIES_SEED,
-        FIRST_MOVING_SEED.. => FIRST_MOVING_SEED,
-        _ => 1,
-    };
-    let found = search_in(mistake, &["--start", &first.to_string(), "--runs", RUNS])?;
+    let found = search_in(mistake, &["--runs", RUNS])?;
     Ok(format!("{found} (no longer with seed {known}: record the new one, which saves the search)"))
 }
 
 /// Runs with the mistake enabled until a check fails, and returns how.
 fn search_in(mistake: &Mistake, runs: &[&str]) -> Result<String, String> {
     let mut command = Command::new(SIMULATOR);
+    command.args(["--scenario", &mistake.run.0.to_string()]);
     command.args(runs).args(["--failures", "1", "--threads", "1", "--shrink-runs", SHRINK_RUNS]);
     let output = command.args(["--mistake", mistake.name]).output().unwrap();
     let text = String::from_utf8_lossy(&output.stdout);

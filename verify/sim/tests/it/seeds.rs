@@ -1,10 +1,12 @@
 //! Runs that must succeed: seeds that once found a bug, and a few hundred others. `cargo run --release -p likewise-sim
 //! -- --runs N` runs more.
 
+use std::ops::Range;
 use std::time::Duration;
 
-use likewise_sim::options::{FIRST_COPIES_SEED, FIRST_MOVING_SEED, Options};
+use likewise_sim::options::Options;
 use likewise_sim::run::Totals;
+use likewise_sim::scenario::Scenario::{self, Copies, Default, Moving};
 use likewise_sim::schedule::{Fault, Kind, Planned};
 use likewise_sim::world::World;
 
@@ -12,61 +14,90 @@ use super::*;
 
 /// Seeds that once found a bug, with a description. A change of the simulator changes the run of a seed, so each bug
 /// also has its own test.
-const FOUND: &[(u64, &str)] = &[
-    (13, "a repair that overflowed the outbox restarted in an endless loop"),
-    (33, "the same"),
-    (95, "a repair larger than the outbox sent the same entries repeatedly"),
-    (114, "the same"),
-    (163, "a node with a new incarnation did not notice that its only peer was down"),
-    (539, "frames of closed links kept waiting for the disk"),
-    (869, "an identity of an earlier process deactivated the next one"),
-    (964, "two nodes with new incarnations marked each other down repeatedly"),
-    (12_131, "two leaving nodes replied to each other's packets in an endless loop"),
-    (326_438, "one round that missed a slot counted as proof that a peer has no missing entries"),
-    (625_954, "a node left its data to a peer whose disk had failed"),
-    (703_483, "readers had to be answered while streams still retransmitted lost bytes"),
-    (91_306_889, "each round of repair queued the entries again that waited for a slow link"),
-    (93_075_349, "an old erasure was not repeated once no other floor could be its reopening"),
-    (1_000_001_581, "a node asked one of its own shard, and then began to serve the slot itself"),
+const FOUND: &[(Scenario, u64, &str)] = &[
+    (Default, 13, "a repair that overflowed the outbox restarted in an endless loop"),
+    (Default, 33, "the same"),
+    (Default, 95, "a repair larger than the outbox sent the same entries repeatedly"),
+    (Default, 114, "the same"),
+    (Default, 163, "a node with a new incarnation did not notice that its only peer was down"),
+    (Default, 539, "frames of closed links kept waiting for the disk"),
+    (Default, 869, "an identity of an earlier process deactivated the next one"),
+    (Default, 964, "two nodes with new incarnations marked each other down repeatedly"),
+    (Default, 12_131, "two leaving nodes replied to each other's packets in an endless loop"),
     (
-        1_000_009_040,
+        Default,
+        326_438,
+        "one round that missed a slot counted as proof that a peer has no missing entries",
+    ),
+    (Default, 625_954, "a node left its data to a peer whose disk had failed"),
+    (Default, 703_483, "readers had to be answered while streams still retransmitted lost bytes"),
+    (
+        Default,
+        91_306_889,
+        "each round of repair queued the entries again that waited for a slow link",
+    ),
+    (
+        Default,
+        93_075_349,
+        "an old erasure was not repeated once no other floor could be its reopening",
+    ),
+    (Moving, 1581, "a node asked one of its own shard, and then began to serve the slot itself"),
+    (
+        Moving,
+        9040,
         "a node asked another one while the first could still do a write, having got the slot back",
     ),
-    (1_000_002_314, "the simulator expected an answer while the link to the new owner was silent"),
-    (1_000_010_033, "the simulator expected likes at a node that had been covered before them"),
-    (1_000_027_676, "a node read its own copy of a slot that was handed over to a third shard"),
-    (1_000_016_208, "the simulator expected a like at a lagging peer after its slot was dropped"),
-    (2_000_000_658, "the simulator expected new likes in a slot that a full disk had saved late"),
+    (Moving, 2314, "the simulator expected an answer while the link to the new owner was silent"),
+    (Moving, 10_033, "the simulator expected likes at a node that had been covered before them"),
+    (Moving, 27_676, "a node read its own copy of a slot that was handed over to a third shard"),
+    (Moving, 16_208, "the simulator expected a like at a lagging peer after its slot was dropped"),
+    (Copies, 658, "the simulator expected new likes in a slot that a full disk had saved late"),
 ];
 
 /// The number of other seeds, starting at 1.
 const RUNS: u64 = 400;
 
+/// Runs the seeds, each of which must pass.
+fn totals_of(scenario: Scenario, seeds: Range<u64>) -> Totals {
+    let mut sum = Totals::default();
+    for seed in seeds {
+        let spec = RunSpec::new(scenario, seed);
+        let (result, _) = run(&spec, Trace::hashing());
+        sum.add(&result.unwrap_or_else(|failure| panic!("{}: {failure}", spec.arguments())));
+    }
+    sum
+}
+
+/// The nightly search uses seeds that are as large as a timestamp in microseconds.
+#[test]
+fn the_scenario_decides_what_a_run_has_however_large_its_seed_is() {
+    for seed in [1, 1_500_000_000, 1_798_564_000_000_000, u64::MAX] {
+        let features = [Default, Moving, Copies].map(|scenario| {
+            let options = Options::of(scenario, seed);
+            (options.moves > 0, options.copies.is_some())
+        });
+        assert!(matches!(features, [(false, false), (true, false), (_, true)]), "seed {seed}");
+    }
+}
+
 #[test]
 fn seeds_that_found_a_bug_pass() {
-    for (seed, bug) in FOUND {
-        let (result, _) = run(&RunSpec::seed(*seed), Trace::hashing());
-        assert!(result.is_ok(), "seed {seed} ({bug}): {result:?}");
+    for &(scenario, seed, bug) in FOUND {
+        let spec = RunSpec::new(scenario, seed);
+        let (result, _) = run(&spec, Trace::hashing());
+        assert!(result.is_ok(), "{} ({bug}): {result:?}", spec.arguments());
     }
 }
 
 #[test]
 fn runs_with_moves_pass_and_drop_slots() {
-    let mut sum = Totals::default();
-    for seed in FIRST_MOVING_SEED..FIRST_MOVING_SEED + RUNS / 2 {
-        let (result, _) = run(&RunSpec::seed(seed), Trace::hashing());
-        sum.add(&result.unwrap_or_else(|failure| panic!("--seed {seed}: {failure}")));
-    }
+    let sum = totals_of(Moving, 0..RUNS / 2);
     assert!(sum.stats.dropped_slots > RUNS, "{} slots were dropped", sum.stats.dropped_slots);
 }
 
 #[test]
 fn runs_with_zones_pass_and_lose_disks() {
-    let mut sum = Totals::default();
-    for seed in FIRST_COPIES_SEED..FIRST_COPIES_SEED + RUNS / 4 {
-        let (result, _) = run(&RunSpec::seed(seed), Trace::hashing());
-        sum.add(&result.unwrap_or_else(|failure| panic!("--seed {seed}: {failure}")));
-    }
+    let sum = totals_of(Copies, 0..RUNS / 4);
     let lost_disks = sum.stats.faults_by_kind[Kind::DiskLoss as usize];
     assert!(lost_disks > sum.runs / 2, "{lost_disks} disks were lost");
     assert!(
@@ -81,7 +112,7 @@ fn runs_with_zones_pass_and_lose_disks() {
 fn voters_need_not_reply_while_streams_retransmit() {
     let second = Duration::from_secs(1);
     let is_eligible = |options: &Options| options.quorum.is_some() && !options.is_gentle;
-    for mut options in (1..).map(Options::of).filter(is_eligible).take(40) {
+    for mut options in (1..).map(|seed| Options::of(Default, seed)).filter(is_eligible).take(40) {
         // All clients are done before the fault, so that recovery waits for nothing else.
         options.fault_phase = 15 * second;
         options.requests = 5;
@@ -97,14 +128,7 @@ fn voters_need_not_reply_while_streams_retransmit() {
 
 #[test]
 fn runs_pass_and_reach_each_kind_of_fault() {
-    let mut sum = Totals::default();
-    for seed in 1..=RUNS {
-        let (result, _) = run(&RunSpec::seed(seed), Trace::hashing());
-        match result {
-            Ok(stats) => sum.add(&stats),
-            Err(failure) => panic!("--seed {seed}: {failure}"),
-        }
-    }
+    let sum = totals_of(Default, 1..RUNS + 1);
     let it = sum.stats;
     for (kind, times) in Kind::ALL.iter().zip(it.faults_by_kind) {
         assert!(times > 0, "no {kind:?} in {RUNS} runs");

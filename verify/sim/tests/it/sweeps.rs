@@ -26,7 +26,7 @@ fn sweep(
     failures: usize,
     mut choose: impl FnMut(usize) -> usize,
 ) -> (Vec<u64>, u64) {
-    let mut sweep = Sweep::new(1, 20, failures, |_| true);
+    let mut sweep = Sweep::new(1..=20, failures);
     let (mut running, mut reported) = (VecDeque::new(), Vec::new());
     loop {
         while running.len() < threads {
@@ -65,7 +65,7 @@ fn the_result_does_not_depend_on_the_order_in_which_runs_end() {
 
 #[test]
 fn no_run_starts_after_enough_failures() {
-    let mut sweep = Sweep::new(1, 20, 1, |_| true);
+    let mut sweep = Sweep::new(1..=20, 1);
     let given: Vec<u64> = (0..5).filter_map(|_| sweep.next_seed()).collect();
     assert_eq!(given, [1, 2, 3, 4, 5]);
     assert!(sweep.ended(5, result(5)).is_empty(), "lower seeds can still fail");

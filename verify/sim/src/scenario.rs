@@ -1,0 +1,37 @@
+//! The scenarios of the simulator. A run follows from its scenario and its seed.
+
+use std::fmt;
+
+use clap::ValueEnum;
+
+/// What sort of cluster a run has. Every seed works with every scenario.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum Scenario {
+    /// Nodes wait for no copies and no slots move. Some runs have voters or shards
+    #[default]
+    Default,
+    /// An operator opens and closes shards
+    Moving,
+    /// Nodes wait for copies in other zones, and zones are destroyed
+    Copies,
+}
+
+impl Scenario {
+    /// The number from which all random choices of a run follow.
+    ///
+    /// The offsets make one seed give unrelated runs in different scenarios. Recorded seeds depend on the offsets.
+    #[must_use]
+    pub const fn random_seed(self, seed: u64) -> u64 {
+        seed.wrapping_add(match self {
+            Self::Default => 0,
+            Self::Moving => 1_000_000_000,
+            Self::Copies => 2_000_000_000,
+        })
+    }
+}
+
+impl fmt::Display for Scenario {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.to_possible_value().expect("no scenario is hidden").get_name())
+    }
+}
