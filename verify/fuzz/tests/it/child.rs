@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use likewise_fuzz::Target;
 
 use crate::MEMORY;
-use crate::input::Inputs;
+use crate::input::{self, Inputs};
 
 /// The timeout for one input: a thousand times the duration of the slowest one on a busy machine. After it, the process
 /// exits and the test fails.
@@ -21,7 +21,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Runs the seeds and regressions of a target, and then up to `runs` mutations, fewer if it is slow.
 pub(crate) fn run(target: &Target, runs: u64, progress: &Path) {
-    let inputs = Inputs::new(target);
+    let inputs = Inputs::new(target, input::seed());
     if let Some(corpus) = std::env::var_os("LIKEWISE_FUZZ_CORPUS") {
         inputs.write_known(target.name, Path::new(&corpus));
     }

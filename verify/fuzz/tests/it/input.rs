@@ -9,8 +9,14 @@ use rand::{RngExt, SeedableRng};
 
 use crate::mutation::mutate;
 
-/// The seed of all mutations. Each run has the same inputs.
+/// The usual seed of all mutations, so that a change is always checked with the same inputs.
 const SEED: u64 = 0x6c69_6b65_7769_7365;
+
+/// The seed of this run. `LIKEWISE_FUZZ_SEED` names another one, for new inputs.
+pub(crate) fn seed() -> u64 {
+    let text = std::env::var("LIKEWISE_FUZZ_SEED").ok();
+    text.map_or(SEED, |text| text.parse().expect("LIKEWISE_FUZZ_SEED is a number"))
+}
 
 /// The known inputs come first: the empty one, the seeds, and inputs that once failed. Mutations follow.
 pub(crate) struct Inputs {
@@ -20,12 +26,12 @@ pub(crate) struct Inputs {
 }
 
 impl Inputs {
-    pub(crate) fn new(target: &Target) -> Self {
+    pub(crate) fn new(target: &Target, seed: u64) -> Self {
         let mut known = vec![Vec::new()];
         known.extend((target.seeds)());
         known.extend(regressions(target.name));
         let seed =
-            target.name.bytes().fold(SEED, |seed, byte| seed.rotate_left(5) ^ u64::from(byte));
+            target.name.bytes().fold(seed, |seed, byte| seed.rotate_left(5) ^ u64::from(byte));
         Self { known, seed }
     }
 
@@ -70,4 +76,17 @@ fn regressions(name: &str) -> Vec<Vec<u8>> {
     let mut files: Vec<_> = files.map(|file| file.unwrap().path()).collect();
     files.sort();
     files.iter().map(|file| std::fs::read(file).unwrap()).collect()
+}
+
+#[test]
+fn a_seed_repeats_its_inputs_and_the_next_seed_has_new_ones() {
+    let target = likewise_fuzz::TARGETS.iter().find(|target| target.name == "hello").unwrap();
+    let mutations = |seed| {
+        let inputs = Inputs::new(target, seed);
+        std::collections::BTreeSet::from_iter(inputs.mutations(200).map(|it| inputs.make(it)))
+    };
+    let tonight = mutations(1_798_564_000);
+    assert_eq!(tonight, mutations(1_798_564_000));
+    let repeated = tonight.intersection(&mutations(1_798_564_001)).count();
+    assert!(repeated < tonight.len() / 10, "{repeated} of {} inputs are repeated", tonight.len());
 }

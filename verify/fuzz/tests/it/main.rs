@@ -90,7 +90,7 @@ fn run_in_process(target: &Target) -> Option<String> {
 
 /// Describes the failure and its input, which is generated again because the process may have been killed.
 fn report(target: &Target, at: u64, output: &Output) -> String {
-    let input = Inputs::new(target).make(at);
+    let input = Inputs::new(target, input::seed()).make(at);
     let file = std::env::temp_dir().join(format!(
         "likewise-fuzz-{}-{}-{at}.bin",
         std::process::id(),
@@ -101,9 +101,10 @@ fn report(target: &Target, at: u64, output: &Output) -> String {
     let lines = String::from_utf8_lossy(&output.stderr);
     let lines: Vec<&str> = lines.lines().take(LINES_SHOWN).collect();
     format!(
-        "target {} failed ({}) with input {at} of {} bytes, see {}:\n{shown}\n{}",
+        "target {} failed ({}) with input {at} of seed {}, which has {} bytes, see {}:\n{shown}\n{}",
         target.name,
         output.status,
+        input::seed(),
         input.len(),
         file.display(),
         lines.join("\n"),
