@@ -42,3 +42,4 @@ mod compose;
 mod reference;
 mod links;
 mod tidy;
+mod layers;

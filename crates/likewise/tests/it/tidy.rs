@@ -48,7 +48,8 @@ fn walk(folder: &Path, files: &mut Vec<PathBuf>) {
     }
 }
 
-fn files(ending: &str) -> Vec<(String, String)> {
+/// The path from the root and the text of each file whose name has this ending.
+pub(crate) fn files(ending: &str) -> Vec<(String, String)> {
     let mut files = Vec::new();
     walk(&root(), &mut files);
     let wanted = files.into_iter().filter(|path| path.to_string_lossy().ends_with(ending));
@@ -70,7 +71,7 @@ fn lines_of_code<'a>(lines: impl IntoIterator<Item = &'a str>) -> usize {
         .count()
 }
 
-fn assert_none(rule: &str, offenders: &[String]) {
+pub(crate) fn assert_none(rule: &str, offenders: &[String]) {
     assert!(offenders.is_empty(), "{rule}:\n{}", offenders.join("\n"));
 }
 
@@ -213,47 +214,6 @@ fn only_the_http_server_uses_its_modules() {
         }
     }
     assert_none("move what both ports need next to api.rs", &offenders);
-}
-
-/// The crates whose parts import in one direction. Their `lib.rs` lists the parts in that order, the lowest first.
-const LAYERED_CRATES: [&str; 3] = ["state", "replica", "cli"];
-
-/// The name at the start of a path of modules or files.
-fn first_name(path: &str) -> &str {
-    path.split(|it: char| !it.is_alphanumeric() && it != '_').next().unwrap_or_default()
-}
-
-#[test]
-fn the_parts_of_a_crate_import_in_one_direction() {
-    let (sources, mut offenders) = (files(".rs"), Vec::new());
-    for name in LAYERED_CRATES {
-        let folder = format!("crates/{name}/src/");
-        let lib = std::fs::read_to_string(root().join(&folder).join("lib.rs")).unwrap();
-        let declarations =
-            lib.lines().filter_map(|line| line.trim_start_matches("pub ").strip_prefix("mod "));
-        let parts: Vec<&str> = declarations.map(first_name).collect();
-        let rank = |path: &str| parts.iter().position(|&part| part == first_name(path));
-        for (file, text) in &sources {
-            let Some(own) = file.strip_prefix(&folder).and_then(rank) else { continue };
-            let shipped = text.lines().take_while(|line| *line != "#[cfg(test)]");
-            for line in shipped.filter(|line| !line.trim_start().starts_with("//")) {
-                // `$crate` in a macro names what the user of the macro imports.
-                let mut imports = line.split("crate::").skip(1).flat_map(|path| {
-                    // `crate::{a, b}` imports several parts.
-                    match path.strip_prefix('{') {
-                        Some(list) => list.split(", ").collect(),
-                        None => vec![path],
-                    }
-                });
-                if !line.contains("$crate")
-                    && imports.any(|import| rank(import).is_none_or(|it| it > own))
-                {
-                    offenders.push(format!("{file}: {line}"));
-                }
-            }
-        }
-    }
-    assert_none("name the part, and import only from the parts above it in lib.rs", &offenders);
 }
 
 #[test]
