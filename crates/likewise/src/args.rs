@@ -1,6 +1,7 @@
 //! The command line as typed. [`crate::config`] validates the settings of `serve`.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
@@ -121,6 +122,9 @@ pub struct ServeArgs {
     /// The same, and cut links to other nodes as standard input says; for the playground of `demo`
     #[arg(long, hide = true)]
     pub faults_from_stdin: bool,
+    /// Look for a member to catch up with only for so long; for tests, whose new clusters would wait ten seconds
+    #[arg(long, hide = true, env = "LIKEWISE_TEST_JOIN_TIMEOUT", value_parser = humantime::parse_duration)]
+    pub test_join_timeout: Option<Duration>,
     /// The settings of the node.
     #[command(flatten)]
     pub settings: Settings,

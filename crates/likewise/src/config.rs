@@ -121,6 +121,8 @@ pub struct ClusterConfig {
     pub advertise_http: Option<String>,
     /// The nodes to join, as hosts and ports. Names are resolved for each attempt.
     pub join: Vec<String>,
+    /// How long the node looks for a member to catch up with. There is no setting for it: only tests shorten it.
+    pub join_timeout: Duration,
     /// The file with the cluster key.
     pub key_file: Option<PathBuf>,
     /// The supported versions of the cluster protocol. There is no setting for it: only the rolling-update test changes

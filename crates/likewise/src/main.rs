@@ -53,8 +53,11 @@ fn serve(config: Config, args: &ServeArgs) -> Result<(), Box<dyn std::error::Err
     ended
 }
 
-async fn run(config: Config, args: &ServeArgs) -> Result<(), Box<dyn std::error::Error>> {
+async fn run(mut config: Config, args: &ServeArgs) -> Result<(), Box<dyn std::error::Error>> {
     let started = Instant::now();
+    if let (Some(cluster), Some(timeout)) = (&mut config.cluster, args.test_join_timeout) {
+        cluster.join_timeout = timeout;
+    }
     logging::start(&config);
     tracing::debug!(?config, file = ?args.config, "effective settings");
     open_files::raise_limit(config.connections_max);

@@ -124,6 +124,7 @@ impl Server {
                     me: Peer { http: advertised_http(settings, advertise, address), ..me },
                     advertise,
                     join: settings.join.clone(),
+                    join_timeout: settings.join_timeout,
                     data: config.data.as_deref(),
                     secret,
                     versions: settings.versions,

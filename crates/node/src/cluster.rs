@@ -82,6 +82,7 @@ pub mod seeds;
 pub mod joining;
 mod gossip;
 pub(crate) mod hello;
+mod release;
 mod handshake_limit;
 pub(crate) mod metadata;
 mod links;
@@ -219,6 +220,8 @@ pub struct StartOptions<'a> {
     pub advertise: SocketAddr,
     /// The nodes to join through, as `host:port`.
     pub join: Vec<String>,
+    /// How long the node looks for a member to catch up with.
+    pub join_timeout: Duration,
     /// The data folder, in which the addresses of peers are saved.
     pub data: Option<&'a Path>,
     /// The cluster secret.
@@ -250,6 +253,7 @@ impl Cluster {
             me,
             advertise,
             join,
+            join_timeout,
             data,
             secret,
             versions,
@@ -270,7 +274,8 @@ impl Cluster {
         }
         let targets = shared.targets.subscribe();
         let links = Links::new(shared.clone(), secret.clone(), versions, commands.clone());
-        let gossip = Gossip::new(membership, sockets.udp, secret, shared.clone(), seeds);
+        let gossip =
+            Gossip::new(membership, sockets.udp, secret, shared.clone(), seeds, join_timeout);
         tokio::spawn(gossip.run(queue, commands));
         tokio::spawn(links.run(sockets.tcp, targets, shared.left.subscribe()));
         Self(shared)

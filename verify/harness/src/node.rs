@@ -21,6 +21,10 @@ pub const FAULTS: &str = "--faults-from-stdin";
 /// A loopback address with a port that the system chooses.
 pub const ANY_PORT: &str = "127.0.0.1:0";
 
+/// The variable that shortens how long a node looks for a member to catch up with, and its value. The value leaves a busy
+/// machine enough time for the first answer of a seed.
+const SHORT_JOIN_TIMEOUT: (&str, &str) = ("LIKEWISE_TEST_JOIN_TIMEOUT", "1s");
+
 /// The command line and environment of a node.
 #[derive(Clone, Debug)]
 pub struct Setup {
@@ -91,6 +95,10 @@ impl Setup {
         self
     }
 
+    fn has(&self, flag: &str) -> bool {
+        self.more.iter().any(|word| word == flag)
+    }
+
     /// The command that starts this node.
     #[must_use]
     pub fn command(&self) -> Command {
@@ -100,15 +108,14 @@ impl Setup {
         let mut words = words.chain([self.binary.as_os_str()]);
         let mut command = Command::new(words.next().expect("there is at least the binary"));
         command.args(words).args(["serve", "--name", &self.name]);
-        let has = |flag: &str| self.more.iter().any(|word| word == flag);
-        if !has("--http") {
+        if !self.has("--http") {
             command.args(["--http", &self.http]);
         }
         command.args(self.cluster.iter().flat_map(|address| ["--cluster", address]));
         command.arg("--data").arg(&self.data);
         command.args(self.joins.iter().flat_map(|address| ["--join", address]));
         command.args(&self.more);
-        command.stdin(if has(FAULTS) { Stdio::piped() } else { Stdio::null() });
+        command.stdin(if self.has(FAULTS) { Stdio::piped() } else { Stdio::null() });
         command.stdout(Stdio::null()).stderr(Stdio::piped());
         binary::without_settings(command)
     }
@@ -176,7 +183,13 @@ impl Node {
         let first = self.log.len();
         // A wait for the log must not end at a line of the process before.
         self.read = first;
-        let process = Process::start(&mut self.setup.command(), &self.log).unwrap();
+        let mut command = self.setup.command();
+        // The first node of a shard would wait ten seconds for a member to catch up with. A restart keeps the real timeout.
+        let is_first_start = self.url.is_empty();
+        if is_first_start && self.setup.has("--shard") {
+            command.envs([SHORT_JOIN_TIMEOUT]);
+        }
+        let process = Process::start(&mut command, &self.log).unwrap();
         self.process = Some(process);
         let banner = |lines: &[String]| {
             let end = lines.iter().position(|line| line.trim().starts_with("ready in "))?;

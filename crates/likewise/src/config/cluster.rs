@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use likewise_node::cluster::handshake::Versions;
-use likewise_replica::limits::PEERS_MAX;
+use likewise_replica::limits::{JOIN_TIMEOUT, PEERS_MAX};
 
 use crate::config::error::{ConfigError, invalid};
 use crate::config::settings::Settings;
@@ -62,7 +62,15 @@ pub(super) fn cluster(settings: &Settings) -> Result<Option<ClusterConfig>, Conf
     }
     let advertise_http = settings.advertise_http.clone();
     let versions = Versions::SPOKEN;
-    Ok(Some(ClusterConfig { bind, advertise, advertise_http, join, key_file, versions }))
+    Ok(Some(ClusterConfig {
+        bind,
+        advertise,
+        advertise_http,
+        join,
+        join_timeout: JOIN_TIMEOUT,
+        key_file,
+        versions,
+    }))
 }
 
 /// The nodes that a new node waits for, including itself.

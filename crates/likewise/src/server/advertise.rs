@@ -87,6 +87,7 @@ mod tests {
             advertise: advertise.map(str::to_owned),
             advertise_http: None,
             join: vec!["seed.invalid:1".to_owned(), join.to_owned()],
+            join_timeout: std::time::Duration::ZERO,
             key_file: None,
             versions: Versions::SPOKEN,
         };

@@ -82,9 +82,10 @@ impl Gossip {
         secret: Arc<Secret>,
         shared: Arc<Shared>,
         seeds: Seeds,
+        join_timeout: Duration,
     ) -> Self {
         let catch_up_timeout =
-            shared.node.is_catching_up().then(|| JoinTimeout::new(Duration::ZERO));
+            shared.node.is_catching_up().then(|| JoinTimeout::new(Duration::ZERO, join_timeout));
         Self {
             membership,
             started: Instant::now(),
@@ -201,7 +202,7 @@ impl Gossip {
     fn check_catch_up_timeout(&mut self) {
         let Some(timeout) = &mut self.catch_up_timeout else { return };
         if !self.shared.node.has_met_peers() {
-            *timeout = JoinTimeout::new(self.started.elapsed());
+            timeout.restart(self.started.elapsed());
         }
         if let Some(mate) = self.membership.absent_mates().next()
             && self.shared.node.is_catching_up()

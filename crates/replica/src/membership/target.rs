@@ -8,7 +8,7 @@ use likewise_state::sketch::salted;
 use super::{Identity, MemberState, Membership};
 use crate::cluster::member::NodeId;
 use crate::cluster::voters::Voters;
-use crate::limits::{JOIN_TIMEOUT, PEERS_MAX};
+use crate::limits::PEERS_MAX;
 
 /// The members to have a link to.
 pub type Targets = BTreeMap<NodeId, Target>;
@@ -77,13 +77,19 @@ impl Membership {
 #[derive(Clone, Copy, Debug)]
 pub struct JoinTimeout {
     since: Duration,
+    length: Duration,
 }
 
 impl JoinTimeout {
-    /// A timeout that begins `now`.
+    /// A timeout that begins `now`. Its length is [`JOIN_TIMEOUT`](crate::limits::JOIN_TIMEOUT), except in tests.
     #[must_use]
-    pub const fn new(now: Duration) -> Self {
-        Self { since: now }
+    pub const fn new(now: Duration, length: Duration) -> Self {
+        Self { since: now, length }
+    }
+
+    /// Begins the timeout again.
+    pub const fn restart(&mut self, now: Duration) {
+        self.since = now;
     }
 
     /// Whether it has expired. `is_bootstrapped` tells what peers have said of themselves: see
@@ -99,8 +105,8 @@ impl JoinTimeout {
         if active.any(|member| is_bootstrapped(member.identity.node) != Some(false))
             || membership.absent_mates().next().is_some()
         {
-            self.since = now;
+            self.restart(now);
         }
-        now.saturating_sub(self.since) >= JOIN_TIMEOUT
+        now.saturating_sub(self.since) >= self.length
     }
 }

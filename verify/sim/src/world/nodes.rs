@@ -11,6 +11,7 @@ use likewise_journal::snapshot;
 use likewise_journal::store::StoreId;
 use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::input::Input;
+use likewise_replica::limits::JOIN_TIMEOUT;
 use likewise_replica::membership::{Identity, JoinTimeout, Membership};
 use likewise_replica::replica::Replica;
 use likewise_replica::shards::moving::placement::Saved;
@@ -195,7 +196,7 @@ impl World {
             replica,
             state: found.state,
             membership: Membership::new(identity, seed, Duration::ZERO),
-            join_timeout: (!is_alone).then(|| JoinTimeout::new(Duration::ZERO)),
+            join_timeout: (!is_alone).then(|| JoinTimeout::new(Duration::ZERO, JOIN_TIMEOUT)),
             storage: found.storage,
             links: Default::default(),
             links_opened: 0,

@@ -1,6 +1,7 @@
 //! Which packets can change the membership, and which links get a notice.
 
 use likewise_journal::disk::file::FileDisk;
+use likewise_replica::limits::JOIN_TIMEOUT;
 use likewise_state::state::{Keys, State};
 use likewise_state::table_key::TableKey;
 
@@ -26,7 +27,7 @@ async fn gossip_with_faults(secret: &Arc<Secret>, node: u64, faults: Option<Faul
     let shared = Arc::new(Shared::new("c".to_owned(), me, Some(address), handle, None, faults));
     let seeds = Seeds::new(Vec::new(), None);
     let membership = Membership::new(identity, node, Duration::ZERO);
-    Gossip::new(membership, socket, secret.clone(), shared, seeds)
+    Gossip::new(membership, socket, secret.clone(), shared, seeds, JOIN_TIMEOUT)
 }
 
 /// The first packet that a node sends to one that it wants to join.

@@ -36,7 +36,7 @@ fn after_loss(ago: Duration) -> World {
 
 /// Whether a node would go on waiting, although no active member has likes of its shard.
 fn waits(world: &World, number: u64) -> bool {
-    let mut timeout = JoinTimeout::new(world.now);
+    let mut timeout = JoinTimeout::new(world.now, JOIN_TIMEOUT);
     !timeout.has_expired(
         &world.nodes[&number].membership,
         |_| Some(false),
