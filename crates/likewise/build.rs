@@ -1,4 +1,4 @@
-//! Finds the commit that `likewise --version` names: from the environment, a published package or the repository.
+//! Finds the commit that `likewise --version` names: from the environment or the repository.
 //!
 //! Development builds name none. Otherwise each commit would compile this crate again.
 
@@ -11,7 +11,7 @@ fn main() {
     let version = env("CARGO_PKG_VERSION").unwrap_or_default();
     let commit = env("LIKEWISE_COMMIT").or_else(|| {
         let is_release = env("PROFILE").is_some_and(|profile| profile == "release");
-        is_release.then(|| of_package().or_else(of_repository))?
+        is_release.then(of_repository)?
     });
     let commit = commit.map(|commit| format!(" ({})", commit.get(..12).unwrap_or(&commit)));
     println!("cargo::rustc-env=LIKEWISE_VERSION={version}{}", commit.unwrap_or_default());
@@ -19,13 +19,6 @@ fn main() {
 
 fn env(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
-}
-
-/// `cargo package` writes the commit into the package.
-fn of_package() -> Option<String> {
-    let info = std::fs::read_to_string(".cargo_vcs_info.json").ok()?;
-    let (_, rest) = info.split_once("\"sha1\": \"")?;
-    rest.split('"').next().map(str::to_owned)
 }
 
 fn of_repository() -> Option<String> {

@@ -1,8 +1,7 @@
 //! The script that defines `<like-button>` and `<like-reactions>`: the modules of the TypeScript package, joined.
 //!
 //! One file needs one request and no further route for other origins, and a site can keep a copy of it. Joining the
-//! modules here keeps Node.js out of the build. The folder `elements` is a link into `clients/typescript`, which
-//! `cargo package` follows.
+//! modules here keeps Node.js out of the build. The folder `elements` is a link into `clients/typescript`.
 
 use std::sync::LazyLock;
 
