@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use likewise::{Config, Server};
+use likewise::{Config, Server, open_files};
 use likewise_journal::disk::file::FileDisk;
 use likewise_journal::journal::Journal;
 use likewise_node::cluster::Cluster;
@@ -79,6 +79,8 @@ impl Served {
             ) + Send
             + 'static,
     {
+        // As the binary does. macOS starts a process with 256 files, and the servers and clients of all tests share them.
+        open_files::raise_limit(0);
         let (stop, stopped) = oneshot::channel();
         let (bound, address) = std::sync::mpsc::channel();
         let thread = std::thread::spawn(move || {
