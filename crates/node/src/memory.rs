@@ -72,9 +72,12 @@ impl MemoryLimit {
     #[must_use]
     pub fn new(max: u64) -> Option<Self> {
         let Some((meter, allowed)) = system::open() else {
-            tracing::warn!(
-                "can't read /proc/self/statm, so memory-max has no effect; it needs Linux"
-            );
+            // On such a system the default is no limit, so any other value is a setting of the operator.
+            if max != default_max() {
+                tracing::warn!(
+                    "can't read /proc/self/statm, so memory-max has no effect; it needs Linux"
+                );
+            }
             return None;
         };
         if max > allowed {
@@ -163,7 +166,7 @@ impl Load {
         MemoryUsage { used, max, slot_reserve }.threshold(Memory::Full)
     }
 
-    /// The reverse: the limit of the node if it has this capacity. Nodes of release 0.3.0 tell only their capacity.
+    /// The reverse: the limit of the node if it has this capacity. The report of a node has only its capacity.
     pub(crate) fn limit(self, capacity: u64) -> u64 {
         capacity.saturating_add(RESERVE_BYTES.clamp(capacity / 3, capacity).max(self.slot_reserve))
     }

@@ -61,7 +61,6 @@ use crate::memory::MemoryLimit;
 use crate::traces::Traces;
 
 pub(crate) mod clock;
-pub mod compat;
 mod event_loop;
 mod following;
 mod entries;

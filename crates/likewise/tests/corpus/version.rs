@@ -51,7 +51,7 @@ impl Version {
 
     /// All recorded versions.
     pub(crate) fn all() -> Vec<Self> {
-        let names = folders("").into_iter().filter(|name| name != "releases");
+        let names = folders("").into_iter().filter(|name| name.starts_with('v'));
         let versions: Vec<Self> = names.map(|name| Self::named(&name)).collect();
         assert!(versions.iter().any(|version| version.name == WRITTEN), "{versions:?}");
         versions

@@ -1,11 +1,12 @@
-//! Nodes that join a cluster through a seed that does not resolve, or at the address of a lost node.
+//! Nodes that join a cluster through a seed that does not resolve, at the address of a lost node, or with an old release.
 
-use likewise_harness::node::Setup;
-use likewise_node::cluster::handshake::{self, Versions};
+use likewise_harness::node::{Node, Setup};
+use likewise_node::cluster::handshake::{self, SecureChannel, Versions};
 use likewise_node::cluster::secret::Secret;
 use likewise_node::fuzz::hello_of;
 use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::shard::Shard;
+use serde_json::Value;
 use tokio::net::TcpStream;
 
 #[test]
@@ -17,12 +18,12 @@ fn a_seed_that_does_not_resolve_is_a_warning() {
     assert!(line.contains("WARN") && line.contains("no..seed:9293"), "{line}");
 }
 
-/// The test is a peer that still dials the member which had the address before.
-#[tokio::test]
-async fn a_handshake_that_the_peer_abandons_does_not_replace_its_link() {
-    let folder = tempfile::tempdir().unwrap();
-    let node = Setup::new("a", folder.path()).start();
-    let secret = Secret::none("likewise");
+fn secret() -> Secret {
+    Secret::none("likewise")
+}
+
+/// The hello with which a test poses as the node "peer".
+fn hello_of_peer() -> Vec<u8> {
     let peer = Peer {
         node: NodeId(1),
         name: "peer".to_owned(),
@@ -34,17 +35,45 @@ async fn a_handshake_that_the_peer_abandons_does_not_replace_its_link() {
         started_empty: false,
         copies: Default::default(),
     };
-    let hello = hello_of(&peer, &secret.digest_key());
-    let dial = async || {
-        let stream = TcpStream::connect(&node.address).await.unwrap();
-        handshake::open(stream, &secret, &hello, Versions::SPOKEN).await.unwrap()
-    };
-    let mut link = dial().await;
+    hello_of(&peer, &secret().digest_key())
+}
+
+async fn dial(node: &Node, hello: &[u8]) -> SecureChannel<TcpStream> {
+    let stream = TcpStream::connect(&node.address).await.unwrap();
+    handshake::open(stream, &secret(), hello, Versions::SPOKEN).await.unwrap()
+}
+
+/// The test is a peer that still dials the member which had the address before.
+#[tokio::test]
+async fn a_handshake_that_the_peer_abandons_does_not_replace_its_link() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Setup::new("a", folder.path()).start();
+    let hello = hello_of_peer();
+    let mut link = dial(&node, &hello).await;
     // More frames than a node sends when a link opens.
     for _ in 0..5 {
         link.writer.write(&[]).unwrap();
         link.writer.flush().await.unwrap();
         assert!(link.reader.next().await.unwrap().is_some(), "the node has closed the link");
-        drop(dial().await);
+        drop(dial(&node, &hello).await);
     }
+}
+
+/// Release 0.3.0 speaks the same version of the protocol, but sends queries that this release has retired.
+#[tokio::test]
+async fn a_peer_of_release_0_3_0_is_refused_with_the_remedy_and_one_of_0_4_0_is_linked() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut node = Setup::new("a", folder.path()).start();
+    let mut hello: Value = serde_json::from_slice(&hello_of_peer()).unwrap();
+    for (release, is_linked) in [("0.3.0", false), ("0.4.0", true)] {
+        hello["version"] = release.into();
+        let mut link = dial(&node, hello.to_string().as_bytes()).await;
+        link.writer.write(&[]).unwrap();
+        // The node may have closed the connection already.
+        let _ = link.writer.flush().await;
+        let frame = link.reader.next().await;
+        assert_eq!(matches!(frame, Ok(Some(_))), is_linked, "{release}: {frame:?}");
+    }
+    let line = node.wait_for_log("the node peer runs release 0.3.0");
+    assert!(line.contains("update all nodes to 0.4.0 first, or stop all nodes"), "{line}");
 }

@@ -46,8 +46,8 @@ pub struct Versions {
 }
 
 impl Versions {
-    /// The versions that this release speaks: its own, and that of the previous release. Releases 0.3.0 and 0.4.0 both
-    /// have version 3.
+    /// The versions that this release speaks: its own, and that of the previous release. Release 0.3.0 has
+    /// version 3 too, so [`release`](super::release) refuses such a peer after the handshake.
     pub const SPOKEN: Self = Self { oldest: 3, newest: 3 };
 }
 

@@ -142,7 +142,7 @@ impl Hello {
             return Err(HelloError::OtherShards);
         }
         let copies = hello.copies()?;
-        // Only people read the version, so an invalid one is dropped and does not break the link.
+        // No old release sends an invalid version, so such a version is dropped and does not break the link.
         let version = hello.version.filter(|version| is_text(version));
         let uptime = hello.up_ms.map(Duration::from_millis);
         let metadata = NodeMetadata {

@@ -34,6 +34,7 @@ use crate::cluster::hello::{Hello, HelloError};
 use crate::cluster::link::{self, Connection, CountBytes, LinkStream};
 use crate::cluster::link_error::LinkError;
 use crate::cluster::log_limiter::LogLimiter;
+use crate::cluster::release::{self, OldRelease};
 use crate::cluster::secret::Secret;
 use crate::cluster::{Shared, handshake};
 
@@ -74,6 +75,8 @@ enum OpenError {
     Link(#[from] LinkError),
     #[error(transparent)]
     Hello(#[from] HelloError),
+    #[error(transparent)]
+    Release(#[from] OldRelease),
     #[error("another node ({0}) now has this address")]
     WrongNode(NodeId),
     #[error(
@@ -95,6 +98,7 @@ impl OpenError {
             Self::Timeout => "slow",
             Self::Link(error) => error.reason(),
             Self::Hello(_) => "hello",
+            Self::Release(_) => "version",
             Self::WrongNode(_) => "stranger",
             Self::DuplicateId => "twin",
             Self::TooManyHandshakes | Self::TooManyLinks => "too-many",
@@ -301,6 +305,9 @@ impl Links {
         let (peer, metadata) = Hello::read(hello, &self.secret.digest_key(), own)?;
         if peer.node == self.shared.me.node {
             return Err(OpenError::DuplicateId);
+        }
+        if let Some(version) = &metadata.version {
+            release::check(&peer.name, version)?;
         }
         self.shared.keep_metadata(peer.node, metadata);
         Ok(peer)

@@ -1,5 +1,4 @@
-//! The release, the uptime, the shard and the zone of each node, as nodes report them when a link opens. They are shown to
-//! operators, and nothing depends on them.
+//! The release, the uptime, the shard and the zone of each node, as nodes report them when a link opens.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

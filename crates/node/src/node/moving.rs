@@ -77,7 +77,7 @@ impl Node {
         Inventory { is_ready, memory_max: self.memory().map(|(_, usage)| usage.max), footprint }
     }
 
-    /// The same of another node, if it tells. A node of release 0.3.0 does not.
+    /// The inventory of another node, if that node answers in time.
     pub(crate) async fn inventory_of(&self, node: NodeId) -> Option<Inventory> {
         decode_answer(&self.ask_about(node, NodeRequest::Inventory, INVENTORY_TIMEOUT).await?).ok()
     }

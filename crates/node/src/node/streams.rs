@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 use self::reader::Reader;
 use self::selection::Selection;
-use super::{Node, RequestError, compat};
+use super::{Node, RequestError};
 
 pub(super) mod selection;
 pub(super) mod round;
@@ -131,12 +131,10 @@ impl Node {
         next: NextRound<'_>,
         slots: Slots,
     ) -> Result<Option<Round>, RequestError> {
-        let question = Question::request(&NodeRequest::NextRound(next.clone()), slots);
-        match self.forward_waiting(question).await {
-            Ok(Lookup::Answered(read)) => self.decode_answer(&read.answer, slots).map(Some),
-            Ok(Lookup::ReadHere) => Ok(None),
-            Err(RequestError::Unanswerable(_)) => compat::ask_for_text(self, next, slots).await,
-            Err(error) => Err(error),
+        let question = Question::request(&NodeRequest::NextRound(next), slots);
+        match self.forward_waiting(question).await? {
+            Lookup::Answered(read) => self.decode_answer(&read.answer, slots).map(Some),
+            Lookup::ReadHere => Ok(None),
         }
     }
 

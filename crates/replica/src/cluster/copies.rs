@@ -25,7 +25,7 @@ impl CopySettings {
 }
 
 impl Default for CopySettings {
-    /// What a node of release 0.3.0 counts as. Such a node tells none of these settings.
+    /// What a node counts as until it has told its settings: it proves no copy.
     fn default() -> Self {
         Self { zone: None, min_copies: 1, storage: Storage::Disk }
     }

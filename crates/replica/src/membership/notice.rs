@@ -22,7 +22,7 @@ const VERSION: u8 = 1;
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Notice {
     /// All members that the sender knows, itself included, and whether each has left by itself. Only a receiver that has
-    /// said that it started empty gets `mates`, so no node of release 0.3.0 does.
+    /// said that it started empty gets `mates`.
     Members { members: Vec<(Member<Identity>, bool)>, mates: Vec<Mate> },
     /// The sender is about to leave.
     Leaving(Identity),

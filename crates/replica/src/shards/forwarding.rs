@@ -239,8 +239,7 @@ pub(crate) enum Reply {
     /// Nothing was done: the node does not answer for one of the slots at present, or some slot has left it during a
     /// long read. The node has told its present slots before this reply.
     Moved,
-    /// Nothing was done: the node reaches too few zones for its `min_copies`. It still answers reads. A node of release 0.3.0
-    /// does not know this reply, and tells its client that the outcome is unknown.
+    /// Nothing was done: the node reaches too few zones for its `min_copies`. It still answers reads.
     TooFewCopies,
 }
 
@@ -287,7 +286,7 @@ impl Reply {
     }
 }
 
-/// The outcomes, and then the choice that a single write has replaced. Release 0.3.0 ignores what follows the outcomes.
+/// The outcomes, and then the choice that a single write has replaced.
 fn encode_outcomes(outcomes: &[Outcome]) -> Vec<u8> {
     let bytes = match outcomes {
         [Ok(Written { replaced: Some(kind), .. })] => postcard::to_allocvec(&(outcomes, kind)),

@@ -6,7 +6,7 @@
 //! ```
 //!
 //! An encoded query is its tag, followed by its fields as `postcard` writes them. [`likewise_state::query`] defines what
-//! clients ask, and [`entries`] what backups and exports ask. [`compat`] has the queries that only release 0.3.0 sends.
+//! clients ask, and [`entries`] what backups and exports ask.
 //!
 //! A state alone can't answer a [`NodeRequest`], so these requests are not queries. They only share the tags and the
 //! way between nodes. [`streams`] and [`census`] have their fields and their answers.
@@ -28,7 +28,6 @@ pub mod entries;
 pub mod node_request;
 pub mod streams;
 pub mod census;
-pub mod compat;
 
 /// A query that has a row in the table, so that any node can answer it.
 #[diagnostic::on_unimplemented(
@@ -90,17 +89,13 @@ macro_rules! table {
 }
 
 // Nodes of different releases ask each other: never change a tag, or the fields of a query or of its answer.
-// Never give a tag a new meaning either. 7, 11 and 30 are retired, and `NodeRequest` has 15, 40, 41, 43 and 44.
+// Never give a tag a new meaning either. 4 to 7, 9 to 11, 15, 30 and 31 are retired, and `NodeRequest` has
+// 40, 41, 43 and 44.
 table! {
     1 => posts::Count<'_>,
     2 => posts::Summary<'_>,
     3 => posts::ValueOf<'_>,
-    4 => compat::AllReactions<'_>,
-    5 => compat::Likers<'_>,
-    6 => compat::NewestLikers<'_>,
     8 => feed::Feed<'_, Kind<'_>>,
-    9 => compat::LikesOfUser<'_>,
-    10 => compat::LikedPosts<'_>,
     12 => posts::IsLiked<'_>,
     13 => entries::Entries,
     14 => entries::CountAll,
@@ -114,7 +109,6 @@ table! {
     27 => users::RandomLikers<'_>,
     28 => users::AreLiked<'_>,
     29 => posts::KindsBefore<'_>,
-    31 => compat::History<'_>,
     32 => kinds::SummaryOfKinds<'_>,
     33 => feed::Feed<'_, kinds::FeedKinds<'_>>,
     34 => kinds::PageOfPost<'_>,
@@ -169,7 +163,7 @@ fn encode_with_tag(tag: u8, fields: &impl Serialize) -> Vec<u8> {
 }
 
 fn tag(query: &[u8]) -> u8 {
-    query.first().map_or(0, |first| first & !compat::NEW_KIND)
+    query.first().copied().unwrap_or(0)
 }
 
 /// Reads the fields after the tag.

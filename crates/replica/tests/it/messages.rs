@@ -143,9 +143,9 @@ fn messages_match_the_golden_files() {
     compare_with_golden("moving-3.bin", &moving_messages());
 }
 
-/// Release 0.3.0 sends a delta as version 2, unless the delta needs version 3.
+/// Peers no longer send version 2, but old journals and backups have such deltas.
 #[test]
-fn the_messages_of_the_previous_release_are_read() {
+fn messages_with_deltas_of_version_2_are_read() {
     let files = [("messages-2.bin", every_message()), ("ballots-2.bin", every_quorum_message())];
     for (name, expected) in files {
         let bytes = std::fs::read(golden_path(name)).unwrap();

@@ -3,7 +3,7 @@
 use likewise_replica::shards::query::entries::{Entries, Wanted};
 use likewise_replica::shards::query::node_request::NodeRequest;
 use likewise_replica::shards::query::streams::{self, Cursor, NextRound};
-use likewise_replica::shards::query::{QueryError, Tagged, answer, compat, decode_answer, encode};
+use likewise_replica::shards::query::{QueryError, Tagged, answer, decode_answer, encode};
 use likewise_state::delta::Delta;
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
@@ -93,7 +93,7 @@ fn a_request_to_a_node_is_checked_and_left_to_the_node() {
     for after in [log, streams::Position::Counts(counts.into())] {
         let next =
             NextRound { posts: posts.clone(), kind: None, user, is_catching_up: true, after };
-        requests.extend([NodeRequest::NextRound(next.clone()), NodeRequest::TextRound(next)]);
+        requests.push(NodeRequest::NextRound(next));
     }
     for request in requests {
         let bytes = request.encode();
@@ -101,55 +101,6 @@ fn a_request_to_a_node_is_checked_and_left_to_the_node() {
         assert_prefixes_are_invalid(&state, &bytes);
         assert_eq!(NodeRequest::decode(&bytes), Ok(request));
     }
-}
-
-#[test]
-fn the_queries_of_the_previous_release_have_the_answers_of_the_general_ones() {
-    fn checked<Q>(state: &State, query: Q) -> Q::Answer
-    where
-        Q: Tagged<Answer: PartialEq + std::fmt::Debug>,
-    {
-        check(state, &query);
-        query.answer(state)
-    }
-    let state = &state(|_| true);
-    let (post, kind) = (PostId::new("post-0").unwrap(), Kind::LIKE);
-    let (user, kinds, at) = (UserId::new("user-0").unwrap(), kind.into(), Time::new(1_004));
-    let page = |order, after| Page { after: Some(after), ..Page::first(order, 3) };
-
-    let reactions = Reactions { post, kinds: Kinds::ALL, after: None }.answer(state).counts;
-    assert_eq!((reactions.len(), checked(state, compat::AllReactions(post))), (2, reactions));
-
-    let after = Listed { user: "user-1".to_owned(), at, ..Listed::default() };
-    let likes =
-        |order| PageOfPost { post, kinds, page: page(order, after.clone()) }.answer(state).to_vec();
-    let users = Vec::from_iter(likes(Order::ById).into_iter().map(|like| like.user));
-    assert_eq!(
-        (users.len(), checked(state, compat::Likers(post, kind, Some("user-1"), 3))),
-        (3, users)
-    );
-    let users = Vec::from_iter(likes(Order::Newest).into_iter().map(|like| (like.user, like.at)));
-    let newest = compat::NewestLikers(post, kind, Some((at, "user-1")), 3);
-    assert_eq!((users.len(), checked(state, newest)), (3, users));
-
-    let scope = Scope::everywhere(kind);
-    let after = Listed { post: "post-2".to_owned(), at, ..Listed::default() };
-    let general = PageOfScope { scope, user: Some(user), page: page(Order::Newest, after) };
-    let timed = |likes: Vec<Listed>| Vec::from_iter(likes.into_iter().map(|it| (it.post, it.at)));
-    let posts = compat::LikedPosts(user, kind, Some((at, "post-2")), 3);
-    assert_eq!(checked(state, posts), timed(general.answer(state).to_vec()));
-    let count = compat::LikesOfUser(user, kind);
-    assert_eq!(checked(state, count), CountOfUser(user, scope).answer(state));
-    let slot = Slots::one(state.slot(post));
-    assert_eq!(posts.answer_in(state, &slot), timed(general.answer_in(state, &slot).to_vec()));
-    assert_eq!(count.answer_in(state, &slot), (1, false));
-
-    let [since, second, end] = [1_000, 1_002, 1_003].map(|seconds| Time::new(seconds).unwrap());
-    let steps = Steps { post, kinds, starts: vec![since, second], end }.answer(state);
-    assert!(steps.iter().all(|&likes| likes > 0), "{steps:?}");
-    let history = |steps| compat::History { post, kind, since, step: 2, steps, now: 1_003 };
-    assert_eq!(checked(state, history(1)), steps[..1]);
-    assert_eq!(checked(state, history(3)), [steps[0], steps[1], 0]);
 }
 
 #[test]
@@ -269,7 +220,6 @@ fn reading_all_kinds_of_a_post_with_many_is_a_long_query() {
         let new = like(post, "new");
         let reactions = Reactions { post: new.post, kinds: Kinds::ALL, after: None };
         assert_eq!(is_long(encode(&reactions)), expected, "{post}");
-        assert_eq!(is_long(encode(&compat::AllReactions(new.post))), expected, "{post}");
         assert_eq!(is_long(encode(&KindsBefore(new))), expected, "{post}");
     }
     // The kinds are only counted for a kind that is new to the post.

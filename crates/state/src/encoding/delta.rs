@@ -4,7 +4,7 @@
 //! one changes nothing.
 //!
 //! Every delta in memory has the latest version. [`Delta::decode`] converts the older versions, which are in old journals
-//! and backups. Peers of release 0.3.0 also send version 2.
+//! and backups.
 
 use crate::algebra::entry::Entry;
 use crate::algebra::id::Like;

@@ -135,7 +135,7 @@ async fn each_release_connects_to_the_previous_and_the_next_one() {
 }
 
 #[tokio::test]
-async fn this_release_connects_to_0_3_and_tells_how_to_update_older_peers() {
+async fn this_release_speaks_version_3_and_tells_how_to_update_older_peers() {
     let release = |newest| Versions { oldest: 1, newest };
     assert_eq!(spoken(release(3), Versions::SPOKEN).await, Some(3));
     assert_eq!(spoken(Versions::SPOKEN, release(3)).await, Some(3));
@@ -143,7 +143,7 @@ async fn this_release_connects_to_0_3_and_tells_how_to_update_older_peers() {
         assert_eq!(spoken(theirs, Versions::SPOKEN).await, None);
         assert_eq!(spoken(Versions::SPOKEN, theirs).await, None);
         let text = LinkError::Version { theirs, ours: Versions::SPOKEN }.to_string();
-        assert!(text.contains("update it to 0.3.0 first, or stop all nodes"), "{text}");
+        assert!(text.contains("one release at a time, or stop all nodes"), "{text}");
     }
 }
 

@@ -72,7 +72,7 @@ impl Survey {
 }
 
 impl Surveyed {
-    /// Whether it can take slots. A node of release 0.3.0 does not tell, and counts as ready if it answers.
+    /// Whether it can take slots. A node that answers the survey, but is too slow with its inventory, counts as ready.
     fn is_ready(&self) -> bool {
         self.report.is_some() && self.inventory.as_ref().is_none_or(|it| it.is_ready)
     }

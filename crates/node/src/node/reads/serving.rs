@@ -8,7 +8,7 @@ use likewise_replica::shards::query::node_request::NodeRequest;
 use likewise_replica::shards::query::{self, encode_answer};
 use likewise_state::slot::Slots;
 
-use crate::node::{Event, Node, compat};
+use crate::node::{Event, Node};
 
 impl Node {
     /// Answers a long query or a [`NodeRequest`] in a task of its own, and gives the answer to the replica.
@@ -34,10 +34,6 @@ impl Node {
     async fn answer_request(&self, request: NodeRequest<'_>, slots: Slots) -> Vec<u8> {
         match request {
             NodeRequest::NextRound(next) => encode_answer(&self.answer_round(&next, slots).await),
-            NodeRequest::TextRound(next) => {
-                let round = self.answer_round(&next, slots).await;
-                encode_answer(&Some(compat::to_text(&round, next.after)))
-            }
             NodeRequest::Changes(question) => {
                 encode_answer(&self.answer_for_feed(question, slots).await)
             }

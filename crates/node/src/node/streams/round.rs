@@ -17,14 +17,14 @@ use crate::changes::{Gap, Subscription, Unread, redact};
 
 /// Changes that one round sends as events of their own. With more changes, a gap and the counts are sent, unless the stream
 /// is catching up.
-pub(in crate::node) const ROUND_CHANGES_MAX: usize = 100;
+const ROUND_CHANGES_MAX: usize = 100;
 
 /// Counts that one round sends, one per post and kind; a long kind takes two. Changes beyond them are reported as a gap;
 /// for named posts, further kinds are not counted.
-pub(in crate::node) const ROUND_POSTS_MAX: usize = 1_000;
+const ROUND_POSTS_MAX: usize = 1_000;
 
 /// A kind with more bytes is long: see [`weight`].
-pub(in crate::node) const SHORT_KIND_BYTES_MAX: usize = 32;
+const SHORT_KIND_BYTES_MAX: usize = 32;
 
 /// The reason of the gap for a client whose event id belongs to no log of this cluster.
 pub const CHANGES_UNAVAILABLE: &str = "the node no longer has the changes since the last event id, or the id is from another node; the counts that follow are current";
@@ -301,4 +301,38 @@ fn kind(name: &str) -> Kind<'_> {
 /// A count with a long kind takes the room of two, so that a round fits a frame between nodes.
 fn weight(kind: &str) -> usize {
     if kind.len() > SHORT_KIND_BYTES_MAX { 2 } else { 1 }
+}
+
+#[cfg(test)]
+mod tests {
+    use likewise_replica::limits::FORWARDED_ANSWER_BYTES_MAX;
+    use likewise_replica::shards::query::encode_answer;
+    use likewise_state::id::{ID_BYTES_MAX, KIND_BYTES_MAX};
+    use likewise_state::value::Time;
+
+    use super::*;
+
+    #[test]
+    fn the_longest_round_fits_an_answer() {
+        let id = "i".repeat(ID_BYTES_MAX);
+        let length = CausalLength::new((1 << 53) - 1).unwrap();
+        let change = EventData::Change {
+            post: id.clone(),
+            kind: "k".repeat(KIND_BYTES_MAX),
+            user: id.clone(),
+            value: Value::new(length, Time::new(u32::MAX)),
+        };
+        let count = EventData::Count {
+            post: id,
+            kind: "k".repeat(SHORT_KIND_BYTES_MAX),
+            likes: u64::MAX,
+            length: Some(length),
+            changes: u64::MAX,
+        };
+        let cursor = Some(Cursor { log: u32::MAX, offset: u64::MAX });
+        let mut events = vec![Event { data: change, cursor }; ROUND_CHANGES_MAX];
+        events.extend(vec![Event { data: count, cursor }; ROUND_POSTS_MAX]);
+        let round = Round { events, end: cursor, has_more: false, is_leaving: false };
+        assert!(encode_answer(&round).len() < FORWARDED_ANSWER_BYTES_MAX);
+    }
 }

@@ -37,7 +37,7 @@ pub enum Refusal {
          repeat it, read the version again, and send that as `seen`"
     )]
     Behind,
-    /// Only a shard of release 0.3.0 replies this, while it counts a member as older than itself.
+    /// Only release 0.3.0 replied this. The variant stays, because the later refusals are encoded by their positions.
     #[error(
         "some members run a release that doesn't understand this request: update all members, then repeat the request"
     )]

@@ -4,7 +4,7 @@
 use likewise_state::digest::Digest;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::footprint::{Footprint, SampledUser, SlotFootprint};
-use likewise_state::id::{Kind, Kinds, Like};
+use likewise_state::id::{Kinds, Like};
 use likewise_state::kinds::{KindLikes, PostKinds};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::listing::Combination;
@@ -24,13 +24,13 @@ use crate::message::Message;
 use crate::message::moving::{Held, MoveMessage};
 use crate::request::condition::{Condition, Replaces};
 use crate::request::trace::TraceContext;
-use crate::request::write::{Anew, Outcome, Refusal, Writes, Written};
+use crate::request::write::{Anew, Refusal, Writes, Written};
 use crate::shards::moving::status::{MoveStatus, Obstacle};
 use crate::shards::query::census::{Inventory, Report};
 use crate::shards::query::entries::Wanted;
 use crate::shards::query::node_request::NodeRequest;
 use crate::shards::query::streams::{Cursor, Event, EventData, NextRound, Position, Round};
-use crate::shards::query::{self, QueryError, Tagged, compat, entries};
+use crate::shards::query::{self, QueryError, Tagged, entries};
 
 const GOLDEN: &str = include_str!("../../../tests/it/golden/payloads.txt");
 
@@ -143,35 +143,13 @@ fn queries_about_many_posts_keep_their_bytes() {
     }
 }
 
+/// The golden file keeps the queries of releases that can no longer be peers. Their tags must get no new meaning.
 #[test]
-fn what_only_the_previous_release_sends_keeps_its_bytes() {
-    let (Like { post, kind, user }, at) = (like(), Some(time()));
-    query(compat::AllReactions(post), vec![("heart".into(), 300)]);
-    query(compat::Likers(post, kind, Some("al"), 2), vec!["bob".into()]);
-    query(compat::NewestLikers(post, kind, Some((at, "al")), 2), vec![("bob".into(), at)]);
-    query(compat::LikesOfUser(user, kind), (300, true));
-    query(compat::LikedPosts(user, kind, Some((at, "p")), 2), vec![("q".into(), at)]);
-    let now = 1_772_353_000;
-    query(compat::History { post, kind, since: time(), step: 60, steps: 2, now }, vec![0, 300]);
-    for next in next_rounds() {
-        let position = next.after.clone();
-        let round = compat::TextRound { text: ":\n".into(), position, is_leaving: true };
-        request(NodeRequest::TextRound(next), Some(round));
-    }
-}
-
-/// Release 0.3.0 sets the highest bit of some tags. It sends the retired queries only to a node that lacks the newer ones.
-#[test]
-fn a_marked_tag_is_answered_and_a_retired_one_is_unknown() {
+fn a_retired_tag_is_unknown() {
     let state = State::new(Keys::for_tests());
-    let answer = |query: &[u8]| query::answer(query, &state, &Slots::ALL, true);
-    let mut count =
-        query::encode(&posts::Count { post: like().post, kind: Kind::new("👍").unwrap() });
-    count[0] |= 0x80;
-    check(&format!("query-1 00{} 00ac02", hex(&count)));
-    assert_eq!(answer(&count), Ok(Some(vec![0])));
-    for tag in [7, 11, 30] {
-        assert_eq!(answer(&[tag]), Err(QueryError::Unknown(tag)));
+    for tag in [4, 5, 6, 7, 9, 10, 11, 15, 30, 31] {
+        let answer = query::answer(&[tag], &state, &Slots::ALL, true);
+        assert_eq!(answer, Err(QueryError::Unknown(tag)));
     }
 }
 
@@ -310,14 +288,8 @@ fn replies_keep_their_bytes() {
     let written =
         Written { value: value(), changed: true, is_new: false, likes: 5, replaced: None };
     reply("Written", Reply::Written(vec![Ok(written.clone())]));
-    let switched = Written { replaced: Some("vote:up".into()), ..written.clone() };
-    let switched = Reply::Written(vec![Ok(switched)]);
-    // This is how release 0.3.0 reads the reply.
-    assert_eq!(
-        postcard::from_bytes::<Vec<Outcome>>(&switched.encode()[1..]),
-        Ok(vec![Ok(written)])
-    );
-    reply("Written-replaced", switched);
+    let switched = Written { replaced: Some("vote:up".into()), ..written };
+    reply("Written-replaced", Reply::Written(vec![Ok(switched)]));
     for failure in [
         Reply::NotReady,
         Reply::Overloaded,

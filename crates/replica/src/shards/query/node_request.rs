@@ -3,7 +3,6 @@
 //! The replica only checks that such a request is valid, and hands it to its node like a long query.
 
 use super::census::{Inventory, Report};
-use super::compat::{TEXT_ROUND, TextRound};
 use super::streams::{NextRound, Round};
 use super::{QueryError, Row, decode, encode_with_tag, is_answer, tag};
 
@@ -17,8 +16,6 @@ const INVENTORY: u8 = 44;
 pub enum NodeRequest<'a> {
     /// Asks for the next events of a stream. The answer is a [`Round`].
     NextRound(NextRound<'a>),
-    /// Asks for the same events as release 0.3.0 does. The answer is an `Option` of a [`TextRound`].
-    TextRound(NextRound<'a>),
     /// A question of the change feed, which `likewise_changes` has encoded. The answer is an `Option` of the encoded page:
     /// `None` if the node has no page to give at present.
     Changes(&'a [u8]),
@@ -30,7 +27,6 @@ pub enum NodeRequest<'a> {
 
 impl<'a> NodeRequest<'a> {
     pub(super) const ROWS: &'static [Row] = &[
-        (TEXT_ROUND, "TextRound", is_answer::<Option<TextRound>>),
         (CHANGES, "Changes", is_answer::<Option<Vec<u8>>>),
         (CENSUS, "Census", is_answer::<Option<Report>>),
         (NEXT_ROUND, "NextRound", is_answer::<Round>),
@@ -42,7 +38,6 @@ impl<'a> NodeRequest<'a> {
     pub fn encode(&self) -> Vec<u8> {
         match self {
             Self::NextRound(next) => encode_with_tag(NEXT_ROUND, next),
-            Self::TextRound(next) => encode_with_tag(TEXT_ROUND, next),
             Self::Changes(question) => encode_with_tag(CHANGES, question),
             Self::Census => vec![CENSUS],
             Self::Inventory => vec![INVENTORY],
@@ -56,7 +51,6 @@ impl<'a> NodeRequest<'a> {
     pub fn decode(bytes: &'a [u8]) -> Result<Self, QueryError> {
         match tag(bytes) {
             NEXT_ROUND => decode(bytes).map(Self::NextRound),
-            TEXT_ROUND => decode(bytes).map(Self::TextRound),
             CHANGES => decode(bytes).map(Self::Changes),
             CENSUS => Ok(Self::Census),
             INVENTORY => Ok(Self::Inventory),
@@ -66,6 +60,6 @@ impl<'a> NodeRequest<'a> {
 
     /// Whether these bytes are a request whose answer may wait for changes.
     pub(crate) fn may_wait(bytes: &[u8]) -> bool {
-        matches!(tag(bytes), NEXT_ROUND | TEXT_ROUND | CHANGES)
+        matches!(tag(bytes), NEXT_ROUND | CHANGES)
     }
 }

@@ -8,7 +8,6 @@ use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::posts::PostAnswer;
 use likewise_api::problem::ProblemDocument;
-use likewise_node::node::compat;
 use likewise_replica::request::majority::Operation;
 use likewise_state::id::{Kinds, PostId};
 use likewise_state::query::kinds::{Reactions, SummaryOfKinds};
@@ -114,7 +113,7 @@ async fn read_reactions(
     let mut counts = BTreeMap::new();
     loop {
         let after = counts.keys().next_back().map(String::as_str);
-        let page = compat::read_reactions(&api.node, &Reactions { post, kinds, after }).await?;
+        let page = api.node.read(&Reactions { post, kinds, after }).await?;
         counts.extend(page.counts);
         if !page.has_more {
             return Ok(counts);

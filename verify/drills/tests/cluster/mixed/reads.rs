@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use likewise_harness::binary;
 use serde_json::{Value, json};
 
 use super::client::{Client, like_path, likes_path, list, now, path, rfc3339, text, time};
@@ -169,10 +168,6 @@ fn history(world: &mut World, client: &Client, like: &Like) {
 }
 
 fn history_of_all(world: &mut World, client: &Client, like: &Like) {
-    // The previous release lacks this read. The test of an update checks the error.
-    if world.nodes.all.iter().any(|node| node.setup.binary != binary::path()) {
-        return;
-    }
     let (since, asked) = (world.past(), now());
     let history = client.get(&format!("/v1/history?kind={}&since={}", like.kind, rfc3339(since)));
     for (index, day) in (since / DAY..=asked / DAY).enumerate() {

@@ -1,4 +1,4 @@
-//! Rolling updates from the real binary of the previous release, which `LIKEWISE_PREVIOUS_BINARY` names.
+//! Rolling updates from and back to the real binary of the previous release, which `LIKEWISE_PREVIOUS_BINARY` names.
 
 use std::path::PathBuf;
 
@@ -48,30 +48,38 @@ fn used(shape: Shape) -> World {
     world
 }
 
+fn start_previous(node: &mut Node) {
+    node.setup.binary = previous();
+    node.restart();
+}
+
+/// Updates all nodes, and then takes all nodes back to the previous release.
 fn roll(shape: Shape) {
     let mut world = used(shape);
-    let count = world.nodes.all.len();
+    replace_each_node(&mut world, "update the node", start_updated);
+    replace_each_node(&mut world, "take the node back", start_previous);
+    world.finish();
+    world.backups.iter().for_each(|backup| backup.assert_complete());
+}
+
+fn replace_each_node(world: &mut World, step: &str, start: fn(&mut Node)) {
+    let (count, has_shards) = (world.nodes.all.len(), world.nodes.shape == Shape::Shards);
     for number in 0..count {
         world.run("stop a node", |world| under_load(world, number, stop));
         world.part_of_round(STEPS);
-        world.run("update the node", |world| under_load(world, number, start_updated));
+        world.run(step, |world| under_load(world, number, start));
         world.part_of_round(STEPS);
-        let updated = number + 1;
-        // With shards, shard `a` is updated at that point and shard `b` is not, so each forwarded request crosses releases.
-        if updated == 2 {
-            use_both_releases(&mut world);
-            if shape == Shape::Shards {
-                assert_no_partial_history(&world.nodes.clients[0]);
-            }
+        let replaced = number + 1;
+        // With shards, shard `a` is replaced at that point and shard `b` is not, so each forwarded request crosses releases.
+        if replaced == 2 {
+            use_both_releases(world);
         }
-        if shape == Shape::Shards && updated < count {
-            move_slots(&mut world, "close");
-            move_slots(&mut world, "open");
+        if has_shards && replaced < count {
+            move_slots(world, "close");
+            move_slots(world, "open");
         }
     }
     world.part_of_round(STEPS);
-    world.finish();
-    world.backups.iter().for_each(|backup| backup.assert_complete());
 }
 
 /// Sends each operation and each read to the nodes of one release, and then to those of the other.
@@ -82,12 +90,6 @@ fn use_both_releases(world: &mut World) {
         world.only_binary = None;
         world.run("ask all nodes the same", assert_same_answers);
     }
-}
-
-/// The previous release can't add up the history of its shard, and the history of the other shard would look like all.
-fn assert_no_partial_history(updated: &Client) {
-    let problem = updated.open("GET", "/v1/history", "").expect_err("it is refused");
-    assert!(problem.contains("its nodes run an older release"), "{problem}");
 }
 
 /// Closes or opens shard `b`, so that half of the slots move while clients write.
@@ -133,17 +135,7 @@ fn assert_same_answers(world: &mut World) {
     let (posts, among) = (world.posts(), world.users());
     let feed =
         json!({ "posts": posts, "user": like.user, "among": among, "kind": "*", "newest": 3 });
-    assert_same("a feed", &|client| {
-        without_empty_kinds(client.send("POST", "/v1/query", &feed.to_string()).ok())
-    });
-}
-
-/// Release 0.3.0 does not list the kinds and groups that were cleared in a feed.
-fn without_empty_kinds(mut feed: Value) -> Value {
-    for post in feed["posts"].as_array_mut().unwrap() {
-        post["kinds"].as_object_mut().unwrap().retain(|_, kind| kind["likes"] != 0);
-    }
-    feed
+    assert_same("a feed", &|client| client.send("POST", "/v1/query", &feed.to_string()).ok());
 }
 
 /// Reads about the post and the user of a like, each for one kind and for all kinds.
@@ -172,17 +164,17 @@ fn read_paths(like: &Like) -> Vec<String> {
 }
 
 #[test]
-fn three_nodes_are_updated_under_load() {
+fn three_nodes_are_updated_and_taken_back_under_load() {
     roll(Shape::Plain);
 }
 
 #[test]
-fn three_voters_are_updated_under_load() {
+fn three_voters_are_updated_and_taken_back_under_load() {
     roll(Shape::Voters);
 }
 
 #[test]
-fn two_shards_are_updated_under_load_and_move_slots_meanwhile() {
+fn two_shards_are_updated_and_taken_back_under_load_and_move_slots_meanwhile() {
     roll(Shape::Shards);
 }
 

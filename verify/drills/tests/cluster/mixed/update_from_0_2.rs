@@ -181,7 +181,7 @@ fn a_running_node_is_refused_and_the_log_has_the_remedy() {
     let mut model = write_history(&nodes);
     stop(&mut nodes.all[0]);
     start_updated(&mut nodes.all[0]);
-    nodes.all[0].wait_for_log("update it to 0.3.0 first");
+    nodes.all[0].wait_for_log("update the cluster one release at a time");
     let like = Like::new("meanwhile", "like", "ann");
     let at = now() - DAY;
     nodes.clients[1].send("POST", "/v1/likes", &bulk_line(&like, Some(at)).to_string()).ok();
