@@ -40,7 +40,7 @@ pub(crate) fn run(args: &ImportArgs) -> Result<(), ClientError> {
         source.bar.finish_and_clear();
         return end_dry_run(&plan, &look, &source);
     }
-    source.bar.suspend(|| note(&plan));
+    source.bar.suspend(|| note(&(plan + &look.warnings())));
     match args.verify {
         true => verify::run(&client, &source, &mut look, args.json),
         false => write::run(args, &client, &source, &mut look),
@@ -49,6 +49,7 @@ pub(crate) fn run(args: &ImportArgs) -> Result<(), ClientError> {
 
 fn end_dry_run(plan: &str, look: &Look, source: &Source) -> Result<(), ClientError> {
     print_and_go_on(plan)?;
+    note(&look.warnings());
     let rejected = look.rejected();
     note(&rejected.text(look.unit()));
     match rejected.count {

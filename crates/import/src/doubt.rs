@@ -6,6 +6,7 @@ use std::fmt::Write;
 use likewise_api::wording::sanitized;
 
 use crate::Fault;
+use crate::reading::Reading;
 
 /// Flags that a command takes several times. A remedy replaces all others.
 const REPEATED: [&str; 2] = ["--deleted", "--ignore"];
@@ -13,17 +14,74 @@ const REPEATED: [&str; 2] = ["--deleted", "--ignore"];
 /// A flag with its value.
 pub(crate) type Flag = (&'static str, String);
 
-/// A reason to write nothing.
+/// How strong the evidence for a doubt is.
+///
+/// A script must keep working after an update. So a new rule must be [`Self::Weak`], unless an import that ignores the
+/// rule is almost surely wrong.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Strength {
+    /// Harmless files often look like this. The doubt is always a warning.
+    Weak,
+    /// Few harmless files look like this. The doubt is a warning if the user has named the post and the user with flags.
+    Medium,
+    /// The doubt always stops the import.
+    Strong,
+}
+
+/// A reason to write nothing, or to warn.
 #[derive(Clone, Debug)]
 pub(crate) struct Doubt {
     problem: String,
+    strength: Strength,
     /// When each choice is right, and its flags. The most likely one comes first.
     remedies: Vec<(&'static str, Vec<Flag>)>,
 }
 
+/// The doubts about a file, sorted by their effect.
+pub(crate) struct Doubts {
+    are_columns_named: bool,
+    /// The doubts that stop the import.
+    pub(crate) errors: Vec<Doubt>,
+    pub(crate) warnings: Vec<Doubt>,
+}
+
+impl Doubts {
+    pub(crate) const fn new(reading: &Reading) -> Self {
+        let are_columns_named = reading.post.is_some() && reading.user.is_some();
+        Self { are_columns_named, errors: Vec::new(), warnings: Vec::new() }
+    }
+
+    /// Adds a doubt. Many rows can raise the same warning, so only the first warning with each remedy is kept.
+    pub(crate) fn add(&mut self, doubt: Doubt) {
+        let stops = match doubt.strength {
+            Strength::Weak => false,
+            Strength::Medium => !self.are_columns_named,
+            Strength::Strong => true,
+        };
+        if stops {
+            self.errors.push(doubt);
+        } else if self.warnings.iter().all(|earlier| earlier.flags() != doubt.flags()) {
+            self.warnings.push(doubt);
+        }
+    }
+}
+
+impl Extend<Doubt> for Doubts {
+    fn extend<T: IntoIterator<Item = Doubt>>(&mut self, doubts: T) {
+        for doubt in doubts {
+            self.add(doubt);
+        }
+    }
+}
+
 impl Doubt {
+    /// A doubt that stops the import.
     pub(crate) const fn new(problem: String) -> Self {
-        Self { problem, remedies: Vec::new() }
+        Self { problem, strength: Strength::Strong, remedies: Vec::new() }
+    }
+
+    pub(crate) fn with_strength(self, strength: Strength) -> Self {
+        Self { strength, ..self }
     }
 
     pub(crate) fn remedy(mut self, when: &'static str, flags: impl Into<Vec<Flag>>) -> Self {
@@ -40,17 +98,20 @@ impl Doubt {
     pub(crate) fn flags(&self) -> &[Flag] {
         self.remedies.first().map_or(&[], |(_, flags)| flags)
     }
+
+    /// A line for the problem, and a line for each choice.
+    pub(crate) fn text(&self) -> String {
+        let mut text = format!("{}\n", sanitized(&self.problem));
+        for (when, flags) in &self.remedies {
+            let _ = writeln!(text, "  {when}: {}", typed(&[], flags));
+        }
+        text
+    }
 }
 
 /// Lists doubts with their choices, and extends the user's `command` to one that settles all of them.
 pub(crate) fn refusal(doubts: &[Doubt], command: &[String]) -> Fault {
-    let mut text = String::new();
-    for Doubt { problem, remedies } in doubts {
-        let _ = writeln!(text, "{}", sanitized(problem));
-        for (when, flags) in remedies {
-            let _ = writeln!(text, "  {when}: {}", typed(&[], flags));
-        }
-    }
+    let mut text = String::from_iter(doubts.iter().map(Doubt::text));
     if doubts.iter().all(|doubt| !doubt.remedies.is_empty()) {
         let flags = Vec::from_iter(doubts.iter().flat_map(Doubt::flags).cloned());
         let command = typed(command, &flags);

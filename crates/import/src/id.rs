@@ -4,7 +4,7 @@
 
 use std::borrow::Cow;
 
-use crate::doubt::{Doubt, excerpt};
+use crate::doubt::{Doubt, Strength, excerpt};
 use crate::reading::Ids;
 use crate::row::{Cell, Form};
 use crate::words::{is_digits, is_integer, is_null};
@@ -138,12 +138,6 @@ impl Evidence {
             );
             return Err(Doubt::new(problem).remedy("if they are right", ids("exact")));
         }
-        if self.objects == self.values && self.values > 0 {
-            let problem = format!(
-                "all values in column {name} look like objects that a program has printed; export only their ids"
-            );
-            return Err(Doubt::new(problem).remedy("if they are the ids", ids("exact")));
-        }
         if let Some(example) = &self.float_example
             && are_numbers
             && self.integers + self.quoted_floats > 0
@@ -162,6 +156,18 @@ impl Evidence {
             _ => Nulls::OfDatabases,
         };
         Ok(Style { trims, has_floats: are_numbers, nulls, ..tidy })
+    }
+
+    /// The doubt about the column `name` if all its values look like `<User: 7>`.
+    pub(crate) fn printed_objects(&self, name: &str) -> Option<Doubt> {
+        if self.values == 0 || self.objects < self.values {
+            return None;
+        }
+        let problem = format!(
+            "all values in column {name} look like objects that a program has printed; export only their ids"
+        );
+        let doubt = Doubt::new(problem).with_strength(Strength::Medium);
+        Some(doubt.remedy("if they are the ids", [("--ids", "exact".to_owned())]))
     }
 
     /// What a user should know about reading the column in this style.

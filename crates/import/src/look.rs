@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 
 use jiff::Timestamp;
 
-use crate::doubt::refusal;
+use crate::doubt::{Doubts, refusal};
 use crate::filter::Filter;
 use crate::history::History;
 use crate::layout::Layout;
@@ -31,6 +31,7 @@ pub struct Look {
     pub(crate) layout: Layout,
     pub(crate) plan: Plan,
     pub(crate) pass: Pass,
+    pub(crate) doubts: Doubts,
     /// All passes judge times by the same clock.
     pub(crate) now: Timestamp,
 }
@@ -47,17 +48,18 @@ impl Look {
     /// Looks at a file. A refusal repeats the user's `command` with the flags that are missing.
     ///
     /// # Errors
-    /// If the file can't be read, has no likes, or leaves a doubt.
+    /// If the file can't be read, has no likes, or leaves a doubt that is more than a warning.
     pub fn at(source: &Source, reading: &Reading, command: &[String]) -> Result<Self, Fault> {
         let (layout, now) = (Layout::of(source, reading)?, Timestamp::now());
         let plan_for = |pass: &Pass| Plan::of(&layout, &pass.names, &pass.survey, reading);
         let first = Pass::over(source, &layout, None, FIRST_ROWS)?;
         let tried = (first.survey.rows > 0).then(|| plan_for(&first).ok()).flatten();
+        let tried = tried.map(|(plan, _)| plan);
         let mut pass = Pass::over(source, &layout, tried.as_ref().map(|it| (it, now)), u64::MAX)?;
         if pass.survey.rows == 0 {
             return Err(pass.summary.without_likes(layout.unit()));
         }
-        let plan = plan_for(&pass).map_err(|doubts| refusal(&doubts, command))?;
+        let (plan, doubts) = plan_for(&pass).map_err(|doubts| refusal(&doubts, command))?;
         if tried.as_ref() != Some(&plan) {
             drop(pass);
             pass = Pass::over(source, &layout, Some((&plan, now)), u64::MAX)?;
@@ -65,8 +67,23 @@ impl Look {
         if pass.summary.likes == 0 && !(plan.removes_likes && pass.summary.unlikes > 0) {
             return Err(pass.summary.without_likes(layout.unit()));
         }
-        let mut look = Self { layout, plan, pass, now };
-        repeats::compare(&mut look, source)?.map_or(Ok(look), |it| Err(refusal(&[it], command)))
+        let mut look = Self { layout, plan, pass, doubts, now };
+        repeats::compare(&mut look, source)?;
+        if !look.doubts.errors.is_empty() {
+            return Err(refusal(&look.doubts.errors, command));
+        }
+        Ok(look)
+    }
+
+    /// The doubts that don't stop the import, as lines of text. Each warning names the flags that settle it.
+    #[must_use]
+    pub fn warnings(&self) -> String {
+        let mut text = String::new();
+        for doubt in &self.doubts.warnings {
+            text.push_str("warning: ");
+            text.push_str(&doubt.text());
+        }
+        text
     }
 
     /// The rows that the first pass has rejected.

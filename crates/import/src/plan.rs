@@ -2,7 +2,7 @@
 
 use likewise_state::id::Kind;
 
-use crate::doubt::Doubt;
+use crate::doubt::{Doubt, Doubts};
 use crate::id::Style;
 use crate::json::jq;
 use crate::layout::Layout;
@@ -58,17 +58,17 @@ struct Planner<'a> {
     plan: Plan,
     names: Names<'a>,
     survey: &'a Survey,
-    doubts: Vec<Doubt>,
+    doubts: Doubts,
 }
 
 impl Plan {
-    /// The plan for the rows in a survey, or why there is none.
+    /// The plan for the rows in a survey with its warnings, or why there is no plan.
     pub(crate) fn of(
         layout: &Layout,
         names: &[String],
         survey: &Survey,
         reading: &Reading,
-    ) -> Result<Self, Vec<Doubt>> {
+    ) -> Result<(Self, Doubts), Vec<Doubt>> {
         let mut planner = Planner::new(names, survey, reading).map_err(|problem| {
             let lists = names.iter().zip(&survey.columns).find(|(_, column)| column.has_list);
             let hint = lists.map(|(key, _)| format!("; {}", jq(key)));
@@ -81,7 +81,7 @@ impl Plan {
         planner.read_values(layout, reading);
         let Planner { mut plan, names, doubts, .. } = planner;
         plan.ignored = names.free();
-        if doubts.is_empty() { Ok(plan) } else { Err(doubts) }
+        if doubts.errors.is_empty() { Ok((plan, doubts)) } else { Err(doubts.errors) }
     }
 
     /// The group of all kinds in `--map`, if they have one.
@@ -115,7 +115,7 @@ impl<'a> Planner<'a> {
             is_export,
             ..Plan::default()
         };
-        Ok(Self { plan, names, survey, doubts: Vec::new() })
+        Ok(Self { plan, names, survey, doubts: Doubts::new(reading) })
     }
 
     /// The first free column whose simplified name and values pass a test. It is taken.
@@ -186,7 +186,7 @@ impl<'a> Planner<'a> {
             self.plan.map.is_empty() && !self.plan.is_export && columns.any(has_capitals);
         if self.plan.kind.is_none() && !self.plan.map.is_empty() {
             self.doubts
-                .push(Doubt::new("--map needs a column; name it with --kind COLUMN".to_owned()));
+                .add(Doubt::new("--map needs a column; name it with --kind COLUMN".to_owned()));
         }
     }
 
@@ -230,16 +230,20 @@ impl<'a> Planner<'a> {
         let is_padded = table.is_some_and(|table| table.is_padded);
         let given = if plan.is_export { Some(Ids::Exact) } else { reading.ids };
         for column in plan.post.indexes().chain(plan.user.indexes()) {
-            match survey.columns[column].ids.style(&names.typed(column), is_padded, given) {
+            let (ids, name) = (&survey.columns[column].ids, names.typed(column));
+            match ids.style(&name, is_padded, given) {
                 Ok(style) => plan.styles[column] = style,
-                Err(doubt) => doubts.push(doubt),
+                Err(doubt) => doubts.add(doubt),
+            }
+            if given.is_none() {
+                doubts.extend(ids.printed_objects(&name));
             }
         }
         let first = plan.at.iter().flat_map(Template::indexes).next();
         let order = first.map(|column| survey.columns[column].dates.order(layout.unit()));
         match reading.dates.map(Ok).or(order) {
             Some(Ok(order)) => plan.order = order,
-            Some(Err(doubt)) => doubts.push(doubt),
+            Some(Err(doubt)) => doubts.add(doubt),
             None => {}
         }
     }

@@ -1,4 +1,4 @@
-//! Compares the rows that would become one like. Where they differ, the plan has probably missed what tells them apart.
+//! Compares the rows that would become one like. Where they differ, the plan may have missed what tells them apart.
 //!
 //! This needs no names of columns, so it works in any language. It takes one more pass, unless the
 //! [history](crate::history) knows that every like has only one row.
@@ -6,7 +6,7 @@
 use std::ops::ControlFlow;
 
 use crate::Fault;
-use crate::doubt::{Doubt, excerpt};
+use crate::doubt::{Doubt, Strength, excerpt};
 use crate::history::COMPARED_MAX;
 use crate::like::Line;
 use crate::look::{Look, Pass};
@@ -22,12 +22,13 @@ use crate::words::is_digits;
 /// The user that WordPress and many forums give to every guest.
 const GUEST: &str = "0";
 
-/// Counts the rows that repeat or displace an earlier one, and stops at the first one that raises a doubt.
-pub(crate) fn compare(look: &mut Look, source: &Source) -> Result<Option<Doubt>, Fault> {
-    let Look { layout, plan, pass: Pass { names, survey, summary, history }, now } = look;
+/// Counts the rows that repeat or displace an earlier one, and adds their doubts. It ends at the first doubt that stops the
+/// import.
+pub(crate) fn compare(look: &mut Look, source: &Source) -> Result<(), Fault> {
+    let Look { layout, plan, pass: Pass { names, survey, summary, history }, doubts, now } = look;
     let (names, mut earlier) = (Names::new(names), std::mem::take(&mut history.compared));
     if earlier.is_empty() {
-        return Ok(None);
+        return Ok(());
     }
     summary.has_more_repeats = earlier.len() == COMPARED_MAX;
     // A double click gives two rows with different keys and times, which are still one like.
@@ -55,8 +56,12 @@ pub(crate) fn compare(look: &mut Look, source: &Source) -> Result<Option<Doubt>,
         };
         Some(doubt.filter(|_| line.liked)?.about(layout.unit(), row.number))
     };
-    let check = |row: &Row| doubt_about(row).map_or(ControlFlow::Continue(()), ControlFlow::Break);
-    for_each_row(&mut Rows::new(source, layout)?, |_| true, check)
+    let check = |row: &Row| {
+        doubts.extend(doubt_about(row));
+        if doubts.errors.is_empty() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    };
+    for_each_row(&mut Rows::new(source, layout)?, |_| true, check)?;
+    Ok(())
 }
 
 /// The doubt about a row that repeats a like, if it differs from the earlier row in any columns.
@@ -64,7 +69,9 @@ fn merged(line: &Line<'_>, columns: &[String], plan: &Plan, names: &Names<'_>) -
     let (column, all, user) = (columns.last()?, columns.join(","), names.flag(&plan.user));
     let like = format!("post {} by {user} {}", excerpt(&line.post), excerpt(&line.user));
     let problem = format!("it would repeat the like of {like}, although it differs in {all}");
-    let mut doubt = Doubt::new(problem);
+    // A user who likes a post from two devices gives such rows too.
+    let strength = if line.user == GUEST { Strength::Medium } else { Strength::Weak };
+    let mut doubt = Doubt::new(problem).with_strength(strength);
     if line.user == GUEST && plan.user.is_column() {
         doubt = doubt.remedy("to leave out guests", [("--deleted", format!("{user}={GUEST}"))]);
     }
@@ -82,5 +89,7 @@ fn displaced(line: &Line<'_>, plan: &Plan, names: &Names<'_>) -> Option<Doubt> {
     let is_emoji = choice.starts_with("//") || (is_digits(choice) && choice.len() > 16);
     let problem = format!("it would displace a reaction, because a user has one kind in {group}");
     let longer = [("--kind", format!("emoji/{{{}}}", names.flag(kind)))];
-    (is_emoji && !plan.is_export).then(|| Doubt::new(problem).remedy("to keep both", longer))
+    // The choices of a poll can have long numbers too.
+    let doubt = Doubt::new(problem).with_strength(Strength::Medium);
+    (is_emoji && !plan.is_export).then(|| doubt.remedy("to keep both", longer))
 }

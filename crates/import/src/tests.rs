@@ -22,13 +22,35 @@ struct Flags {
     reading: Reading,
 }
 
-/// The lines that an import would send and then the rejected rows, or why it refuses the file. Flags have no spaces.
-fn lines(file: &[u8], flags: &str) -> Result<Vec<String>, String> {
+/// The first pass over a file, or why it refuses the file. Flags have no spaces.
+fn look_at(file: &[u8], flags: &str) -> Result<(Source, Look), String> {
     let command =
         Vec::from_iter(["import"].into_iter().chain(flags.split_whitespace()).map(str::to_owned));
     let Flags { reading } = Flags::parse_from(&command);
     let source = Source::of_bytes(file, reading.encoding);
-    let mut look = Look::at(&source, &reading, &command).map_err(|Fault(problem)| problem)?;
+    let look = Look::at(&source, &reading, &command).map_err(|Fault(problem)| problem)?;
+    Ok((source, look))
+}
+
+/// The warnings about a file that is not refused.
+#[track_caller]
+fn warnings(file: &str, flags: &str) -> String {
+    let (_, look) = look_at(file.as_bytes(), flags).unwrap_or_else(|it| panic!("{file}\n{it}"));
+    look.warnings()
+}
+
+/// Checks that a file gets a warning with this cause, and returns the likes that the first remedy gives.
+#[track_caller]
+fn as_warned(file: &str, flags: &str, cause: &str) -> Vec<String> {
+    let text = warnings(file, flags);
+    assert!(text.starts_with("warning: ") && text.contains(cause), "{file}\n{text}");
+    let (_, remedy) = text.lines().nth(1).unwrap().split_once(": ").unwrap();
+    likes(file, &format!("{flags} {}", remedy.replace('\'', "")))
+}
+
+/// The lines that an import would send and then the rejected rows, or why it refuses the file.
+fn lines(file: &[u8], flags: &str) -> Result<Vec<String>, String> {
+    let (source, mut look) = look_at(file, flags)?;
     let mut found = Vec::new();
     let written = for_each_batch(&source, &mut look, false, 1, &mut |batch| {
         found.extend(String::from_utf8_lossy(&batch.lines).lines().map(str::to_owned));

@@ -3,12 +3,13 @@
 //! Each rule recognizes one sort, and proposes flags. The user decides: a wrong guess would be a wrong import with exit 0.
 //! Names matter only where values can't tell. Columns that tell two rows of one like apart are found by [`crate::repeats`].
 
-use crate::doubt::{Doubt, Flag};
+use crate::doubt::{Doubt, Flag, Strength};
 use crate::like::is_removal;
 use crate::names::POST;
 use crate::plan::vocabulary::{
     ACTION_PARTS, AGAINST, CLEARLY_AGAINST, COMMENT, DISLIKE, ENDED, FOR, HARMLESS_PARTS, HIDDEN,
-    RATING, REACTION, REMOVAL_PARTS, STATE, THINGS, TYPE_ENDS, VOTE,
+    RATING, REACTION, REMOVAL_PARTS, REMOVAL_TIME_PARTS, STATE, TABLE_ENDS, THINGS, TIME_ENDS,
+    TIME_PARTS, TYPE_ENDS, VOTE,
 };
 use crate::plan::{Plan, Planner};
 use crate::reading::Reading;
@@ -52,14 +53,14 @@ impl Planner<'_> {
         Suspect { name, typed: self.names.typed(column), values }
     }
 
-    /// Whether neither the plan nor the remedy of an earlier doubt uses a flag.
+    /// Whether neither the plan nor the remedy of an earlier error uses a flag.
     fn is_open(&self, flag: &str) -> bool {
         let is_used = match flag {
             "--kind" => self.plan.kind.is_some(),
             "--liked" => self.plan.liked.is_some(),
             _ => self.plan.at.is_some(),
         };
-        !is_used && self.doubts.iter().flat_map(Doubt::flags).all(|(name, _)| *name != flag)
+        !is_used && self.doubts.errors.iter().flat_map(Doubt::flags).all(|(name, _)| *name != flag)
     }
 
     /// A column such as `score` with -1.
@@ -75,11 +76,17 @@ impl Planner<'_> {
         if !((is_called && has_against) || are_signs || are_words) {
             return None;
         }
-        let mut doubt = it.doubt("so it may hold votes against posts");
+        // A column such as `dislike_count` may also be a counter of the post that has not reached 2.
+        let is_counter =
+            DISLIKE.has(it.name) && (it.name.contains("count") || it.name.ends_with('s'));
+        let strength = if is_counter && !are_signs { Strength::Medium } else { Strength::Strong };
+        let mut doubt = it.doubt("so it may hold votes against posts").with_strength(strength);
         let pair = |value: &String| Some(format!("{value}={}", it.choice(value)?));
         let map = values.values.iter().map(pair).collect::<Option<Vec<_>>>();
         // Only the user knows whether 2 is a vote for the post.
-        let Some(mut map) = map.filter(|_| !values.has_more) else { return Some(it.as_kinds()) };
+        let Some(mut map) = map.filter(|_| !values.has_more) else {
+            return Some(it.as_kinds().with_strength(strength));
+        };
         let mut others = it.with_values(|value| it.choice(value) != Some("vote:up"));
         if values.filled < self.survey.rows {
             map.push("=".to_owned());
@@ -133,10 +140,21 @@ impl Planner<'_> {
         let is_comment = COMMENT.has(it.name) && (values.set < rows || it.name.starts_with("is"));
         let is_called = REMOVAL_PARTS.occur_in(it.name) || HIDDEN.has(it.name) || is_comment;
         let is_set = values.has(|value| is_removal(value) != Some(false));
-        ((is_rare_time || is_called) && is_set && self.plan.deleted.is_empty()).then(|| {
-            let doubt = it.doubt("so such rows may be removed likes, or no likes of the post");
-            doubt.remedy("to leave those rows out", [("--deleted", it.typed.clone())])
-        })
+        if !((is_rare_time || is_called) && is_set && self.plan.deleted.is_empty()) {
+            return None;
+        }
+        let strength = if is_called || REMOVAL_TIME_PARTS.occur_in(it.name) {
+            Strength::Strong
+        } else if self.plan.at.is_none() {
+            // The column may also be the time of the like.
+            it.strength_as_time()
+        } else {
+            // Many tables have such a column for something else, such as `emailed_at`.
+            Strength::Weak
+        };
+        let doubt = it.doubt("so such rows may be removed likes, or no likes of the post");
+        let doubt = doubt.remedy("to leave those rows out", [("--deleted", it.typed.clone())]);
+        Some(doubt.with_strength(strength))
     }
 
     /// A column such as `likeable_type`. Ids of different tables collide even if no user has liked both things.
@@ -152,6 +170,7 @@ impl Planner<'_> {
         let is_of_user = has_stem(user) && stem != "user";
         let (flag, ids) = if is_of_user { ("--user", user) } else { ("--post", post) };
         let doubt = it.doubt("so ids of different things would become one");
+        let doubt = doubt.with_strength(it.strength_as_type());
         ((is_of_user || is_of_post) && !it.has_like()).then(|| {
             doubt.remedy("to keep them apart", [(flag, self.names.prefixed(&it.typed, ids))])
         })
@@ -168,6 +187,7 @@ impl Planner<'_> {
     /// A column that looks like dates, while no like would have a time.
     fn time(&self, it: &Suspect<'_>) -> Option<Doubt> {
         let doubt = it.doubt("and without it all likes would be from today");
+        let doubt = doubt.with_strength(it.strength_as_time());
         let when = "if it is the time of the like, and is written in numbers or in English";
         let doubt = doubt.remedy(when, [("--at", it.typed.clone())]);
         (it.values.has_dates(it.name) && self.is_open("--at")).then_some(doubt)
@@ -209,7 +229,9 @@ impl Planner<'_> {
         // A table can have both the name of an emoji and its character.
         let mut kinds = self.plan.kind.iter().flat_map(Template::indexes);
         let is_second = kinds.any(|column| REACTION.has(&self.names.plain[column]));
-        ((are_emoji || are_codes) && !is_second).then(|| it.as_kinds())
+        let strength =
+            if are_emoji || it.has_like() { Strength::Strong } else { it.strength_as_type() };
+        ((are_emoji || are_codes) && !is_second).then(|| it.as_kinds().with_strength(strength))
     }
 }
 
@@ -227,6 +249,24 @@ impl Suspect<'_> {
             return Some(kind(is_for));
         }
         (value == "0" || ENDED.has(value)).then_some("")
+    }
+
+    /// How surely a column that looks like dates holds times. Long numbers and unreadable texts need a name that says so.
+    fn strength_as_time(&self) -> Strength {
+        let are_readable_dates = self.values.holds_times() && self.values.may_hold_times();
+        // A table without a header has numbers as names.
+        let is_called = TIME_PARTS.occur_in(self.name)
+            || TIME_ENDS.strip_from(self.name).is_some()
+            || is_digits(self.name);
+        if are_readable_dates || is_called { Strength::Strong } else { Strength::Medium }
+    }
+
+    /// How surely the name means the type of a thing or of a reaction. `target_class` does, and `member_class` may not.
+    fn strength_as_type(&self) -> Strength {
+        match TABLE_ENDS.strip_from(self.name) {
+            Some(stem) if !stem.is_empty() && !THINGS.has(stem) => Strength::Medium,
+            _ => Strength::Strong,
+        }
     }
 
     fn has_like(&self) -> bool {

@@ -40,10 +40,22 @@ pub(super) const COMMENT: Words = Words("commentid replyid answerid iscomment is
 /// Parts of names of a mark of removal, and of times that are known to be none.
 pub(super) const REMOVAL_PARTS: Words = Words("delet remov unlike cancel undo revok");
 pub(super) const HARMLESS_PARTS: Words = Words("updat modif edit chang read seen view notif sync");
+/// More parts of names that say "deleted". They can occur in a name by chance, so they count only for a column of times
+/// that is mostly empty.
+pub(super) const REMOVAL_TIME_PARTS: Words = Words(
+    "destroy discard erased purge retract trash withdraw \
+     lösch loesch losch entfern storn supprim suppress retir effac annul anul elimin borrad rimoss exclu apagad \
+     verwijder usuni smaz törl radera slett poist silin dihapus удал видал διαγρ حذف נמחק 削除 删除 刪除 삭제",
+);
+/// Parts of names of a time, and the ends of other names of a time.
+pub(super) const TIME_PARTS: Words = Words("date time stamp epoch modified");
+pub(super) const TIME_ENDS: Words = Words("at on ts ms us utc");
 /// Parts of names of what the user has done.
 pub(super) const ACTION_PARTS: Words = Words("like vote action favor star");
 /// Ends of names of the type of a thing, and what stands before them.
 pub(super) const TYPE_ENDS: Words = Words("typeid typename type kind tablename table model class");
+/// Those of the ends that also have other meanings, as in `member_class`.
+pub(super) const TABLE_ENDS: Words = Words("tablename table model class");
 pub(super) const THINGS: Words =
     Words("content target object subject item entity resource record model parent");
 

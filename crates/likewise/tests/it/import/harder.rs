@@ -5,7 +5,7 @@ use std::path::Path;
 use likewise_harness::node::Node;
 use serde_json::{Value, json};
 
-use crate::cli::{Ended, output, run};
+use crate::cli::{Ended, output, run, run_with_input};
 
 /// Whether an import has this result: likes, or "refuse, naming X".
 fn has_result(result: &Value, case: &Value, ended: &Ended, likes: &[Value]) -> bool {
@@ -70,4 +70,21 @@ fn every_file_is_imported_rightly_or_refused() {
 fn files_are_judged_by_their_values() {
     let only_refused = ["custom-emoji.csv", "rows-in-quotes.csv", "time-serial.csv"];
     assert_eq!(check("by-values", 11), only_refused);
+}
+
+#[test]
+fn a_suspicion_is_a_warning_on_standard_error() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Node::start(folder.path(), &["--in-memory"]);
+    let table = "post_id,user_id,created_at,device,emailed_at\n\
+        7,ann,2024-03-01,web,\n7,bob,2024-03-01,web,2024-03-02\n7,ann,2024-03-02,ios,\n";
+    let import = ["import", "-", "--post", "post_id", "--user", "user_id", "--at", "created_at"];
+    for mode in [&["--dry-run"][..], &[], &["--verify"]] {
+        let ended = run_with_input(&node.url, &[&import, mode].concat(), table);
+        assert_eq!(ended.code, Some(0), "{ended:?}");
+        for text in ["warning: column emailed_at", "--deleted emailed_at", "--ignore device"] {
+            assert!(ended.stderr.contains(text), "{text}: {ended:?}");
+        }
+    }
+    assert_eq!(output(&node.url, &["export", "-"]).lines().count(), 2);
 }
