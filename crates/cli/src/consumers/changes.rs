@@ -8,7 +8,6 @@ use crate::consumers::changes::cursor_file::CursorFile;
 use crate::consumers::changes::output::Output;
 use crate::consumers::feed::{Feed, Page, Position};
 use crate::error::ClientError;
-use crate::error::consumer::ConsumerError;
 use crate::output::note;
 
 mod cursor_file;
@@ -22,7 +21,7 @@ pub(crate) fn run(args: &ChangesArgs) -> Result<(), ClientError> {
     let position = Position::at(saved.or_else(|| args.from_now.then(|| "now".to_owned())));
     let failed = || ClientError::file("write to standard output");
     let mut output = Output::open().map_err(failed())?;
-    let would_lose_lines = file.is_some() && output.is_discarded();
+    let mut warns_of_discarding = file.is_some() && output.is_discarded();
     if file.is_some() && output.is_socket() {
         note(
             "standard output is a socket, so the cursor can pass lines that your program never reads; \
@@ -35,8 +34,12 @@ pub(crate) fn run(args: &ChangesArgs) -> Result<(), ClientError> {
             None => error,
         })?;
         let lines = String::from_iter(page.changes()?.iter().flat_map(|item| [item.get(), "\n"]));
-        if would_lose_lines && !lines.is_empty() {
-            return Err(ConsumerError::DiscardedOutput.into());
+        if warns_of_discarding && !lines.is_empty() {
+            warns_of_discarding = false;
+            note(
+                "warning: standard output is closed or is /dev/null, so the cursor file moves past changes \
+                 that no program reads; to keep the changes, send the output to a file or a program",
+            );
         }
         if !output.deliver(&lines).map_err(failed())? {
             break;

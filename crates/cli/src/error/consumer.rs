@@ -31,11 +31,6 @@ pub enum ConsumerError {
         .0.display()
     )]
     CursorFileInUse(PathBuf),
-    /// The cursor file would advance past lines that nobody can receive.
-    #[error(
-        "standard output is closed or is /dev/null, so the changes would be lost; send it to a file or a program, or skip the changes with --from-now and a new --cursor-file"
-    )]
-    DiscardedOutput,
     /// A command that should end when it has caught up can't catch up.
     #[error(
         "can't catch up, because no node answers for shard {shards}; run `likewise members`, and start again when a node of it is back"

@@ -158,7 +158,7 @@ fn lines_that_no_reader_has_taken_are_printed_again() {
 }
 
 #[test]
-fn the_cursor_does_not_pass_lines_for_a_closed_or_discarded_output() {
+fn a_closed_or_discarded_output_skips_the_changes_with_a_warning() {
     let feed = Feed::start();
     let run = |redirection: &str| {
         let script = format!(r#""$0" changes --from-now --cursor-file "$1" {redirection}"#);
@@ -166,14 +166,15 @@ fn the_cursor_does_not_pass_lines_for_a_closed_or_discarded_output() {
         shell.args(["-c", &script]).arg(binary::path()).arg(&feed.file);
         shell.env("LIKEWISE_URL", &feed.node.url).output().unwrap()
     };
-    assert!(run(">/dev/null").status.success(), "a run without lines loses nothing");
-    feed.like("bob");
-    for redirection in [">&-", ">/dev/null"] {
+    let without_lines = run(">/dev/null");
+    assert!(without_lines.status.success() && without_lines.stderr.is_empty(), "{without_lines:?}");
+    for (user, redirection) in [("bob", ">&-"), ("carl", ">/dev/null")] {
+        feed.like(user);
         let Output { status, stderr, .. } = run(redirection);
-        assert_eq!(status.code(), Some(1));
-        assert!(String::from_utf8(stderr).unwrap().contains("standard output is closed"));
+        assert_eq!(status.code(), Some(0));
+        assert!(String::from_utf8(stderr).unwrap().contains("warning: standard output is closed"));
+        assert_eq!(feed.items(&[]), [""; 0]);
     }
-    assert_eq!(feed.items(&[]), ["count 2", "like bob"]);
 }
 
 #[test]
