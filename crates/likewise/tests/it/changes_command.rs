@@ -141,6 +141,19 @@ fn a_node_that_is_cut_off_is_left_for_another_unless_it_is_the_last() {
 }
 
 #[test]
+fn lines_for_a_pipe_without_a_reader_are_printed_again() {
+    let feed = Feed::start();
+    feed.items(&[]);
+    feed.like("bob");
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+    assert!(feed.command(&[]).stdout(writer).status().unwrap().success());
+    assert_eq!(feed.items(&[]), ["count 2", "like bob"]);
+}
+
+/// Only Linux tells the writer of a pipe whether the reader has taken the lines.
+#[cfg(target_os = "linux")]
+#[test]
 fn lines_that_no_reader_has_taken_are_printed_again() {
     let feed = Feed::start();
     feed.items(&[]);

@@ -11,8 +11,11 @@ use rustix::io::{ioctl_fionread, retry_on_intr};
 /// How often to look whether a pipe is empty. The system has no event for that.
 const PIPE_INTERVAL: Timespec = Timespec { tv_sec: 0, tv_nsec: 2_000_000 };
 
-/// The largest write to a pipe that Linux does at once.
-const PIPE_BUF: usize = 4096;
+/// The largest write to a pipe that the system does at once. POSIX guarantees 512 bytes, and macOS gives no more.
+const PIPE_BUF: usize = if cfg!(target_os = "linux") { 4096 } else { 512 };
+
+/// Whether `FIONREAD` tells the writer of a pipe how many bytes the reader has left. On macOS, the answer is always 0.
+const PIPE_REPORTS_UNREAD_BYTES: bool = cfg!(target_os = "linux");
 
 /// Standard output, without a buffer.
 pub(super) struct Output {
@@ -37,13 +40,13 @@ impl Output {
         self.kind.is_socket()
     }
 
-    /// Writes lines, and waits until a file has them on disk, or the reader of a pipe has taken them. Returns `false` if the
-    /// reader has stopped before that.
+    /// Writes lines, and waits until a file has them on disk. On Linux, it also waits until the reader of a pipe has taken
+    /// the lines. Returns `false` if the reader has stopped before that.
     pub(super) fn deliver(&mut self, lines: &str) -> io::Result<bool> {
         match self.write(lines) {
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(false),
             Err(error) => Err(error),
-            Ok(()) if self.kind.is_fifo() => self.wait_until_read(),
+            Ok(()) if self.kind.is_fifo() && PIPE_REPORTS_UNREAD_BYTES => self.wait_until_read(),
             Ok(()) if self.kind.is_file() => self.file.sync_data().map(|()| true),
             Ok(()) => Ok(true),
         }
