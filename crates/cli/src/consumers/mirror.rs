@@ -34,6 +34,7 @@ mod transaction;
 mod lease;
 mod batch;
 mod user_index;
+mod policies;
 mod tables;
 mod progress;
 

@@ -1,4 +1,4 @@
-//! The mirror beside an application: behind its pooler, and with its locks, policies and triggers.
+//! The mirror beside an application: behind its pooler, and with its locks and triggers.
 
 use std::io::Write;
 use std::process::Stdio;
@@ -45,7 +45,7 @@ impl Application {
 }
 
 /// Adds the table `posts` with 20 rows, and the counter column of the manual.
-fn add_counter_column(site: &Site) {
+pub(crate) fn add_counter_column(site: &Site) {
     let [table, _, _, trigger, ..] = manual::statements();
     site.postgres.query(&format!("{table} {trigger}"));
     site.postgres.query("INSERT INTO posts SELECT generate_series(1, 20), 'title'");
@@ -153,25 +153,6 @@ fn a_dropped_table_gets_a_warning_about_its_triggers() {
     assert!(!site.catch_up(&[]).contains("warning"));
     site.postgres.query("DROP TABLE likewise_counts");
     assert!(site.catch_up(&[]).contains("create its triggers"));
-}
-
-#[test]
-fn a_policy_that_could_hide_posts_from_the_trigger_is_an_error_until_it_is_approved() {
-    let site = Site::start();
-    site.postgres.query("CREATE ROLE mirror LOGIN; GRANT CREATE ON SCHEMA public TO mirror");
-    let run = || run_once(site.command().arg(site.postgres.url("postgres") + "?user=mirror"));
-    assert_eq!(run().0, 0);
-    add_counter_column(&site);
-    site.postgres.query(
-        "GRANT SELECT, UPDATE ON posts TO mirror; ALTER TABLE posts ENABLE ROW LEVEL SECURITY",
-    );
-    site.put("posts/1/likes/ann");
-    let (code, log) = run();
-    assert!(code == 1 && log.contains("BYPASSRLS"), "{log}");
-    site.postgres.query("CREATE POLICY everything ON posts TO mirror USING (true)");
-    site.postgres.query(&log.split('`').nth(1).unwrap().replace("name", "mirror"));
-    assert_eq!(run().0, 0);
-    assert_eq!(site.postgres.query("SELECT sum(like_count) FROM posts"), ["1"]);
 }
 
 #[test]

@@ -8,5 +8,6 @@ mod tables;
 mod connections;
 mod manual;
 mod guest;
+mod policies;
 mod drill;
 mod moving;

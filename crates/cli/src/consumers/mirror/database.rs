@@ -60,7 +60,7 @@ impl Database {
 
     /// Adds the name of the database to a failure.
     pub(super) fn error(&self, Failure { problem, remedy, nature }: Failure) -> ConsumerError {
-        let is_transient = nature != Nature::Lasting;
+        let is_transient = matches!(nature, Nature::Conflict | Nature::Passing);
         ConsumerError::Database { target: self.target.clone(), problem, remedy, is_transient }
     }
 }

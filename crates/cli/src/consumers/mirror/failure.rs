@@ -10,6 +10,10 @@ use tokio_postgres::error::DbError;
 
 const CHECK_SERVER: &str = "check the address, and that the server is running";
 
+pub(super) const POLICY_REMEDY: &str = "give the role a policy with USING (true) that no restrictive policy limits, or \
+    give the role BYPASSRLS; or, if the policies already let the mirror read and change all rows, run \
+    `ALTER ROLE name SET row_security = on` for the mirror's user";
+
 /// A pooler gives all its errors the same SQLSTATE, so only these words show that one lasts.
 const POOLER_REFUSALS: [&str; 9] = [
     "authentication failed",
@@ -37,6 +41,8 @@ pub(super) enum Nature {
     Conflict,
     /// A new connection may succeed.
     Passing,
+    /// Row-level security applies to a table while `row_security` is off. The transaction may succeed with that setting on.
+    RowSecurity,
     /// An operator must act.
     Lasting,
 }
@@ -100,10 +106,12 @@ fn judge_refusal(refusal: &DbError) -> (&'static str, Nature) {
         ("28", _) => lasting("check the user, the password, sslmode and the server's pg_hba.conf"),
         ("3D", _) => lasting("create the database, or correct its name"),
         ("3F", _) if refusal.where_().is_none() => lasting("choose a schema with --schema"),
-        (_, "42501") if refusal.routine() == Some("check_enable_rls") => lasting(
-            "give the mirror's user BYPASSRLS, or, if the policies let it read and change all rows, \
-             run `ALTER ROLE name SET row_security = on` for it",
-        ),
+        (_, "42501") if refusal.routine() == Some("check_enable_rls") => {
+            (POLICY_REMEDY, Nature::RowSecurity)
+        }
+        (_, "42501") if refusal.routine() == Some("ExecWithCheckOptions") => {
+            lasting("change the policies of that table so that the mirror may write every row")
+        }
         (_, "42501") => lasting("grant that to the user, or choose another --schema"),
         _ => lasting("check the triggers and constraints on the mirror's tables, and start again"),
     }

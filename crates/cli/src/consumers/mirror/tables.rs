@@ -11,7 +11,8 @@ use crate::consumers::mirror::batch::{Batch, Charset, Columns, HEX_PREFIX};
 use crate::consumers::mirror::database::Database;
 use crate::consumers::mirror::failure::{Failure, Nature};
 use crate::consumers::mirror::lease::Lease;
-use crate::consumers::mirror::transaction::{Connection, Transaction, Waits};
+use crate::consumers::mirror::policies;
+use crate::consumers::mirror::transaction::{Connection, Policies, Transaction, Waits};
 use crate::consumers::mirror::user_index::UserIndex;
 use crate::error::consumer::ConsumerError;
 use crate::output::note;
@@ -86,6 +87,7 @@ impl Tables {
                 Ok(Claim::Refused(error)) => return Err(error),
                 Ok(Claim::Taken) => "mirror",
                 Err(failure) if failure.nature == Nature::Conflict => "transaction",
+                Err(failure) if tables.connection.begin_checking_policies(&failure) => continue,
                 Err(failure) => return Err(database.error(failure)),
             };
             if std::mem::take(&mut is_first) {
@@ -100,13 +102,9 @@ impl Tables {
 
     /// Applies a page and saves its cursor.
     pub(super) async fn commit(&mut self, batch: &Batch, page: &Page) -> Result<(), Failure> {
-        // Only a transaction that never waits may take as long as it needs. But that one may never find all the rows of a
-        // busy table free.
-        match self.try_commit(batch, page, Waits::Never).await {
-            Err(failure) if failure.nature == Nature::Conflict => {
-                let second = self.try_commit(batch, page, Waits::Briefly).await;
-                // The first conflict names the lock as the cause, and the second one only a timeout.
-                second.map_err(|it| if it.nature == Nature::Conflict { failure } else { it })
+        match self.commit_or_give_way(batch, page).await {
+            Err(failure) if self.connection.begin_checking_policies(&failure) => {
+                self.commit_or_give_way(batch, page).await
             }
             committed => committed,
         }
@@ -214,12 +212,26 @@ impl Tables {
         Ok(Claim::Granted)
     }
 
+    async fn commit_or_give_way(&mut self, batch: &Batch, page: &Page) -> Result<(), Failure> {
+        // Only a transaction that never waits may take as long as it needs. But that one may never find all the rows of a
+        // busy table free.
+        match self.try_commit(batch, page, Waits::Never).await {
+            Err(failure) if failure.nature == Nature::Conflict => {
+                let second = self.try_commit(batch, page, Waits::Briefly).await;
+                // The first conflict names the lock as the cause, and the second one only a timeout.
+                second.map_err(|it| if it.nature == Nature::Conflict { failure } else { it })
+            }
+            committed => committed,
+        }
+    }
+
     async fn try_commit(
         &mut self,
         batch: &Batch,
         page: &Page,
         waits: Waits,
     ) -> Result<(), Failure> {
+        let checks_policies = self.connection.policies == Policies::Checked;
         let transaction = self.connection.begin(waits).await?;
         if !self.lease.advance(&transaction, self.cursor.as_deref(), page).await? {
             let problem = "another client has taken over, changed the cursor, or replaced a table";
@@ -235,6 +247,9 @@ impl Tables {
                 let sweep = format!("DELETE FROM {table} WHERE source <> ALL ($1)");
                 transaction.execute(&sweep, &[(keep, Type::TEXT_ARRAY)]).await?;
             }
+        }
+        if checks_policies {
+            policies::check(&transaction, &self.lease).await?;
         }
         transaction.commit().await?;
         self.cursor = Some(page.next.clone());

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Error, IsolationLevel, Row};
 
-use crate::consumers::mirror::failure::Failure;
+use crate::consumers::mirror::failure::{Failure, Nature};
 
 /// The settings of each transaction.
 ///
@@ -55,8 +55,18 @@ pub(super) type Parameters<'a> = [(&'a (dyn ToSql + Sync), Type)];
 /// A connection, with the setting of the server that its transactions depend on.
 pub(super) struct Connection {
     client: Client,
-    /// `off` makes a statement fail if a policy could hide rows from it. An operator can set `on` for the mirror's user.
-    row_security: String,
+    pub(super) policies: Policies,
+}
+
+/// How the transactions of a connection treat the policies of row-level security.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Policies {
+    /// No statement has met row-level security yet. `row_security` is off, so the first such statement fails.
+    Unseen,
+    /// The mirror [checks the policies](super::policies) before it commits a page.
+    Checked,
+    /// The operator has set `row_security = on` for the mirror's user, and so vouches for the policies.
+    Trusted,
 }
 
 /// Whether a transaction waits for locks.
@@ -76,17 +86,29 @@ pub(super) struct Transaction<'a> {
 impl Connection {
     pub(super) async fn of(client: Client) -> Result<Self, Error> {
         let query = "
-            SELECT CASE WHEN source IN ('user', 'database user', 'client') THEN setting ELSE 'off' END
+            SELECT source IN ('user', 'database user', 'client') AND setting = 'on'
             FROM pg_settings WHERE name = 'row_security'";
-        let row = client.query_typed_one(query, &[]).await?;
-        Ok(Self { client, row_security: row.get(0) })
+        let is_trusted: bool = client.query_typed_one(query, &[]).await?.get(0);
+        let policies = if is_trusted { Policies::Trusted } else { Policies::Unseen };
+        Ok(Self { client, policies })
+    }
+
+    /// Begins to check policies if `failure` is the first sign of row-level security. Returns whether the failed
+    /// transaction should be repeated for that reason.
+    pub(super) fn begin_checking_policies(&mut self, failure: &Failure) -> bool {
+        let is_first_sign =
+            failure.nature == Nature::RowSecurity && self.policies == Policies::Unseen;
+        if is_first_sign {
+            self.policies = Policies::Checked;
+        }
+        is_first_sign
     }
 
     pub(super) async fn begin(&mut self, waits: Waits) -> Result<Transaction<'_>, Failure> {
         let builder =
             self.client.build_transaction().isolation_level(IsolationLevel::ReadCommitted);
         let inner = Failure::unless_within(BEGIN_TIMEOUT, builder.start()).await?;
-        let row_security = &self.row_security;
+        let row_security = if self.policies == Policies::Unseen { "off" } else { "on" };
         let settings = format!("{NO_WAITING}; SET LOCAL row_security = {row_security}; {SETTINGS}");
         inner.batch_execute(&settings).await?;
         let mut waits_until = None;
