@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 use tokio::task::JoinHandle;
 
 use crate::args::consumers::MirrorArgs;
+use crate::client::failover::Backoff;
 use crate::consumers::feed::{Feed, Page, Position};
 use crate::consumers::mirror::batch::{Batch, Charset};
 use crate::consumers::mirror::database::Database;
@@ -140,18 +141,16 @@ impl Mirror<'_> {
             let is_last = self.args.once && page.has_caught_up();
             let is_due = committed.is_none_or(|time| time.elapsed() >= IDLE_COMMIT_INTERVAL);
             if batch.items > 0 || is_due || is_last {
-                // The database has answered, so even `--once` has patience with a conflict on its first page.
-                let mut conflicts = Retries::new(!self.args.once);
-                conflicts.succeed();
-                while let Err(mut failure) = tables.commit(&batch, &page).await {
+                // The transactions of the application end sooner or later, so even `--once` waits without a limit.
+                let mut conflicts = Backoff::default();
+                while let Err(failure) = tables.commit(&batch, &page).await {
                     if failure.nature != Nature::Conflict {
                         return Err(self.database.error(failure).into());
                     }
-                    let problem = format!("giving way to another transaction: {}", failure.problem);
-                    let Some(wait) = conflicts.fail(&problem) else {
-                        failure.nature = Nature::Lasting;
-                        return Err(self.database.error(failure).into());
-                    };
+                    let (problem, wait) = (failure.problem, conflicts.next_wait());
+                    note(&format!(
+                        "giving way to another transaction: {problem}; retrying in {wait:?}"
+                    ));
                     tokio::time::sleep(wait).await;
                 }
                 committed = Some(Instant::now());

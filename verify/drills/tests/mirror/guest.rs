@@ -2,6 +2,7 @@
 
 use std::io::Write;
 use std::process::Stdio;
+use std::time::{Duration, Instant};
 
 use likewise_harness::log::Log;
 use likewise_harness::mirror::Mirror;
@@ -99,6 +100,25 @@ fn the_mirror_gives_way_to_a_transaction_that_locks_posts_in_another_order() {
     mirror.wait_for_log("giving way");
     application.commit("UPDATE posts SET title = 'new'");
     site.wait_for_rows("SELECT sum(like_count) FROM posts", &["20"]);
+}
+
+#[test]
+fn a_single_run_outlasts_a_lock_that_is_held_for_more_than_half_a_minute() {
+    let site = Site::start();
+    site.catch_up(&[]);
+    add_counter_column(&site);
+    let application = Application::begin(&site, "LOCK posts");
+    site.put("posts/1/likes/ann");
+    let mut mirror = site.follow(&["--once"]);
+    mirror.wait_for_log("giving way");
+    // After other failures, `--once` gives up within 30 s.
+    let first_conflict = Instant::now();
+    while first_conflict.elapsed() < Duration::from_secs(31) {
+        mirror.wait_for_log("giving way");
+    }
+    application.commit("SELECT");
+    assert!(mirror.process.wait().success());
+    assert_eq!(site.postgres.query("SELECT sum(like_count) FROM posts"), ["1"]);
 }
 
 #[test]
