@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use crate::consumers::mirror::address::{self, Pairs};
 use crate::consumers::mirror::{password_file, service_file};
+use crate::output::note;
 
 /// The supported settings, each with its variable if it has one.
 const SETTINGS: [(&str, Option<&str>); 30] = [
@@ -100,10 +101,7 @@ impl Settings {
         if let Some(address) = address {
             settings.add(address::parse(address.trim()).ok_or(address::INVALID)?)?;
         }
-        settings.complete("service", variable("PGSERVICE"));
-        if let Some(service) = settings.get("service") {
-            settings.add(service_file::load(service, &variable)?)?;
-        }
+        settings.add_service(&variable)?;
         for (name, source) in SETTINGS {
             settings.complete(name, source.and_then(&variable));
         }
@@ -115,7 +113,8 @@ impl Settings {
                 .to_owned());
         }
         for (name, values) in LIMITED {
-            if let Some(value) = settings.get(name).filter(|value| !values.contains(value)) {
+            let is_supported = |value: &str| values.iter().any(|it| it.eq_ignore_ascii_case(value));
+            if let Some(value) = settings.get(name).filter(|value| !is_supported(value)) {
                 return Err(format!(
                     "the mirror does not support {name}={value}; use {}",
                     values[0]
@@ -218,6 +217,28 @@ impl Settings {
         password_file::load(Path::new(self.get("passfile")?), login)
     }
 
+    /// Completes the settings with those of the service that the address or `PGSERVICE` names.
+    fn add_service(&mut self, variable: &impl Fn(&str) -> Option<String>) -> Result<(), String> {
+        if let Some(service) = self.get("service") {
+            return self.add(service_file::load(service, variable)?);
+        }
+        let variable_if_set = |name| variable(name).filter(|value| !value.is_empty());
+        let Some(service) = variable_if_set("PGSERVICE") else { return Ok(()) };
+        let added = service_file::load(&service, variable).and_then(|pairs| self.add(pairs));
+        let is_named =
+            |(setting, name)| self.get(setting).is_some() || variable_if_set(name).is_some();
+        let names_database =
+            [("host", "PGHOST"), ("dbname", "PGDATABASE")].into_iter().any(is_named);
+        match added {
+            // The variable may be meant for other programs, because the mirror's database is named without it.
+            Err(problem) if names_database => {
+                note(&format!("warning: ignoring PGSERVICE={service}: {problem}"));
+                Ok(())
+            }
+            added => added,
+        }
+    }
+
     /// Completes the settings with those of an address or a service.
     fn add(&mut self, pairs: Pairs) -> Result<(), String> {
         let mut added = BTreeMap::new();
@@ -292,6 +313,19 @@ mod tests {
         let variables = [("HOME", home), ("PGSYSCONFDIR", home), ("PGHOST", "h"), ("PGUSER", "u")];
         assert_eq!(read(Some("service=shop port=9"), &variables).unwrap().target(), "db:9/u");
         assert!(read(Some("service=other"), &variables).err().unwrap().contains("[other]"));
+    }
+
+    #[test]
+    fn variables_for_other_programs_do_not_stop_a_mirror_whose_database_is_named() {
+        let empty = tempfile::tempdir().unwrap();
+        let variables = [
+            ("PGSYSCONFDIR", empty.path().to_str().unwrap()),
+            ("PGSERVICE", "missing"),
+            ("PGSSLMINPROTOCOLVERSION", "tlsv1.2"),
+        ];
+        assert_eq!(read(Some("postgres://db/app"), &variables).unwrap().target(), "db:5432/app");
+        assert!(read(None, &[&variables[..], &[("PGHOST", "db")]].concat()).is_ok());
+        assert!(read(None, &variables).err().unwrap().contains("[missing]"));
     }
 
     #[test]

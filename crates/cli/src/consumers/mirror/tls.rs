@@ -47,7 +47,7 @@ pub(super) fn configure(settings: &Settings) -> Result<(Modes, ClientConfig), St
     let roots = roots.map(Roots::load).transpose()?;
     let algorithms = provider.signature_verification_algorithms;
     let versions = match settings.get("ssl_min_protocol_version") {
-        Some("TLSv1.3") => &[&rustls::version::TLS13][..],
+        Some(version) if version.eq_ignore_ascii_case("TLSv1.3") => &[&rustls::version::TLS13][..],
         _ => rustls::DEFAULT_VERSIONS,
     };
     let builder = ClientConfig::builder_with_provider(provider)
