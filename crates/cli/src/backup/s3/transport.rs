@@ -15,10 +15,10 @@ use object_store::client::{
     HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpService,
 };
 use parking_lot::Mutex;
-use ureq::http::{HeaderValue, Method, Request, StatusCode};
+use ureq::http::{HeaderValue, Method, Request, StatusCode, Uri};
 use ureq::{Agent, AsSendBody, Proxy};
 
-use super::variables::Variables;
+use super::variables::{FALLBACK_PROXIES, PROXIES, Variables};
 use crate::client::trust::Trust;
 use crate::error::ClientError;
 use crate::output::note;
@@ -53,12 +53,22 @@ pub(super) struct Transport {
 struct Server {
     transport: Transport,
     has_answered: AtomicBool,
+    /// The failures before the first answer.
     failures: AtomicUsize,
+    /// Whether the next request goes through the proxy of `HTTP_PROXY`, if no other proxy is set.
+    uses_fallback: AtomicBool,
     warned: Mutex<Option<Instant>>,
 }
 
 impl Transport {
     pub(super) fn new(variables: Variables) -> Result<Self, ClientError> {
+        for name in variables.unusable_proxies() {
+            // The value may contain a password.
+            note(&format!(
+                "warning: ignoring {name}, which names no HTTP proxy; to reach S3 through a proxy, use a URL such \
+                 as http://proxy.example.org:3128"
+            ));
+        }
         let bundle = variables.get("AWS_CA_BUNDLE");
         let trust = bundle.map_or(Trust::PublicCas, |file| Trust::File(file.into()));
         let tls = trust.tls_config().map_err(|error| match error {
@@ -110,12 +120,31 @@ impl HttpConnector for Transport {
             transport: self.clone(),
             has_answered: AtomicBool::new(false),
             failures: AtomicUsize::new(0),
+            uses_fallback: AtomicBool::new(false),
             warned: Mutex::new(None),
         }))
     }
 }
 
 impl Server {
+    /// The proxy for a request. Until the server has answered, the attempts alternate between no proxy and the fallback.
+    fn proxy(&self, uri: &Uri, uses_fallback: bool) -> Option<Proxy> {
+        let variables = &self.transport.variables;
+        let usual = variables.proxy(&PROXIES, uri);
+        if usual.is_some() || !uses_fallback {
+            return usual;
+        }
+        let fallback = variables.proxy(&FALLBACK_PROXIES, uri)?;
+        if !self.has_answered.load(Ordering::Relaxed) {
+            let host = uri.host().unwrap_or_default();
+            self.warn(&format!(
+                "{host} can't be reached directly, so the request now goes through HTTP_PROXY; set HTTPS_PROXY to use \
+                 that proxy at once"
+            ));
+        }
+        Some(fallback)
+    }
+
     /// Tells the user why nothing seems to happen.
     fn warn(&self, problem: &str) {
         let mut warned = self.warned.lock();
@@ -131,9 +160,8 @@ impl HttpService for Server {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
         let (mut head, body) = request.into_parts();
         let body = body.collect().await?.to_bytes();
-        // The library gives up at the kind `Unknown`. It retries `Request`, which is safe for all requests of this program.
-        let proxy = self.transport.variables.proxy(&head.uri);
-        let proxy = proxy.map_err(|error| HttpError::new(HttpErrorKind::Unknown, error))?;
+        let uses_fallback = self.uses_fallback.load(Ordering::Relaxed);
+        let proxy = self.proxy(&head.uri, uses_fallback);
         if head.method == Method::PUT {
             // Object Lock requires a checksum. Some stores refuse the newer ones, but all know this one.
             let sum = HeaderValue::try_from(STANDARD.encode(Md5::digest(&body)));
@@ -145,15 +173,20 @@ impl HttpService for Server {
             }
             _ => self.transport.send(Request::from_parts(head, ()), proxy, 0),
         };
+        // The library gives up at the kind `Unknown`. It retries `Request`, which is safe for all requests of this program.
         let response = sent.map_err(|error| {
             if self.has_answered.load(Ordering::Relaxed) {
                 self.warn(&error.to_string());
-            } else if self.failures.fetch_add(1, Ordering::Relaxed) + 1 >= FIRST_FAILURES_MAX {
+                return HttpError::new(HttpErrorKind::Request, error);
+            }
+            self.uses_fallback.store(!uses_fallback, Ordering::Relaxed);
+            if self.failures.fetch_add(1, Ordering::Relaxed) + 1 >= FIRST_FAILURES_MAX {
                 return HttpError::new(HttpErrorKind::Unknown, error);
             }
             HttpError::new(HttpErrorKind::Request, error)
         })?;
         self.has_answered.store(true, Ordering::Relaxed);
+        self.uses_fallback.store(uses_fallback, Ordering::Relaxed);
         let status = response.status();
         if status.is_server_error()
             || matches!(status, StatusCode::TOO_MANY_REQUESTS | StatusCode::REQUEST_TIMEOUT)

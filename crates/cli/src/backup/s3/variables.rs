@@ -10,8 +10,11 @@ use ureq::{Proxy, ProxyProtocol};
 
 use crate::error::ClientError;
 
-/// The variables that may name a proxy. The first one that is set counts.
-const PROXIES: [&str; 4] = ["https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"];
+/// The variables that may name a proxy for HTTPS. The first one that names an HTTP proxy counts.
+pub(super) const PROXIES: [&str; 4] = ["https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"];
+
+/// The variables that curl uses only for plain HTTP. Some machines have no other way to reach S3.
+pub(super) const FALLBACK_PROXIES: [&str; 2] = ["http_proxy", "HTTP_PROXY"];
 
 /// The variables that are not empty, without the white space around them. There is no `Debug`, because some are secret.
 pub(super) struct Variables(BTreeMap<String, String>);
@@ -38,7 +41,7 @@ impl Variables {
         let mut builder = AmazonS3Builder::new();
         for (name, value) in self.0.iter().filter(|(name, _)| name.starts_with("AWS_")) {
             let Ok(key) = name.to_ascii_lowercase().parse() else { continue };
-            if let Some(remedy) = remedy(name, value) {
+            if let Some(remedy) = remedy(name, value, self.has_region_in_host()) {
                 return Err(ClientError::Usage(format!("invalid {name}; {remedy}")));
             }
             builder = builder.with_config(key, value);
@@ -46,33 +49,40 @@ impl Variables {
         Ok(builder)
     }
 
-    /// The proxy for a request.
-    pub(super) fn proxy(&self, uri: &Uri) -> Result<Option<Proxy>, ClientError> {
+    /// The proxy for a request, from the first of the variables `names` that names an HTTP proxy.
+    pub(super) fn proxy(&self, names: &[&str], uri: &Uri) -> Option<Proxy> {
         let exempt = self.get("no_proxy").or_else(|| self.get("NO_PROXY")).unwrap_or_default();
         let host = uri.host().unwrap_or_default();
         // Plain HTTP goes to a server nearby, or to the service for credentials. A proxy must see neither.
         if uri.scheme_str() == Some("http")
             || exempt.split([',', ' ', '\t']).any(|it| covers(it, host))
         {
-            return Ok(None);
+            return None;
         }
-        let Some((name, url)) = PROXIES.iter().find_map(|&name| Some((name, self.get(name)?)))
-        else {
-            return Ok(None);
-        };
-        match Proxy::new(url) {
-            Ok(proxy) if matches!(proxy.protocol(), ProxyProtocol::Http | ProxyProtocol::Https) => {
-                Ok(Some(proxy))
-            }
-            _ => Err(ClientError::Usage(format!(
-                "invalid {name}; use an HTTP proxy, such as http://proxy.example.org:3128, or add {host} to NO_PROXY"
-            ))),
-        }
+        names.iter().find_map(|name| http_proxy(self.get(name)?))
+    }
+
+    /// The names of the variables whose proxy the client can't use, such as a SOCKS proxy.
+    pub(super) fn unusable_proxies(&self) -> impl Iterator<Item = &'static str> {
+        let is_unusable = |name: &&str| self.get(name).is_some_and(|url| http_proxy(url).is_none());
+        PROXIES.into_iter().filter(is_unusable)
+    }
+
+    /// Whether the library puts the region into the name of a host of Amazon.
+    fn has_region_in_host(&self) -> bool {
+        let endpoints = ["AWS_ENDPOINT", "AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3"];
+        let has_endpoint = endpoints.iter().any(|name| self.get(name).is_some());
+        !has_endpoint || self.get("AWS_WEB_IDENTITY_TOKEN_FILE").is_some()
     }
 }
 
+fn http_proxy(url: &str) -> Option<Proxy> {
+    let proxy = Proxy::new(url).ok()?;
+    matches!(proxy.protocol(), ProxyProtocol::Http | ProxyProtocol::Https).then_some(proxy)
+}
+
 /// What to do about a value that the library would panic at, or show with its password.
-fn remedy(name: &str, value: &str) -> Option<&'static str> {
+fn remedy(name: &str, value: &str, has_region_in_host: bool) -> Option<&'static str> {
     let is_http = |url: Uri| matches!(url.scheme_str(), Some("http" | "https"));
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
     if value.contains(char::is_control) {
@@ -81,7 +91,7 @@ fn remedy(name: &str, value: &str) -> Option<&'static str> {
         && (!value.parse().is_ok_and(is_http) || value.contains('@'))
     {
         Some("use a URL without credentials, such as https://s3.example.org:9000")
-    } else if name.ends_with("REGION") && !value.chars().all(is_plain) {
+    } else if name.ends_with("REGION") && has_region_in_host && !value.chars().all(is_plain) {
         Some("use the code of a region, such as eu-west-1")
     } else {
         None
@@ -138,9 +148,15 @@ mod tests {
     }
 
     #[test]
+    fn a_store_with_its_own_endpoint_may_have_any_name_for_its_region() {
+        let pairs = [("AWS_ENDPOINT_URL", "http://127.0.0.1:9000"), ("AWS_REGION", "default:cold")];
+        assert!(variables(&pairs).builder().is_ok());
+    }
+
+    #[test]
     fn the_proxy_is_the_one_that_curl_chooses() {
-        let proxy = |pairs: &[_], url| variables(pairs).proxy(&Uri::from_static(url));
-        let host = |pairs: &[_], url| proxy(pairs, url).unwrap().map(|it| it.host().to_owned());
+        let proxy = |pairs: &[_], url| variables(pairs).proxy(&PROXIES, &Uri::from_static(url));
+        let host = |pairs: &[_], url| proxy(pairs, url).map(|it| it.host().to_owned());
         let (url, upper) = ("https://s3.example.org", ("HTTPS_PROXY", "upper:1"));
         assert_eq!(host(&[upper, ("ALL_PROXY", "all:1")], url).unwrap(), "upper");
         assert_eq!(host(&[upper, ("https_proxy", "lower:1")], url).unwrap(), "lower");
@@ -158,8 +174,8 @@ mod tests {
         ] {
             assert_eq!(host(&[upper, ("NO_PROXY", exempt)], url).is_none(), is_direct, "{exempt}");
         }
-        let error =
-            proxy(&[("ALL_PROXY", "socks5://id:hunter2@localhost")], url).unwrap_err().to_string();
-        assert!(error.contains("ALL_PROXY") && !error.contains("hunter2"), "{error}");
+        let socks = [("ALL_PROXY", "socks5://localhost")];
+        assert_eq!(host(&socks, url), None);
+        assert_eq!(Vec::from_iter(variables(&socks).unusable_proxies()), ["ALL_PROXY"]);
     }
 }

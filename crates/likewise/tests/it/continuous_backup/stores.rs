@@ -156,3 +156,25 @@ fn throttling_and_a_stalled_upload_only_delay_a_command() {
     let node = empty_node();
     bucket.assert_prints(&["backup", "s3://b/one", "--url", &node.url], 0, "repeated: 503");
 }
+
+#[test]
+fn a_socks_proxy_is_ignored_and_http_proxy_is_tried_if_the_store_is_unreachable_without_it() {
+    // Nothing listens on port 1, so the direct connection is refused.
+    let bucket = Bucket { endpoint: "https://127.0.0.1:1".to_owned() };
+    let proxy = TcpListener::bind(ANY_PORT).unwrap();
+    let mut command = bucket.command();
+    command.env("HTTP_PROXY", format!("http://{}", proxy.local_addr().unwrap()));
+    command.env("ALL_PROXY", "socks5://id:hunter2@127.0.0.1:1");
+    let (sender, requests) = std::sync::mpsc::channel();
+    std::thread::spawn(move || {
+        for stream in proxy.incoming().flatten() {
+            let _ = sender.send(BufReader::new(stream).lines().next());
+        }
+    });
+    let output = command.args(["restore", "--check", "s3://b/one"]).output().unwrap();
+    let log = String::from_utf8(output.stderr).unwrap();
+    assert!(log.contains("warning: ignoring ALL_PROXY") && !log.contains("hunter2"), "{log}");
+    assert!(log.contains("set HTTPS_PROXY"), "{log}");
+    let request = requests.try_recv().expect(&log).unwrap().unwrap();
+    assert_eq!(request, "CONNECT 127.0.0.1:1 HTTP/1.1");
+}
