@@ -36,14 +36,14 @@ impl Options {
             }
             let mut number = || {
                 let value = words.next().ok_or_else(|| format!("{word} needs a number"))?;
-                let number = value.parse::<u32>().ok().filter(|&number| number > 0);
+                let number = value.parse::<u64>().ok().filter(|&number| number > 0);
                 number.ok_or_else(|| {
                     format!("invalid value {value:?} for {word}; use a number of at least 1")
                 })
             };
             match word.as_str() {
                 "--rounds" => options.rounds = number()? as usize,
-                "--seed" => options.seed = u64::from(number()?),
+                "--seed" => options.seed = number()?,
                 "--list" => options.lists = true,
                 "--test-threads" => drop(number()?),
                 "--nocapture" | "--no-capture" | "--quiet" | "-q" | "--show-output" => {}
