@@ -63,7 +63,7 @@ printf 'article;reader;day\n9;1;03/04/2024\n' >likes.csv
 expect 1 json .accepted likewise import likes.csv --post article --user reader --at day --dates day-first --json
 expect 2024-04-03T00:00:00Z json 'select(.post == "9") | .at' likewise likes 1 --json
 expect '2 1' json 'if type == "object" then .user else . end' likewise users 8 --newest --json
-expect photo/1 json .post likewise top --since 24h --json
+expect 9 json .post likewise top --since 2024-04-01T00:00:00Z --json
 expect 2 json .removed likewise delete 8 --likes --json
 likewise delete 9
 expect 1 exit_code likewise like 9 ann
