@@ -7,6 +7,7 @@
 
 pub mod wait;
 pub mod binary;
+pub mod command;
 pub mod log;
 pub mod process;
 mod port;

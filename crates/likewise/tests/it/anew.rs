@@ -1,11 +1,10 @@
 //! Imports and restores after a clear or a deletion.
 
 use likewise_harness::client::agent;
+use likewise_harness::command::{output, run, run_with_input};
 use likewise_harness::node::Node;
 use likewise_harness::wait::TIMEOUT;
 use serde_json::Value;
-
-use crate::cli::{output, run, run_with_input};
 
 const TABLE: &str = "post,kind,user,at
 p,like,ann,2021-01-01T00:00:00Z

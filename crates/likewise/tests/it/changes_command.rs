@@ -203,7 +203,7 @@ fn a_socket_as_the_output_gets_a_warning() {
 fn a_killed_command_leaves_whole_lines_in_a_full_pipe() {
     let feed = Feed::start();
     let likes = (0..2_000).map(|user| format!("p,{user}\n"));
-    crate::cli::run_with_input(
+    likewise_harness::command::run_with_input(
         &feed.node.url,
         &["import", "-"],
         &format!("post,user\n{}", String::from_iter(likes)),

@@ -7,47 +7,12 @@ use std::process::Stdio;
 
 use likewise_harness::binary;
 use likewise_harness::cluster::Cluster;
+use likewise_harness::command::{output, run, run_with_input};
 use likewise_harness::log::Log;
 use likewise_harness::node::Node;
 use likewise_harness::process::Process;
 use likewise_harness::wait::TIMEOUT;
 use serde_json::{Value, json};
-
-/// The result of a command.
-#[derive(Debug)]
-pub(crate) struct Ended {
-    pub(crate) code: Option<i32>,
-    pub(crate) stdout: String,
-    pub(crate) stderr: String,
-}
-
-pub(crate) fn run_with_input(url: &str, arguments: &[&str], input: &str) -> Ended {
-    let mut command = binary::command();
-    command.args(arguments).env("LIKEWISE_URL", url).stdin(Stdio::piped());
-    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    let mut stdin = child.stdin.take().unwrap();
-    stdin.write_all(input.as_bytes()).unwrap();
-    drop(stdin);
-    let output = child.wait_with_output().unwrap();
-    Ended {
-        code: output.status.code(),
-        stdout: String::from_utf8(output.stdout).unwrap(),
-        stderr: String::from_utf8(output.stderr).unwrap(),
-    }
-}
-
-pub(crate) fn run(url: &str, arguments: &[&str]) -> Ended {
-    run_with_input(url, arguments, "")
-}
-
-/// Runs a command that must succeed without errors, and returns its output.
-pub(crate) fn output(url: &str, arguments: &[&str]) -> String {
-    let ended = run(url, arguments);
-    // An import prints its plan there.
-    let errors = if arguments.first() == Some(&"import") { "" } else { &ended.stderr };
-    assert_eq!((ended.code, errors), (Some(0), ""), "{arguments:?}: {ended:?}");
-    ended.stdout
-}
 
 fn json_lines(text: &str) -> Vec<Value> {
     text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
@@ -132,49 +97,6 @@ fn commands_support_consistency_levels() {
 }
 
 #[test]
-fn an_import_restores_the_exported_versions() {
-    let (folder, other_folder) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let (node, other) = (node(folder.path()), node(other_folder.path()));
-    let lines: String = (0..25_000)
-        .map(|like| {
-            let (post, user) = (like % 700, like / 7);
-            let kind = if like % 10 == 0 { "heart" } else { "like" };
-            format!(
-                "{{\"post\":\"post/{post}\",\"user\":\"\u{1f600}{user}\",\"kind\":\"{kind}\"}}\n"
-            )
-        })
-        .collect();
-    let ended = run_with_input(&node.url, &["import", "-"], &lines);
-    assert_eq!(ended.code, Some(0), "{ended:?}");
-    assert_eq!(ended.stdout, "imported 25000 lines: 25000 changes, 0 rejected\n");
-    // A like whose version is too high for one step, and an unlike.
-    let steps = ["1000", "2000", "2500"].map(|seen| {
-        format!("{{\"post\":\"often\",\"user\":\"ann\",\"liked\":false,\"seen\":{seen}}}\n")
-    });
-    assert_eq!(run_with_input(&node.url, &["import", "-"], &steps.concat()).code, Some(0));
-    output(&node.url, &["unlike", "post/1", "\u{1f600}0"]);
-
-    let file = folder.path().join("likes.ndjson");
-    let file = file.to_str().unwrap();
-    assert_eq!(output(&node.url, &["export", file]), "");
-    let exported = std::fs::read_to_string(file).unwrap();
-    assert_eq!(exported.lines().count(), 25_003);
-    let imported = json_lines(&output(&other.url, &["import", file, "--json"]));
-    assert_eq!(imported[0]["accepted"], 25_003);
-    let sorted = |text: &str| {
-        let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();
-        lines.sort();
-        lines
-    };
-    let copy = output(&other.url, &["export", "-"]);
-    assert_eq!(sorted(&copy), sorted(&exported));
-    assert!(copy.contains("\"user\":\"ann\",\"liked\":false,\"seen\":2500}"));
-    // A second import changes nothing.
-    let once_more = json_lines(&output(&other.url, &["import", file, "--json"]));
-    assert_eq!((&once_more[0]["changed"], &once_more[0]["rejected"]), (&json!(0), &json!(0)));
-}
-
-#[test]
 fn invalid_lines_are_reported_by_number_and_do_not_affect_the_others() {
     let folder = tempfile::tempdir().unwrap();
     let node = node(folder.path());
@@ -184,24 +106,6 @@ fn invalid_lines_are_reported_by_number_and_do_not_affect_the_others() {
     assert_eq!(ended.code, Some(1));
     assert_eq!(ended.stdout, "imported 2 lines: 1 change, 2 rejected\n");
     assert!(ended.stderr.contains("line 2: ") && ended.stderr.contains("line 4: "), "{ended:?}");
-}
-
-#[test]
-fn an_import_applies_lines_in_order() {
-    let folder = tempfile::tempdir().unwrap();
-    let node = node(folder.path());
-    // The node divides a long body into chunks. Change the same like once in each chunk.
-    let filler = "{\"post\":\"p\",\"user\":\"u\"}\n".repeat(4_095);
-    let change = |number: usize| {
-        format!(
-            "{{\"post\":\"x\",\"user\":\"u\",\"liked\":{}}}\n{filler}",
-            number.is_multiple_of(2)
-        )
-    };
-    let input: String = (0..200).map(change).collect();
-    assert_eq!(run_with_input(&node.url, &["import", "-"], &input).code, Some(0));
-    let last = json_lines(&output(&node.url, &["unlike", "x", "u", "--json"]));
-    assert_eq!((&last[0]["version"], &last[0]["changed"]), (&json!(200), &json!(false)));
 }
 
 #[test]

@@ -3,12 +3,12 @@
 use std::path::Path;
 
 use likewise_harness::client::{get, metric};
+use likewise_harness::command::{run, run_with_input};
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::{Value, json};
 
 use crate::api::client::{Answer, Client};
-use crate::cli::{run, run_with_input};
 use crate::sharded;
 
 /// A node that waits for two copies. The first letter of its name is its zone.

@@ -5,6 +5,7 @@ use std::io::{BufRead, BufReader};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use likewise_harness::client::agent;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::wait::TIMEOUT;
 
@@ -32,11 +33,6 @@ fn path(like: usize) -> String {
     format!("/v1/posts/post-{}/likes/user-{like}", like % POSTS)
 }
 
-fn agent() -> ureq::Agent {
-    let config = ureq::Agent::config_builder();
-    config.timeout_global(Some(TIMEOUT)).http_status_as_error(false).build().into()
-}
-
 /// Sends `requests` from all clients concurrently, until they are done or the node is down. Returns the acknowledged
 /// likes. Calls `progress` with their number after each acknowledgement.
 fn send(url: &str, requests: &[usize], progress: impl Fn(usize) + Sync) -> BTreeSet<usize> {
@@ -45,7 +41,7 @@ fn send(url: &str, requests: &[usize], progress: impl Fn(usize) + Sync) -> BTree
     std::thread::scope(|scope| {
         for _ in 0..CLIENTS {
             scope.spawn(|| {
-                let agent = agent();
+                let agent = agent(TIMEOUT);
                 while let Some(&like) = requests.get(next.fetch_add(1, Ordering::Relaxed)) {
                     let url = format!("{url}{}?seen=0", path(like));
                     // Only a response that was read to its end is an acknowledgement.
@@ -62,7 +58,7 @@ fn send(url: &str, requests: &[usize], progress: impl Fn(usize) + Sync) -> BTree
 }
 
 fn get(url: &str) -> serde_json::Value {
-    let body = agent().get(url).call().unwrap().body_mut().read_to_string().unwrap();
+    let body = agent(TIMEOUT).get(url).call().unwrap().body_mut().read_to_string().unwrap();
     serde_json::from_str(&body).unwrap_or_else(|error| panic!("{error}: {body}"))
 }
 
@@ -131,7 +127,7 @@ fn a_clean_shutdown_exits_with_0_and_keeps_acknowledged_likes() {
     for durability in ["always", "interval", "never"] {
         let mut node = Node::start(folder.path(), &["--durability", durability]);
         let like = format!("{}/v1/posts/p/likes/{durability}", node.url);
-        assert_eq!(agent().put(&like).send_empty().unwrap().status(), 200);
+        assert_eq!(agent(TIMEOUT).put(&like).send_empty().unwrap().status(), 200);
         assert!(node.stop().success());
     }
     let node = Node::start(folder.path(), &[]);
@@ -140,7 +136,8 @@ fn a_clean_shutdown_exits_with_0_and_keeps_acknowledged_likes() {
 
 /// The name of the log of changes, which the ids of events begin with.
 fn log_of_changes(url: &str) -> String {
-    let stream = agent().get(format!("{url}/v1/events")).call().unwrap().into_body().into_reader();
+    let stream =
+        agent(TIMEOUT).get(format!("{url}/v1/events")).call().unwrap().into_body().into_reader();
     let mut lines = BufReader::new(stream).lines().map(Result::unwrap);
     let id = lines.find_map(|line| Some(line.strip_prefix("id:")?.trim().to_owned())).unwrap();
     id.split('-').next().unwrap().to_owned()
@@ -155,7 +152,7 @@ fn a_snapshot_at_the_end_keeps_all_likes_and_no_cursors() {
         logs.insert(log_of_changes(&node.url));
         let like = |user| format!("{{\"post\":\"p\",\"user\":\"{start}-{user:0>40}\"}}\n");
         let likes: String = (0..25_000).map(like).collect();
-        let written = agent().post(format!("{}/v1/likes", node.url)).send(&likes).unwrap();
+        let written = agent(TIMEOUT).post(format!("{}/v1/likes", node.url)).send(&likes).unwrap();
         assert_eq!(written.status(), 200);
         assert_eq!(get(&format!("{}/v1/posts/p", node.url))["likes"], 25_000 * (start + 1));
         assert!(node.stop().success());
@@ -183,7 +180,7 @@ fn a_corrupt_journal_is_reported_and_left_unchanged() {
     let mut node = Node::start(folder.path(), &[]);
     for user in 0..3 {
         let like = format!("{}/v1/posts/p/likes/user-{user}", node.url);
-        assert_eq!(agent().put(&like).send_empty().unwrap().status(), 200);
+        assert_eq!(agent(TIMEOUT).put(&like).send_empty().unwrap().status(), 200);
     }
     node.kill();
     let journal = std::fs::read_dir(folder.path()).unwrap().map(|entry| entry.unwrap().path());

@@ -5,11 +5,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use likewise_harness::binary;
+use likewise_harness::command::{output, run};
 use likewise_harness::node::Node;
 use serde_json::{Value, json};
 
 use crate::api::client::Client;
-use crate::cli::{output, run};
 use crate::sharded::address;
 
 fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {

@@ -4,10 +4,9 @@ use std::path::Path;
 use std::process::Stdio;
 
 use likewise_harness::binary;
+use likewise_harness::command::{output, run, run_with_input};
 use likewise_harness::node::Node;
 use serde_json::{Value, json};
-
-use crate::cli::{output, run, run_with_input};
 
 mod harder;
 mod verify;

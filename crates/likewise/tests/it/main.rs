@@ -21,8 +21,6 @@ mod changes_command;
 #[cfg(target_os = "linux")]
 mod top;
 mod backup;
-mod backup_commands;
-mod continuous_backup;
 mod original;
 mod crash;
 mod data_commands;

@@ -1,4 +1,5 @@
-//! Tests of clusters of real processes, with faults of nodes and of the network.
+//! Tests of clusters of real processes, with faults of nodes and of the network, and tests with so much data that
+//! they need the optimized binary.
 
 #![expect(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 
@@ -19,6 +20,9 @@ mod choices;
 mod network;
 mod voters;
 mod backups;
+mod backup_commands;
+mod continuous_backup;
+mod large_imports;
 mod rejected_peers;
 #[cfg(target_os = "linux")]
 mod histories;

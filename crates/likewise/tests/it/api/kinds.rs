@@ -1,10 +1,10 @@
 //! Names of kinds, exclusive kinds, and reads of several kinds and of scopes.
 
+use likewise_harness::command::output;
 use serde_json::{Value, json};
 
 use super::client::{Client, Served};
 use super::quorum::sole_voter;
-use crate::cli::output;
 
 /// Post, user, kind, and the day of March 2024.
 const LIKES: [(&str, &str, &str, u8); 7] = [

@@ -2,10 +2,9 @@
 
 use std::path::Path;
 
+use likewise_harness::command::{Ended, output, run, run_with_input};
 use likewise_harness::node::Node;
 use serde_json::{Value, json};
-
-use crate::cli::{Ended, output, run, run_with_input};
 
 /// Whether an import has this result: likes, or "refuse, naming X".
 fn has_result(result: &Value, case: &Value, ended: &Ended, likes: &[Value]) -> bool {

@@ -1,8 +1,7 @@
 //! `likewise import --verify` and `--again`.
 
+use likewise_harness::command::{output, run_with_input};
 use likewise_harness::node::Node;
-
-use crate::cli::{output, run_with_input};
 
 #[test]
 fn a_comparison_finds_switched_votes_and_leaves_other_kinds_and_prefixes_alone() {

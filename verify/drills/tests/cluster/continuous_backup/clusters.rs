@@ -1,10 +1,10 @@
 //! Targets that more than one cluster writes to.
 
 use likewise_harness::binary;
+use likewise_harness::command::{output, run};
 use likewise_harness::follower::Follower;
 
 use super::{Site, empty_node, users};
-use crate::cli::{output, run};
 
 #[test]
 fn a_staging_copy_gets_series_of_its_own_and_a_restore_asks_which_cluster() {

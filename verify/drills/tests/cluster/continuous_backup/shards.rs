@@ -4,12 +4,12 @@ use std::path::Path;
 
 use likewise_harness::binary;
 use likewise_harness::cluster::wait_until_formed;
+use likewise_harness::command::{run, run_with_input};
 use likewise_harness::follower::Follower;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::record::wait_until_equal;
 
 use super::{Site, export, users};
-use crate::cli::{run, run_with_input};
 
 /// Enough posts for both shards.
 const POSTS: usize = 12;

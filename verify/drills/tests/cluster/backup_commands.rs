@@ -9,12 +9,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use likewise_backup::reader::{Content, Reader};
 use likewise_harness::binary;
+use likewise_harness::client::{agent, get};
 use likewise_harness::node::Node;
 use likewise_harness::wait::TIMEOUT;
 use likewise_state::state::{Keys, State};
 use serde_json::{Value, json};
-
-use crate::api::client::Client;
 
 fn run(url: &str, arguments: &[&str]) -> Output {
     let mut command = binary::command();
@@ -52,12 +51,7 @@ fn import(node: &Node, folder: &Path, lines: impl Iterator<Item = String>) -> St
 }
 
 fn digest(node: &Node) -> String {
-    let mut client = client(&node.url);
-    client.get("/v1/cluster").json()["digest"].as_str().unwrap().to_owned()
-}
-
-fn client(url: &str) -> Client {
-    Client::connect(url.trim_start_matches("http://").parse().unwrap())
+    node.view().unwrap().digest
 }
 
 fn exported(node: &Node) -> Vec<String> {
@@ -282,7 +276,7 @@ fn an_interrupted_restore_can_be_repeated() {
         "{report}"
     );
     assert!(!report.contains("the first 0 of"), "{report}");
-    let likes = |node: &Node| client(&node.url).get("/v1/posts/p").json()["likes"].as_u64();
+    let likes = |node: &Node| get(&format!("{}/v1/posts/p", node.url)).unwrap()["likes"].as_u64();
     let restored = likes(&empty).unwrap();
     assert!(restored > 0 && restored < 99_999, "{restored} likes");
     let report = json_of(&output(&empty.url, &["restore", name, "--json"]));
@@ -311,12 +305,14 @@ fn a_backup_contains_everything_acknowledged_before_it() {
     let acknowledged = Mutex::new(Vec::new());
     let is_stopped = AtomicBool::new(false);
     let write = |writer: usize| {
-        let mut client = client(&node.url);
+        let client = agent(TIMEOUT);
         for n in 0.. {
             let (post, user) = (format!("w{}", n / 2 % 97), format!("{writer}-{}", n / 2));
-            let path = format!("/v1/posts/{post}/likes/{user}");
-            let written = if n % 2 == 0 { client.put(&path) } else { client.delete(&path) };
-            let version = written.json()["version"].as_u64().unwrap();
+            let url = format!("{}/v1/posts/{post}/likes/{user}", node.url);
+            let written =
+                if n % 2 == 0 { client.put(&url).send_empty() } else { client.delete(&url).call() };
+            let written = json_of(&written.unwrap().body_mut().read_to_string().unwrap());
+            let version = written["version"].as_u64().unwrap();
             acknowledged.lock().unwrap().push((post, user, version as u32));
             if is_stopped.load(Ordering::Relaxed) {
                 return;

@@ -4,12 +4,12 @@ use std::path::Path;
 
 use likewise_harness::binary::{self, keygen};
 use likewise_harness::cluster::Cluster;
+use likewise_harness::command::{output, run};
 use likewise_harness::follower::Follower;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use super::{Site, export, files, users};
-use crate::cli::{output, run};
 
 #[test]
 fn restarts_of_follower_and_node_continue_the_series() {

@@ -1,14 +1,13 @@
-//! `likewise backup --follow` into a folder, and restores from there. verify/drills has the tests with S3.
+//! `likewise backup --follow` into a folder, and restores from there. The target `s3` has the tests with S3.
 
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use likewise_harness::binary;
+use likewise_harness::command::{output, run, run_with_input};
 use likewise_harness::follower::{Follower, TICKS};
 use likewise_harness::node::Node;
 use tempfile::TempDir;
-
-use crate::cli::{output, run, run_with_input};
 
 mod follower;
 mod damage;

@@ -2,8 +2,9 @@
 
 use std::path::PathBuf;
 
+use likewise_harness::command::{output, run};
+
 use super::{Site, empty_node, export, files, users};
-use crate::cli::{output, run};
 
 /// A target with likes of three users, and the piece that follows the restore point with the first.
 fn site() -> (Site, PathBuf) {

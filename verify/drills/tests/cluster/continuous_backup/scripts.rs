@@ -1,7 +1,8 @@
 //! What a start script and its author learn from a restore.
 
+use likewise_harness::command::{output, run};
+
 use super::{Site, empty_node, files, users};
-use crate::cli::{output, run};
 
 #[test]
 fn if_exists_accepts_a_missing_backup_but_not_a_damaged_one() {
