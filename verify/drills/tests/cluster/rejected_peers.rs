@@ -1,8 +1,7 @@
-//! Nodes that must not join the cluster, invalid data and idle connections on the cluster port, and a copied data
-//! folder.
+//! Nodes of another cluster, keys that rotate, idle connections on the cluster port, and a copied data folder. The drills
+//! `malformed` and `wrong-key` have invalid data and nodes with other keys.
 
-use std::io::Write;
-use std::net::{SocketAddr, TcpStream, UdpSocket};
+use std::net::SocketAddr;
 use std::path::Path;
 
 use likewise_harness::binary::keygen;
@@ -10,13 +9,9 @@ use likewise_harness::bulk::write_all;
 use likewise_harness::client::metric;
 use likewise_harness::cluster::{Cluster, wait_until_formed};
 use likewise_harness::node::{Node, Setup};
-use likewise_harness::random::Random;
 use likewise_harness::record::Record;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use tokio::net::TcpSocket;
-
-/// The number of random datagrams, and of random streams, that are sent to a cluster port.
-const INVALID: usize = 500;
 
 /// The number of idle connections from one machine.
 const IDLE_CONNECTIONS: usize = 100;
@@ -27,15 +22,15 @@ struct KeyFile {
     digests: String,
 }
 
-/// Creates a key file with `likewise keygen`, and returns its path and content.
-fn key_file(folder: &Path, name: &str) -> (String, KeyFile) {
+/// Creates a key file with `likewise keygen`, and returns its content.
+fn key_file(folder: &Path, name: &str) -> KeyFile {
     let file = keygen(folder, name);
     let text = std::fs::read_to_string(&file).unwrap();
     let lines = text.lines().filter(|line| !line.starts_with('#') && !line.trim().is_empty());
     let lines: Vec<String> = lines.map(str::to_owned).collect();
     let line = |word| lines.iter().find(|line| line.starts_with(word)).unwrap().clone();
     assert_eq!(lines.len(), 2, "{text}");
-    (file, KeyFile { key: line("key "), digests: line("digests ") })
+    KeyFile { key: line("key "), digests: line("digests ") }
 }
 
 /// Waits until one of `nodes` logs a line with all of `words`.
@@ -68,33 +63,10 @@ fn a_node_of_another_cluster_is_rejected_and_the_log_says_why() {
 }
 
 #[test]
-fn a_node_with_another_key_is_rejected_and_the_log_says_why() {
-    let folder = tempfile::tempdir().unwrap();
-    let (ours, _) = key_file(folder.path(), "ours");
-    let (theirs, _) = key_file(folder.path(), "theirs");
-    let a = Setup::new("a", folder.path()).with(&["--cluster-key-file", &ours]).start();
-    let other = Setup::new("x", folder.path()).join(&a.address);
-    let x = other.with(&["--cluster-key-file", &theirs]).start();
-    let line = wait_for_log(&[&a, &x], &["the same --cluster-key-file"]);
-    assert!(!line.contains("--cluster-name"), "{line}");
-    assert_separate(&a, &x);
-}
-
-#[test]
-fn a_node_without_a_key_is_rejected_by_a_node_with_a_key() {
-    let folder = tempfile::tempdir().unwrap();
-    let (ours, _) = key_file(folder.path(), "ours");
-    let a = Setup::new("a", folder.path()).with(&["--cluster-key-file", &ours]).start();
-    let x = Setup::new("x", folder.path()).join(&a.address).start();
-    wait_for_log(&[&a, &x], &["the same --cluster-key-file"]);
-    assert_separate(&a, &x);
-}
-
-#[test]
 fn nodes_can_communicate_during_a_key_rotation() {
     let folder = tempfile::tempdir().unwrap();
-    let (_, old) = key_file(folder.path(), "old");
-    let (_, new) = key_file(folder.path(), "new");
+    let old = key_file(folder.path(), "old");
+    let new = key_file(folder.path(), "new");
     // The digest key stays the same, because nodes must be able to compare their digests during the rotation.
     let write = |name: &str, keys: [&String; 2]| {
         let file = folder.path().join(name);
@@ -124,45 +96,6 @@ fn a_cluster_port_on_other_interfaces_than_loopback_requires_a_key() {
     for word in ["cluster-key-file", "likewise keygen", "insecure"] {
         assert!(message.contains(word), "{message}");
     }
-}
-
-#[test]
-fn random_bytes_on_the_cluster_port_do_not_disturb_the_cluster() {
-    let cluster = Cluster::start(2);
-    let [a, b] = &cluster.nodes[..] else { unreachable!("two were started") };
-    let refused_before = metric(&a.url, "likewise_gossip_refused_total").unwrap_or(0.0);
-    let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
-    let mut random = Random::new(1);
-    let mut open = Vec::new();
-    for number in 0..INVALID {
-        let length = random.below(1_500);
-        let bytes: Vec<u8> = (0..length).map(|_| random.next().to_le_bytes()[0]).collect();
-        socket.send_to(&bytes, &a.address).unwrap();
-        let mut stream = TcpStream::connect(&a.address).unwrap();
-        // The node may have closed the connection already.
-        let _ = stream.write_all(&bytes);
-        // Some connections stay open and send nothing more.
-        if number % 10 == 0 {
-            open.push(stream);
-        }
-    }
-    wait_until("refused packets are counted", TIMEOUT, || {
-        let refused = metric(&a.url, "likewise_gossip_refused_total")? - refused_before;
-        // Some datagrams are lost if the node does not read them fast enough.
-        check(refused >= INVALID as f64 / 10.0, || format!("{refused} refused"))
-    });
-    let links = metric(&a.url, "likewise_link_refused_total").unwrap();
-    assert!(links > 0.0, "rejected streams are not counted");
-
-    let mut record = Record::default();
-    write_all(a, 0, 100, &mut record);
-    write_all(b, 100, 100, &mut record);
-    cluster.wait_until_formed();
-    record.assert_exactly(&[a, b]);
-    let late = Setup::new("c", cluster.folder()).join(&a.address).start();
-    wait_until_formed(&[a, b, &late]);
-    record.assert_exactly(&[a, b, &late]);
-    drop(open);
 }
 
 #[test]

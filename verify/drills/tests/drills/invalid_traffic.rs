@@ -1,6 +1,7 @@
 //! Invalid traffic to the cluster port: random bytes at a high rate, and nodes with the wrong key.
 
-use std::net::SocketAddr;
+use std::io::Write;
+use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
 use likewise_harness::binary::keygen;
@@ -35,6 +36,9 @@ pub(crate) const WRONG_KEY: Drill = Drill {
 /// The number of datagrams and streams per round.
 const PACKETS: usize = 20_000;
 const STREAMS: usize = 200;
+
+/// The number of streams that stay open without another byte.
+const SILENT_STREAMS: usize = 50;
 
 /// The number of datagrams between two pauses, and the length of a pause.
 const BURST: usize = 100;
@@ -139,6 +143,17 @@ fn malformed(tally: &mut Tally) -> Result<(), String> {
         tally.audit_all(&[a, b], &record);
         tally.rounds += 1;
     }
+    // A new node can still join, also while connections are open that sent invalid bytes and then fell silent.
+    let silent = Vec::from_iter((0..SILENT_STREAMS).map(|number| {
+        let mut stream = TcpStream::connect(&a.address).unwrap();
+        // The node may have closed the connection already.
+        let _ = stream.write_all(&random_bytes(&mut tally.random, number));
+        stream
+    }));
+    let late = cluster.join("c");
+    wait_until_formed(&[a, b, &late]);
+    tally.audit_all(&[a, b, &late], &record);
+    drop(silent);
     let rate = (PACKETS * tally.rounds) as f64 / flood.as_secs_f64();
     tally.note(format!("{:.0} 000 packets a second", rate / 1e3));
     tally.note("no member was suspected long enough to change its incarnation".to_owned());
@@ -178,12 +193,13 @@ fn wrong_key(tally: &mut Tally) -> Result<(), String> {
         load.wait_for_writes(WRITES);
         for outsider in [&other, &open] {
             let view = outsider.view().unwrap();
-            assert_eq!(view.alive().len(), 1, "{} has joined: {view:?}", outsider.setup.name);
+            assert_eq!(view.members.len(), 1, "{} has joined: {view:?}", outsider.setup.name);
         }
         for node in [a, b] {
             assert_eq!(cluster.members(node).unwrap(), members, "at {}", node.setup.name);
             let hint = node.find_log(|line| line.contains("same --cluster-key-file"));
-            assert!(hint.is_some(), "the log of {} does not suggest a remedy", node.setup.name);
+            let hint = hint.unwrap_or_else(|| panic!("{} logs no remedy", node.setup.name));
+            assert!(!hint.contains("--cluster-name"), "{hint}");
         }
         record.merge(&tally.stop(load));
         tally.audit_all(&[a, b], &record);

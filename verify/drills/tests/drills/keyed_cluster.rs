@@ -48,6 +48,13 @@ impl KeyedCluster {
         Self { a, b, relay, b_address, folder }
     }
 
+    /// Starts another node with the key.
+    pub(crate) fn join(&self, name: &str) -> Node {
+        let mut setup = Setup::new(name, self.folder.path()).join(&self.a.address);
+        setup.more.clone_from(&self.a.setup.more);
+        setup.start()
+    }
+
     /// Kills the node behind the relay, and restarts it on the same ports.
     pub(crate) fn restart_b(&mut self) {
         self.b.kill();

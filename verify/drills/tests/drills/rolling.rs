@@ -72,6 +72,8 @@ fn rolling(tally: &mut Tally) -> Result<(), String> {
         tally.worst("slowest response", outcomes.slowest);
         eprintln!("retried because of {:?}", outcomes.retried);
         outcomes.assert_undisturbed();
+        assert!(!outcomes.retried.is_empty(), "no request was sent to a node that was down");
+        assert!(outcomes.linearizable > 0, "no request was linearizable");
         all.merge(record);
         tally.audit_all(&cluster.running().collect::<Vec<&Node>>(), &all);
     }
