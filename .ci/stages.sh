@@ -5,10 +5,14 @@
 # are selected by their target. `cargo test` and `cargo test --workspace` share features: see verify/harness/Cargo.toml.
 
 # In the order in which they run: first those that need the least compiling.
-change=(hooks dependencies lint test smoke examples clients wheels clusters mirror imports drills s3 pages verify counts simulator searches)
-release=(manifests proxies generated-clients redis-clients http2-clients benchmarks update package image kubernetes sweep)
+change=(hooks dependencies lint test verify smoke examples clients clusters drills counts simulator)
+# The stages in the first line rarely break. The others need the binary of a release, or check outside tools.
+release=(
+    wheels mirror imports s3 pages macos searches
+    manifests proxies generated-clients redis-clients http2-clients benchmarks update package image kubernetes sweep
+)
 # These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
-computing=(counts simulator searches sweep)
+computing=(counts simulator macos searches sweep)
 
 # Compiles for a stage while earlier ones run.
 build_ahead() {
@@ -66,6 +70,8 @@ stage_lint() {
 
 stage_test() {
     install_for_nodes
+    # The limit with which macOS starts a process.
+    ulimit -Sn 256
     env -u LIKEWISE_BINARY cargo test --no-fail-fast
 }
 
@@ -128,10 +134,13 @@ stage_pages() {
 stage_verify() {
     local status=0 programs program
     from_debian jq
+    # This also compiles the tests of the later stages, so that those stages don't wait for each other's builds. The excluded
+    # packages have no unit tests. Only `pages` and `searches` need them, and they would compile state and replica again.
+    programs=$(cargo test --workspace --exclude likewise-browser --exclude likewise-model --exclude '*-schedules' \
+        --no-run --message-format json-render-diagnostics | jq -r --arg folder "$(pwd -P)/verify/" \
+        'select(.profile.test and .target.kind != ["test"] and (.manifest_path | startswith($folder))).executable')
     test_workspace --test verify || status=1
     # The unit tests in verify/. `--lib` would also repeat those of the shipped crates.
-    programs=$(cargo test --workspace --no-run --message-format json-render-diagnostics | jq -r --arg folder "$(pwd -P)/verify/" \
-        'select(.profile.test and .target.kind != ["test"] and (.manifest_path | startswith($folder))).executable')
     while read -r program; do "$program" --quiet || status=1; done <<<"$programs"
     return "$status"
 }
@@ -161,10 +170,11 @@ stage_sweep() {
     # The tests' simulator is optimized too.
     test_workspace --test simulator --no-run
     target/debug/likewise-sim --runs 4000
-    target/debug/likewise-sim --runs 1000 --moving
-    target/debug/likewise-sim --runs 1000 --copies
+    target/debug/likewise-sim --runs 1000 --scenario moving
+    target/debug/likewise-sim --runs 1000 --scenario copies
 }
 
+stage_macos() { .ci/macos; }
 stage_manifests() { .ci/manifests; }
 stage_proxies() { use_release_binary; .ci/proxies; }
 stage_generated_clients() { use_release_binary; .ci/generated-clients; }

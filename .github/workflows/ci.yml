@@ -30,16 +30,32 @@ jobs:
       matrix:
         # The stages of a job share most of what they compile.
         include:
-          - stages: hooks dependencies lint manifests
+          - stages: hooks dependencies lint manifests macos
           - stages: test verify simulator searches sweep
           - stages: smoke examples clients wheels clusters mirror imports drills s3 pages counts
           - stages: proxies generated-clients redis-clients http2-clients benchmarks package image
           - stages: update
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           # The stage `update` builds an earlier commit.
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/prepare
       - run: .ci/run ${{ matrix.stages }}
+
+  # The README's test command. Without `CI`, a test that needs root or a program of Linux is skipped.
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 60
+    steps: &readme-tests
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install 1.95.0 --profile minimal
+      - run: env -u CI cargo +1.95.0 test --locked --no-fail-fast
+
+  arm64:
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 60
+    steps: *readme-tests
