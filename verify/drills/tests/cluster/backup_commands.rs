@@ -51,7 +51,8 @@ fn import(node: &Node, folder: &Path, lines: impl Iterator<Item = String>) -> St
 }
 
 fn digest(node: &Node) -> String {
-    node.view().unwrap().digest
+    let cluster = get(&format!("{}/v1/cluster", node.url)).unwrap();
+    cluster["digest"].as_str().unwrap().to_owned()
 }
 
 fn exported(node: &Node) -> Vec<String> {
