@@ -5,10 +5,10 @@
 # are selected by their target. `cargo test` and `cargo test --workspace` share features: see verify/harness/Cargo.toml.
 
 # In the order in which they run: first those that need the least compiling.
-change=(hooks dependencies lint test verify smoke examples clients clusters drills counts simulator)
+change=(hooks dependencies lint test verify smoke examples clients clusters drills simulator)
 # The stages in the first line rarely break. The others need the binary of a release, or check outside tools.
 release=(
-    wheels mirror imports s3 pages macos searches
+    long-clusters long-drills wheels mirror imports s3 pages counts macos searches
     manifests proxies generated-clients redis-clients http2-clients benchmarks update package image kubernetes sweep
 )
 # These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
@@ -17,7 +17,7 @@ computing=(counts simulator macos searches sweep)
 # Compiles for a stage while earlier ones run.
 build_ahead() {
     case $1 in
-        smoke | examples | clients | wheels | clusters | mirror | imports | drills | s3) use_optimized_binary ;;
+        smoke | examples | clients | wheels | *clusters | mirror | imports | *drills | s3) use_optimized_binary ;;
         pages) use_optimized_binary && .ci/lab ;;
         update) .ci/previous-release && .ci/previous-release 0.2.0 ;;
         kubernetes) .ci/previous-release ;;
@@ -64,7 +64,9 @@ stage_lint() {
     cargo fmt --all --check || status=1
     .ci/scripts || status=1
     .ci/pages || status=1
-    cargo clippy --workspace --all-targets --features likewise-drills/update --keep-going -- -D warnings || status=1
+    # The excluded packages repeat the sources of shipped crates. They are linted as dependencies, but without their tests.
+    cargo clippy --workspace --exclude 'likewise-*-mistakes' --exclude 'likewise-*-schedules' \
+        --all-targets --features likewise-drills/update --keep-going -- -D warnings || status=1
     return "$status"
 }
 
@@ -83,10 +85,19 @@ stage_clients() { use_optimized_binary; .ci/clients; }
 
 stage_wheels() { use_optimized_binary; .ci/wheels; }
 
+# The tests of clusters that keep nodes under load for a long time, or that fill the memory of nodes.
+long_tests=(histories:: partition:: choices:: memory::)
+
 stage_clusters() {
     install_for_nodes
     use_optimized_binary
-    test_workspace --test processes
+    test_workspace --test processes -- "${long_tests[@]/#/--skip=}"
+}
+
+stage_long_clusters() {
+    install_for_nodes
+    use_optimized_binary
+    test_workspace --test processes -- "${long_tests[@]}"
 }
 
 stage_mirror() {
@@ -103,6 +114,12 @@ stage_imports() {
 }
 
 stage_drills() {
+    install_for_nodes
+    use_optimized_binary
+    test_workspace --test drills -- --rounds 1 kill- disk closed-shard damage malformed wrong-key
+}
+
+stage_long_drills() {
     install_for_nodes
     use_optimized_binary
     test_workspace --test drills

@@ -32,7 +32,8 @@ jobs:
         include:
           - stages: hooks dependencies lint manifests macos
           - stages: test verify simulator searches sweep
-          - stages: smoke examples clients wheels clusters mirror imports drills s3 pages counts
+          - stages: smoke examples clients wheels clusters drills counts
+          - stages: long-clusters long-drills mirror imports s3 pages
           - stages: proxies generated-clients redis-clients http2-clients benchmarks package image
           - stages: update
     steps:
