@@ -179,3 +179,30 @@ fn a_deferred_trigger_with_security_definer_is_judged_as_its_owner() {
     assert_succeeds(&site, "a policy for the owner of the function");
     assert_eq!(site.postgres.query("SELECT sum(like_count) FROM posts"), ["1"]);
 }
+
+#[test]
+fn a_view_or_a_second_function_of_another_owner_is_judged_as_that_owner() {
+    let view = "CREATE VIEW detour AS TABLE posts; ALTER VIEW detour OWNER TO others;
+                GRANT SELECT, UPDATE ON detour TO mirror";
+    let function = "CREATE FUNCTION detour(bigint) RETURNS void SECURITY DEFINER LANGUAGE sql
+                        AS 'UPDATE posts SET like_count = $1 WHERE id = 1';
+                    ALTER FUNCTION detour OWNER TO others";
+    for (detour, statement) in [
+        (view, "UPDATE detour SET like_count = NEW.likes WHERE id = 1"),
+        (function, "PERFORM detour(NEW.likes)"),
+    ] {
+        let site = site_with_roles();
+        add_counter_column(&site);
+        site.postgres.query(&format!(
+            "GRANT SELECT, UPDATE ON posts TO others; {detour};
+             CREATE OR REPLACE FUNCTION copy_like_count() RETURNS trigger LANGUAGE plpgsql
+                 AS $$ BEGIN {statement}; RETURN NULL; END $$"
+        ));
+        site.put("posts/1/likes/ann");
+        set_policies(&site, "posts", "TO mirror USING (true); TO others USING (id > 1)");
+        assert_fails(&site, statement, "on posts by the role others");
+        set_policies(&site, "posts", "TO others USING (true)");
+        assert_succeeds(&site, statement);
+        assert_eq!(site.postgres.query("SELECT sum(like_count) FROM posts"), ["1"]);
+    }
+}

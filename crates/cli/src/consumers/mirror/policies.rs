@@ -28,6 +28,17 @@ const ACCESSES: &str = "
         FROM mirror, pg_trigger JOIN pg_proc ON pg_proc.oid = tgfoid
         WHERE (tgrelid IN (TABLE mirrored) OR tgrelid = to_regclass($2))
             AND NOT tgisinternal AND tgenabled <> 'D'
+        UNION
+        -- PostgreSQL does not tell which functions a trigger has called. So every such owner counts.
+        SELECT proowner FROM pg_proc WHERE prosecdef
+        UNION
+        -- A view or a rule uses its tables as its owner.
+        SELECT relowner FROM pg_class
+        WHERE relhasrules AND oid IN (SELECT relation FROM pg_locks WHERE pid = pg_backend_pid())
+            AND NOT EXISTS (
+                SELECT FROM pg_options_to_table(reloptions)
+                WHERE CASE option_name WHEN 'security_invoker' THEN option_value::boolean END
+            )
     ), trigger_tables AS (
         SELECT relation, bool_or(mode = 'RowExclusiveLock') AS is_written
         FROM pg_locks
