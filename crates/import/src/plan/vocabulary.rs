@@ -38,7 +38,8 @@ pub(super) const HIDDEN: Forms =
     Forms("hidden archived inactive expired expires validto validuntil", AROUND_MARK);
 pub(super) const COMMENT: Words = Words("commentid replyid answerid iscomment isreply");
 /// Parts of names of a mark of removal, and of times that are known to be none.
-pub(super) const REMOVAL_PARTS: Words = Words("delet remov unlike cancel undo revok");
+pub(super) const REMOVAL_PARTS: Words =
+    Words("delet remov unlike cancel undo revok gelöscht geloescht");
 pub(super) const HARMLESS_PARTS: Words = Words("updat modif edit chang read seen view notif sync");
 /// More parts of names that say "deleted". They can occur in a name by chance, so they count only for a column of times
 /// that is mostly empty.

@@ -198,6 +198,18 @@ fn a_second_time_that_is_mostly_empty_may_mark_removal() {
 }
 
 #[test]
+fn a_column_that_is_called_deleted_stops_the_import_however_many_rows_it_marks() {
+    for name in ["deleted_at", "Gelöscht am", "geloescht"] {
+        for (none, mark) in [("", "2024-03-02"), ("0", "1")] {
+            let table = format!(
+                "post,user,at,{name}\np,1,2024-03-01,{none}\np,2,2024-03-01,{mark}\np,3,2024-03-01,{mark}\n"
+            );
+            refused(table, "--post post --user user --at at", &format!("column {name} has"));
+        }
+    }
+}
+
+#[test]
 fn an_object_is_no_id() {
     let json = |user: &str| format!("{{\"post\":1,\"user\":{user}}}");
     assert_eq!(likes(json(r#"{"$id":{"$oid":"a7"},"$ref":"users","$db":"app"}"#), ""), ["1<a7"]);
