@@ -135,6 +135,14 @@ class Ids(Case):
                     self.assertRegex(error["detail"], "invalid id .* use a string, an integer or a UUID")
         self.assertEqual(list(likes.export()), [])
 
+    def test_a_bulk_write_skips_a_line_that_cannot_be_encoded(self) -> None:
+        likes = self.client(self.node().url)
+        lines: list[Any] = [{"post": "p", "user": user} for user in ("\ud800", "ann", "bob")]
+        lines[2]["at"] = object()
+        report = likes.write(lines)
+        self.assertEqual([error["line"] for error in report["errors"]], [1, 3])
+        self.assertEqual(likes.count("p")["likes"], 1)
+
     def test_a_bulk_write_numbers_the_errors_of_client_and_node_alike(self) -> None:
         likes = self.client(self.node().url)
         lines: list[Any] = [{"post": "p", "user": user} for user in range(1_500)]

@@ -404,7 +404,9 @@ def _prepare_line(line: answers.Line) -> _PreparedLine:
         return _PreparedLine({}, f"invalid line of type {type(line).__name__}; use a dict with a post and a user")
     try:
         fields = {name: id_text(value) if name in ("post", "user") else value for name, value in line.items()}
-    except TypeError as error:
+        # One value that can't be encoded, such as a lone surrogate, would otherwise fail the whole batch.
+        json.dumps(fields, ensure_ascii=False).encode()
+    except (TypeError, ValueError) as error:
         return _PreparedLine({}, str(error))
     return _PreparedLine(fields)
 
