@@ -1,6 +1,6 @@
 //! `CLIENT LIST`, `CLIENT KILL` and the detection of clients that are gone.
 
-use super::client::{Client, node, port};
+use super::client::{Client, node};
 use crate::access::written;
 use crate::api::access::{line, token};
 
@@ -65,7 +65,8 @@ fn idle_connections_are_probed() {
     let node = node(&[]);
     let mut client = Client::of(&node);
     assert_eq!(client.say("PING"), "+PONG");
-    let ends = [port(&node), client.address().port()].map(|port| format!("0100007F:{port:04X}"));
+    let ends = [super::client::port(&node), client.address().port()]
+        .map(|port| format!("0100007F:{port:04X}"));
     // Shortly after a reply, another timer of the connection may run.
     likewise_harness::wait::wait_until(
         "the probe is scheduled",
