@@ -5,10 +5,10 @@
 # are selected by their target. `cargo test` and `cargo test --workspace` share features: see verify/harness/Cargo.toml.
 
 # In the order in which they run: first those that need the least compiling.
-change=(hooks dependencies lint test verify smoke examples clients clusters drills simulator)
+change=(hooks dependencies lint test build smoke examples clients clusters drills simulator)
 # The stages in the first line rarely break. The others need the binary of a release, or check outside tools.
 release=(
-    long-clusters long-drills wheels mirror imports s3 pages counts macos searches
+    long-clusters long-drills wheels mirror imports s3 pages verify counts macos searches
     manifests proxies generated-clients redis-clients http2-clients benchmarks update package image kubernetes sweep
 )
 # These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
@@ -76,6 +76,9 @@ stage_test() {
     ulimit -Sn 256
     env -u LIKEWISE_BINARY cargo test --no-fail-fast
 }
+
+# Cargo runs one build at a time. Without this stage, the clusters would wait for the simulator's build in the background.
+stage_build() { test_workspace --no-run --test processes --test drills --test simulator; }
 
 stage_smoke() { .ci/smoke; }
 
@@ -151,13 +154,10 @@ stage_pages() {
 stage_verify() {
     local status=0 programs program
     from_debian jq
-    # This also compiles the tests of the later stages, so that those stages don't wait for each other's builds. The excluded
-    # packages have no unit tests. Only `pages` and `searches` need them, and they would compile state and replica again.
-    programs=$(cargo test --workspace --exclude likewise-browser --exclude likewise-model --exclude '*-schedules' \
-        --no-run --message-format json-render-diagnostics | jq -r --arg folder "$(pwd -P)/verify/" \
-        'select(.profile.test and .target.kind != ["test"] and (.manifest_path | startswith($folder))).executable')
     test_workspace --test verify || status=1
     # The unit tests in verify/. `--lib` would also repeat those of the shipped crates.
+    programs=$(cargo test --workspace --no-run --message-format json-render-diagnostics | jq -r --arg folder "$(pwd -P)/verify/" \
+        'select(.profile.test and .target.kind != ["test"] and (.manifest_path | startswith($folder))).executable')
     while read -r program; do "$program" --quiet || status=1; done <<<"$programs"
     return "$status"
 }
@@ -179,13 +179,16 @@ stage_counts() {
     target/release/likewise-counts
 }
 
-stage_simulator() { test_workspace --test simulator -- --nocapture; }
+# The slow tests of the simulator's own tools: its measurements, and its sweeps with several threads.
+simulator_tools=(scaling:: output_does_not_depend_on_threads)
+
+stage_simulator() { test_workspace --test simulator -- --nocapture "${simulator_tools[@]/#/--skip=}"; }
 
 stage_searches() { test_workspace --test searches; }
 
 stage_sweep() {
+    test_workspace --test simulator -- "${simulator_tools[@]}"
     # The tests' simulator is optimized too.
-    test_workspace --test simulator --no-run
     target/debug/likewise-sim --runs 4000
     target/debug/likewise-sim --runs 1000 --scenario moving
     target/debug/likewise-sim --runs 1000 --scenario copies
