@@ -58,7 +58,9 @@ fn no_target_panics_hangs_or_exceeds_its_memory() {
         for _ in 0..processes {
             scope.spawn(|| {
                 while let Some(target) = { remaining.lock().unwrap().pop() } {
-                    failures.lock().unwrap().extend(run_in_process(target));
+                    // Outside the lock, which would make the processes run one after another.
+                    let failure = run_in_process(target);
+                    failures.lock().unwrap().extend(failure);
                 }
             });
         }
