@@ -39,11 +39,16 @@ fn with_key(release: &Version, name: &str, folder: &Path) -> Setup {
     Setup::new(name, folder).with(&flags)
 }
 
-/// Starts the nodes of the recorded cluster. The cluster began with the shards `a` and `b`, and `c` was opened later.
+/// A node of the recorded cluster. The cluster began with the shards `a` and `b`, and `c` was opened later.
+fn in_shard(release: &Version, name: &str, folder: &Path) -> Setup {
+    with_key(release, name, folder).with(&["--shards", "a,b", "--shard", name])
+}
+
+/// Starts the nodes of the recorded cluster.
 pub(crate) fn start_cluster(release: &Version, folder: &Path) -> Vec<Node> {
     let mut nodes: Vec<Node> = Vec::new();
     for name in NODES {
-        let mut setup = with_key(release, name, folder).with(&["--shards", "a,b", "--shard", name]);
+        let mut setup = in_shard(release, name, folder);
         setup.joins.extend(nodes.first().map(|first| first.address.clone()));
         nodes.push(setup.start());
     }
@@ -155,12 +160,24 @@ fn node_after(command: &str, file: &Path, setup: Setup) -> Node {
     node
 }
 
+/// The nodes don't join each other here. Shards that meet exchange the floors of users, which can change their digests.
+#[test]
+fn each_folder_opens_with_its_recorded_digest() {
+    for release in releases() {
+        let folder = tempfile::tempdir().unwrap();
+        let nodes = NODES.map(|name| {
+            unpack(&release, name, &folder.path().join(name));
+            in_shard(&release, name, folder.path()).start()
+        });
+        compare(&release, "digests.txt", &describe_digests(&nodes));
+    }
+}
+
 #[test]
 fn the_folders_of_a_cluster_that_has_moved_slots_open_whole() {
     for release in releases() {
         let folder = tempfile::tempdir().unwrap();
         let nodes = start_recorded_cluster(&release, folder.path());
-        compare(&release, "digests.txt", &describe_digests(&nodes));
         for node in &nodes {
             assert_whole(&release, node);
         }
