@@ -7,6 +7,9 @@ use crate::config::settings::Settings;
 /// How similar an unknown key must be to the name of a setting for a suggestion, from 0 to 1.
 const SIMILARITY_MIN: f64 = 0.8;
 
+/// A longer key gets no suggestion. It is far longer than any setting, and comparing it would take long.
+const KEY_BYTES_MAX: usize = 256;
+
 /// Adds a remedy to a message of the parser.
 pub(super) fn explain(message: &str) -> String {
     // The parser lists all settings after an unknown key, which fills a screen.
@@ -28,6 +31,9 @@ pub(super) fn explain(message: &str) -> String {
 
 /// The setting whose name is most similar to `key`, if one is similar enough.
 fn similar_setting(key: &str) -> Option<String> {
+    if key.len() > KEY_BYTES_MAX {
+        return None;
+    }
     let command = Settings::augment_args(clap::Command::new("serve"));
     let names = command.get_arguments().filter_map(clap::Arg::get_long);
     let scored = names.map(|name| (strsim::jaro(key, name), name));

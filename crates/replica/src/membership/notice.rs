@@ -46,9 +46,12 @@ impl Mate {
 
     fn read(bytes: &mut &[u8]) -> Result<Self, GossipError> {
         let node = NodeId(bytes.try_get_u64_le()?);
-        let mut name = vec![0; bytes.try_get_u16_le()?.into()];
-        bytes.try_copy_to_slice(&mut name)?;
-        Ok(Self { node, name: String::from_utf8_lossy(&name).into_owned() })
+        let length = usize::from(bytes.try_get_u16_le()?);
+        let Some((name, rest)) = bytes.split_at_checked(length) else {
+            return Err(bytes::TryGetError { requested: length, available: bytes.len() }.into());
+        };
+        *bytes = rest;
+        Ok(Self { node, name: String::from_utf8_lossy(name).into_owned() })
     }
 }
 
