@@ -5,7 +5,6 @@ use likewise_replica::cluster::member::NodeId;
 use likewise_replica::message::Message;
 use likewise_replica::message::voter::{RoundId, VoterReply, VoterRequest};
 use likewise_replica::request::majority::PostKey;
-use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::id::{Kind, PostId};
 use likewise_state::length::CausalLength;
@@ -73,7 +72,7 @@ pub(crate) fn messages() -> Vec<Message> {
         digest,
         likes: 2,
         lengths: vec![CausalLength::LIKED_ONCE, CausalLength::UNTOUCHED],
-        entries: Delta::default(),
+        entries: Box::default(),
     };
     vec![
         Message::VoterRequests {

@@ -28,7 +28,7 @@ pub const REPLICA_MESSAGE: Target = Target {
     name: "replica_message",
     run: replica_message,
     seeds: message_seeds,
-    // A message is copied, encoded and decoded again. Quorum messages grow most: two bytes become a hundred, in a
+    // A message is copied, encoded and decoded again. Quorum messages grow most: two bytes become 64, in a
     // list that doubles. A voter that syncs sends a digest for each slot, 16 KiB.
     bound: Bound { constant: 64 << 10, factor: 256 },
     slowness: 1,

@@ -7,7 +7,7 @@ use crate::config::settings::Settings;
 /// How similar an unknown key must be to the name of a setting for a suggestion, from 0 to 1.
 const SIMILARITY_MIN: f64 = 0.8;
 
-/// A longer key gets no suggestion. It is far longer than any setting, and comparing it would take long.
+/// A longer key gets no suggestion. No setting is nearly so long, and comparing such a key with all settings is slow.
 const KEY_BYTES_MAX: usize = 256;
 
 /// Adds a remedy to a message of the parser.

@@ -145,6 +145,12 @@ fn an_unknown_key_is_reported_with_its_file() {
 }
 
 #[test]
+fn a_very_long_key_is_reported_without_a_suggestion() {
+    let problem = problem(&format!("{} = true", "in-memory".repeat(1_000)));
+    assert!(problem.ends_with("`likewise serve --help` lists all settings"), "{problem}");
+}
+
+#[test]
 fn a_mistake_in_the_file_is_reported_with_a_short_remedy() {
     for (text, expected) in [
         ("in_memory = true", "unknown setting `in_memory`; did you mean `in-memory`?"),

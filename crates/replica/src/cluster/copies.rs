@@ -25,7 +25,7 @@ impl CopySettings {
 }
 
 impl Default for CopySettings {
-    /// What a node counts as until it has told its settings: it proves no copy.
+    /// The settings that are assumed for a node until the node has told its own. Such a node does not count as a copy.
     fn default() -> Self {
         Self { zone: None, min_copies: 1, storage: Storage::Disk }
     }

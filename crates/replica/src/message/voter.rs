@@ -75,8 +75,9 @@ pub enum VoterReply {
         likes: u64,
         /// The lengths of the users in the request, in their order.
         lengths: Vec<CausalLength>,
-        /// Entries that the coordinator may lack.
-        entries: Delta,
+        /// Entries that the coordinator may lack. The box halves the size of every reply. That matters because a message
+        /// can have thousands of replies, and `Merged` takes only two bytes of it.
+        entries: Box<Delta>,
     },
 }
 
@@ -188,7 +189,7 @@ impl VoterReply {
                     let length = CausalLength::new(value);
                     lengths.push(length.ok_or_else(|| reader.error(DecodeCause::Length(value)))?);
                 }
-                Ok(Self::State { id, digest, likes, lengths, entries: delta(reader)? })
+                Ok(Self::State { id, digest, likes, lengths, entries: Box::new(delta(reader)?) })
             }
             found => Err(reader.error(DecodeCause::UnknownVersion { found, known: 2 })),
         }

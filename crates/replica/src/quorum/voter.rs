@@ -64,7 +64,7 @@ impl Quorum {
                 }
                 self.metrics.entries_sent += entries.len() as u64;
                 let batch = replication.batch_of(state.slot(post.id()));
-                let (digest, likes) = (summary.digest, summary.likes);
+                let (digest, likes, entries) = (summary.digest, summary.likes, Box::new(entries));
                 let reply = VoterReply::State { id, digest, likes, lengths, entries };
                 self.reply_when_durable(batch, from, reply, replication);
             }
@@ -109,7 +109,7 @@ impl Quorum {
         {
             state.search_ahead(like.post, like.kind);
             let PostSummary { likes, digest } = state.post(like.post, like.kind);
-            let entries = state.floor_entries(like);
+            let entries = Box::new(state.floor_entries(like));
             let reply =
                 VoterReply::State { id: round, digest, likes, lengths: Vec::new(), entries };
             let batch = replication.batch_of(state.slot(like.post));

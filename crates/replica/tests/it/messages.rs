@@ -70,7 +70,7 @@ fn every_quorum_message() -> Vec<Message> {
     let mut identities = VoterIdentities::empty(3);
     let _ = identities.raise(1, VoterIdentity { generation: 2, node: NodeId(9), restarts: 300 });
     let merge = VoterRequest::Merge { id, entries: entries.clone() };
-    let state = VoterReply::State { id, digest, likes: 1_000, lengths, entries };
+    let state = VoterReply::State { id, digest, likes: 1_000, lengths, entries: Box::new(entries) };
     vec![
         Message::VoterRequests {
             voters_hash,

@@ -10,23 +10,17 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use likewise_backup::reader::{Content, Reader};
 use likewise_harness::binary;
 use likewise_harness::client::{agent, get};
+use likewise_harness::command::output;
 use likewise_harness::node::Node;
 use likewise_harness::wait::TIMEOUT;
 use likewise_state::state::{Keys, State};
 use serde_json::{Value, json};
 
+/// Runs a command whose output may be a backup, which is not text.
 fn run(url: &str, arguments: &[&str]) -> Output {
     let mut command = binary::command();
     command.args(arguments).env("LIKEWISE_URL", url).stdin(Stdio::null());
     command.output().unwrap()
-}
-
-/// Runs a command that must succeed without errors, and returns its output.
-#[track_caller]
-fn output(url: &str, arguments: &[&str]) -> String {
-    let output = run(url, arguments);
-    assert!(output.status.success() && output.stderr.is_empty(), "{arguments:?}: {output:?}");
-    String::from_utf8(output.stdout).unwrap()
 }
 
 /// Runs a command that must print errors only, and returns its exit code and standard error.

@@ -1,24 +1,15 @@
 //! Backups of a cluster, restored into the same cluster and into a new one.
 
-use likewise_harness::binary::run;
 use likewise_harness::cluster::Cluster;
+use likewise_harness::command::output;
 use likewise_harness::node::Node;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::json;
 
 use super::voters::{LINEARIZABLE, cluster, linearizable, request};
 
-/// Runs a command that must succeed without errors, and returns its output.
-fn output(arguments: &[&str]) -> String {
-    let output = run(arguments);
-    // An import prints its plan there.
-    let has_errors = !output.stderr.is_empty() && arguments[0] != "import";
-    assert!(output.status.success() && !has_errors, "{arguments:?}: {output:?}");
-    String::from_utf8(output.stdout).unwrap()
-}
-
 fn restore(file: &str, node: &Node) -> serde_json::Value {
-    let output = output(&["restore", file, "--json", "--url", &node.url]);
+    let output = output(&node.url, &["restore", file, "--json"]);
     serde_json::from_str(&output).unwrap()
 }
 
@@ -49,10 +40,10 @@ fn a_backup_can_be_restored_into_the_same_cluster_and_into_a_new_one() {
     write("DELETE", &old.nodes[1], "dora");
     let many = (0..3_000).map(|n| format!("{{\"post\":\"q{}\",\"user\":\"{n}\"}}\n", n % 9));
     std::fs::write(&lines, many.collect::<String>()).unwrap();
-    output(&["import", lines.to_str().unwrap(), "--url", &old.nodes[1].url]);
+    output(&old.nodes[1].url, &["import", lines.to_str().unwrap()]);
     until_equal(&old);
     let digest = old.nodes[2].view().unwrap().digest;
-    output(&["backup", file, "--url", &old.nodes[2].url]);
+    output(&old.nodes[2].url, &["backup", file]);
 
     // Restoring an older backup does not undo newer changes.
     write("DELETE", &old.nodes[1], "ann");
@@ -92,10 +83,10 @@ fn a_backup_restored_into_an_empty_cluster_gives_every_node_the_same_digest() {
         format!("{{\"post\":\"q{}\",\"user\":\"{n}\",\"liked\":{liked},\"seen\":1}}\n", n % 900)
     });
     std::fs::write(&lines, many.collect::<String>()).unwrap();
-    output(&["import", lines.to_str().unwrap(), "--url", &old.nodes[1].url]);
+    output(&old.nodes[1].url, &["import", lines.to_str().unwrap()]);
     until_equal(&old);
     let digest = old.nodes[0].view().unwrap().digest;
-    output(&["backup", file, "--url", &old.nodes[0].url]);
+    output(&old.nodes[0].url, &["backup", file]);
     drop(old);
     let new = Cluster::start(3);
     restore(file, &new.nodes[2]);

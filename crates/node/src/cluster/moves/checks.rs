@@ -72,7 +72,7 @@ impl Survey {
 }
 
 impl Surveyed {
-    /// Whether it can take slots. A node that answers the survey, but is too slow with its inventory, counts as ready.
+    /// Whether the surveyed node can take slots. A node that has sent its report counts as ready if its inventory is late.
     fn is_ready(&self) -> bool {
         self.report.is_some() && self.inventory.as_ref().is_none_or(|it| it.is_ready)
     }
