@@ -16,9 +16,10 @@
 //! | `seats` | the voter state: the identities of all voters |
 //! | `placement` | the shard map, and the slots that the node serves |
 //! | `erasing` | empty; ids that were erased before this start are still in some files |
-//! | `peers`, `shards`, `joining` | written by the node, not by this crate: see docs/operating/data.md |
+//! | `members`, `peers`, `shards`, `joining` | written by the node, not by this crate: see docs/operating/data.md |
 //! | `journal-0000000007.log` | segments: records of deltas, in files of fixed size |
 //! | `snapshot-0000000002.snap` | the whole state. The newest two are kept, with all segments since the older one, and more for the change feed |
+//! | `snapshot-0000000002.damaged` | a damaged snapshot that recovery has set aside, until two newer ones exist |
 //!
 //! Merging deltas is idempotent, commutative and associative, which keeps the journal simple. A snapshot need not be
 //! consistent with one moment. Recovery loads the newest snapshot and merges every record since it began, and it does
@@ -26,8 +27,8 @@
 //!
 //! The journal guarantees, and its tests verify:
 //! - A change that was acknowledged under [`journal::Durability::Always`] survives a power cut.
-//! - A damaged file is never ignored. The node refuses to start, and the error names the file, the offset, what is
-//!   wrong and what to do. [`salvage`] reads what is left.
+//! - A damaged file is never ignored. Unless other files have the same data, the node refuses to start, and the error
+//!   names the file, the offset, what is wrong and what to do. [`salvage`] reads what is left.
 //! - A failed fsync is never retried, because the kernel may have dropped the data.
 //! - A full disk damages nothing, because space is allocated before it is needed.
 //!

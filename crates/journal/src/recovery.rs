@@ -26,6 +26,10 @@ use crate::store::{self, STORE_NAME, Store, StoreId};
 use crate::tail::{Extent, SharedExtent};
 use crate::voter_state::{self, VOTER_STATE_NAME};
 
+mod fallback;
+
+pub use fallback::Damaged;
+
 /// The report of a recovery.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recovery {
@@ -53,6 +57,8 @@ pub struct Recovery {
     pub placement: Option<Vec<u8>>,
     /// The data that was dropped because it was never acknowledged. The node logs it.
     pub torn: Option<Torn>,
+    /// The damaged snapshot that the recovery has done without. The node logs it.
+    pub damaged: Option<Damaged>,
 }
 
 /// The torn end of a segment.
@@ -80,35 +86,23 @@ impl<D: Disk> Journal<D> {
         options: Options,
         state: &State,
     ) -> Result<(Self, Recovery), JournalError> {
-        store::check_node(&options.node)?;
-        let mut names = list(&disk)?;
-        remove_temporary(&disk, &mut names)?;
-        let created = !names.iter().any(|name| name == STORE_NAME);
-        if created {
-            create(&disk, &names, &options)?;
-            names = list(&disk)?;
-        }
-        let Store { id: store, node } = store::read(&disk)?;
-        if node != options.node && !options.keeps_node {
-            return Err(JournalError::NodeMismatch { found: node, expected: options.node });
-        }
-        let mut report = Recovery {
-            store,
-            node,
-            incarnation: incarnation::advance(&disk)?,
-            created,
-            snapshot: None,
-            snapshot_entries: 0,
-            records: 0,
-            record_entries: 0,
-            journal_bytes: 0,
-            voter_state: voter_state::read(&disk, store)?,
-            placement: placement::FILE.read_opaque(&disk, store)?,
-            torn: None,
-        };
+        Self::recover(disk, options, state, None)
+    }
+
+    /// Opens the store as if it did not have the `damaged` snapshot, and then sets that one aside.
+    fn recover(
+        disk: D,
+        options: Options,
+        state: &State,
+        damaged: Option<u64>,
+    ) -> Result<(Self, Recovery), JournalError> {
+        let (mut names, mut report) = open_store(&disk, &options)?;
+        // A snapshot that was set aside keeps its number.
+        let numbers = names.iter().filter_map(|name| snapshot::number_of_any(name));
+        let (store, snapshot_number) = (report.store, numbers.max().unwrap_or(0));
+        names.retain(|name| damaged.is_none_or(|number| *name != snapshot::name(number)));
         state.begin_recovery();
-        let (snapshots, snapshot_number) =
-            load_snapshots(&disk, &names, options.threads, state, &mut report)?;
+        let snapshots = load_snapshots(&disk, &names, options.threads, state, &mut report)?;
         let newest = snapshots.last();
         let replay = Replay {
             disk: &disk,
@@ -121,8 +115,13 @@ impl<D: Disk> Journal<D> {
             now: options.now,
         };
         let (active, sequence) = replay.run(&mut report)?;
+        if let Some(number) = damaged {
+            fallback::set_aside(&disk, number, store, active.number)?;
+        }
         state.end_recovery(snapshot_number);
-        let stats = Stats { journal_bytes: report.journal_bytes, ..Stats::default() };
+        let damaged_snapshots = damaged.is_some().into();
+        let stats =
+            Stats { journal_bytes: report.journal_bytes, damaged_snapshots, ..Stats::default() };
         let mut journal = Self {
             disk,
             options,
@@ -159,6 +158,41 @@ impl<D: Disk> Journal<D> {
         }
         self.remove_surplus()
     }
+}
+
+/// Reads the small files of a store, or creates the store. Returns the names of all files, and the beginning of the report.
+fn open_store<D: Disk>(
+    disk: &D,
+    options: &Options,
+) -> Result<(Vec<String>, Recovery), JournalError> {
+    store::check_node(&options.node)?;
+    let mut names = list(disk)?;
+    remove_temporary(disk, &mut names)?;
+    let created = !names.iter().any(|name| name == STORE_NAME);
+    if created {
+        create(disk, &names, options)?;
+        names = list(disk)?;
+    }
+    let Store { id: store, node } = store::read(disk)?;
+    if node != options.node && !options.keeps_node {
+        return Err(JournalError::NodeMismatch { found: node, expected: options.node.clone() });
+    }
+    let report = Recovery {
+        store,
+        node,
+        incarnation: incarnation::advance(disk)?,
+        created,
+        snapshot: None,
+        snapshot_entries: 0,
+        records: 0,
+        record_entries: 0,
+        journal_bytes: 0,
+        voter_state: voter_state::read(disk, store)?,
+        placement: placement::FILE.read_opaque(disk, store)?,
+        torn: None,
+        damaged: None,
+    };
+    Ok((names, report))
 }
 
 fn list<D: Disk>(disk: &D) -> Result<Vec<String>, JournalError> {
@@ -204,18 +238,17 @@ fn create<D: Disk>(disk: &D, names: &[String], options: &Options) -> Result<(), 
     store::create(disk, options.new_store, &options.node)
 }
 
-/// Loads the newest snapshot and checks the headers of older ones. Returns the valid ones, the oldest first, and the
-/// highest number in use.
+/// Loads the newest snapshot and checks the headers of older ones. Returns the valid ones, the oldest first.
 fn load_snapshots<D: Disk>(
     disk: &D,
     names: &[String],
     threads: NonZeroUsize,
     state: &State,
     report: &mut Recovery,
-) -> Result<(Vec<Snapshot>, u64), JournalError> {
+) -> Result<Vec<Snapshot>, JournalError> {
     let mut numbers: Vec<u64> = names.iter().filter_map(|name| snapshot::number(name)).collect();
     numbers.sort_unstable();
-    let Some(newest_number) = numbers.pop() else { return Ok((Vec::new(), 0)) };
+    let Some(newest_number) = numbers.pop() else { return Ok(Vec::new()) };
     let (newest, entries) = snapshot::load(disk, newest_number, report.store, threads, state)?;
     report.snapshot = Some(snapshot::name(newest_number));
     report.snapshot_entries = entries;
@@ -227,7 +260,7 @@ fn load_snapshots<D: Disk>(
         kept.extend(older.filter(|older| older.first_segment <= newest.first_segment));
     }
     kept.reverse();
-    Ok((kept, newest_number))
+    Ok(kept)
 }
 
 /// Replays the segments.

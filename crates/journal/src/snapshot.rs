@@ -31,8 +31,8 @@ use crate::store::{self, StoreId};
 const SNAPSHOT: FileKind = FileKind {
     magic: *b"LIKESNAP",
     version: 5,
-    remedy: "if there is an older snapshot, move this one away: the older one and the journal have the same data; \
-             else start with an empty data folder and let the peers fill it; without peers, first make a backup of \
+    remedy: "a node starts without its newest snapshot if the older files are complete; \
+             if it does not, start with an empty data folder and let the peers fill it; without peers, first make a backup of \
              this folder with `likewise data salvage FOLDER FILE`, and run `likewise restore FILE` afterwards",
 };
 
@@ -53,6 +53,16 @@ pub(crate) fn name(number: u64) -> String {
 
 pub(crate) fn number(name: &str) -> Option<u64> {
     number_in(name, "snapshot-", ".snap")
+}
+
+/// The name of a damaged snapshot that recovery has set aside.
+pub(crate) fn damaged_name(number: u64) -> String {
+    format!("snapshot-{number:010}.damaged")
+}
+
+/// The number of a snapshot, also of one that was set aside.
+pub(crate) fn number_of_any(name: &str) -> Option<u64> {
+    number(name).or_else(|| number_in(name, "snapshot-", ".damaged"))
 }
 
 /// A complete snapshot on disk.

@@ -25,6 +25,8 @@ pub struct Stats {
     pub snapshot_bytes: u64,
     /// Snapshots written.
     pub snapshots: u64,
+    /// Damaged snapshots that were set aside at the start.
+    pub damaged_snapshots: u64,
     /// Gauge: a recovery needs no file from before the snapshot with this number. 0 until there are two snapshots.
     pub oldest_snapshot: u64,
     /// Gauge: no file at all is left from before the snapshot with this number.

@@ -10,17 +10,13 @@
 
 use std::net::SocketAddr;
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 
 use likewise_access::Access;
 use likewise_access::reload::Reloader;
 use likewise_journal::disk::file::FileDisk;
-use likewise_journal::journal::{Journal, Options};
 use likewise_journal::placement::PLACEMENT_NAME;
 use likewise_journal::recovery::Recovery;
-use likewise_journal::snapshot;
-use likewise_journal::store::StoreId;
 use likewise_journal::voter_state::VOTER_STATE_NAME;
 use likewise_node::cluster::faults::Faults;
 use likewise_node::cluster::secret::Secret;
@@ -36,19 +32,20 @@ use likewise_server::api::{Api, ApiConfig};
 use likewise_server::listener::listen;
 use likewise_server::{http, redis, tls};
 use likewise_state::digest::Digest;
-use likewise_state::state::{Keys, State};
-use likewise_state::table_key::TableKey;
+use likewise_state::state::State;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use crate::config::Config;
 use crate::server::advertise::{advertised, advertised_http};
 use crate::server::error::StartError;
+use crate::server::recovering::{recover, warn_of_damage};
 
 pub mod error;
 mod advertise;
 mod anonymous_secret;
 mod early_timer;
+mod recovering;
 pub mod shard_file;
 
 /// A node that has started and is ready to serve.
@@ -102,10 +99,9 @@ impl Server {
         };
         let disk = config.data.as_deref().map(FileDisk::open).transpose();
         let disk = disk.map_err(StartError::Journal)?;
-        let state = Arc::new(empty_state(&secret, disk.as_ref())?);
-        let opened = disk.map(|disk| open(&config, disk, &state));
-        let (journal, recovery) = opened.transpose()?.unzip();
-        warn_of_torn_write(recovery.as_ref());
+        let (state, opened) = recover(&config, &secret, disk)?;
+        let (journal, recovery) = opened.unzip();
+        recovery.iter().for_each(warn_of_damage);
         warn_of_far_future(&state);
         if let Some(folder) = &config.data {
             let checked = shard_file::check(folder, &config.own_shard, &state);
@@ -344,44 +340,6 @@ fn warn_of_open_cluster(config: &Config, secret: &Secret) {
              --cluster-key-file"
         );
     }
-}
-
-fn warn_of_torn_write(recovery: Option<&Recovery>) {
-    if let Some(torn) = recovery.and_then(|recovery| recovery.torn.as_ref()) {
-        tracing::warn!(
-            file = torn.file,
-            offset = torn.offset,
-            bytes = torn.bytes,
-            "the last write before the crash was incomplete: dropped; it had not been acknowledged"
-        );
-    }
-}
-
-/// The hash tables in a snapshot can be used again with their key.
-fn empty_state(secret: &Secret, disk: Option<&FileDisk>) -> Result<State, StartError> {
-    let known = disk.and_then(snapshot::table_key);
-    let table = known.map_or_else(|| random().map(TableKey::new), Ok)?;
-    let instance = u64::from_le_bytes(*random()?.first_chunk().expect("it has 16 bytes"));
-    Ok(State::new(Keys { digest: secret.digest_key(), table, instance }))
-}
-
-fn open(
-    config: &Config,
-    disk: FileDisk,
-    state: &State,
-) -> Result<(Journal<FileDisk>, Recovery), StartError> {
-    let mut options = Options::new(StoreId(random()?), config.name.clone());
-    options.keeps_node = config.name_is_default;
-    options.durability = config.durability;
-    options.erase_within = config.erase_within;
-    options.keep_changes = config.keep_changes;
-    options.now = likewise_journal::writer::wall_clock();
-    // Recovery may use all cores, because nothing else runs yet.
-    options.threads = std::thread::available_parallelism().unwrap_or(options.threads);
-    let opened = Journal::open(disk, options, state).map_err(StartError::Journal)?;
-    // Recovery has freed its buffers, and the likes that were deleted since the snapshot.
-    likewise_node::memory::release();
-    Ok(opened)
 }
 
 fn random() -> Result<[u8; 16], StartError> {

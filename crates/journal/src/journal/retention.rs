@@ -75,7 +75,7 @@ impl<D: Disk> Journal<D> {
         }
         let oldest = self.snapshots[0].number;
         let names = self.disk.list().map_err(not_removed)?;
-        let is_old = |name: &&String| snapshot::number(name).is_some_and(|it| it < oldest);
+        let is_old = |name: &&String| snapshot::number_of_any(name).is_some_and(|it| it < oldest);
         // Segments before a missing or damaged one are of no use to readers.
         let first_useful = first_listed.min(self.snapshots[0].first_segment);
         let is_useless = |name: &&String| segment::number(name).is_some_and(|it| it < first_useful);

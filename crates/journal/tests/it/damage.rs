@@ -110,12 +110,12 @@ fn records_of_full(bytes: &[u8]) -> usize {
 #[test]
 fn every_flipped_byte_of_a_snapshot_is_detected_and_the_older_snapshot_can_replace_it() {
     let disk = MemoryDisk::default();
-    let (mut journal, state, _) = open(&disk).unwrap();
-    commit(&mut journal, &state, 0..20);
-    take_snapshot(&mut journal, &state);
-    commit(&mut journal, &state, 20..40);
-    take_snapshot(&mut journal, &state);
-    commit(&mut journal, &state, 40..50);
+    let (mut journal, likes, _) = open(&disk).unwrap();
+    commit(&mut journal, &likes, 0..20);
+    take_snapshot(&mut journal, &likes);
+    commit(&mut journal, &likes, 20..40);
+    take_snapshot(&mut journal, &likes);
+    commit(&mut journal, &likes, 40..50);
     drop(journal);
     let name = "snapshot-0000000002.snap";
     let whole = disk.bytes(name).unwrap();
@@ -132,13 +132,65 @@ fn every_flipped_byte_of_a_snapshot_is_detected_and_the_older_snapshot_can_repla
     }
     disk.put(name, &[&whole[..], &[0]].concat());
     let (_, text) = open_error(&disk);
-    assert!(text.contains("move this one away"), "{text}");
-    disk.rename(name, "aside").unwrap();
-    let (mut journal, state, recovery) = open(&disk).unwrap();
+    assert!(text.contains("if the older files are complete"), "{text}");
+    let (_, recovery, state) = Journal::open_despite_damage(&disk, &options(), state).unwrap();
     assert_eq!(recovery.snapshot.as_deref(), Some("snapshot-0000000001.snap"));
     assert_holds_exactly(&state, 50);
-    take_snapshot(&mut journal, &state);
-    assert_holds_exactly(&open(&disk).unwrap().1, 50);
+}
+
+/// A store with 50 likes and so many snapshots, of which the newest has a flipped bit.
+fn with_damaged_snapshot(snapshots: usize) -> MemoryDisk {
+    let disk = MemoryDisk::default();
+    let (mut journal, state, _) = open(&disk).unwrap();
+    for number in 0..snapshots {
+        commit(&mut journal, &state, 10 * number..10 * (number + 1));
+        take_snapshot(&mut journal, &state);
+    }
+    commit(&mut journal, &state, 10 * snapshots..50);
+    let name = names(&disk, ".snap").pop().unwrap();
+    let mut bytes = disk.bytes(&name).unwrap();
+    let middle = bytes.len() / 2;
+    bytes[middle] ^= 4;
+    disk.put(&name, &bytes);
+    disk
+}
+
+#[test]
+fn a_damaged_snapshot_is_set_aside_until_no_erasure_could_leave_an_id_in_it() {
+    for snapshots in [1, 3] {
+        let disk = with_damaged_snapshot(snapshots);
+        let (journal, recovery, likes) =
+            Journal::open_despite_damage(&disk, &options(), state).unwrap();
+        assert_holds_exactly(&likes, 50);
+        assert_eq!(names(&disk, ".damaged"), [recovery.damaged.unwrap().file]);
+        assert_eq!(journal.stats().damaged_snapshots, 1);
+        drop(journal);
+        let (mut journal, likes, _) = open(&disk).unwrap();
+        // Erasures are complete once `oldest_file` has passed the snapshots that may have the id.
+        for is_kept in [true, false] {
+            take_snapshot(&mut journal, &likes);
+            assert_eq!(names(&disk, ".damaged").len(), usize::from(is_kept));
+            assert_eq!(journal.stats().oldest_file < snapshots as u64, is_kept);
+        }
+        assert_holds_exactly(&open(&disk).unwrap().1, 50);
+    }
+}
+
+#[test]
+fn a_damaged_snapshot_stays_in_place_if_the_journal_is_incomplete() {
+    let segments = names(&with_damaged_snapshot(3), ".log");
+    // The first file after the older snapshot, or all later ones.
+    for missing in [&segments[..1], &segments[1..]] {
+        let disk = with_damaged_snapshot(3);
+        missing.iter().for_each(|name| disk.remove(name).unwrap());
+        let name = names(&disk, ".snap").pop().unwrap();
+        let before = disk.bytes(&name);
+        let Err(error) = Journal::open_despite_damage(&disk, &options(), state) else {
+            panic!("{missing:?} are missing");
+        };
+        assert!(error.to_string().contains(&name), "{error}");
+        assert_eq!(disk.bytes(&name), before);
+    }
 }
 
 #[test]
