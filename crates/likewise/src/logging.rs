@@ -1,6 +1,7 @@
 //! Logs and panic messages. Both go to standard error, because standard output is for the results of commands.
 
 use std::io::{self, IsTerminal, Write};
+use std::time::Duration;
 
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::SubscriberExt;
@@ -8,20 +9,34 @@ use tracing_subscriber::util::SubscriberInitExt;
 
 use crate::config::{Config, LogFormat};
 
+mod queue;
+
+pub use queue::LogQueue;
+
 /// The crates whose modules a filter names as `likewise::MODULE`.
 const CRATES: [&str; 4] =
     ["likewise_node::", "likewise_access::", "likewise_server::", "likewise_cli::"];
 
-/// Starts logging as configured. A second call has no effect.
-pub fn start(config: &Config) {
-    let filter = filter(&config.log);
-    let layer = tracing_subscriber::fmt::layer().with_writer(io::stderr);
+/// How long the message of a panic may take. If the reader of the log has stalled, the process must still end.
+const PANIC_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Starts logging as configured. All that the node prints from now on must go through the queue, which keeps it in order.
+///
+/// # Errors
+/// If the system can't start a thread.
+pub fn start(config: &Config) -> io::Result<LogQueue> {
+    let queue = LogQueue::start(io::stderr(), |lines| {
+        tracing::warn!(lines, "lines of the log were dropped, because its reader was too slow");
+    })?;
+    let (filter, writer) = (filter(&config.log), queue.clone());
+    let layer = tracing_subscriber::fmt::layer().with_writer(move || writer.clone());
     let registry = tracing_subscriber::registry().with(filter);
     // It fails only if logging has already started.
     let _ = match config.log_format {
         LogFormat::Human => registry.with(layer.with_ansi(io::stderr().is_terminal())).try_init(),
         LogFormat::Json => registry.with(layer.json().flatten_event(true)).try_init(),
     };
+    Ok(queue)
 }
 
 /// Parses a filter. Operators write modules as `likewise::MODULE`, independent of the crate that they are in.
@@ -36,6 +51,10 @@ fn filter(typed: &str) -> Targets {
 /// recovers from its journal when it starts again.
 pub fn abort_on_panic() {
     std::panic::set_hook(Box::new(|panic| {
+        let _ = std::thread::Builder::new().spawn(|| {
+            std::thread::sleep(PANIC_TIMEOUT);
+            std::process::abort();
+        });
         let backtrace = std::backtrace::Backtrace::force_capture();
         // If standard error is closed, nothing more can be done.
         let _ = writeln!(

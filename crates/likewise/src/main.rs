@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use likewise::args::{self, Args, Command, ServeArgs};
 use likewise::banner::Banner;
 use likewise::config::LogFormat;
+use likewise::logging::LogQueue;
 use likewise::signals::{self, Reading};
 use likewise::{Config, Server, data, demo, keygen, logging, open_files, token};
 use likewise_cli::commands;
@@ -14,7 +15,7 @@ use likewise_cli::error::ClientError;
 use likewise_cli::output::print;
 use likewise_node::cluster::faults::Faults;
 
-/// How long background tasks, such as saving the addresses of peers, may run after the node has stopped. Then they are
+/// How long background tasks, such as saving the members, may run after the node has stopped. Then they are
 /// abandoned, because a DNS lookup can block for minutes and can't be cancelled.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(500);
 
@@ -22,7 +23,10 @@ fn main() -> ExitCode {
     logging::abort_on_panic();
     let (code, error) = match Args::from_command_line().command {
         Command::Serve(args) => match Config::load(&args.settings, args.config.as_deref()) {
-            Ok(config) => (1, serve(config, &args).err()),
+            Ok(config) => match logging::start(&config) {
+                Ok(log) => return serve(config, &args, &log),
+                Err(error) => (1, Some(error.into())),
+            },
             Err(error) => (2, Some(error.into())),
         },
         Command::Data(command) => (1, data::run(&command).err().map(Into::into)),
@@ -46,19 +50,29 @@ fn outcome(result: Result<(), ClientError>) -> (u8, Option<Box<dyn std::error::E
     }
 }
 
-fn serve(config: Config, args: &ServeArgs) -> Result<(), Box<dyn std::error::Error>> {
-    let runtime = tokio::runtime::Runtime::new()?;
-    let ended = runtime.block_on(run(config, args));
-    runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
-    ended
+/// Runs a node. Its error goes through the log's queue, so that a stalled reader can't keep the process from ending.
+fn serve(config: Config, args: &ServeArgs, log: &LogQueue) -> ExitCode {
+    let ended = tokio::runtime::Runtime::new().map_err(Into::into).and_then(|runtime| {
+        let ended = runtime.block_on(run(config, args, log));
+        runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
+        ended
+    });
+    if let Err(error) = &ended {
+        log.push(format!("error: {error}\n"));
+    }
+    log.drain();
+    if ended.is_ok() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-async fn run(mut config: Config, args: &ServeArgs) -> Result<(), Box<dyn std::error::Error>> {
+async fn run(
+    mut config: Config,
+    args: &ServeArgs,
+    log: &LogQueue,
+) -> Result<(), Box<dyn std::error::Error>> {
     let started = Instant::now();
     if let (Some(cluster), Some(timeout)) = (&mut config.cluster, args.test_join_timeout) {
         cluster.join_timeout = timeout;
     }
-    logging::start(&config);
     tracing::debug!(?config, file = ?args.config, "effective settings");
     open_files::raise_limit(config.connections_max);
     let (reading, faults) = standard_input(args);
@@ -67,7 +81,7 @@ async fn run(mut config: Config, args: &ServeArgs) -> Result<(), Box<dyn std::er
     let warnings = config.warnings();
     let banner = Banner::of(&server, &config, &warnings, started.elapsed());
     match config.log_format {
-        LogFormat::Human => write!(io::stderr(), "{banner}")?,
+        LogFormat::Human => log.push(banner.to_string()),
         LogFormat::Json => banner.log(),
     }
     server.run(shutdown).await?;
