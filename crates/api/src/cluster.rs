@@ -152,6 +152,10 @@ pub struct MemberAnswer<'a> {
     /// `reachable` instead, whatever its likes. Null if it has left.
     #[schema(example = "in-sync")]
     pub sync: Option<&'a str>,
+    /// For the node that responds: `joining`, `starting`, `behind`, `unsure` or `current`. For another member: `behind` if it
+    /// has said that its disk or its memory takes no likes, `unsure` if it is of another shard and has said so, and else null.
+    #[schema(example = "current")]
+    pub health: Option<&'a str>,
     /// About how many changes of this node it is missing. Null if unknown.
     pub missing: Option<u64>,
 }
@@ -170,4 +174,8 @@ impl MemberAnswer<'_> {
 pub struct LeaveAnswer {
     /// Its name.
     pub leaving: String,
+    /// Set if the node may take the only copy of some likes along. It says what to do.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub warning: Option<String>,
 }

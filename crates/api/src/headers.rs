@@ -12,5 +12,8 @@ pub const REPLAYING: &str = "likewise-replaying";
 /// The header with the names of the shards that the feed waits for, separated by commas. Absent if there are none.
 pub const UNAVAILABLE: &str = "likewise-unavailable";
 
-/// The header of a page from a node of a cluster that has no link to any other node.
+/// The header of a page from a node of a cluster that has no link to any other node, or whose answers may be old.
 pub const ALONE: &str = "likewise-alone";
+
+/// The header of an answer that may be old, because the node is not current or has asked a node that may not be.
+pub const STALE: &str = "likewise-stale";

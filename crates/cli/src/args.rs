@@ -68,6 +68,8 @@ pub enum Command {
     /// List the nodes of a cluster, and show whether they are up and in sync
     Members(MembersArgs),
     /// Stop the node at --url cleanly, after it has sent its last changes to its peers
+    ///
+    /// The command fails if no peer has confirmed these changes, unless all peers have left. The node stops in any case.
     Leave(NodeArgs),
     /// Remove a stopped node that won't return from the cluster's list of members
     Forget(ForgetArgs),

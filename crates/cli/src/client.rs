@@ -2,7 +2,7 @@
 //!
 //! [`trust`] defines which TLS certificates it accepts.
 
-use std::io::{self, Read};
+use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
@@ -21,6 +21,7 @@ use crate::client::trust::Trust;
 use crate::error::{ClientError, excerpt};
 
 pub mod answer;
+pub(crate) mod current;
 pub mod failover;
 pub mod metrics_text;
 mod redirects;
@@ -160,16 +161,6 @@ impl Client {
             _ if !status.is_success() => Err(refused(status, response.headers(), &text)),
             _ => Err(ClientError::Answer { url: self.url().to_owned(), answer: text }),
         }
-    }
-
-    /// GET of a long answer, which is read as it arrives. It does not wait for a node that is not ready: such a node may give
-    /// up on its peers, and would then answer without their likes.
-    ///
-    /// # Errors
-    /// If the node can't be reached or refuses the request.
-    pub fn stream(&self, path: &str) -> Result<impl Read + use<>, ClientError> {
-        let response = self.retry_unless("/problems/not-ready", || self.reading(path).call())?;
-        Ok(self.accepted(response)?.into_body().into_reader())
     }
 
     /// GET of a stream of events, after the one with this id. It ends after a few minutes, because a client can't

@@ -50,6 +50,9 @@ pub enum ClientError {
         /// The answer.
         answer: String,
     },
+    /// A node leaves with likes that no peer is known to have. The text is the node's.
+    #[error("{0}")]
+    OnlyCopy(String),
     /// A file can't be read or written.
     #[error("can't {what}: {source}")]
     File {

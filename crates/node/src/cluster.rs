@@ -14,7 +14,8 @@
 //! |---|---|
 //! | `gossip` | the task that owns the membership (SWIM), its timers and the UDP socket |
 //! | `seeds` | resolves the addresses through which a node joins |
-//! | [`joining`] | keeps a new node from serving likes before it has met its peers |
+//! | `members_file` | saves the members for the next start |
+//! | [`joining`], [`leaving`] | a new node serves no likes before it has copied them, and a node that leaves hands its own over |
 //! | `links` | keeps a link to each member, and accepts the links that peers open |
 //! | `link` | carries messages over one link |
 //! | [`secret`], [`key_file`] | the keys of the cluster, and the file that they come from |
@@ -30,9 +31,9 @@
 //! | member | the link that this node opens to it |
 //! |---|---|
 //! | alive or suspect | opened, and reopened whenever it breaks |
-//! | down | kept while it works, not reopened: perhaps only UDP packets are lost |
+//! | down | the same, because perhaps only UDP packets are lost; failed attempts are not reported |
 //! | left or forgotten | closed at once |
-//! | restarted, or at a new address | closed, and opened to the new address |
+//! | at a new address | closed, and opened to the new address |
 //!
 //! The link that a member opens to this node is independent of this. It ends when the member closes or replaces it,
 //! or sends nothing for too long.
@@ -40,7 +41,7 @@
 //! The gossip task never waits for another task, because a late reply to a probe makes this node look dead. What it
 //! can't hand on at once, it drops; the protocol sends it again.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::SocketAddr;
 use std::path::Path;
@@ -49,6 +50,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
 use likewise_replica::cluster::copies::CopySettings;
+use likewise_replica::cluster::health::Health;
 use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::PEERS_MAX;
@@ -59,7 +61,6 @@ use likewise_replica::replication::peers::PeerStatus;
 use parking_lot::Mutex;
 use tokio::net::{TcpListener, UdpSocket};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
-use tokio::time::timeout;
 
 use crate::cluster::faults::Faults;
 use crate::cluster::gossip::{Command, Gossip};
@@ -79,7 +80,9 @@ pub mod handshake;
 pub mod stream;
 pub mod link_error;
 pub mod seeds;
+mod members_file;
 pub mod joining;
+pub mod leaving;
 mod gossip;
 pub(crate) mod hello;
 mod release;
@@ -100,10 +103,6 @@ const COMMANDS_MAX: usize = 256;
 
 /// Member events that a slow subscriber may lag behind. After that it loses the oldest and learns how many.
 const EVENTS_MAX: usize = 256;
-
-/// How long a leaving node waits for its peers to acknowledge its last changes. After that it leaves anyway: the
-/// changes are on its disk, and reach the peers when it starts again.
-pub const FLUSH_TIME: Duration = Duration::from_secs(5);
 
 /// Attempts to find a port that is free for both TCP and UDP, if the system chooses it.
 const PORTS_TRIED_MAX: usize = 32;
@@ -181,8 +180,9 @@ pub struct MemberView {
     pub sync: Option<SyncState>,
     /// About how many changes it is missing, if that is known.
     pub missing: Option<u64>,
-    /// Whether its memory or disk is too full for the changes of other nodes.
-    pub is_stalled: bool,
+    /// The health of this node. Of another member, this node knows only what the member has said: that it is behind
+    /// because it is stalled, or, if it is of another shard, that it is unsure.
+    pub health: Option<Health>,
 }
 
 /// The TCP and UDP sockets of the cluster address.
@@ -222,7 +222,7 @@ pub struct StartOptions<'a> {
     pub join: Vec<String>,
     /// How long the node looks for a member to catch up with.
     pub join_timeout: Duration,
-    /// The data folder, in which the addresses of peers are saved.
+    /// The data folder, in which the members are saved.
     pub data: Option<&'a Path>,
     /// The cluster secret.
     pub secret: Secret,
@@ -240,8 +240,8 @@ impl Cluster {
     /// The cluster of a standalone node, which has no peers and opens no port for them.
     #[must_use]
     pub fn standalone(cluster: String, me: Peer, node: Node) -> Self {
-        node.skip_catch_up();
-        node.set_members([]);
+        node.start_alone();
+        node.set_members(BTreeSet::new(), BTreeSet::new());
         Self(Arc::new(Shared::new(cluster, me, None, node, None, None)))
     }
 
@@ -262,20 +262,30 @@ impl Cluster {
             faults,
         } = options;
         let identity = Identity { node: me.node, incarnation: me.incarnation, address: advertise };
-        let membership = Membership::new(identity, seed, Duration::ZERO).with_voters(voters);
+        let membership = Membership::new(identity, seed, Duration::ZERO)
+            .with_voters(voters)
+            .with_remembered(data.map(members_file::read).unwrap_or_default());
         let queued = Some(commands.clone());
         let shared = Arc::new(Shared::new(cluster, me, Some(advertise), node, queued, faults));
         let secret = Arc::new(secret);
         let seeds = Seeds::new(join, data);
-        shared.node.set_had_peers_before(seeds.has_saved());
-        if seeds.is_empty() && !shared.node.is_joining() {
-            shared.node.skip_catch_up();
-            shared.node.set_members([]);
+        let knows_others = !seeds.is_empty() || membership.members().next().is_some();
+        if !knows_others && shared.node.health() != Health::Joining {
+            shared.node.start_alone();
+            shared.node.set_members(BTreeSet::new(), BTreeSet::new());
         }
         let targets = shared.targets.subscribe();
         let links = Links::new(shared.clone(), secret.clone(), versions, commands.clone());
-        let gossip =
-            Gossip::new(membership, sockets.udp, secret, shared.clone(), seeds, join_timeout);
+        let saved = data.map(|folder| members_file::keep_saved(folder.to_owned()));
+        let gossip = Gossip::new(
+            membership,
+            sockets.udp,
+            secret,
+            shared.clone(),
+            seeds,
+            join_timeout,
+            saved,
+        );
         tokio::spawn(gossip.run(queue, commands));
         tokio::spawn(links.run(sockets.tcp, targets, shared.left.subscribe()));
         Self(shared)
@@ -312,8 +322,9 @@ impl Cluster {
         let others = members.into_iter().map(|member| {
             let NodeMetadata { version, uptime, shard, copies } =
                 shared.peer_metadata.of(member.identity.node);
-            let (since, link) =
-                (shared.started() + member.since, peers.remove(&member.identity.node));
+            let since =
+                shared.started() + member.since - member.gone_before_start.unwrap_or_default();
+            let link = peers.remove(&member.identity.node);
             let sync = SyncState::of(member.state, verdict::age(since), link.as_ref(), own);
             MemberView {
                 node: member.identity.node,
@@ -326,10 +337,10 @@ impl Cluster {
                 incarnation: member.identity.incarnation,
                 version,
                 uptime: uptime.filter(|_| member.state == MemberState::Alive),
-                shard: shard.filter(|_| has_shards).map(String::from),
+                shard: shard.or(member.shard).filter(|_| has_shards).map(String::from),
                 copies: link.as_ref().map(|link| link.peer.copies.clone()).or(copies),
                 sync: sync.filter(|_| are_all_linked || link.is_some()),
-                is_stalled: link.as_ref().is_some_and(|link| link.is_stalled),
+                health: link.as_ref().and_then(verdict::told_health),
                 link,
                 missing: missing.get(&member.identity.node).copied(),
             }
@@ -344,6 +355,7 @@ impl Cluster {
     fn local_member(&self) -> MemberView {
         let shared = &self.0;
         let NodeMetadata { version, uptime, shard, copies } = shared.metadata();
+        let health = shared.node.health();
         MemberView {
             node: shared.me.node,
             is_self: true,
@@ -358,12 +370,9 @@ impl Cluster {
             shard: shard.filter(|_| self.has_shards()).map(String::from),
             copies,
             link: None,
-            sync: Some(match shared.node.is_catching_up() || shared.node.is_behind() {
-                true => SyncState::CatchingUp,
-                false => SyncState::InSync,
-            }),
+            sync: Some(SyncState::of_this_node(health)),
             missing: None,
-            is_stalled: shared.node.is_behind(),
+            health: Some(health),
         }
     }
 
@@ -390,34 +399,6 @@ impl Cluster {
         let _ = commands.send(Command::Forget { node, done }).await;
         // The gossip task ends only when the node does.
         forgotten.await.unwrap_or(Err(ForgetError::Unknown))
-    }
-
-    /// Asks the node to leave the cluster and shut down, like SIGTERM.
-    pub fn request_leave(&self) {
-        self.0.leave_requested.send_replace(true);
-    }
-
-    /// Completes once [`Self::request_leave`] was called.
-    pub async fn leave_requested(&self) {
-        let mut leave = self.0.leave_requested.subscribe();
-        // The sender lives as long as this handle.
-        let _ = leave.wait_for(|&leave| leave).await;
-    }
-
-    /// Waits until the peers have acknowledged all changes, for at most [`FLUSH_TIME`], then leaves the cluster.
-    pub async fn leave(&self) {
-        let Some(commands) = &self.0.commands else { return };
-        self.0.node.refuse_other_shards();
-        if timeout(FLUSH_TIME, self.0.node.flushed()).await.is_err() {
-            tracing::warn!(
-                "leaving before all peers have acknowledged all changes: they are on this disk, and \
-                 reach the peers after the next start"
-            );
-        }
-        let (done, left) = oneshot::channel();
-        let _ = commands.send(Command::Leave { done }).await;
-        let _ = left.await;
-        self.0.left.send_replace(true);
     }
 
     /// Counters of gossip and links.

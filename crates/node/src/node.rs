@@ -19,7 +19,7 @@
 //!
 //! Reads of this node's posts skip the queue: [`reads`] goes to the shared [`State`], and [`streams`] also to the change log.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, mpsc as std_mpsc};
 use std::thread::JoinHandle;
@@ -39,7 +39,7 @@ use likewise_replica::input::Input;
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::quorum::status::QuorumStatus;
 use likewise_replica::replica::Replica;
-use likewise_replica::replication::peers::{PeerStatus, RepairMetrics};
+use likewise_replica::replication::peers::{OwnChanges, PeerStatus, RepairMetrics};
 use likewise_replica::replication::shared_batch::Merged;
 use likewise_replica::replication::shared_batch::SharedBatch;
 use likewise_replica::request::answer::Durable;
@@ -80,8 +80,8 @@ use event_loop::EventLoop;
 pub use following::PAGE_WORK;
 pub use likewise_replica::request::error::RequestError;
 use persisting::Persisting;
-use readiness::Readiness;
 pub use readiness::Status;
+use readiness::{Decided, Readiness};
 pub use reads::Reading;
 use reads::asking::WaitingPermits;
 use reads::local::Lanes;
@@ -196,6 +196,7 @@ enum Event {
     LinkClosed { link: LinkId },
     Barrier { reply: Reply<Durable> },
     Flush { done: oneshot::Sender<()> },
+    OwnChanges { reply: oneshot::Sender<OwnChanges> },
     Stop,
 }
 
@@ -210,7 +211,7 @@ pub struct NodeMetrics {
     pub queued: u64,
     /// Requests that were rejected because a queue was full.
     pub shed: u64,
-    /// Gauge: whether a disk error has made the node read-only.
+    /// Gauge: whether the node is read-only, because its disk has failed, is full or hangs.
     pub read_only: bool,
 }
 
@@ -218,7 +219,7 @@ impl Node {
     /// Starts the node thread over a recovered state, and the journal thread if there is a `journal`. Without
     /// one, all likes are lost when the process ends.
     ///
-    /// The node becomes ready once it has caught up with a peer, or when [`Self::skip_catch_up`] is called. It has no zone,
+    /// The node becomes ready once it has caught up with a peer, or when [`Self::start_alone`] is called. It has no zone,
     /// and waits for no copies: [`Self::start_as`] takes these settings.
     ///
     /// # Panics
@@ -282,7 +283,7 @@ impl Node {
             journal: writer.as_ref().map(Writer::stats),
             persisting: Persisting::default(),
             read_only: Mutex::new(None),
-            readiness: Readiness::new(replica.copy_status()),
+            readiness: Readiness::new(Decided::by(&replica)),
             memory_limit: OnceLock::new(),
             memory: Mutex::default(),
             next_link: AtomicU64::new(0),
@@ -342,9 +343,18 @@ impl Node {
         self.0.cluster.lock().votes.clone()
     }
 
-    /// Tells the replica who the other members are.
-    pub(crate) fn set_members(&self, members: impl IntoIterator<Item = NodeId>) {
-        self.0.turns.events.send(Event::Input(Input::Members(members.into_iter().collect())));
+    /// Tells the replica who the other members are: all of them, and those of its shard that have not left.
+    pub(crate) fn set_members(&self, all: BTreeSet<NodeId>, of_shard: BTreeSet<NodeId>) {
+        self.0.turns.events.send(Event::Input(Input::Members(all)));
+        self.0.turns.events.send(Event::Input(Input::ShardMembers(of_shard)));
+    }
+
+    /// The changes that clients have made here, and whether other nodes have them.
+    pub(crate) async fn own_changes(&self) -> OwnChanges {
+        let (reply, changes) = oneshot::channel();
+        self.0.turns.events.send(Event::OwnChanges { reply });
+        // An error means that the node has stopped.
+        changes.await.unwrap_or_default()
     }
 
     /// Takes no more requests of other shards. Their nodes ask others instead.
@@ -411,7 +421,8 @@ impl Node {
     }
 
     fn read_only(&self) -> Option<String> {
-        self.0.read_only.lock().clone()
+        let error = self.0.read_only.lock().clone();
+        error.or_else(|| self.0.persisting.hang())
     }
 
     fn set_read_only(&self, detail: Option<String>) {

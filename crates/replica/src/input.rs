@@ -87,14 +87,19 @@ pub enum Input {
     Tick,
     /// There is no other node to catch up with: this one is the first of its cluster, or runs alone.
     Alone,
-    /// This node has never caught up, and does not count as caught up before it has links to so many peers of its shard.
+    /// This node has never caught up, and does not count as caught up before it has copied from so many peers of its shard.
     /// Must come before any link.
     Joining {
         /// The number of peers.
         peers: usize,
     },
+    /// This node is empty, and a member of its shard that is down may have the likes.
+    MateAbsent,
     /// The other members in all states, after each change. A node without seeds begins with none.
     Members(BTreeSet<NodeId>),
+    /// The other members of this node's shard that have not left, after each change. This node is current only while it
+    /// is in touch with most of them.
+    ShardMembers(BTreeSet<NodeId>),
     /// The memory of the node has reached another level.
     Memory(Memory),
     /// The journal can't write at present. It keeps what it was given, and tries again.

@@ -112,6 +112,17 @@ pub const TICK_MAX: Duration = Duration::from_millis(100);
 /// Time between two messages that tell peers the digest of this node's state.
 pub const STATUS_INTERVAL: Duration = Duration::from_secs(1);
 
+/// A node that has not heard a status of a peer for this long no longer counts on the peer, and must catch up with it again.
+/// This is longer than it takes to notice a broken link and to open a new one.
+pub const CONTACT_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long a member that has just appeared may take to open its link, before a current node counts it as out of touch.
+pub const NEW_MEMBER_TIME: Duration = Duration::from_secs(3);
+
+/// A disk that has not confirmed a batch for this long hangs, and the node is stalled until the batch ends. A shorter time
+/// would stall all nodes at once when their common storage is slow.
+pub const DISK_HANG_TIME: Duration = Duration::from_secs(10);
+
 /// How long after a change the digests of two nodes may differ while they count as in sync. Within this time the change
 /// reaches all nodes, and each tells its new digest.
 pub const SETTLING_TIME: Duration = Duration::from_secs(3);
@@ -305,6 +316,10 @@ pub const FORWARDED_MESSAGE_BYTES: usize = 64 << 10;
 /// would try it again and lose a round trip.
 pub const NOT_READY_TIME: Duration = Duration::from_secs(1);
 
+/// How long a node of this node's zone must have been current before forwarded requests return to it. A count can step back
+/// at each change of the node, so a node that comes and goes must not get them.
+pub const ZONE_RETURN_TIME: Duration = Duration::from_secs(30);
+
 /// How long to send no writes to a node whose disk is full, has failed or hangs. Reads still go there.
 pub const NOT_WRITABLE_TIME: Duration = Duration::from_secs(5);
 
@@ -371,8 +386,7 @@ pub const PROBE_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a reply to a probe may take before other members are asked to probe.
 pub const PROBE_TIMEOUT: Duration = Duration::from_millis(200);
 
-/// How long a suspect has to refute the suspicion, in a cluster of up to ten members. Then it is marked down: peers
-/// open no links to it until it is back.
+/// How long a suspect has to refute the suspicion, in a cluster of up to ten members. Then it is marked down.
 pub const SUSPICION_TIMEOUT: Duration = Duration::from_millis(2_500);
 
 /// How often each update of a member is passed on. It should grow with the logarithm of the members: this is enough for

@@ -20,6 +20,7 @@
 //! - A node that leaves tells the others, so it is not marked down.
 //! - Links carry whole views of the cluster from time to time, because gossip can miss members forever.
 //! - A node that starts empty is told which members belong to its shard, so that it waits for those that are down.
+//! - A node that restarts still knows the members that are down.
 //!
 //! Drive it like the replica: pass in each event, carry out what [`poll_output`](Membership::poll_output) returns
 //! until it gives `None`, and call [`tick`](Membership::tick) at [`next_deadline`](Membership::next_deadline).
@@ -52,9 +53,11 @@ mod timing;
 mod target;
 mod leaving;
 mod mates;
+mod remembered;
 
 pub use identity::{GossipError, Identity, SameNode};
 pub use output::{Event, EventKind, ForgetError, Output};
+pub use remembered::Remembered;
 pub use roster::{Member, MemberState};
 pub use target::{JoinTimeout, Target, Targets};
 
@@ -218,7 +221,7 @@ impl Membership {
     }
 
     /// Whether a suspect has refuted the suspicion in time. Foca (2.0) would leave it alive, but tell it that it is
-    /// down. It would come back in another incarnation, and all of its links would be opened anew.
+    /// down. It would come back in another incarnation for no reason.
     fn is_refuted(&self, timer: &Timer<Identity>) -> bool {
         mistake!("a refuted suspicion still marks a member down" => return false);
         let Timer::ChangeSuspectToDown { member_id, incarnation, .. } = timer else { return false };

@@ -166,6 +166,7 @@ impl Replica {
     pub fn handle(&mut self, input: Input, now: Duration) {
         // Timers go first. So a write whose pause has ended stays ahead of a new write.
         self.replication.begin_input(now);
+        self.review_health();
         self.resume_writes();
         if let Some(forwarding) = self.role.forwarding_mut() {
             forwarding.asking.expire(now);
@@ -187,6 +188,8 @@ impl Replica {
             Input::Tick => {}
             Input::Alone => self.replication.peers.set_caught_up(),
             Input::Joining { peers } => self.replication.peers.readiness.expect(peers),
+            Input::MateAbsent => self.replication.peers.readiness.await_mate(),
+            Input::ShardMembers(members) => self.replication.peers.set_shard_members(&members),
             Input::Members(members) => self.replication.set_members(members),
             Input::Memory(memory) => self.replication.peers.readiness.set_memory(memory),
             Input::JournalStalled => self.replication.journal_stopped(Journal::Stalled),
@@ -210,6 +213,7 @@ impl Replica {
         }
         // 2. Collect the changes of this turn: from peers, from voters, and from the threads of clients.
         self.replication.merge_frames();
+        self.review_health();
         self.with_quorum(Quorum::poll);
         if !mistake!("changes of clients are taken after the batch was closed") {
             self.replication.send_merged();
@@ -253,6 +257,19 @@ impl Replica {
     pub fn into_last_batch(mut self) -> (BatchId, Delta, Removals) {
         let (batch, delta) = self.replication.commit.end();
         (batch, delta, self.replication.state.take_removals())
+    }
+
+    /// Decides anew whether this node is current and whom it asks, if anything may have changed.
+    #[inline]
+    fn review_health(&mut self) {
+        if !self.replication.peers.is_review_due() {
+            return;
+        }
+        self.replication.review();
+        if let Some(forwarding) = self.role.forwarding_mut() {
+            let peers = &self.replication.peers;
+            forwarding.asking.routes.review(|node| peers.says_current(node), peers.now);
+        }
     }
 
     /// Lets the quorum do something, if there are voters.
@@ -378,6 +395,7 @@ impl Replica {
                     self.replication.answer(origin, Answer::written(outcomes));
                 }
                 Waiter::Proof => {}
+                Waiter::Join => self.replication.peers.readiness.copies_saved(),
                 Waiter::Peer(link, frame) => self.replication.peers.acknowledge(link, frame),
                 Waiter::Coordinator(link, reply) => {
                     self.with_quorum(|quorum, it| quorum.reply(link, reply, it));

@@ -150,8 +150,20 @@ impl Replication {
     pub(crate) fn begin_input(&mut self, now: Duration) {
         self.peers.begin_input(now);
         self.sweeping.begin_input();
+        if self.commit.has_begun_to_hang(now) {
+            self.journal_stopped(Journal::Stalled);
+        }
         if self.forget_ids_at.take_if(|at| *at <= now).is_some() {
             self.state.forget_ids();
+        }
+    }
+
+    /// Decides anew whether the likes of this node are current.
+    pub(crate) fn review(&mut self) {
+        self.peers.review();
+        if self.peers.readiness.begin_saving_copies() {
+            mistake!("a new node is ready before its copy is on disk" => return self.peers.readiness.copies_saved());
+            self.commit.wait(Waiter::Join);
         }
     }
 
@@ -309,6 +321,7 @@ impl Replication {
             mistake!("a write without copies is acknowledged at its deadline" => let has_copies = is_durable);
             let answer = match (has_copies, is_writable) {
                 (true, _) => Answer::written(outcomes),
+                (false, true) if !is_durable => Answer::Write(Err(RequestError::DiskLate)),
                 (false, true) => Answer::Write(Err(RequestError::CopiesUnconfirmed)),
                 (false, false) => Answer::Write(Err(RequestError::ReadOnly(None))),
             };

@@ -11,7 +11,7 @@ use likewise_replica::cluster::member::{LinkId, NodeId, Peer};
 use likewise_replica::cluster::shard::OwnShard;
 use likewise_replica::input::Input;
 use likewise_replica::membership::backoff::Backoff;
-use likewise_replica::membership::{JoinTimeout, Membership, Target, Targets};
+use likewise_replica::membership::{JoinTimeout, Membership, Remembered, Target, Targets};
 use likewise_replica::replica::Replica;
 use likewise_replica::request::id::RequestId;
 use likewise_replica::request::memory::Memory;
@@ -23,7 +23,9 @@ use crate::clock::Clock;
 use crate::ledger::Ledger;
 use crate::model::Lengths;
 use crate::storage::Storage;
-use crate::world::{CallAttempt, ChoiceRequest, DeletionRequest, ShardRequests, Versions, Waiting};
+use crate::world::{
+    CallAttempt, ChoiceRequest, DeletionRequest, Observed, ShardRequests, Versions, Waiting,
+};
 
 /// A machine, which survives its process.
 pub(crate) struct Machine {
@@ -49,6 +51,12 @@ pub(crate) struct Machine {
     pub(crate) epoch: u64,
     /// The addresses of the members that the last process knew.
     pub(crate) known_addresses: Vec<SocketAddr>,
+    /// What the last process has saved about the members.
+    pub(crate) remembered: Vec<Remembered>,
+    /// Whether its data folder has the mark of a node that has not finished its first copy.
+    pub(crate) is_joining: bool,
+    /// Whether a new node became ready without a copy of this disk, because this node was stalled.
+    pub(crate) was_excused: bool,
     pub(crate) node: Option<Node>,
     /// Whether it has power. If it has, but no process runs, it refuses connections at once.
     pub(crate) has_power: bool,
@@ -60,6 +68,8 @@ pub(crate) struct Machine {
     pub(crate) slow_turn: Option<Duration>,
     /// The duration of a sync while the disk is slow.
     pub(crate) slow_sync: Option<Duration>,
+    /// How many faults make its disk hang.
+    pub(crate) hangs: u32,
     pub(crate) disk_faults: Faults,
 }
 
@@ -114,6 +124,8 @@ pub(crate) struct Node {
     /// The digest of the state when it was checked last.
     pub(crate) mark: u128,
     pub(crate) leaving: Option<Leaving>,
+    /// What the checks of health have seen of it.
+    pub(crate) observed: Observed,
 }
 
 impl Node {
@@ -190,12 +202,16 @@ impl Machine {
             clock: Clock::new(Duration::ZERO, rate),
             epoch: 0,
             known_addresses: Vec::new(),
+            remembered: Vec::new(),
+            is_joining: false,
+            was_excused: false,
             node: None,
             has_power: true,
             is_gone: false,
             pauses: 0,
             slow_turn: None,
             slow_sync: None,
+            hangs: 0,
             disk_faults: Faults::default(),
         }
     }

@@ -1,6 +1,6 @@
 //! How the simulator finds each planted mistake.
 
-use crate::scenario::Scenario::{self, Copies, Default, Moving};
+use crate::scenario::Scenario::{self, Copies, Default, Health, Moving};
 
 /// A planted mistake: see [`likewise_mistakes`].
 pub struct Mistake {
@@ -33,6 +33,8 @@ const DROPPED: &str = "what is dropped is on the disks";
 const GOES_BACK: &str = "no count goes back while links live";
 
 const CLICK: &str = "an acknowledged click";
+
+const JOINED: &str = "a new node is ready only";
 
 const CONSUMER: &[&str] = &["a consumer ", "a sweep keeps", "all nodes converge"];
 
@@ -463,5 +465,41 @@ pub const MISTAKES: &[Mistake] = &[
         name: "a stalled node looks only at its own shard",
         run: (Copies, 153),
         found_by: &["a 200 from a ready node"],
+    },
+    // Health.
+    Mistake {
+        name: "a disk that hangs is not noticed",
+        run: (Health, 1),
+        found_by: &["a node whose disk hangs", "a 200 from a ready node"],
+    },
+    Mistake {
+        name: "a new node is ready with the likes of one peer",
+        run: (Health, 1),
+        found_by: &[JOINED, "replacing a ready node"],
+    },
+    Mistake {
+        name: "a node that is cut off calls itself current",
+        run: (Health, 1),
+        found_by: &["a node that has lost touch"],
+    },
+    Mistake {
+        name: "a new node trusts its own count of entries",
+        run: (Health, 1),
+        found_by: &[JOINED],
+    },
+    Mistake {
+        name: "a new node counts a peer before it has the slots",
+        run: (Health, 1),
+        found_by: &[JOINED],
+    },
+    Mistake {
+        name: "a new node is ready before its copy is on disk",
+        run: (Health, 1),
+        found_by: &[JOINED],
+    },
+    Mistake {
+        name: "a node that returns takes writes at once",
+        run: (Health, 1),
+        found_by: &["a starting node with copies"],
     },
 ];

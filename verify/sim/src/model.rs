@@ -249,6 +249,11 @@ impl Model {
         }
     }
 
+    /// What the disk of a machine has.
+    pub(crate) fn durable(&self, machine: usize) -> &Lengths {
+        &self.durable[machine]
+    }
+
     /// The disk of a machine has stored these lengths.
     pub(crate) fn persist(&mut self, machine: usize, lengths: &Lengths) {
         for (&key, &length) in lengths {

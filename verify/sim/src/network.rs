@@ -21,6 +21,8 @@ pub(crate) struct Network {
     duplicates: f64,
     /// How many faults block each direction between two machines.
     cuts: BTreeMap<(usize, usize), u32>,
+    /// How many faults block the connections that one machine opens to another.
+    firewalls: BTreeMap<(usize, usize), u32>,
     /// The packet loss of machines with that fault.
     packet_loss: BTreeMap<usize, f64>,
     /// How many faults drop the datagrams of each machine.
@@ -36,6 +38,7 @@ impl Network {
             loss: options.loss,
             duplicates: options.duplicates,
             cuts: BTreeMap::new(),
+            firewalls: BTreeMap::new(),
             packet_loss: BTreeMap::new(),
             datagram_loss: BTreeMap::new(),
         }
@@ -44,6 +47,23 @@ impl Network {
     /// Whether packets in this direction pass.
     pub(crate) fn passes(&self, from: usize, to: usize) -> bool {
         !self.cuts.contains_key(&(from, to))
+    }
+
+    /// Whether a firewall blocks the connections that one machine opens to another, in both of their directions.
+    pub(crate) fn blocks_connections(&self, opener: usize, acceptor: usize) -> bool {
+        self.firewalls.contains_key(&(opener, acceptor))
+    }
+
+    /// Whether one machine can open a connection to another.
+    pub(crate) fn connects(&self, opener: usize, acceptor: usize) -> bool {
+        self.passes(opener, acceptor)
+            && self.passes(acceptor, opener)
+            && !self.blocks_connections(opener, acceptor)
+    }
+
+    /// Whether any fault blocks packets or connections.
+    pub(crate) fn is_blocked_anywhere(&self) -> bool {
+        !(self.cuts.is_empty() && self.firewalls.is_empty() && self.datagram_loss.is_empty())
     }
 
     /// The latency of each copy of a datagram that arrives: none, one or several.
@@ -90,13 +110,12 @@ impl Network {
 
     /// Blocks these directions, or removes one such block from each.
     pub(crate) fn cut(&mut self, pairs: &[(usize, usize)], is_cut: bool) {
-        for &pair in pairs {
-            if is_cut {
-                *self.cuts.entry(pair).or_default() += 1;
-            } else {
-                less(&mut self.cuts, pair);
-            }
-        }
+        pairs.iter().for_each(|&pair| count(&mut self.cuts, pair, is_cut));
+    }
+
+    /// The same for the connections that the first machine of each pair opens to the second.
+    pub(crate) fn set_firewall(&mut self, pairs: &[(usize, usize)], is_blocked: bool) {
+        pairs.iter().for_each(|&pair| count(&mut self.firewalls, pair, is_blocked));
     }
 
     pub(crate) fn set_packet_loss(&mut self, machine: usize, loss: Option<f64>) {
@@ -107,16 +126,13 @@ impl Network {
     }
 
     pub(crate) fn set_datagram_loss(&mut self, machine: usize, is_blocked: bool) {
-        if is_blocked {
-            *self.datagram_loss.entry(machine).or_default() += 1;
-        } else {
-            less(&mut self.datagram_loss, machine);
-        }
+        count(&mut self.datagram_loss, machine, is_blocked);
     }
 
     /// Removes all faults. Packets now arrive once and soon.
     pub(crate) fn heal(&mut self) {
         self.cuts.clear();
+        self.firewalls.clear();
         self.packet_loss.clear();
         self.datagram_loss.clear();
         self.tail = 0.0;
@@ -125,9 +141,11 @@ impl Network {
     }
 }
 
-/// Removes one fault.
-fn less<K: Ord>(faults: &mut BTreeMap<K, u32>, key: K) {
-    if let Some(count) = faults.get_mut(&key) {
+/// Counts a fault that begins, or removes one that ends.
+fn count<K: Ord>(faults: &mut BTreeMap<K, u32>, key: K, begins: bool) {
+    if begins {
+        *faults.entry(key).or_default() += 1;
+    } else if let Some(count) = faults.get_mut(&key) {
         *count -= 1;
         if *count == 0 {
             faults.remove(&key);

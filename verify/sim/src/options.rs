@@ -16,9 +16,11 @@ use crate::scenario::Scenario;
 use crate::schedule::Kind;
 
 mod copies;
+mod health;
 mod quorum;
 
 pub use copies::CopyOptions;
+pub use health::HealthOptions;
 pub use quorum::QuorumOptions;
 
 /// The fraction of runs with so many users and such long names that snapshots and slot transfers take more than one
@@ -107,6 +109,8 @@ pub struct Options {
     pub quorum: Option<QuorumOptions>,
     /// The zones, in the runs that have any.
     pub copies: Option<CopyOptions>,
+    /// What the runs about health have.
+    pub health: Option<HealthOptions>,
 }
 
 /// Something that can be left out of a run: its name, and the change to the options.
@@ -121,6 +125,7 @@ impl Options {
             Scenario::Default => drawn.with_voters().with_shards().with_journals(),
             Scenario::Moving => drawn.with_moves().with_journals(),
             Scenario::Copies => drawn.with_copies(),
+            Scenario::Health => drawn.with_health(),
         }
     }
 
@@ -177,6 +182,7 @@ impl Options {
             kinds: if is_gentle { Kind::GENTLE } else { kinds },
             quorum: None,
             copies: None,
+            health: None,
         };
         // A batch has room for each request. Else clients would repeat it forever.
         let request_bytes = drawn.writes * (2 * drawn.padding + ENTRY_BYTES_MAX);
@@ -247,7 +253,7 @@ impl Options {
     /// Whether a consumer reads the change feed, as in one run in ten. These runs have deletions and choices.
     #[must_use]
     pub const fn has_feed(&self) -> bool {
-        matches!(self.seed % 20, 6 | 17)
+        matches!(self.seed % 20, 6 | 17) && self.health.is_none()
     }
 
     /// Whether a machine may get an old copy of its disk back.
@@ -288,7 +294,7 @@ impl Options {
         let keeps_data = self.durability.iter().all(|it| *it == Some(Durability::Always));
         let may_have =
             self.has_deletions() && !self.has_feed() && !self.is_gentle && self.moves == 0;
-        may_have && self.seed % 3 == 1 && keeps_data
+        may_have && self.health.is_none() && self.seed % 3 == 1 && keeps_data
     }
 
     /// The number of posts, including those for requests to voters, which come last.
@@ -326,7 +332,12 @@ impl Options {
         ("all-but-ten-requests", |it| it.requests = it.requests.min(10)),
         ("all-but-one-post", |it| it.posts = 1),
         ("all-but-two-users", |it| it.users = it.users.min(2)),
-        ("shards", |it| (it.shards, it.first_shards, it.moves) = (1, 1, 0)),
+        ("shards", |it| {
+            // A shard of a run about health must keep the nodes that a new node expects.
+            if it.health.is_none() {
+                (it.shards, it.first_shards, it.moves) = (1, 1, 0);
+            }
+        }),
         ("troubles", |it| it.troubles_handovers = false),
         ("last-move", |it| it.moves -= usize::from(it.moves > 1)),
         ("votes", |it| it.quorum = None),
@@ -336,7 +347,7 @@ impl Options {
         ("posts-at-once", |it| it.quorum.iter_mut().for_each(|quorum| quorum.at_once = 1)),
         ("clients-of-votes", |it| it.quorum.iter_mut().for_each(|quorum| quorum.clients = 2)),
         ("machines-without-a-vote", |it| {
-            if it.copies.is_some() {
+            if it.copies.is_some() || it.health.is_some() {
                 return;
             }
             let least = if it.moves > 0 { it.machines } else { 2 };
@@ -419,6 +430,9 @@ impl fmt::Display for Options {
         )?;
         if let Some(copies) = self.copies {
             writeln!(f, "copies      {copies:?}")?;
+        }
+        if let Some(health) = self.health {
+            writeln!(f, "health      {health:?}")?;
         }
         writeln!(f, "bounds      {:?}", self.bounds)?;
         write!(

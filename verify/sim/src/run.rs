@@ -202,6 +202,7 @@ impl Totals {
         it.voters_rolled_back += run.voters_rolled_back;
         it.voters_recovered += run.voters_recovered;
         it.dropped_slots += run.dropped_slots;
+        it.replaced += run.replaced;
         it.lines += run.lines;
     }
 }

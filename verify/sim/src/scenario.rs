@@ -14,6 +14,8 @@ pub enum Scenario {
     Moving,
     /// Nodes wait for copies in other zones, and zones are destroyed
     Copies,
+    /// Nodes are half alive, and a script replaces a node whenever all are ready. Half of the runs wait for copies
+    Health,
 }
 
 impl Scenario {
@@ -26,6 +28,7 @@ impl Scenario {
             Self::Default => 0,
             Self::Moving => 1_000_000_000,
             Self::Copies => 2_000_000_000,
+            Self::Health => 3_000_000_000,
         })
     }
 }

@@ -9,6 +9,8 @@ use likewise_replica::request::memory::Memory;
 use crate::options::Options;
 use crate::rng::Rng;
 
+mod gray;
+
 /// The first fault happens after this time, when the cluster has formed or is about to.
 const FIRST: Duration = Duration::from_millis(500);
 
@@ -81,6 +83,10 @@ pub enum Fault {
     ReplacedVoter { machine: usize, voter: usize, alone: Duration, down: Duration, apart: Duration },
     /// The memory of the process is at this level.
     MemoryFull { machine: usize, level: Memory, lasts: Duration },
+    /// The disk finishes no work, and reports no error.
+    HungDisk { machine: usize, lasts: Duration },
+    /// A firewall blocks the connections that others open to the machine, or else those that it opens. Datagrams pass.
+    OneWayLinks { machine: usize, is_inbound: bool, lasts: Duration },
 }
 
 impl Fault {
@@ -114,6 +120,8 @@ impl Fault {
             Self::Burst { .. } => Kind::Burst,
             Self::ReplacedVoter { .. } => Kind::ReplacedVoter,
             Self::MemoryFull { .. } => Kind::MemoryFull,
+            Self::HungDisk { .. } => Kind::HungDisk,
+            Self::OneWayLinks { .. } => Kind::OneWayLinks,
         }
     }
 
@@ -136,6 +144,8 @@ impl Fault {
             | Self::DatagramLoss { machine, .. }
             | Self::DiskFull { machine, .. }
             | Self::MemoryFull { machine, .. }
+            | Self::HungDisk { machine, .. }
+            | Self::OneWayLinks { machine, .. }
             | Self::FileLimit { machine, .. }
             | Self::SyncFails { machine }
             | Self::WriteFails { machine }
@@ -180,6 +190,8 @@ pub enum Kind {
     Burst,
     ReplacedVoter,
     MemoryFull,
+    HungDisk,
+    OneWayLinks,
 }
 
 impl Kind {
@@ -190,7 +202,7 @@ impl Kind {
         | 1 << Self::Burst as u32;
 
     /// All kinds.
-    pub const ALL: [Self; 26] = [
+    pub const ALL: [Self; 28] = [
         Self::Kill,
         Self::PowerLoss,
         Self::DiskLoss,
@@ -217,7 +229,14 @@ impl Kind {
         Self::Burst,
         Self::ReplacedVoter,
         Self::MemoryFull,
+        Self::HungDisk,
+        Self::OneWayLinks,
     ];
+
+    /// Whether faults of this kind have a random stream of their own.
+    const fn is_drawn_separately(self) -> bool {
+        matches!(self, Self::ReplacedVoter | Self::MemoryFull | Self::HungDisk | Self::OneWayLinks)
+    }
 }
 
 /// The faults of a run, by time.
@@ -229,7 +248,7 @@ pub fn schedule(options: &Options) -> Vec<Planned> {
         .enumerate()
         .filter(|(bit, _)| options.kinds >> bit & 1 == 1)
         .map(|(_, kind)| kind)
-        .filter(|kind| !matches!(kind, Kind::ReplacedVoter | Kind::MemoryFull))
+        .filter(|kind| !kind.is_drawn_separately())
         .collect();
     let count = if enabled.is_empty() { 0 } else { options.faults };
     let mut planned: Vec<Planned> = (0..count)
@@ -243,6 +262,7 @@ pub fn schedule(options: &Options) -> Vec<Planned> {
     planned.extend(crashes_of_the_followed(options));
     planned.extend(lost_zones(options));
     planned.extend(failed_disk(options));
+    planned.extend(gray::faults(options));
     planned.sort_by_key(|planned| planned.at);
     planned
 }
@@ -318,7 +338,10 @@ fn crashes_of_the_followed(options: &Options) -> Vec<Planned> {
 /// all other machines lose power at the same moment.
 fn lost_zones(options: &Options) -> Vec<Planned> {
     let mut planned = Vec::new();
-    if options.is_gentle || options.copies.is_none_or(|it| it.only_fails_disk) {
+    if options.is_gentle
+        || options.health.is_some()
+        || options.copies.is_none_or(|it| it.only_fails_disk)
+    {
         return planned;
     }
     let mut rng = Rng::new(options.seed, "zones");
@@ -409,7 +432,9 @@ fn fault(rng: &mut Rng, enabled: &[Kind], options: &Options) -> Fault {
         Kind::Swap => Fault::Swap { one: machine, other, down: short },
         Kind::Forget => Fault::Forget { machine },
         Kind::Burst => Fault::Burst { machine, requests: 10 + rng.below(200) },
-        Kind::ReplacedVoter | Kind::MemoryFull => unreachable!("these are drawn separately"),
+        Kind::ReplacedVoter | Kind::MemoryFull | Kind::HungDisk | Kind::OneWayLinks => {
+            unreachable!("these are drawn separately")
+        }
     }
 }
 

@@ -31,6 +31,8 @@ mod links;
 mod connections;
 mod requests;
 mod copies;
+mod health;
+mod replacing;
 mod deletions;
 mod choices;
 mod feed;
@@ -47,6 +49,7 @@ mod recovery;
 pub(crate) use choices::Request as ChoiceRequest;
 pub(crate) use deletions::{Request as DeletionRequest, Versions};
 pub(crate) use following::Waiting;
+pub(crate) use health::Observed;
 pub(crate) use quorum_calls::CallAttempt;
 pub(crate) use shards::ShardRequests;
 
@@ -135,6 +138,8 @@ enum Event {
     ReadBack { machine: usize, key: Key },
     ChangeShards,
     CheckComplete,
+    CheckHealth,
+    Replace,
     Break(ConnectionEnd),
 }
 
@@ -214,6 +219,8 @@ pub struct Stats {
     pub pages_compared: u64,
     /// Slots with entries that nodes have dropped.
     pub dropped_slots: u64,
+    /// Nodes that the script has emptied because all nodes were ready.
+    pub replaced: u64,
     /// Lines of the trace.
     pub lines: u64,
     /// The hash of the trace.
@@ -290,7 +297,12 @@ impl World {
             self.after(Duration::from_millis(400), Event::Consume { attempts: 0 });
         }
         self.plan_moves();
-        if self.options.copies.is_some_and(|it| it.only_fails_disk) {
+        if self.options.health.is_some() {
+            self.after(Duration::ZERO, Event::CheckHealth);
+            self.after(Duration::ZERO, Event::Replace);
+        }
+        if self.options.copies.is_some_and(|it| it.only_fails_disk || self.options.health.is_some())
+        {
             self.after(Duration::ZERO, Event::CheckComplete);
         }
         if self.options.shards > 1 {
@@ -387,6 +399,8 @@ impl World {
             Event::ReadBack { machine, key } => self.read_like(machine, key),
             Event::ChangeShards => self.change_shards(),
             Event::CheckComplete => self.check_complete(),
+            Event::CheckHealth => self.check_health(),
+            Event::Replace => self.replace_if_all_are_ready(),
             Event::Break(end) => self.close_end(end, "a fault"),
         }
     }

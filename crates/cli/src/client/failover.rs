@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use likewise_api::headers::ALONE;
+use likewise_api::headers::{ALONE, STALE};
 use ureq::http::{HeaderMap, StatusCode};
 
 use super::{Client, refused};
@@ -57,7 +57,7 @@ impl Failover {
         Ok(Self { clients, searched: None })
     }
 
-    /// GET at each node in turn, until one answers. A node that has no link to any other answers only if no better one
+    /// GET at each node in turn, until one answers. A node that is cut off from the others answers only if no better one
     /// does. `wait` is how long the request lets the node wait.
     ///
     /// # Errors
@@ -98,6 +98,11 @@ impl Failover {
 }
 
 impl Fetched {
+    /// Whether the node has said that its answer may be old.
+    pub(crate) fn is_stale(&self) -> bool {
+        self.headers.contains_key(STALE)
+    }
+
     fn is_alone(&self) -> bool {
         self.headers.contains_key(ALONE)
     }

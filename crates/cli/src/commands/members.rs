@@ -82,7 +82,8 @@ fn row(member: &MemberAnswer<'_>) -> Vec<String> {
     let mark = if member.is_self { " *" } else { "" };
     // Without seconds, and with a space between day and time.
     let since = member.since.chars().take(16).collect::<String>().replace('T', " ");
-    let sync = match (member.sync, member.missing) {
+    let problem = member.health.filter(|&health| matches!(health, "behind" | "unsure"));
+    let sync = match (problem.or(member.sync), member.missing) {
         (Some("catching-up" | "unreachable"), Some(changes)) if changes > 0 => {
             format!("{changes} behind")
         }
@@ -112,7 +113,10 @@ pub(super) fn leave(node: &NodeArgs) -> Result<(), ClientError> {
     check_one_node(node)?;
     let client = Client::of(node)?;
     let answer = client.post("/v1/cluster/leave", "application/json", b"")?;
-    let LeaveAnswer { leaving: name } = answer.read()?;
+    let LeaveAnswer { leaving: name, warning } = answer.read()?;
+    if let Some(warning) = warning {
+        return Err(ClientError::OnlyCopy(sanitized(&warning)));
+    }
     print(format!("{name} is leaving: it replicates its last changes and then stops\n"))
 }
 

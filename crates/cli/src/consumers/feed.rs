@@ -7,6 +7,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use crate::args::consumers::FeedArgs;
+use crate::client::current::stale_warning;
 use crate::client::encoded;
 use crate::client::failover::{Failover, Fetched};
 use crate::consumers::retries::{RETRY_TIME_MAX, Retries};
@@ -33,6 +34,8 @@ pub(super) struct Feed {
     retries: Retries,
     /// The shards that the last page waited for, and since when there have been any.
     unavailable: Option<(Vec<String>, Instant)>,
+    /// Whether the last page may have been old.
+    was_stale: bool,
 }
 
 /// A place in the feed.
@@ -49,6 +52,9 @@ pub(super) struct Page {
     /// The node that has answered.
     #[serde(skip)]
     pub(super) url: String,
+    /// Whether the node has said that the page may be old.
+    #[serde(skip)]
+    pub(super) is_stale: bool,
     #[serde(skip)]
     json: String,
     pub(super) next: String,
@@ -73,6 +79,7 @@ impl Feed {
             patience,
             retries: Retries::new(follows),
             unavailable: None,
+            was_stale: false,
         })
     }
 
@@ -86,8 +93,13 @@ impl Feed {
             path += &format!("&wait={}s", WAIT.as_secs());
         }
         let begun = Instant::now();
-        let Fetched { url, body, .. } = self.fetch_with_retries(&path)?;
-        let page = Page::parse(url, body)?;
+        let fetched = self.fetch_with_retries(&path)?;
+        let is_stale = fetched.is_stale();
+        let page = Page { is_stale, ..Page::parse(fetched.url, fetched.body)? };
+        if is_stale && !self.was_stale {
+            note(&stale_warning(&page.url));
+        }
+        self.was_stale = is_stale;
         self.track_unavailable(&page.unavailable)?;
         if !page.unavailable.is_empty() && !page.more && page.changes()?.is_empty() {
             std::thread::sleep(UNAVAILABLE_INTERVAL.saturating_sub(begun.elapsed()));

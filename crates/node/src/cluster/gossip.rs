@@ -19,10 +19,10 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::limits::VIEW_LINKS;
 use likewise_replica::membership::{
-    Event, EventKind, ForgetError, Identity, JoinTimeout, Member, Membership, Output,
+    Event, EventKind, ForgetError, Identity, JoinTimeout, Membership, Output, Remembered,
 };
 use tokio::net::UdpSocket;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::sleep_until;
 
 use crate::cluster::log_limiter::LogLimiter;
@@ -65,8 +65,8 @@ pub(crate) struct Gossip {
     awaited_mate: Option<NodeId>,
     /// The queue for notices of each open link.
     notices: Vec<mpsc::Sender<Vec<u8>>>,
-    /// The addresses that were last saved for the next start, and the number of that list.
-    saved_peers: (u64, Vec<SocketAddr>),
+    /// Takes the members to save for the next start. `None` without a data folder.
+    saved: Option<watch::Sender<Vec<Remembered>>>,
     /// Limits log lines about rejected packets, which anyone can send.
     rejected_log: LogLimiter,
     /// Limits log lines about duplicates of this node. It is separate, so that a flood of rejected packets can't
@@ -83,9 +83,11 @@ impl Gossip {
         shared: Arc<Shared>,
         seeds: Seeds,
         join_timeout: Duration,
+        saved: Option<watch::Sender<Vec<Remembered>>>,
     ) -> Self {
+        let is_catching_up = !shared.node.health().has_caught_up();
         let catch_up_timeout =
-            shared.node.is_catching_up().then(|| JoinTimeout::new(Duration::ZERO, join_timeout));
+            is_catching_up.then(|| JoinTimeout::new(Duration::ZERO, join_timeout));
         Self {
             membership,
             started: Instant::now(),
@@ -97,7 +99,7 @@ impl Gossip {
             catch_up_timeout,
             awaited_mate: None,
             notices: Vec::new(),
-            saved_peers: (0, Vec::new()),
+            saved,
             rejected_log: LogLimiter::default(),
             duplicate_log: LogLimiter::default(),
             leaving: None,
@@ -201,11 +203,15 @@ impl Gossip {
     /// the first of its cluster, or its seeds are down.
     fn check_catch_up_timeout(&mut self) {
         let Some(timeout) = &mut self.catch_up_timeout else { return };
-        if !self.shared.node.has_met_peers() {
+        let report = self.shared.node.health_report();
+        if report.health.has_caught_up() {
+            self.catch_up_timeout = None;
+            return;
+        }
+        if report.missing_peers > 0 {
             timeout.restart(self.started.elapsed());
         }
         if let Some(mate) = self.membership.absent_mates().next()
-            && self.shared.node.is_catching_up()
             && self.awaited_mate.replace(mate.identity.node) != Some(mate.identity.node)
         {
             self.shared.node.await_mate();
@@ -229,7 +235,6 @@ impl Gossip {
 
     /// Executes the outputs of the membership.
     fn handle_outputs(&mut self, commands: &mpsc::Sender<Command>) {
-        let mut has_events = false;
         while let Some(output) = self.membership.poll_output() {
             match output {
                 Output::Packet { to, packet } => self.send(&packet, to),
@@ -245,10 +250,7 @@ impl Gossip {
                     let chosen = self.notices.iter().rev().take(links);
                     chosen.for_each(|link| drop(link.try_send(notice.clone())));
                 }
-                Output::Event(event) => {
-                    has_events = true;
-                    self.report(event);
-                }
+                Output::Event(event) => self.report(event),
                 Output::DuplicateId { address } => self.report_duplicate(address),
                 Output::DuplicateName { name, nodes: [one, other] } => tracing::error!(
                     name,
@@ -257,43 +259,30 @@ impl Gossip {
             }
         }
         // Also without an event: a new link can bring the name of a member.
-        self.publish(has_events);
+        self.publish();
     }
 
-    /// Publishes the members to the [`Cluster`](super::Cluster) handles, and to the task that keeps the links.
-    fn publish(&mut self, has_events: bool) {
+    /// Publishes the members to the [`Cluster`](super::Cluster) handles, to the replica, to the task that keeps the links,
+    /// and to the task that saves them.
+    fn publish(&mut self) {
         let mut known = self.shared.members.lock();
         // Most packets change nothing, and then nothing is copied.
         if known.iter().eq(self.membership.members()) {
             return;
         }
-        let members: Vec<_> = self.membership.members().cloned().collect();
-        known.clone_from(&members);
+        *known = self.membership.members().cloned().collect();
         drop(known);
-        self.shared.node.set_members(members.iter().map(|member| member.identity.node));
+        let all = self.membership.members().map(|member| member.identity.node).collect();
+        self.shared.node.set_members(all, self.membership.shard_members(&self.shared.me.shard));
         let targets = self.membership.targets();
         self.shared.targets.send_if_modified(|current| {
             let is_other = *current != targets;
             *current = targets;
             is_other
         });
-        if has_events {
-            self.save_peers(members.iter().filter(|member| member.state.is_active()));
+        if let Some(saved) = &self.saved {
+            saved.send_replace(self.membership.remembered(self.started.elapsed()));
         }
-    }
-
-    /// Saves the addresses of the active members, as seeds for the next start.
-    fn save_peers<'a>(&mut self, active: impl Iterator<Item = &'a Member>) {
-        let addresses: Vec<SocketAddr> = active.map(|member| member.identity.address).collect();
-        // A node that is now alone keeps the last list: it may still find those members after a restart.
-        let (number, last) = &mut self.saved_peers;
-        if addresses.is_empty() || addresses == *last {
-            return;
-        }
-        *number += 1;
-        last.clone_from(&addresses);
-        let (seeds, number) = (self.seeds.clone(), *number);
-        tokio::task::spawn_blocking(move || seeds.save(number, &addresses));
     }
 
     /// Encrypts a packet and sends it, or drops it if the socket is busy. SWIM tolerates lost packets.

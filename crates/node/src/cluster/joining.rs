@@ -1,4 +1,4 @@
-//! `expect-nodes`: a new node serves no likes until it has met its peers and has caught up.
+//! `expect-nodes`: a new node serves no likes until it has copied from each of its peers.
 //!
 //! An empty node that finds no peer can't tell whether it is the first of a cluster, or has lost its disk while DNS is
 //! down. The setting tells it. The file `joining` marks the data folder until then, because a node that is restarted in the
@@ -35,7 +35,7 @@ pub fn expect_nodes(node: &Node, nodes: usize, folder: Option<&Path>) -> io::Res
     }
     let node = node.clone();
     tokio::spawn(async move {
-        while node.is_catching_up() {
+        while !node.health().has_caught_up() {
             tokio::time::sleep(CHECK_INTERVAL).await;
         }
         // If the mark stays, the next start only waits for the peers again.

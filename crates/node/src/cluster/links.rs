@@ -174,40 +174,51 @@ impl Links {
     /// Keeps a link to one member: dials, carries messages until the link breaks, and dials again. Ends when the
     /// member is no longer a target.
     async fn maintain(self: Arc<Self>, mut target: watch::Receiver<Target>) {
-        let mut backoff = Backoff::new(self.shared.me.node, target.borrow().identity.node);
-        loop {
-            let goal = *target.borrow_and_update();
-            if !goal.dial {
-                if target.changed().await.is_err() {
-                    return;
-                }
-                continue;
-            }
-            let metrics = &self.shared.metrics;
-            metrics.link_attempts.fetch_add(1, Ordering::Relaxed);
-            match self.dial(goal).await {
-                Ok((stream, peer)) => {
-                    let opened = Instant::now();
-                    let changed = until_moved(&mut target, goal);
-                    let ended = tokio::select! {
-                        ended = self.carry(stream, peer, Direction::Outgoing) => Some(ended),
-                        () = changed => None,
-                    };
-                    if let Some(Err(error)) = ended {
+        let (me, member) = (self.shared.me.node, target.borrow().identity.node);
+        let mut backoff = Backoff::new(me, member);
+        // Each wait for a change of the target also ends when the member is no longer a target.
+        while let Ok(goal) = target.wait_for(|now| now.dial).await.map(|now| *now) {
+            let opened = tokio::select! {
+                opened = self.attempt(goal) => opened,
+                () = until(&mut target, |now| now.ends_attempts_at(&goal)) => None,
+            };
+            if let Some((stream, peer)) = opened {
+                let since = Instant::now();
+                tokio::select! {
+                    ended = self.carry(stream, peer, Direction::Outgoing) => if let Err(error) = ended {
                         self.link_broken(Direction::Outgoing, goal.identity.address, &error);
-                    }
-                    backoff.link_ended(opened.elapsed());
+                    },
+                    () = until(&mut target, |now| now.ends_link_to(&goal)) => {}
                 }
-                Err(error) => {
-                    metrics.link_failures.fetch_add(1, Ordering::Relaxed);
-                    self.open_failed(Direction::Outgoing, goal.identity.address, &error);
-                }
+                backoff.link_ended(since.elapsed());
             }
+            // The member may have been marked down since the attempt began.
+            let before = Target { is_down: goal.is_down || target.borrow().is_down, ..goal };
             tokio::select! {
                 () = sleep(backoff.next_wait()) => {}
-                changed = target.changed() => if changed.is_err() { return },
+                () = until(&mut target, |now| *now != before) => {}
+            }
+            if target.has_changed().is_err() {
+                return;
+            }
+            if target.borrow().ends_attempts_at(&before) {
+                backoff = Backoff::new(me, member);
             }
         }
+    }
+
+    /// Dials a member once, and reports a failure. That a member which is down does not answer is no news.
+    async fn attempt(&self, target: Target) -> Option<(LinkStream, Peer)> {
+        if target.is_down {
+            return self.dial(target).await.ok();
+        }
+        let metrics = &self.shared.metrics;
+        metrics.link_attempts.fetch_add(1, Ordering::Relaxed);
+        let failed = |error: &OpenError| {
+            metrics.link_failures.fetch_add(1, Ordering::Relaxed);
+            self.open_failed(Direction::Outgoing, target.identity.address, error);
+        };
+        self.dial(target).await.inspect_err(failed).ok()
     }
 
     /// Connects to a member and does the handshake.
@@ -344,8 +355,7 @@ impl Links {
     }
 }
 
-/// Waits until a link to `goal` should end: the member has left, restarted or moved to another address.
-async fn until_moved(target: &mut watch::Receiver<Target>, goal: Target) {
-    // An error means that the member is no longer a target.
-    drop(target.wait_for(|now| now.identity != goal.identity).await);
+/// Waits until a target meets a condition, or the member is no longer a target.
+async fn until(target: &mut watch::Receiver<Target>, condition: impl FnMut(&Target) -> bool) {
+    drop(target.wait_for(condition).await);
 }

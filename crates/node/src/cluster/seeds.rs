@@ -6,7 +6,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
@@ -22,7 +21,7 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The file in the data folder with the addresses of the other members, one in each line.
-const PEERS_NAME: &str = "peers";
+pub(super) const PEERS_NAME: &str = "peers";
 
 /// Bytes of that file. A longer one is ignored.
 const PEERS_BYTES_MAX: u64 = 64 << 10;
@@ -34,9 +33,6 @@ pub(crate) struct Seeds {
     names: Vec<String>,
     /// Addresses that were saved before this start.
     saved: Vec<SocketAddr>,
-    file: Option<PathBuf>,
-    /// The number of the newest list that was written.
-    written: Mutex<u64>,
     /// When each of `names` was last warned about.
     warned: Mutex<BTreeMap<String, Instant>>,
 }
@@ -50,17 +46,12 @@ impl Seeds {
             is_small.then(|| std::fs::read_to_string(file).ok()).flatten()
         });
         let saved = parse_saved(text.as_deref().unwrap_or_default());
-        Self { names, saved, file, written: Mutex::new(0), warned: Mutex::default() }
+        Self { names, saved, warned: Mutex::default() }
     }
 
     /// Whether there are no seeds at all.
     pub(crate) fn is_empty(&self) -> bool {
         self.names.is_empty() && self.saved.is_empty()
-    }
-
-    /// Whether the node knew other members before this start.
-    pub(crate) fn has_saved(&self) -> bool {
-        !self.saved.is_empty()
     }
 
     /// Resolves all seeds.
@@ -94,25 +85,6 @@ impl Seeds {
         }
         is_due
     }
-
-    /// Saves the addresses of the other members for the next start. Calls may arrive out of order, from different
-    /// threads. Lists are numbered from 1, so that an older one never replaces a newer one. Blocks on the disk.
-    pub(crate) fn save(&self, number: u64, addresses: &[SocketAddr]) {
-        let Some(file) = &self.file else { return };
-        // Locked while writing, because all calls use the same temporary file.
-        let mut written = self.written.lock();
-        if number <= *written {
-            return;
-        }
-        *written = number;
-        let text: String = addresses.iter().map(|address| format!("{address}\n")).collect();
-        let temporary = file.with_extension("tmp");
-        let renamed =
-            std::fs::write(&temporary, text).and_then(|()| std::fs::rename(&temporary, file));
-        if let Err(error) = renamed {
-            tracing::debug!(%error, file = %file.display(), "can't save the addresses of the peers");
-        }
-    }
 }
 
 /// Parses the saved addresses. They are only a hint, so invalid lines are skipped.
@@ -134,7 +106,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let empty = Seeds::new(Vec::new(), Some(folder.path()));
         assert!(empty.is_empty());
-        empty.save(1, &["127.0.0.1:2".parse().unwrap()]);
+        std::fs::write(folder.path().join(PEERS_NAME), "127.0.0.1:2\n").unwrap();
         let seeds = Seeds::new(vec!["127.0.0.1:1".to_owned()], Some(folder.path()));
         let found: Vec<String> =
             seeds.resolve().await.into_iter().map(|found| found.to_string()).collect();
@@ -149,23 +121,6 @@ mod tests {
         assert!(seeds.allows_warning("b:1", now));
         assert!(!seeds.allows_warning("a:1", now + WARNING_INTERVAL / 2));
         assert!(seeds.allows_warning("a:1", now + WARNING_INTERVAL));
-    }
-
-    #[test]
-    fn the_newest_list_wins_whatever_the_order_of_writes() {
-        let folder = tempfile::tempdir().unwrap();
-        let seeds = Seeds::new(Vec::new(), Some(folder.path()));
-        let address = |port: u64| format!("127.0.0.1:{port}").parse().unwrap();
-        std::thread::scope(|scope| {
-            for number in (1..=32).rev() {
-                let seeds = &seeds;
-                scope.spawn(move || seeds.save(number, &[address(number)]));
-            }
-        });
-        seeds.save(31, &[address(31)]);
-        let again = Seeds::new(Vec::new(), Some(folder.path()));
-        assert_eq!(again.saved, [address(32)]);
-        assert!(!folder.path().join("peers.tmp").exists());
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
+use likewise_replica::cluster::health::Health;
 use likewise_replica::cluster::shard::Shard;
 use likewise_replica::membership::MemberState;
 use likewise_replica::replication::peers::PeerStatus;
@@ -24,7 +25,7 @@ pub enum SyncState {
     Reachable,
     /// It has the same likes, except for those of the last moments.
     InSync,
-    /// It has just appeared, and has not reported yet.
+    /// It has just appeared, and has not reported yet. For this node itself: it waits to hear from most of its shard.
     Waiting,
     /// One of the two nodes is missing older changes.
     CatchingUp,
@@ -45,6 +46,15 @@ impl SyncState {
             Self::Waiting => "waiting",
             Self::CatchingUp => "catching-up",
             Self::Unreachable => "unreachable",
+        }
+    }
+
+    /// The state in the row of this node itself.
+    pub(super) const fn of_this_node(health: Health) -> Self {
+        match health {
+            Health::Joining | Health::Starting | Health::Behind => Self::CatchingUp,
+            Health::Unsure => Self::Waiting,
+            Health::Current => Self::InSync,
         }
     }
 
@@ -72,6 +82,15 @@ impl SyncState {
     }
 }
 
+/// What a linked peer has said about its health, if it has a problem.
+pub(super) const fn told_health(link: &PeerStatus) -> Option<Health> {
+    match link {
+        PeerStatus { is_stalled: true, .. } => Some(Health::Behind),
+        PeerStatus { is_unsure: true, .. } => Some(Health::Unsure),
+        _ => None,
+    }
+}
+
 /// The state of the whole cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
@@ -85,9 +104,20 @@ impl Verdict {
     /// The verdict on these members, of which the first one is this node. `shards` has all shards, if there are any.
     #[must_use]
     pub fn of(members: &[MemberView], shards: &[ShardView]) -> Self {
-        if !shards.is_empty() {
-            return sharded::verdict(members, shards);
+        let mut verdict = if shards.is_empty() {
+            Self::of_one_shard(members)
+        } else {
+            sharded::verdict(members, shards)
+        };
+        // The problem of this node comes first, because it limits what the node knows about the others.
+        if members[0].health == Some(Health::Unsure) {
+            verdict.sentence = format!("{} {}", sick(&[&members[0]]).join(" "), verdict.sentence);
         }
+        verdict.sentence.truncate(verdict.sentence.trim_end().len());
+        verdict
+    }
+
+    fn of_one_shard(members: &[MemberView]) -> Self {
         let (me, others) = members.split_first().expect("a node is a member of its cluster");
         let sync = members.iter().filter_map(|member| member.sync).max();
         let sync = sync.unwrap_or(SyncState::InSync);
@@ -95,7 +125,7 @@ impl Verdict {
         let staying = others.iter().filter(|member| member.sync.is_some()).count();
         let me_name = name(me);
         let sentence = match staying {
-            _ if me.is_stalled => stalled(&[me]),
+            _ if me.health == Some(Health::Behind) => sick(&[me]).join(" "),
             _ if me.sync == Some(SyncState::CatchingUp) => {
                 format!("{me_name} is catching up with the cluster.")
             }
@@ -122,6 +152,8 @@ impl Verdict {
 
 /// The other members by their states.
 struct Groups<'a> {
+    /// Those that have said that they are behind or unsure. They are in no other group.
+    sick: Vec<&'a MemberView>,
     in_sync: Vec<&'a MemberView>,
     waiting: Vec<&'a MemberView>,
     catching_up: Vec<&'a MemberView>,
@@ -130,24 +162,23 @@ struct Groups<'a> {
 
 impl<'a> Groups<'a> {
     fn of(others: impl Iterator<Item = &'a MemberView> + Clone) -> Self {
+        let is_sick =
+            |it: &&MemberView| it.health.is_some() && it.sync != Some(SyncState::Unreachable);
+        let sick = others.clone().filter(is_sick).collect();
+        let others = others.filter(|member| !is_sick(member));
         let in_state = |state| others.clone().filter(|member| member.sync == Some(state)).collect();
         let [in_sync, waiting, catching_up, unreachable] = SyncState::ALL.map(in_state);
-        Self { in_sync, waiting, catching_up, unreachable }
+        Self { sick, in_sync, waiting, catching_up, unreachable }
     }
 
     /// A sentence for each problem.
     fn problems(&self) -> Vec<String> {
         let Self { waiting, catching_up, unreachable, .. } = self;
-        let mut sentences = Vec::new();
-        let (full, catching_up): (Vec<_>, Vec<_>) =
-            catching_up.iter().copied().partition(|it| it.is_stalled);
-        if !full.is_empty() {
-            sentences.push(stalled(&full));
-        }
+        let mut sentences = sick(&self.sick);
         if !catching_up.is_empty() {
             let verb = if catching_up.len() == 1 { "is" } else { "are" };
-            let behind = behind(&catching_up, ", ", "");
-            sentences.push(format!("{} {verb} catching up{behind}.", names(&catching_up)));
+            let behind = behind(catching_up, ", ", "");
+            sentences.push(format!("{} {verb} catching up{behind}.", names(catching_up)));
         }
         if !unreachable.is_empty() {
             let behind = behind(unreachable, " (", ")");
@@ -160,9 +191,15 @@ impl<'a> Groups<'a> {
     }
 }
 
-fn stalled(members: &[&MemberView]) -> String {
-    let verb = if members.len() == 1 { "is" } else { "are" };
-    format!("{} {verb} behind: no room in memory or on disk.", names(members))
+/// A sentence for each of these members whose health has a cause. Beyond [`NAMES_MAX`], the others are only named.
+fn sick(members: &[&MemberView]) -> Vec<String> {
+    let (told, others) = members.split_at(members.len().min(NAMES_MAX));
+    let sentence = |member: &&MemberView| {
+        let health = member.health?;
+        Some(format!("{} is {}: {}.", name(member), health.name(), health.cause()?))
+    };
+    let more = (!others.is_empty()).then(|| format!("Also behind or unsure: {}.", names(others)));
+    told.iter().filter_map(sentence).chain(more).collect()
 }
 
 fn name(member: &MemberView) -> String {
@@ -232,7 +269,7 @@ pub(super) mod tests {
             link: None,
             sync,
             missing,
-            is_stalled: false,
+            health: None,
         }
     }
 
@@ -275,6 +312,24 @@ pub(super) mod tests {
         assert_eq!(
             Verdict::of(&left, &[]).sentence,
             "n0 is on its own: all other nodes have left."
+        );
+    }
+
+    #[test]
+    fn a_sick_node_is_named_with_its_cause() {
+        use SyncState::{CatchingUp, InSync, Unreachable, Waiting};
+        let with = |number, sync, health| MemberView {
+            health: Some(health),
+            ..member(number, Some(sync), None)
+        };
+        let sentence = |members: &[MemberView]| Verdict::of(members, &[]).sentence;
+        let behind = "n1 is behind: its disk hangs, has failed or is full, or its memory is full.";
+        let sick = with(1, CatchingUp, Health::Behind);
+        assert_eq!(sentence(&[with(0, InSync, Health::Current), sick.clone()]), behind);
+        assert_eq!(sentence(&[sick, member(0, Some(InSync), None)]), behind);
+        assert_eq!(
+            sentence(&[with(0, Waiting, Health::Unsure), member(1, Some(Unreachable), None)]),
+            "n0 is unsure: it has lost touch with half or more of its shard, so its answers may be old. Can't reach n1."
         );
     }
 

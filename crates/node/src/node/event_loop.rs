@@ -25,13 +25,12 @@ use std::time::{Duration, Instant};
 use likewise_journal::error::JournalError;
 use likewise_journal::placement::Placement;
 use likewise_journal::writer::{self, Writer};
-use likewise_replica::cluster::copies::CopyStatus;
 use likewise_replica::cluster::member::LinkId;
 use likewise_replica::input::Input;
 use likewise_replica::output::{BatchId, Output};
 use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::replica::Replica;
-use likewise_replica::replication::peers::RepairMetrics;
+use likewise_replica::replication::peers::{OwnChanges, RepairMetrics};
 use likewise_replica::request::answer::{Answer, Durable, Lookup};
 use likewise_replica::request::id::RequestId;
 use likewise_replica::request::majority::Agreed;
@@ -44,6 +43,7 @@ use likewise_state::state::sweep::Due;
 use tokio::sync::{mpsc, oneshot};
 
 use super::moving::log_moves;
+use super::readiness::Decided;
 use super::requests::Reply;
 use super::turns::{Loop, Next};
 use super::{ClusterView, Event, Node, RequestError};
@@ -71,6 +71,8 @@ pub(super) struct EventLoop {
     writer: Option<Writer>,
     /// Zero of the replica's clock.
     started: Instant,
+    /// When the replica got its last input.
+    last_input: Duration,
     last_request: u64,
     /// Where the answer to each open request goes, by the kind of the request.
     writes: Replies<Durable>,
@@ -90,8 +92,8 @@ pub(super) struct EventLoop {
     repair: RepairMetrics,
     /// The voter status that was published last.
     standing: Option<VoterStatus>,
-    /// The status of copies that was published last.
-    copies: CopyStatus,
+    /// The health and the status of copies that were published last.
+    decided: Decided,
     /// The numbers of moves and of layouts that were published last.
     moves: u64,
     layouts: u64,
@@ -127,12 +129,13 @@ impl Loop for EventLoop {
 impl EventLoop {
     pub(super) fn new(replica: Replica, node: Node, writer: Option<Writer>) -> Self {
         Self {
+            decided: Decided::by(&replica),
             replica,
             standing: None,
-            copies: CopyStatus::default(),
+            started: node.0.readiness.started,
             node,
             writer,
-            started: Instant::now(),
+            last_input: Duration::ZERO,
             last_request: 0,
             writes: HashMap::new(),
             quorum_reads: HashMap::new(),
@@ -172,10 +175,10 @@ impl EventLoop {
 
     /// An operator who has stopped a node cleanly expects that its disk is no longer needed.
     fn warn_of_unshared_changes(&self) {
-        let had_peers_before = self.node.0.readiness.had_peers_before.load(Ordering::Relaxed);
-        let changes = self.replica.unshared_changes(had_peers_before);
+        let OwnChanges { unshared: changes, has_peers, has_reached_peer, .. } =
+            self.replica.own_changes();
         if changes == 0 {
-            if had_peers_before && !self.replica.has_had_link() {
+            if has_peers && !has_reached_peer {
                 tracing::warn!(
                     "this node has reached no peer since its start, so it may have likes that no peer has: keep its data folder"
                 );
@@ -205,6 +208,7 @@ impl EventLoop {
 
     fn handle(&mut self, input: Input) {
         let now = self.started.elapsed();
+        self.last_input = now;
         if now >= self.next_measurement {
             self.measure_memory(now);
         }
@@ -245,17 +249,10 @@ impl EventLoop {
     /// Publishes the state of the replica to the [`Node`] handles, and wakes callers of [`Node::flushed`].
     fn publish_state(&mut self) {
         let shared = &self.node.0;
-        // Only ever set: a node that has caught up stays ready, and `skip_catch_up` may have set it before.
-        if self.replica.has_caught_up() {
-            shared.readiness.caught_up.store(true, Ordering::Relaxed);
-        }
-        if self.replica.is_behind() != self.node.is_behind() {
-            shared.readiness.behind.fetch_not(Ordering::Relaxed);
-        }
-        let copies = self.replica.copy_status();
-        if self.copies != copies {
-            self.node.publish_copies(self.copies, copies);
-            self.copies = copies;
+        let decided = Decided::by(&self.replica);
+        if self.decided != decided {
+            self.node.publish(&self.decided, &decided);
+            self.decided = decided;
         }
         if self.layouts != shared.directory.layouts() {
             // Open event streams check for this when they wake up.
@@ -336,11 +333,6 @@ impl EventLoop {
             Event::LinkOpened { link, peer, direction, outgoing } => {
                 self.links.insert(link, outgoing);
                 self.handle(Input::LinkOpened { link, peer, direction });
-                self.node
-                    .0
-                    .readiness
-                    .has_met_peers
-                    .store(self.replica.has_met_peers(), Ordering::Relaxed);
             }
             Event::Received { link, message, .. } => {
                 self.handle(Input::Received { link, message });
@@ -350,6 +342,7 @@ impl EventLoop {
                 self.handle(Input::LinkClosed { link });
             }
             Event::Flush { done } => self.flushes.push(done),
+            Event::OwnChanges { reply } => _ = reply.send(self.replica.own_changes()),
             Event::Stop => self.stopping = true,
         }
     }
@@ -364,7 +357,7 @@ impl EventLoop {
     fn handle_journal_event(&mut self, event: writer::Event) {
         match event {
             writer::Event::Persisted(batch) => {
-                self.node.0.persisting.end();
+                self.node.0.persisting.end(Instant::now());
                 self.persisted(BatchId(batch.0));
             }
             writer::Event::Stalled { error } => {
@@ -408,13 +401,14 @@ impl EventLoop {
                     self.unpublished = Some((delta.clone(), removals.clone()));
                 }
                 let Some(writer) = &self.writer else { return self.persisted(batch) };
-                self.node.0.persisting.begin(Instant::now());
+                // By the replica's clock, so that both agree on the moment at which a disk hangs.
+                self.node.0.persisting.begin(self.started + self.last_input);
                 if identities.is_none()
                     && placement.is_none()
                     && removals.is_empty()
                     && writer.try_commit(&delta)
                 {
-                    self.node.0.persisting.end();
+                    self.node.0.persisting.end_at_once();
                     return self.persisted(batch);
                 }
                 let id = writer::BatchId(batch.0);

@@ -1,34 +1,77 @@
-//! The age of the batch that the journal is writing.
+//! How long the journal takes for its batches.
 //!
-//! A disk that hangs returns no error, so this time is the only sign of it: an alert can watch the metric.
+//! A disk that is slow or hangs returns no error, so this time is the only sign of it. Any thread can ask, also while the
+//! event loop itself is stuck in a write to that disk.
 
 use std::time::{Duration, Instant};
 
+use likewise_replica::limits::{COPIES_TIMEOUT, DISK_HANG_TIME};
 use parking_lot::Mutex;
 
-/// When the journal got the batch that it is writing. There is one at a time.
+/// How long the disk counts as slow after a slow batch, unless a fast one follows. A node that is not ready may get no
+/// further write that would show a fast disk.
+const SLOW_TIME: Duration = Duration::from_secs(5);
+
+/// The times of the batches. The journal has one batch at a time.
 #[derive(Debug, Default)]
-pub(super) struct Persisting(Mutex<Option<Instant>>);
+pub(super) struct Persisting(Mutex<Times>);
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Times {
+    /// When the journal got the batch that it is writing.
+    since: Option<Instant>,
+    /// When the last batch ended, if it took longer than a write waits for its copies.
+    slow_ended: Option<Instant>,
+}
 
 impl Persisting {
     /// A batch was handed to the journal.
     pub(super) fn begin(&self, now: Instant) {
-        self.set(Some(now));
+        self.0.lock().since = Some(now);
     }
 
     /// The batch is durable.
-    pub(super) fn end(&self) {
-        self.set(None);
+    pub(super) fn end(&self, now: Instant) {
+        let mut times = self.0.lock();
+        let was_slow = times.since.take().is_some_and(|since| now >= since + COPIES_TIMEOUT);
+        times.slow_ended = was_slow.then_some(now);
+    }
+
+    /// The batch was written at once, without the journal's thread.
+    pub(super) fn end_at_once(&self) {
+        *self.0.lock() = Times::default();
     }
 
     /// The age of the batch; zero if there is none.
     pub(super) fn time(&self, now: Instant) -> Duration {
-        let since = *self.0.lock();
+        let since = self.0.lock().since;
         since.map_or(Duration::ZERO, |since| now.saturating_duration_since(since))
     }
 
-    fn set(&self, since: Option<Instant>) {
-        *self.0.lock() = since;
+    /// Says so if the disk hangs.
+    pub(super) fn hang(&self) -> Option<String> {
+        let time = self.time(Instant::now());
+        (time >= DISK_HANG_TIME).then(|| {
+            format!(
+                "the disk of this node hangs: it has not finished a write for {} s",
+                time.as_secs()
+            )
+        })
+    }
+
+    /// Says so if the disk is too slow for writes that wait for copies.
+    pub(super) fn slowness(&self) -> Option<String> {
+        self.is_slow(Instant::now()).then(|| {
+            format!(
+                "the disk of this node is slow: it takes more than the {} s that a write waits for its copies",
+                COPIES_TIMEOUT.as_secs()
+            )
+        })
+    }
+
+    fn is_slow(&self, now: Instant) -> bool {
+        let slow_ended = self.0.lock().slow_ended;
+        self.time(now) >= COPIES_TIMEOUT || slow_ended.is_some_and(|at| now < at + SLOW_TIME)
     }
 }
 
@@ -44,7 +87,21 @@ mod tests {
         assert_eq!(persisting.time(at(9)), Duration::ZERO);
         persisting.begin(at(2));
         assert_eq!(persisting.time(at(5)), Duration::from_secs(3));
-        persisting.end();
+        persisting.end(at(5));
         assert_eq!(persisting.time(at(9)), Duration::ZERO);
+    }
+
+    #[test]
+    fn a_disk_is_slow_until_a_fast_batch_or_a_rest() {
+        let begun = Instant::now();
+        let at = |seconds| begun + Duration::from_secs(seconds);
+        let persisting = Persisting::default();
+        persisting.begin(at(0));
+        assert_eq!([1, 2].map(|second| persisting.is_slow(at(second))), [false, true]);
+        persisting.end(at(3));
+        assert_eq!([7, 8].map(|second| persisting.is_slow(at(second))), [true, false]);
+        persisting.begin(at(3));
+        persisting.end(at(4));
+        assert!(!persisting.is_slow(at(4)));
     }
 }

@@ -1,18 +1,29 @@
 //! Whether the node is ready for reads and for writes, and why not.
+//!
+//! The replica decides the [`Health`] of the node, and the event loop publishes it here for all threads.
 
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
+use std::time::{Duration, Instant};
 
 use likewise_replica::cluster::copies::CopyStatus;
+use likewise_replica::cluster::health::{Health, HealthReport};
 use likewise_replica::input::Input;
+use likewise_replica::replica::Replica;
 use likewise_replica::request::memory::Memory;
 use parking_lot::Mutex;
 
 use super::{Event, Node};
 use crate::memory::{self, MemoryLimit, MemoryUsage};
 
+/// How late a review of the health may be before answers are marked. A process that was frozen answers reads before its
+/// event loop has noticed how much time has passed.
+const REVIEW_LATE_MAX: Duration = Duration::from_secs(2);
+
 /// Readiness of the node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
+    /// Whether the likes of the node are current.
+    pub health: Health,
     /// Whether the node is ready for reads, its disk takes writes, and it reaches the zones that must store them.
     pub ready: bool,
     /// Whether load balancers should send reads here.
@@ -23,95 +34,157 @@ pub struct Status {
     pub detail: String,
 }
 
-/// What all threads know of the readiness. The event loop publishes the part of the replica.
-#[derive(Default)]
+/// What the replica has decided last.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct Decided {
+    report: HealthReport,
+    copies: CopyStatus,
+    /// When the replica decides again, by its own clock. `None` if only an input can change the decision.
+    next_review: Option<Duration>,
+}
+
+impl Decided {
+    #[inline]
+    pub(super) fn by(replica: &Replica) -> Self {
+        let next_review = replica.next_review();
+        Self { report: replica.health_report(), copies: replica.copy_status(), next_review }
+    }
+}
+
+/// What all threads know of the readiness.
 pub(super) struct Readiness {
     draining: AtomicBool,
-    expected_peers: AtomicUsize,
-    awaits_mate: AtomicBool,
-    pub(super) has_met_peers: AtomicBool,
-    pub(super) had_peers_before: AtomicBool,
-    pub(super) caught_up: AtomicBool,
-    pub(super) behind: AtomicBool,
-    copies: Mutex<CopyStatus>,
+    decided: Mutex<Decided>,
+    /// Zero of the replica's clock.
+    pub(super) started: Instant,
+    // Every request reads these two, so they repeat `decided` without its lock.
+    /// The index of the health in [`Health::ALL`].
+    health: AtomicU8,
+    /// Until which second of the replica's clock answers need no mark.
+    unmarked_until: AtomicU64,
 }
 
 impl Readiness {
-    /// A node that lacks copies at its start must not look ready before the first turn of its event loop.
-    pub(super) fn new(copies: CopyStatus) -> Self {
-        Self { copies: Mutex::new(copies), ..Self::default() }
+    pub(super) fn new(decided: Decided) -> Self {
+        let (draining, health, unmarked_until) = Default::default();
+        let (decided, started) = (Mutex::new(decided), Instant::now());
+        let readiness = Self { draining, decided, started, health, unmarked_until };
+        readiness.change(|_| {});
+        readiness
+    }
+
+    fn change(&self, change: impl FnOnce(&mut Decided)) {
+        let mut decided = self.decided.lock();
+        change(&mut decided);
+        let until = match decided.next_review {
+            _ if decided.report.is_stale => 0,
+            Some(review) => (review + REVIEW_LATE_MAX).as_secs() + 1,
+            None => u64::MAX,
+        };
+        self.unmarked_until.store(until, Ordering::Relaxed);
+        self.health.store(decided.report.health as u8, Ordering::Relaxed);
     }
 }
 
 impl Node {
+    /// Whether the likes of this node are current.
+    #[must_use]
+    #[inline]
+    pub fn health(&self) -> Health {
+        Health::ALL[usize::from(self.0.readiness.health.load(Ordering::Relaxed))]
+    }
+
+    /// The same with details.
+    #[must_use]
+    pub fn health_report(&self) -> HealthReport {
+        self.0.readiness.decided.lock().report
+    }
+
+    /// Whether an answer that is read at this moment may be old, and so needs a mark.
+    #[must_use]
+    #[inline]
+    pub fn is_stale(&self, now: Instant) -> bool {
+        let readiness = &self.0.readiness;
+        let until = readiness.unmarked_until.load(Ordering::Relaxed);
+        until != u64::MAX && now.duration_since(readiness.started).as_secs() >= until
+    }
+
     /// Whether the node is ready, and why not.
     #[must_use]
     pub fn status(&self) -> Status {
+        let Decided { report, copies, .. } = *self.0.readiness.decided.lock();
         let draining = self.is_draining().then(|| "shutting down".to_owned());
-        let unreadable = draining.or_else(|| self.why_incomplete());
+        let readable = draining.is_none() && report.health.is_readable();
         let read_only = self.read_only();
-        let full = self.memory().and_then(|(level, usage)| memory::problem(level, usage));
-        let readable = unreadable.is_none();
         let writable = read_only.is_none();
-        let shortage = self.copy_status().shortage().map(|shortage| shortage.to_string());
-        let ready = readable && writable && shortage.is_none();
-        let problems: Vec<String> =
-            [unreadable, read_only, shortage, full].into_iter().flatten().collect();
+        // Only a write that waits for copies has a deadline. Any other write is merely slow.
+        let slow = (writable && copies.wanted > 1).then(|| self.0.persisting.slowness()).flatten();
+        let shortage = copies.shortage().map(|shortage| shortage.to_string());
+        let ready = readable && writable && slow.is_none() && shortage.is_none();
+        let full = self.memory().and_then(|(level, usage)| memory::problem(level, usage));
+        let problems = [draining.or_else(|| self.explain(report)), read_only, slow, shortage, full];
+        let problems: Vec<String> = problems.into_iter().flatten().collect();
         let detail = if problems.is_empty() {
             "recovered and writable".to_owned()
         } else {
             problems.join("; ")
         };
-        Status { ready, readable, writable, detail }
+        Status { health: report.health, ready, readable, writable, detail }
     }
 
-    /// Whether the node can make the copies that its settings ask for.
+    /// Why this node is not current, if it is not.
     #[must_use]
-    pub fn copy_status(&self) -> CopyStatus {
-        *self.0.readiness.copies.lock()
-    }
-
-    /// Publishes a new status of copies, and tells the operator when a shortage begins or ends.
-    pub(super) fn publish_copies(&self, before: CopyStatus, now: CopyStatus) {
-        *self.0.readiness.copies.lock() = now;
-        match (before.shortage(), now.shortage()) {
-            // A node that stops closes its links itself.
-            (None, Some(shortage)) if !self.is_draining() => {
-                tracing::warn!("writes are refused, and reads go on: {shortage}");
-            }
-            (Some(_), None) => {
-                tracing::info!(
-                    zones = now.reachable,
-                    "this node reaches enough zones, and takes writes"
-                );
-            }
-            _ => {}
-        }
-    }
-
-    /// Why this node may lack many of the likes that its peers have, if it may.
-    #[must_use]
-    pub fn why_incomplete(&self) -> Option<String> {
-        if self.is_behind() {
-            return Some("behind the cluster: no room for the changes of peers".to_owned());
-        }
-        if !self.is_catching_up() {
-            return None;
+    pub fn explain(&self, report: HealthReport) -> Option<String> {
+        let health = report.health;
+        if health.has_caught_up() {
+            return Some(format!("{} is {}: {}", self.name(), health.name(), health.cause()?));
         }
         let mut why = match self.0.cluster.lock().peers.len() {
             0 => "no link to any member yet".to_owned(),
             1 => "1 member linked".to_owned(),
             linked => format!("{linked} members linked"),
         };
-        if !self.has_met_peers() {
-            let nodes = self.0.readiness.expected_peers.load(Ordering::Relaxed) + 1;
+        if report.missing_peers > 0 {
+            let nodes = report.expected_peers + 1;
             let scope = if self.has_shards() { " for this shard" } else { "" };
             why += &format!(", and expect-nodes is {nodes}{scope}");
         }
-        if self.0.readiness.awaits_mate.load(Ordering::Relaxed) {
+        if report.awaits_mate {
             why += ", and it waits for the likes of a member of its shard that was down";
         }
         Some(format!("catching up with the cluster: {why}"))
+    }
+
+    /// Whether the node can make the copies that its settings ask for.
+    #[must_use]
+    pub fn copy_status(&self) -> CopyStatus {
+        self.0.readiness.decided.lock().copies
+    }
+
+    /// Publishes a new decision of the replica, and tells the operator when a problem begins or ends.
+    pub(super) fn publish(&self, before: &Decided, now: &Decided) {
+        self.0.readiness.change(|decided| *decided = *now);
+        // A node that stops closes its links itself.
+        if self.is_draining() {
+            return;
+        }
+        let (name, was, health) = (self.name(), before.report.health, now.report.health);
+        match health.cause() {
+            _ if health == was => {}
+            Some(cause) => tracing::warn!("{name} is {}: {cause}", health.name()),
+            None if was.cause().is_some() => tracing::info!("{name} is current again"),
+            None => {}
+        }
+        match (before.copies.shortage(), now.copies.shortage()) {
+            (None, Some(shortage)) => {
+                tracing::warn!("writes are refused, and reads go on: {shortage}");
+            }
+            (Some(_), None) => {
+                let zones = now.copies.reachable;
+                tracing::info!(zones, "this node reaches enough zones, and takes writes");
+            }
+            _ => {}
+        }
     }
 
     /// Limits the memory of the node. A second call has no effect.
@@ -127,50 +200,38 @@ impl Node {
         Some((*self.0.memory.lock(), usage))
     }
 
-    /// Keeps the node from serving likes until it has met so many peers of its shard, and has caught up. Call it before the
-    /// first link opens.
+    /// Keeps the node from serving likes until it has copied from so many peers of its shard. Call it before the first
+    /// link opens.
     pub(crate) fn expect_peers(&self, peers: usize) {
-        self.0.readiness.expected_peers.store(peers, Ordering::Relaxed);
+        // Not left to the node thread, because the first request may come sooner.
+        if peers > 0 {
+            self.0.readiness.change(|Decided { report, .. }| {
+                report.health = Health::Joining;
+                (report.expected_peers, report.missing_peers) = (peers, peers);
+            });
+        }
         self.0.turns.events.send(Event::Input(Input::Joining { peers }));
     }
 
     /// Keeps the node from serving likes until it has caught up, because a member of its shard that is down may have them.
     pub(crate) fn await_mate(&self) {
-        self.0.readiness.awaits_mate.store(true, Ordering::Relaxed);
+        self.0.turns.events.send(Event::Input(Input::MateAbsent));
     }
 
-    /// Whether the node has met the peers that it expects.
-    pub(crate) fn has_met_peers(&self) -> bool {
-        !self.is_joining() || self.0.readiness.has_met_peers.load(Ordering::Relaxed)
-    }
-
-    /// Whether the node is new, knows that it has peers, and has not caught up with them. Its counts would be false zeros.
-    #[must_use]
-    pub fn is_joining(&self) -> bool {
-        let Readiness { expected_peers, awaits_mate, .. } = &self.0.readiness;
-        self.is_catching_up()
-            && (expected_peers.load(Ordering::Relaxed) > 0 || awaits_mate.load(Ordering::Relaxed))
-    }
-
-    /// Whether the node has no room for the changes of peers, while a peer goes on.
-    #[must_use]
-    pub fn is_behind(&self) -> bool {
-        self.0.readiness.behind.load(Ordering::Relaxed)
-    }
-
-    /// Tells the node whether it knew other members before this start.
-    pub(crate) fn set_had_peers_before(&self, had_peers: bool) {
-        self.0.readiness.had_peers_before.store(had_peers, Ordering::Relaxed);
-    }
-
-    /// Makes the node ready without a peer to catch up with: it runs standalone, or is the first of its cluster.
-    pub fn skip_catch_up(&self) {
-        // Not left to the node thread: a standalone node must be ready before its first request.
-        if !self.0.must_hear_peers {
-            self.0.readiness.caught_up.store(true, Ordering::Relaxed);
-        }
+    /// Makes the node ready although it has found no peer to catch up with. It may be the first of its cluster.
+    pub(crate) fn skip_catch_up(&self) {
         // An error means that the node thread has ended, and then nothing becomes ready any more.
         self.0.turns.events.send(Event::Input(Input::Alone));
+    }
+
+    /// The same for a node that knows of no other node. It is ready at once, and so before its first request.
+    pub fn start_alone(&self) {
+        if !self.0.must_hear_peers {
+            self.0.readiness.change(|Decided { report, .. }| {
+                (report.health, report.is_stale) = (Health::Current, false);
+            });
+        }
+        self.skip_catch_up();
     }
 
     /// Reports "not ready" from now on, so that load balancers send new requests to other nodes.
@@ -184,11 +245,5 @@ impl Node {
     #[must_use]
     pub fn is_draining(&self) -> bool {
         self.0.readiness.draining.load(Ordering::Relaxed)
-    }
-
-    /// Whether the node is still copying what its peers have.
-    #[must_use]
-    pub fn is_catching_up(&self) -> bool {
-        !self.0.readiness.caught_up.load(Ordering::Relaxed)
     }
 }

@@ -35,7 +35,7 @@ fn a_node_that_catches_up_reports_what_it_waits_for() {
         links.push((node.link_opened(peer, Direction::Outgoing, outgoing), messages));
         until_status(&node, &format!("catching up with the cluster: {linked}"));
     }
-    node.skip_catch_up();
+    node.start_alone();
     until_status(&node, "recovered and writable");
     assert!(node.status().ready);
     thread.stop().unwrap();

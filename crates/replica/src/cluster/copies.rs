@@ -69,10 +69,12 @@ pub struct CopyStatus {
     /// The `min_copies` of this node.
     pub wanted: usize,
     /// The zones that would get a write of this node now. They are those of this node, and of the peers of its shard that
-    /// are linked, have caught up and have room. Only nodes that sync count.
+    /// are linked, and have recently said that they have caught up and take changes. Only nodes that sync count.
     pub reachable: usize,
-    /// Whether a linked peer of the shard does not count because its memory or its disk is full.
-    pub has_full_peer: bool,
+    /// False while a node that waits for copies has started or returned, and has not caught up with a peer yet.
+    pub has_caught_up: bool,
+    /// Whether a linked peer of the shard does not count because its memory or its disk takes no changes.
+    pub has_stalled_peer: bool,
     /// The lowest `min_copies` of this node and of the linked nodes of all shards. Whichever of these nodes has
     /// acknowledged a write, the write has so many copies.
     pub lowest_wanted: usize,
@@ -80,7 +82,13 @@ pub struct CopyStatus {
 
 impl Default for CopyStatus {
     fn default() -> Self {
-        Self { wanted: 1, reachable: 1, has_full_peer: false, lowest_wanted: 1 }
+        Self {
+            wanted: 1,
+            reachable: 1,
+            has_caught_up: true,
+            has_stalled_peer: false,
+            lowest_wanted: 1,
+        }
     }
 }
 
@@ -88,29 +96,40 @@ impl CopyStatus {
     /// Why the node refuses writes, if it does so for lack of copies.
     #[must_use]
     pub const fn shortage(self) -> Option<Shortage> {
+        let Self { wanted, reachable, has_caught_up, has_stalled_peer, .. } = self;
         // One copy is always there, also on a node that does not sync.
-        if self.wanted == 1 || self.reachable >= self.wanted {
-            return None;
+        if wanted > 1 && reachable < wanted {
+            return Some(Shortage::Zones { wanted, reachable, has_stalled_peer });
         }
-        let Self { wanted, reachable, has_full_peer, .. } = self;
-        Some(Shortage { wanted, reachable, has_full_peer })
+        if has_caught_up { None } else { Some(Shortage::CatchingUp) }
     }
 }
 
-/// A node reaches too few zones to take writes. The fields are those of [`CopyStatus`].
+/// Why a node that waits for copies takes no writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "min-copies is {wanted}, but this node reaches only {reachable} of the {wanted} zones that must store each write; {}",
-    if *.has_full_peer {
-        "a peer is full, so raise its memory-max, or make room on its disk"
-    } else {
-        "start or reconnect the other nodes of its shard, and see `likewise members`"
-    }
-)]
-pub struct Shortage {
-    wanted: usize,
-    reachable: usize,
-    has_full_peer: bool,
+pub enum Shortage {
+    /// The node reaches too few zones.
+    #[error(
+        "min-copies is {wanted}, but this node reaches only {reachable} of the {wanted} zones that must store each write; {}",
+        if *.has_stalled_peer {
+            "a peer is behind, so check its disk and its memory-max, and see `likewise members`"
+        } else {
+            "start or reconnect the other nodes of its shard, and see `likewise members`"
+        }
+    )]
+    Zones {
+        /// See [`CopyStatus::wanted`].
+        wanted: usize,
+        /// See [`CopyStatus::reachable`].
+        reachable: usize,
+        /// See [`CopyStatus::has_stalled_peer`].
+        has_stalled_peer: bool,
+    },
+    /// The node reaches enough zones, but may lack the likes that a write is about.
+    #[error(
+        "min-copies is above 1, and this node has not yet caught up with a peer since its start or its return"
+    )]
+    CatchingUp,
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! The roster: what this node knows of each member, and for how long it remembers lost ones.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -55,12 +56,15 @@ pub struct Member {
     pub state: MemberState,
     /// Since when it is in that state.
     pub since: Duration,
+    /// How long it had been gone when this node started, if this node only [remembers](super::remembered) it. `None` once it
+    /// has been active since then.
+    pub gone_before_start: Option<Duration>,
     /// Its name, once there has been a link.
     pub name: Option<String>,
     /// The address of its HTTP server, once there has been a link.
     pub http: Option<String>,
     /// Its shard, once there has been a link.
-    pub(super) shard: Option<Shard>,
+    pub shard: Option<Shard>,
     /// Its name as another member has told it, if it is a [mate](super::mates) of this node.
     pub(super) name_as_mate: Option<String>,
     /// The incarnation in which it has said that it leaves.
@@ -79,6 +83,7 @@ impl Member {
             identity,
             state,
             since,
+            gone_before_start: None,
             name: None,
             http: None,
             shard: None,
@@ -87,6 +92,11 @@ impl Member {
             was_seen,
             is_forgotten: false,
         }
+    }
+
+    /// How long it has been in its state, including the time before the start of this node.
+    pub(super) fn time_in_state(&self, now: Duration) -> Duration {
+        now.saturating_sub(self.since) + self.gone_before_start.unwrap_or_default()
     }
 }
 
@@ -107,8 +117,8 @@ impl Roster {
         self.0.remove(&node)
     }
 
-    pub(super) fn insert(&mut self, identity: Identity, state: MemberState, now: Duration) {
-        self.0.insert(identity.node, Member::new(identity, state, now));
+    pub(super) fn insert(&mut self, member: Member) {
+        self.0.insert(member.identity.node, member);
     }
 
     /// The members that this node has ever seen active.
@@ -147,12 +157,12 @@ impl Roster {
     /// those that have been gone the longest.
     pub(super) fn expired(&self, now: Duration) -> Vec<NodeId> {
         let gone = self.0.values().filter(|member| !member.state.is_active());
-        let mut gone: Vec<_> =
-            gone.map(|member| (member.was_seen, member.since, member.identity.node)).collect();
+        let mut gone: Vec<_> = gone
+            .map(|it| (it.was_seen, Reverse(it.time_in_state(now)), it.identity.node))
+            .collect();
         gone.sort_unstable();
         let kept = gone.split_off(gone.len().saturating_sub(LOST_MAX));
-        let expired =
-            kept.into_iter().filter(|(_, since, _)| now.saturating_sub(*since) > LOST_AFTER);
+        let expired = kept.into_iter().filter(|&(_, Reverse(gone_for), _)| gone_for > LOST_AFTER);
         gone.into_iter().chain(expired).map(|(_, _, node)| node).collect()
     }
 }
@@ -166,7 +176,7 @@ pub(super) fn compare_one(
     let identity = *member.id();
     let Some(known) = roster.find_mut(identity.node) else {
         let state = state_of(member.state(), false);
-        roster.insert(identity, state, now);
+        roster.insert(Member::new(identity, state, now));
         return state.is_active().then_some(EventKind::Joined);
     };
     let has_left = known.leaving >= Some(identity.incarnation) && known.leaving.is_some();
@@ -179,6 +189,7 @@ pub(super) fn compare_one(
     let was_seen = known.was_seen;
     known.was_seen |= state.is_active();
     known.is_forgotten &= !state.is_active();
+    known.gone_before_start.take_if(|_| state.is_active());
     if state != was {
         known.since = now;
         known.state = state;

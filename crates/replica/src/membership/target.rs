@@ -1,6 +1,6 @@
 //! Which members a node has links to, and when it stops waiting for a cluster to join.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use likewise_state::sketch::salted;
@@ -18,9 +18,28 @@ pub type Targets = BTreeMap<NodeId, Target>;
 pub struct Target {
     /// Its id, incarnation and address.
     pub identity: Identity,
-    /// Whether to open a link if there is none. A member that is down keeps the link that it has: if only gossip
-    /// packets are lost, the link still works.
+    /// Whether to open a link if there is none. False if another node has taken over the member's address.
     pub dial: bool,
+    /// Whether the member is down. It keeps its link and is still dialled, because perhaps only gossip packets are lost.
+    pub is_down: bool,
+}
+
+impl Target {
+    /// Whether the link that was opened to `before` must end.
+    ///
+    /// A new incarnation is no reason. A node that returns from a partition tells healthy nodes that they were marked down,
+    /// and each of them then takes one. If the member has really restarted, its old link breaks by itself.
+    #[must_use]
+    pub fn ends_link_to(&self, before: &Self) -> bool {
+        self.identity.address != before.identity.address
+    }
+
+    /// Whether to give up an attempt to reach `before`, and to dial at once.
+    #[must_use]
+    pub fn ends_attempts_at(&self, before: &Self) -> bool {
+        self.ends_link_to(before)
+            || !self.is_down && (before.is_down || self.identity != before.identity)
+    }
 }
 
 impl Membership {
@@ -30,17 +49,19 @@ impl Membership {
         Self { voters, ..self }
     }
 
-    /// The members to have links to: all of them, but not more than [`PEERS_MAX`] that are active.
+    /// The members to have links to: all of them, but not more than [`PEERS_MAX`] that are dialled.
     /// O(members log members).
     #[must_use]
     pub fn targets(&self) -> Targets {
         let targets = self.members().filter(|member| member.state != MemberState::Left);
         let mine = self.me().address;
+        let active = self.members().filter(|member| member.state.is_active());
+        let taken = BTreeSet::from_iter(active.map(|member| member.identity.address));
         let targets = targets.map(|member| {
-            // A member that had this node's address before is not there any more.
-            let dial = member.state.is_active() && member.identity.address != mine;
-            let target = Target { identity: member.identity, dial };
-            (member.identity.node, target)
+            let (identity, is_down) = (member.identity, !member.state.is_active());
+            let is_replaced =
+                identity.address == mine || is_down && taken.contains(&identity.address);
+            (identity.node, Target { identity, dial: !is_replaced, is_down })
         });
         let mut targets: Targets = targets.collect();
         for node in self.too_many(&targets) {
@@ -49,7 +70,7 @@ impl Membership {
         targets
     }
 
-    /// The active members beyond [`PEERS_MAX`]. The replica would refuse a link to them.
+    /// The members beyond [`PEERS_MAX`], first of all those that are down. The replica would refuse a link to them.
     ///
     /// The choice is random. If each node kept the peers that it has, no one would send changes to a new node. Each
     /// pair of nodes has a random number that never changes. So a new node costs others one link at most, and because
@@ -57,7 +78,8 @@ impl Membership {
     fn too_many(&self, targets: &Targets) -> Vec<NodeId> {
         let me = self.me().node.0;
         let dialled = targets.iter().filter(|(_, target)| target.dial);
-        let lots = dialled.map(|(&node, _)| (!self.is_voter(node), salted(node.0, me), node));
+        let lots =
+            dialled.map(|(&node, it)| (it.is_down, !self.is_voter(node), salted(node.0, me), node));
         let mut lots: Vec<_> = lots.collect();
         lots.sort_unstable();
         lots.into_iter().skip(PEERS_MAX).map(|(.., node)| node).collect()

@@ -54,7 +54,7 @@ impl Replica {
 
     /// Answers the questions of another node, or begins to.
     fn serve(&mut self, link: LinkId, questions: &Numbered) -> Result<(), Invalid> {
-        let is_ready = self.has_caught_up() && !self.is_behind() && !self.serving().is_leaving;
+        let is_ready = self.health().is_readable() && !self.serving().is_leaving;
         for &(number, ref question) in questions {
             let asker = Asker { link, number };
             match Received::decode_within(question) {

@@ -1,8 +1,10 @@
 //! What a node can ask about its replica, for readiness, metrics and tests. Nothing here changes the replica.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use crate::cluster::copies::CopyStatus;
+use crate::cluster::health::{Health, HealthReport};
 use crate::cluster::member::NodeId;
 use crate::cluster::shard::Shard;
 use crate::quorum::Quorum;
@@ -10,30 +12,35 @@ use crate::quorum::status::{QuorumStatus, VoterStatus};
 use crate::replica::Replica;
 use crate::replication::Replication;
 use crate::replication::outbox::Outbox;
-use crate::replication::peers::{PeerStatus, RepairMetrics};
+use crate::replication::peers::{OwnChanges, PeerStatus, RepairMetrics};
 use crate::replication::recent::RecentChanges;
 use crate::shards::forwarding::ShardStatus;
 use crate::shards::moving::status::MoveStatus;
 
 impl Replica {
-    /// Whether this replica has caught up with the cluster: it holds what a peer held when this node started, or
-    /// there is no peer to catch up with. After a move it also knows who serves which slots.
+    /// Whether the likes of this node are current. O(1).
     #[must_use]
-    pub fn has_caught_up(&self) -> bool {
-        self.replication.peers.readiness.has_caught_up() && !self.is_starting()
+    pub const fn health(&self) -> Health {
+        self.replication.peers.readiness.health()
     }
 
-    /// Whether it has had links to as many peers as [`Input::Joining`] asks for.
+    /// The same with details. O(1).
     #[must_use]
-    pub const fn has_met_peers(&self) -> bool {
-        self.replication.peers.readiness.has_met_peers()
+    pub fn health_report(&self) -> HealthReport {
+        let routes = self.role.forwarding().map(|forwarding| &forwarding.asking.routes);
+        self.replication.peers.readiness.report(routes.is_some_and(|it| it.asks_doubtful_node))
     }
 
-    /// Whether its memory or disk is too full for the changes of peers, while a peer with other likes has room. Clients
-    /// should read there. O(links) while it is that full.
+    /// When the replica reviews its health next. `None` if it has no peers, so that its health does not depend on time.
     #[must_use]
-    pub fn is_behind(&self) -> bool {
-        self.replication.peers.readiness.is_behind()
+    pub fn next_review(&self) -> Option<Duration> {
+        self.replication.peers.next_review()
+    }
+
+    /// Whether this replica has caught up since its start: see [`Health::has_caught_up`].
+    #[must_use]
+    pub const fn has_caught_up(&self) -> bool {
+        self.health().has_caught_up()
     }
 
     /// Whether this node reaches enough zones to take writes. O(1).
@@ -68,19 +75,10 @@ impl Replica {
         self.replication.peers.missing()
     }
 
-    /// At most how many changes that clients have made here since the start are at no other node. O(links).
-    ///
-    /// It is 0 for a node that has never had a peer in its shard, because no one expects copies there. `had_peers_before`
-    /// tells whether the node knew other members before this start.
+    /// The changes that clients have made here, and whether other nodes have them. O(links).
     #[must_use]
-    pub fn unshared_changes(&self, had_peers_before: bool) -> u64 {
-        self.replication.peers.unshared_changes(had_peers_before)
-    }
-
-    /// Whether this node has had a link to any peer since its start.
-    #[must_use]
-    pub const fn has_had_link(&self) -> bool {
-        self.replication.peers.has_had_link()
+    pub fn own_changes(&self) -> OwnChanges {
+        self.replication.peers.own_changes()
     }
 
     /// Voters and their requests as this node sees them, if there are voters. O(voters).

@@ -21,6 +21,7 @@ use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::value::Value;
 
 use crate::cluster::member::LinkId;
+use crate::limits::DISK_HANG_TIME;
 use crate::message::voter::VoterReply;
 use crate::output::BatchId;
 use crate::replication::shared_batch::{Pending, SharedBatch};
@@ -48,6 +49,8 @@ pub(crate) struct GroupCommit {
     last: BatchId,
     /// The batch that the journal has not confirmed yet.
     in_flight: Option<(BatchId, Vec<Waiter>)>,
+    /// When the disk counts as hung, unless it has confirmed that batch or has stopped by then.
+    hangs_at: Option<Duration>,
 }
 
 /// Who is told that a batch is durable, and what it is told.
@@ -56,6 +59,8 @@ pub(crate) enum Waiter {
     Client(Origin, Vec<Outcome>),
     /// A client who also waits for copies. Its outcomes are with its [proof](crate::replication::proofs).
     Proof,
+    /// This node, which is new and is ready only when the likes that it has copied are on its disk.
+    Join,
     /// The peer on this link, with the number of its frame.
     Peer(LinkId, u64),
     /// The coordinator on this link, or this node as coordinator.
@@ -68,7 +73,7 @@ pub(crate) enum Journal {
     /// It takes writes.
     #[default]
     Writable,
-    /// It keeps what it was given until it can write again. Until then the node refuses writes.
+    /// It is full or hangs, and keeps what it was given until it can write again. Until then the node refuses writes.
     Stalled,
     /// It has failed. The node refuses writes until it is restarted.
     Failed,
@@ -171,10 +176,18 @@ impl GroupCommit {
         self.waiters.push(waiter);
     }
 
-    /// When the next batch leaves, if it could now and only patient waiters need it.
+    /// Whether the disk has just run out of time for its batch. A disk that hangs reports no error.
+    #[inline]
+    pub(crate) fn has_begun_to_hang(&self, now: Duration) -> bool {
+        mistake!("a disk that hangs is not noticed" => return false);
+        self.hangs_at.is_some_and(|at| at <= now)
+    }
+
+    /// When the disk counts as hung, or else when the next batch leaves if only patient waiters need it.
     pub(crate) fn next_deadline(&self) -> Option<Duration> {
         let is_disk_free = self.in_flight.is_none() && self.is_writable();
-        if is_disk_free { self.patient_until } else { None }
+        mistake!("a disk that hangs is not noticed" => return self.patient_until.filter(|_| is_disk_free));
+        if is_disk_free { self.patient_until } else { self.hangs_at }
     }
 
     /// Whether a batch is on the disk.
@@ -221,6 +234,7 @@ impl GroupCommit {
             return None;
         }
         (self.last, self.patient_until) = (self.next(), None);
+        self.hangs_at = Some(now + DISK_HANG_TIME);
         mistake!("changes of clients are taken after the batch was closed" => {
             let delta = std::mem::take(&mut self.delta);
             self.take_shared(self.next());
@@ -243,7 +257,9 @@ impl GroupCommit {
     #[inline]
     pub(crate) fn persisted(&mut self, batch: BatchId) -> Vec<Waiter> {
         let persisted = self.in_flight.take_if(|(id, _)| *id <= batch);
-        persisted.map(|(_, waiters)| waiters).unwrap_or_default()
+        let Some((_, waiters)) = persisted else { return Vec::new() };
+        self.hangs_at = None;
+        waiters
     }
 
     /// Accepts writes again once a stalled journal has persisted its last batch. Until then it gets no new batch, so
@@ -261,6 +277,7 @@ impl GroupCommit {
         if self.journal != Journal::Failed {
             self.journal = journal;
         }
+        self.hangs_at = None;
         let mut clients = Vec::new();
         self.retain_waiters(|waiter| {
             let Waiter::Client(origin, _) = waiter else { return true };
@@ -274,7 +291,9 @@ impl GroupCommit {
     pub(crate) fn link_closed(&mut self, closed: LinkId) {
         self.retain_waiters(|waiter| match waiter {
             Waiter::Peer(link, _) | Waiter::Coordinator(Some(link), _) => *link != closed,
-            Waiter::Client(..) | Waiter::Proof | Waiter::Coordinator(None, _) => true,
+            Waiter::Client(..) | Waiter::Proof | Waiter::Join | Waiter::Coordinator(None, _) => {
+                true
+            }
         });
     }
 

@@ -11,7 +11,9 @@
 //! | `resuming` | a new link begins with the changes that the last link did not deliver |
 //! | `schedule`, `missing`, `transfer` | when repair runs, and how its findings are sent and received |
 //! | `copying` | which peers confirm writes before clients are answered |
-//! | `readiness` | whether the likes of this node are fit to be read |
+//! | `heartbeat`, `contacts` | the status that nodes tell each other, and the record that this node keeps of each peer |
+//! | `catching_up` | when this node has what one peer has |
+//! | `readiness` | whether the likes of this node are current |
 //! | `status`, `progress` | what operators see |
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -38,7 +40,10 @@ use crate::request::trace::TraceContext;
 
 pub(crate) mod view;
 pub(crate) mod spreading;
+pub(crate) mod catching_up;
+mod contacts;
 mod copying;
+mod heartbeat;
 mod schedule;
 mod missing;
 mod progress;
@@ -47,12 +52,14 @@ mod resuming;
 mod status;
 mod transfer;
 
+use catching_up::Delivery;
+use contacts::{Contact, Contacts};
 use copying::Copying;
 use progress::Progress;
 use readiness::Readiness;
 use schedule::RepairSchedule;
 use spreading::Wanted;
-pub use status::{PeerStatus, RepairMetrics};
+pub use status::{OwnChanges, PeerStatus, RepairMetrics};
 use transfer::Transfer;
 use view::View;
 
@@ -70,6 +77,8 @@ pub(crate) struct Peers {
     pub(crate) links: BTreeMap<LinkId, Link>,
     /// The peers that this node sends its changes to, because it has opened a link to them.
     pub(crate) receivers: BTreeMap<NodeId, Receiver>,
+    /// Each peer with a link has a record.
+    contacts: Contacts,
     /// The slots that are relayed to any receiver.
     relayed: Slots,
     backlogs: Backlogs,
@@ -106,6 +115,7 @@ pub(crate) struct Receiver {
     pub(crate) overflows: u64,
     /// Rounds of repair until this node is sure that the peer lacks nothing but what is in its outbox.
     pending_rounds: u32,
+    delivery: Delivery,
     /// What it said when states were last compared: see [`PeerStatus::bootstrapped`].
     bootstrapped: Option<bool>,
     takes_contexts: bool,
@@ -120,15 +130,15 @@ pub(crate) struct Link {
     /// What is sent and compared on it.
     pub(crate) view: View,
     is_same_shard: bool,
-    /// Whether this node serves all that the peer needs to catch up.
+    /// Whether this node serves all slots of its shard that the peer serves. Otherwise neither can catch up with the other.
     has_all_of_theirs: bool,
     chunks: Option<Transfer>,
     /// Trace contexts of frames that have not been acknowledged.
     traced: VecDeque<TracedFrame>,
     /// Frames that have come in and have not been acknowledged.
     frames: usize,
-    /// The digest of the peer's state, when it last told it.
-    root: Option<Digest>,
+    /// Whether a status has come in on it.
+    has_told_status: bool,
 }
 
 /// The trace contexts of a frame, and when they came in.
@@ -157,6 +167,7 @@ impl Peers {
             may_work: false,
             links: BTreeMap::new(),
             receivers: BTreeMap::new(),
+            contacts: Contacts::new(),
             backlogs: Backlogs::new(bounds.outbox_entries, came_with_data),
             relayed: Slots::NONE,
             members: BTreeSet::new(),
@@ -213,9 +224,9 @@ impl Peers {
                 return self.close(link, reason);
             }
             self.add_receiver(link, &peer);
-        } else {
-            self.readiness.link_opened_by(peer.node);
         }
+        let now = self.now;
+        self.contact(peer.node).link_opened(peer.incarnation, now);
         self.first_link.get_or_insert(self.now);
         let node = peer.node;
         let opened = Link {
@@ -227,11 +238,15 @@ impl Peers {
             chunks: None,
             traced: VecDeque::new(),
             frames: 0,
-            root: None,
+            has_told_status: false,
         };
         self.links.insert(link, opened);
-        self.count_copies();
+        self.readiness.review_soon();
         self.end_backlog(node);
+    }
+
+    fn contact(&mut self, node: NodeId) -> &mut Contact {
+        self.contacts.entry(node).or_default()
     }
 
     /// Sends the changes for a peer on this link from now on, beginning with the peer's backlog.
@@ -250,12 +265,13 @@ impl Peers {
             keeps_entries: peer.copies.can_replace(&self.copy_settings),
             wanted: Wanted::all_if(is_same_shard),
             outbox,
-            copying: self.begin_copying(peer),
+            copying: Copying::default(),
             lapses: 0,
-            first_status_due: is_same_shard.then_some(self.now + BACKLOG_TIMEOUT),
+            first_status_due: Some(self.now + BACKLOG_TIMEOUT),
             overflows: 0,
             // Also with a backlog: the peer may have lost entries that it had acknowledged.
             pending_rounds: PENDING_REPAIR_ROUNDS,
+            delivery: Delivery::Repairing,
             // There is nothing to catch up with in another shard.
             bootstrapped: if is_same_shard { None } else { Some(false) },
             takes_contexts: peer.takes_contexts,
@@ -263,8 +279,6 @@ impl Peers {
         };
         self.receivers.insert(peer.node, receiver);
         self.schedule.link_opened(peer.node, self.now);
-        let peers_of_shard = self.of_this_shard().count();
-        self.readiness.has_links_to(peers_of_shard);
     }
 
     pub(crate) fn closed(&mut self, link: LinkId) {
@@ -275,7 +289,7 @@ impl Peers {
         if closed.direction == Direction::Incoming {
             self.schedule.end_transfer_from(closed.peer.node);
         }
-        self.count_copies();
+        self.readiness.review_soon();
     }
 
     /// Changes the outbox of a peer, if this node sends to it.
@@ -317,10 +331,8 @@ impl Peers {
             self.last_change = self.now;
             self.progress.merged(new);
         }
-        if let Some(known) = self.links.get(&link)
-            && self.readiness.arrived(known.peer.node, missing)
-        {
-            self.set_caught_up();
+        if let Some(known) = self.links.get(&link) {
+            self.arrived(known.peer.node, missing);
         }
     }
 
@@ -337,6 +349,7 @@ impl Peers {
                     self.with_outbox(node, |outbox| outbox.acknowledged(frame));
                     self.note_shared(node);
                     self.end_backlog(node);
+                    self.follow_delivery(node);
                 }
             }
             (Direction::Incoming, Message::Status { root }) => self.status_received(link, root),
@@ -395,9 +408,6 @@ impl Peers {
         if self.now >= self.frames_due {
             self.send_frames();
         }
-        if !self.receivers.is_empty() {
-            self.send_status();
-        }
     }
 
     fn send_frames(&mut self) {
@@ -424,12 +434,14 @@ impl Peers {
         if let Some(receiver) = self.receivers.get_mut(&node) {
             receiver.pending_rounds = 0;
             self.note_progress();
+            self.follow_delivery(node);
         }
     }
 
-    /// When [`Self::advance`] has something to do, if nothing else happens before.
+    /// When [`Self::advance`] or [`Self::review`] has something to do, if nothing else happens before.
     pub(crate) fn next_deadline(&self) -> Option<Duration> {
-        (!self.receivers.is_empty()).then(|| self.frames_due.min(self.readiness.next_status))
+        let review = self.next_review()?;
+        Some(if self.receivers.is_empty() { review } else { review.min(self.frames_due) })
     }
 
     pub(crate) fn is_flushed(&self) -> bool {

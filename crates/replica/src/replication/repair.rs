@@ -40,6 +40,7 @@ use crate::limits::{
     REPAIR_TIMEOUT, SYMBOLS_FIRST, SYMBOLS_MAX, SYMBOLS_PER_DIFFERENCE,
 };
 use crate::message::{GROUP_SLOTS, GROUPS, Message};
+use crate::replication::peers::catching_up::Compared;
 use crate::replication::peers::view::View;
 use crate::replication::peers::{Peers, RepairMetrics};
 
@@ -85,7 +86,11 @@ struct Round {
     bootstrapped: bool,
     /// Entries that are missing here, as far as the other side has said.
     missing: u64,
+    /// What the two nodes served when the round began.
+    view: View,
     last_heard: Duration,
+    /// When this node sent the request that was answered last.
+    asked_at: Duration,
     /// Set in a round for slots that move.
     cover: Option<Cover>,
 }
@@ -115,7 +120,9 @@ impl Round {
             differences_per_slot: 0.0,
             bootstrapped: false,
             missing: 0,
+            view: peers.view(link),
             last_heard: peers.now,
+            asked_at: peers.now,
             cover: None,
         }
     }
@@ -132,15 +139,19 @@ impl Round {
         peers.send(self.link, &Message::Compare { salt: self.salt, root, marks });
     }
 
+    /// What the round says about whether this node has caught up.
+    fn compared(&self, peers: &Peers) -> Compared {
+        let has_all_slots =
+            peers.serves_all_to_copy(self.link) && self.view == peers.view(self.link);
+        Compared { at: self.asked_at, is_bootstrapped: self.bootstrapped, has_all_slots }
+    }
+
     /// All missing entries are on their way. A node that has not caught up waits for them, and compares again. Otherwise
     /// another round checks the result: soon if repair is pending, later if nothing else is going on.
     fn end(self, peers: &mut Peers) {
         peers.round_done(self.node);
         if peers.catches_up_on(self.link) {
-            // To hold what another new node holds is not enough.
-            if self.bootstrapped {
-                peers.await_missing(self.node, self.missing);
-            }
+            peers.await_missing(self.node, self.compared(peers), self.missing);
             peers.repair_again(self.node, REPAIR_RETRY_INTERVAL);
         } else if peers.is_repair_pending(self.node) {
             peers.repair_again(self.node, REPAIR_RETRY_INTERVAL);
@@ -302,7 +313,7 @@ impl Repair {
     fn replied(&mut self, link: LinkId, reply: Message, peers: &mut Peers) {
         // If there is none, the reply is to a repair that has been given up.
         let Some(mut round) = self.round.take_if(|round| round.link == link) else { return };
-        round.last_heard = peers.now;
+        round.asked_at = std::mem::replace(&mut round.last_heard, peers.now);
         let stage = std::mem::replace(&mut round.stage, Stage::Comparing);
         match (stage, reply) {
             (_, Message::Busy) if round.cover.is_some() => self.covered = round.cover,
@@ -312,9 +323,8 @@ impl Repair {
             }
             (Stage::Comparing, Message::Equal { bootstrapped }) => {
                 self.metrics.equal += 1;
-                if bootstrapped {
-                    peers.set_caught_up();
-                }
+                round.bootstrapped = bootstrapped;
+                peers.caught_up_with(round.node, round.compared(peers));
                 peers.round_done(round.node);
                 peers.found_equal(round.node);
                 peers.heard_bootstrapped(round.node, bootstrapped);
@@ -393,7 +403,7 @@ impl Repair {
         }
         round.is_quiet &= peers.quiet_time() > REPAIR_RETRY_INTERVAL;
         if !round.is_quiet && is_narrowing && round.comparisons < REPAIR_COMPARISONS_MAX {
-            let is_urgent = !peers.readiness.has_likes_of_a_peer();
+            let is_urgent = peers.is_repair_urgent(round.link);
             let delay = if is_urgent { CATCH_UP_INTERVAL } else { REPAIR_RETRY_INTERVAL };
             round.suspected = Some(differing);
             round.stage = Stage::Confirming(peers.now + delay);

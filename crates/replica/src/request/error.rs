@@ -27,6 +27,12 @@ pub enum RequestError {
          is safe"
     )]
     CopiesUnconfirmed,
+    /// The write is in the memory of this node, but the disk of this node has not confirmed it in time.
+    #[error(
+        "the disk of this node is slow or hangs, and has not confirmed this write in time, so its outcome is unknown; retry \
+         at another node, which is safe"
+    )]
+    DiskLate,
     /// No node of this shard can be reached, or none is ready. Nothing was done.
     #[error("no node of shard {0:?} can be reached; retry in a moment, and see /v1/cluster")]
     ShardUnreachable(String),
@@ -78,6 +84,7 @@ impl RequestError {
             Self::ShardUnreachable(_) | Self::NoVoters => Refusal::ShardUnreachable,
             Self::OutcomeUnknown(_)
             | Self::CopiesUnconfirmed
+            | Self::DiskLate
             | Self::Unanswerable(_)
             | Self::NoMajority(_)
             | Self::ShuttingDown => Refusal::OutcomeUnknown,

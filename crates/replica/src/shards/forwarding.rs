@@ -6,7 +6,7 @@
 //! ```
 //!
 //! A question names its slots, and goes to a node that serves them. `routes` keeps that choice while the link is open and
-//! the node is ready and serves them. So a client that stays at one node never sees a count go back. If the choice changes,
+//! the node is current and serves them. So a client that stays at one node seldom sees a count go back. If a node fails,
 //! open questions go to the next node, unless that could do a write twice:
 //!
 //! | what happens | a read, or a write that can be repeated | another write |
@@ -248,7 +248,11 @@ impl From<Result<Durable, RequestError>> for Reply {
         match result {
             Ok(durable) => Self::Written(durable.outcomes),
             Err(RequestError::Overloaded) => Self::Overloaded,
-            Err(RequestError::ReadOnly(_) | RequestError::CopiesUnconfirmed) => Self::Unavailable,
+            Err(
+                RequestError::ReadOnly(_)
+                | RequestError::CopiesUnconfirmed
+                | RequestError::DiskLate,
+            ) => Self::Unavailable,
             Err(RequestError::TooFewCopies(_)) => Self::TooFewCopies,
             Err(error) => unreachable!("a forwarded write takes one step, on this node: {error}"),
         }

@@ -352,11 +352,9 @@ impl Moving {
     /// Makes links compare what both sides serve, and sends changes to the peers that own or serve their slots.
     fn adapt_replication(&self, peers: &mut Peers) {
         let placement = &self.placement;
+        peers.set_serving(placement.serving, self.has_started());
         for (&link, heard) in &self.heard {
-            let (ours, theirs) = (placement.serving, heard.held.serving);
-            // A restarted peer may catch up with this node only if this node has all the peer's slots that stay here.
-            let helps_to_catch_up = ours.includes(&(theirs & placement.owned()));
-            peers.set_slots(link, ours, theirs, helps_to_catch_up);
+            peers.set_slots(link, placement.serving, heard.held.serving, placement.owned());
             if peers.is_sending_on(link) {
                 self.adapt_outbox(heard, peers);
             }

@@ -74,7 +74,7 @@ fn changes_are_counted_for_a_peer_without_a_link() {
 }
 
 fn unshared(cluster: &Cluster) -> u64 {
-    cluster.nodes[0].replica.unshared_changes(false)
+    cluster.nodes[0].replica.own_changes().unshared
 }
 
 #[test]

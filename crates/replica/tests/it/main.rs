@@ -30,6 +30,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use likewise_replica::cluster::health::Health;
 use likewise_replica::cluster::member::NodeId;
 use likewise_replica::input::Input;
 use likewise_replica::output::{BatchId, Output};

@@ -16,7 +16,7 @@ const REFUSED: Result<bool, Refusal> = Err(Refusal::MemoryFull);
 const SETTLED: Duration = Duration::from_secs(20);
 
 fn behind(cluster: &Cluster) -> Vec<bool> {
-    cluster.nodes.iter().map(|node| node.replica.is_behind()).collect()
+    cluster.nodes.iter().map(|node| node.replica.health() == Health::Behind).collect()
 }
 
 #[test]

@@ -168,9 +168,9 @@ fn a_node_whose_disk_has_failed_is_behind_once_another_shard_takes_likes_for_its
     cluster.handle(0, Input::Map(grown().closed(&b())));
     cluster.run_until("moved", |cluster| (0..3).all(|node| !status(cluster, node).is_moving()));
     cluster.run_for(Duration::from_secs(5));
-    assert!(!cluster.nodes[3].replica.is_behind(), "it lacks nothing yet");
+    assert_ne!(cluster.nodes[3].replica.health(), Health::Behind, "it lacks nothing yet");
     cluster.like(0, posts_of_b(&cluster)[0], 1);
-    cluster.run_until("behind", |cluster| cluster.nodes[3].replica.is_behind());
+    cluster.run_until("behind", |cluster| cluster.nodes[3].replica.health() == Health::Behind);
 }
 
 /// Node 2 has the slots of shard b, and nodes 0 and 1 still have them too. So both shards remove the same likes.

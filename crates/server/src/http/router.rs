@@ -15,8 +15,9 @@ use std::time::Instant;
 use axum::body::{Body, HttpBody};
 use axum::http::header::{ALLOW, CONTENT_LENGTH};
 use axum::http::request::Parts;
-use axum::http::{HeaderName, Method, Request};
+use axum::http::{HeaderName, HeaderValue, Method, Request};
 use axum::response::{IntoResponse, Response};
+use likewise_api::headers::STALE;
 use likewise_node::traces::{RequestSpan, RootSpan};
 use opentelemetry::context::FutureExt;
 
@@ -82,6 +83,7 @@ impl Router {
         let mut exchange =
             Exchange { route, head, body, client: client_key(address), span, visitor: None };
 
+        let was_stale = api.node.is_stale(begun);
         let mut response = match admission::admit(api, route.shedding, &exchange.head) {
             Ok(_in_flight) => self.answer_admitted(&mut exchange).await,
             Err(error) => error.into_response(),
@@ -104,7 +106,12 @@ impl Router {
             response.headers_mut().insert(ALLOW, route.allow_header());
         }
         response.headers_mut().insert(NODE_HEADER.clone(), api.node_header.clone());
-        let took = begun.elapsed();
+        let ended = Instant::now();
+        // The likes were read at some moment in between.
+        if route.shedding == Shedding::Sheds && (was_stale || api.node.is_stale(ended)) {
+            response.headers_mut().insert(STALE, HeaderValue::from_static("true"));
+        }
+        let took = ended - begun;
         meter.count(&head.method, response.status(), took);
         if let Some(span) = &exchange.span {
             span.answered(response.status());

@@ -187,7 +187,7 @@ mod tests {
         };
         let link = PeerStatus { outgoing: true, incoming: true, ..PeerStatus::new(peer) };
         MemberView {
-            is_stalled: false,
+            health: None,
             node,
             is_self: false,
             name: Some(name),

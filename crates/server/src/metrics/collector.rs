@@ -5,6 +5,7 @@ use std::fmt;
 use likewise_node::cluster::Cluster;
 use likewise_node::node::Node;
 use likewise_node::traces::Traces;
+use likewise_replica::cluster::health::Health;
 use likewise_replica::request::memory::Memory;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::DescriptorEncoder;
@@ -39,6 +40,7 @@ impl Collector for NodeCollector {
             "1 while the disk of the node takes writes",
             status.writable.into(),
         )?;
+        encode_health(&mut lines, node)?;
         encode_memory(&mut lines, node)?;
         let metrics = node.metrics();
         cluster::encode(&mut lines, &self.0)?;
@@ -71,6 +73,8 @@ impl Collector for NodeCollector {
         let help = "How long the current group commit has been running";
         lines.time("journal_waiting", help, metrics.persisting.as_secs_f64())?;
         lines.counter("journal_snapshots", "Snapshots written", journal.snapshots)?;
+        let help = "Damaged snapshots that this process has set aside at its start";
+        lines.counter("journal_damaged_snapshots", help, journal.damaged_snapshots)?;
         let help = "Size of the journal since the start of the newest snapshot";
         lines.size("journal_size", help, journal.journal_bytes)?;
         lines.size("snapshot_size", "Size of the newest snapshot", journal.snapshot_bytes)?;
@@ -80,9 +84,16 @@ impl Collector for NodeCollector {
     }
 }
 
+fn encode_health(lines: &mut Lines<'_>, node: &Node) -> fmt::Result {
+    let health = node.health();
+    let states = Health::ALL.map(|state| (state.name(), u64::from(state == health)));
+    let help = "Whether the likes of this node are current. The series of the present state is 1";
+    lines.gauges("health", help, None, "state", states)?;
+    let help = "1 while this node lacks likes of its peers, because its disk hangs, has failed or is full, or its memory is full";
+    lines.gauge("behind", help, (health == Health::Behind).into())
+}
+
 fn encode_memory(lines: &mut Lines<'_>, node: &Node) -> fmt::Result {
-    let help = "1 while this node can't store new likes from its peers, because its memory or disk is full";
-    lines.gauge("behind", help, node.is_behind().into())?;
     let Some((level, usage)) = node.memory() else { return Ok(()) };
     lines.size("memory_used", "Memory that counts towards the limit", usage.used)?;
     let help = "Used memory at which new likes are refused";

@@ -6,6 +6,7 @@ use std::time::Instant;
 use likewise_access::denial::Denial;
 use likewise_access::permission::{Caller, RequiredPermission};
 use likewise_access::visitors::Disclosure;
+use likewise_replica::cluster::health::Health;
 use likewise_state::id::{Kind, Like};
 use likewise_state::length::Action;
 use rand::SeedableRng;
@@ -262,7 +263,7 @@ impl Session {
 
     /// Returns an error while a new node waits for its peers, because it would answer as if there were no likes.
     pub(crate) fn check_joined(&self) -> Result<(), CommandError> {
-        if self.api.node.is_joining() {
+        if self.api.node.health() == Health::Joining {
             return Err(format!("LOADING {}", self.api.node.status().detail).into());
         }
         Ok(())

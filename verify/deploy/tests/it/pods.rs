@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use likewise_node::cluster::FLUSH_TIME;
+use likewise_node::cluster::leaving::FLUSH_TIME;
 use likewise_server::http::openapi_json;
 use likewise_server::limits::ServeLimits;
 use serde_json::{Value, json};

@@ -110,7 +110,10 @@ impl World {
         let Some(known) = self.connections.get(&connection) else { return };
         let (end, sender) = (&known.ends[side], known.ends[1 - side].machine);
         let (machine, epoch, link) = (end.machine, end.epoch, end.link);
-        if !self.network.passes(sender, machine) {
+        let [opener, acceptor] = known.ends.each_ref().map(|end| end.machine);
+        if !self.network.passes(sender, machine)
+            || self.network.blocks_connections(opener, acceptor)
+        {
             let retry = self.network.retry();
             return self.after(retry, Event::Frame { connection, side });
         }

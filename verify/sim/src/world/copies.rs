@@ -7,17 +7,22 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use likewise_journal::journal::Durability;
+use likewise_replica::cluster::health::Health;
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
 use likewise_state::state::State;
 
 use super::{Event, World};
+use crate::machine::Machine;
 use crate::model::Lengths;
 use crate::options::Options;
 use crate::schedule::Fault;
 
 /// How long an acknowledged click may take to reach every ready node, while the network has no faults.
 const SPREAD_TIME: Duration = Duration::from_secs(6);
+
+/// How long a node may lack an acknowledged click without marking its answers, while one machine is sick.
+const UNMARKED_TIME: Duration = Duration::from_secs(20);
 
 /// The time between two checks that the answers of ready nodes would be complete.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -151,12 +156,14 @@ impl World {
     /// Checks that no node would answer a read without a click that the other nodes have had for a while.
     pub(super) fn check_complete(&mut self) {
         let (Some(clicks), false) = (&mut self.clicks, self.is_recovering) else { return };
-        let before = self.now.saturating_sub(SPREAD_TIME);
-        let ready = self.machines.iter().enumerate().filter(|(_, it)| it.is_ready());
+        let (now, may_mark) = (self.now, self.options.health.is_some());
+        let before = now.saturating_sub(if may_mark { UNMARKED_TIME } else { SPREAD_TIME });
+        let claims_all = |it: &Machine| it.is_ready() && (!may_mark || it.answers_unmarked(now));
+        let ready = self.machines.iter().enumerate().filter(|(_, it)| claims_all(it));
         let mut nodes = ready.filter_map(|(machine, it)| Some((machine, it.node.as_ref()?)));
         let incomplete = nodes.find_map(|(machine, node)| {
             let here = node.replica.directory().here();
-            let answers_for = |slot| here.contains(slot) && !node.replica.is_behind();
+            let answers_for = |slot| here.contains(slot) && node.replica.health() != Health::Behind;
             Some(format!("n{machine}: {}", clicks.missing(before, &node.state, answers_for)?))
         });
         if let Some(detail) = incomplete {

@@ -33,6 +33,8 @@ pub(super) enum FaultEnd {
     MemoryFull(usize),
     FileLimit(usize),
     SlowDisk(usize),
+    HungDisk(usize),
+    Firewall(Vec<(usize, usize)>),
     BrokenDisk(usize),
     Image { machine: usize, down: Duration, tries: u32 },
     Alone { machine: usize, voter: usize, down: Duration, apart: Duration },
@@ -64,7 +66,7 @@ impl World {
                 self.inject_restart(machine, down, |world| world.lose_power(machine))
             }
             Fault::DiskLoss { machine, down } => {
-                self.inject_restart(machine, down, |world| world.lose_disk(machine))
+                self.inject_restart(machine, down, |world| _ = world.lose_disk(machine))
             }
             Fault::Rollback { machine, after, down } => {
                 let it = &mut self.machines[machine];
@@ -105,6 +107,12 @@ impl World {
                 self.network.set_datagram_loss(machine, true);
                 self.end_after(lasts, FaultEnd::DatagramLoss(machine))
             }
+            Fault::OneWayLinks { machine, is_inbound, lasts } => {
+                let pair = |other| if is_inbound { (other, machine) } else { (machine, other) };
+                let pairs = Vec::from_iter((0..self.machines.len()).map(pair));
+                self.network.set_firewall(&pairs, true);
+                self.end_after(lasts, FaultEnd::Firewall(pairs))
+            }
             Fault::MemoryFull { machine, level, lasts } => {
                 self.set_memory(machine, level)
                     && self.end_after(lasts, FaultEnd::MemoryFull(machine))
@@ -142,6 +150,10 @@ impl World {
             Fault::SlowDisk { machine, sync, lasts } => {
                 self.machines[machine].slow_sync = Some(sync);
                 self.end_after(lasts, FaultEnd::SlowDisk(machine))
+            }
+            Fault::HungDisk { machine, lasts } => {
+                self.machines[machine].hangs += 1;
+                self.end_after(lasts, FaultEnd::HungDisk(machine))
             }
             ref of_members => self.inject_member_fault(of_members),
         }
@@ -347,6 +359,11 @@ impl World {
                 faults.write = false;
             }),
             FaultEnd::SlowDisk(machine) => self.machines[machine].slow_sync = None,
+            FaultEnd::HungDisk(machine) => {
+                let it = &mut self.machines[machine];
+                it.hangs = it.hangs.saturating_sub(1);
+            }
+            FaultEnd::Firewall(pairs) => self.network.set_firewall(&pairs, false),
             FaultEnd::Alone { machine, voter, down, apart } => {
                 self.replace_voter(machine, voter, (down, apart));
             }

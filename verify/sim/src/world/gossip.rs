@@ -176,6 +176,9 @@ impl World {
         let local = it.clock.shows(self.now);
         let Some(node) = &mut it.node else { return };
         let Some(join_timeout) = &mut node.join_timeout else { return };
+        if node.replica.health_report().missing_peers > 0 {
+            join_timeout.restart(local);
+        }
         if join_timeout.has_expired(
             &node.membership,
             |peer| node.replica.is_bootstrapped(peer),

@@ -43,13 +43,19 @@ impl World {
                 attempt: 0,
                 stage: Stage::Idle,
             });
-            let is_other = dial.target.identity != target.identity;
             let was = std::mem::replace(&mut dial.target, target);
+            if target.ends_attempts_at(&was) && matches!(dial.stage, Stage::Trying | Stage::Resting)
+            {
+                (dial.stage, dial.backoff) = (Stage::Idle, Backoff::new(me, member));
+                dial.attempt += 1;
+            }
             match dial.stage {
                 // It is dialled again at its new address.
-                Stage::Open { connection, .. } if is_other => to_close.push(connection),
-                Stage::Idle | Stage::Resting if target.dial && was != target => {
-                    to_dial.push((member, dial.attempt));
+                Stage::Open { connection, .. } if target.ends_link_to(&was) => {
+                    to_close.push(connection)
+                }
+                Stage::Resting if target.dial && was != target => {
+                    to_dial.push((member, dial.attempt))
                 }
                 Stage::Idle if target.dial => to_dial.push((member, dial.attempt)),
                 _ => {}
@@ -89,7 +95,7 @@ impl World {
         dial.stage = Stage::Trying;
         let (attempt, address) = (dial.attempt, dial.target.identity.address);
         let takes = match self.at_address(address) {
-            Some(to) if self.network.passes(machine, to) && self.network.passes(to, machine) => {
+            Some(to) if self.network.connects(machine, to) => {
                 let ways = if self.machines[to].node.is_some() { HANDSHAKE_WAYS } else { 1 };
                 (0..ways).map(|_| self.network.stream(machine, to)).sum()
             }
@@ -117,7 +123,7 @@ impl World {
         let (me, address) = (node.me.clone(), dial.target.identity.address);
         let answers = |&to: &usize| {
             let there = &self.machines[to];
-            let is_open = self.network.passes(machine, to) && self.network.passes(to, machine);
+            let is_open = self.network.connects(machine, to);
             let node = there.node.as_ref().filter(|_| is_open && !there.is_paused())?;
             // After the handshake the node rejects another member, and itself.
             (node.me.node == member && node.me.node != me.node).then(|| node.me.clone())
@@ -154,6 +160,7 @@ impl World {
         }
         for side in [0, 1] {
             let (machine, peer) = (sides[side].0, sides[1 - side].1.clone());
+            self.note_what_to_copy(machine, sides[1 - side].0);
             self.opened(machine, ConnectionEnd { connection, side }, links[side], peer);
         }
         if !is_early {

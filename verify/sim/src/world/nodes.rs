@@ -56,13 +56,13 @@ impl World {
         number
     }
 
-    /// Tells a replica who the members are. Only deletions and moves depend on that.
+    /// Tells a replica who the members are.
     pub(super) fn tell_members(&mut self, machine: usize) {
-        let is_needed = self.deletions.is_some() || self.moves.is_some();
-        if is_needed && let Some(node) = &self.machines[machine].node {
-            let members = node.membership.members().map(|member| member.identity.node).collect();
-            self.enqueue(machine, Input::Members(members));
-        }
+        let Some(node) = &self.machines[machine].node else { return };
+        let members = node.membership.members().map(|member| member.identity.node).collect();
+        let of_shard = node.membership.shard_members(&node.me.shard);
+        self.enqueue(machine, Input::Members(members));
+        self.enqueue(machine, Input::ShardMembers(of_shard));
     }
 
     /// An empty state with the cluster's digest key and a random table key.
@@ -186,7 +186,9 @@ impl World {
         let id = u64::from_le_bytes(*found.store.first_chunk().expect("an id has 16 bytes")).max(1);
         let (node, incarnation, address) = (NodeId(id), found.incarnation, it.address);
         let identity = Identity { node, incarnation, address };
-        let is_alone = !has_seeds && it.known_addresses.is_empty();
+        let remembered = it.remembered.clone();
+        let knows_members = !remembered.is_empty();
+        let is_alone = !has_seeds && it.known_addresses.is_empty() && !knows_members;
         let me = self.peer(machine, node, &found);
         let replica = self.new_replica(machine, node, &found);
         let seed = self.rng.u64();
@@ -195,7 +197,7 @@ impl World {
             me,
             replica,
             state: found.state,
-            membership: Membership::new(identity, seed, Duration::ZERO),
+            membership: Membership::new(identity, seed, Duration::ZERO).with_remembered(remembered),
             join_timeout: (!is_alone).then(|| JoinTimeout::new(Duration::ZERO, JOIN_TIMEOUT)),
             storage: found.storage,
             links: Default::default(),
@@ -222,11 +224,15 @@ impl World {
             frames: Default::default(),
             mark,
             leaving: None,
+            observed: Default::default(),
         };
         self.machines[machine].node = Some(node);
         self.record(machine, "start", id, || format!("node {id:016x} at {address}"));
+        self.expect_nodes(machine);
         if is_alone {
             self.enqueue(machine, Input::Alone);
+        }
+        if is_alone || knows_members {
             self.tell_members(machine);
         }
         self.drive_membership(machine);
@@ -240,6 +246,9 @@ impl World {
         it.has_power = has_power;
         let node = it.node.take()?;
         it.known_addresses = node.targets.values().map(|target| target.identity.address).collect();
+        if it.durability.is_some() {
+            it.remembered = node.membership.remembered(it.clock.shows(self.now));
+        }
         for end in node.links.values() {
             self.end_is_gone(*end, has_power);
         }
@@ -277,13 +286,14 @@ impl World {
         self.machines[machine].set_disk_faults(|_| {});
     }
 
-    pub(super) fn lose_disk(&mut self, machine: usize) {
+    /// Empties the disk of a machine. Returns an acknowledged like that no other machine has, if there is any.
+    pub(super) fn lose_disk(&mut self, machine: usize) -> Option<Key> {
         drop(self.stop(machine, true));
         let it = &mut self.machines[machine];
         it.disk = MemoryDisk::default();
-        it.known_addresses = Vec::new();
+        (it.known_addresses, it.remembered, it.was_excused) = (Vec::new(), Vec::new(), false);
         it.set_disk_faults(|_| {});
-        self.lose(machine, None);
+        self.lose(machine, None)
     }
 
     /// Restarts the machine with an older image of its disk.

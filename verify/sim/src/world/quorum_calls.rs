@@ -277,6 +277,7 @@ impl World {
             RequestError::NoMajority(why) if !why.may_take_effect => Outcome::Failed,
             RequestError::NoMajority(_)
             | RequestError::ReadOnly(_)
+            | RequestError::DiskLate
             | RequestError::CopiesUnconfirmed => Outcome::Unknown,
             RequestError::Overloaded
             | RequestError::TooFewCopies(_)

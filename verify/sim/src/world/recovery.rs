@@ -90,7 +90,7 @@ impl World {
         }
         for machine in 0..self.machines.len() {
             let it = &mut self.machines[machine];
-            it.pauses = 0;
+            (it.pauses, it.hangs) = (0, 0);
             it.slow_turn = None;
             it.slow_sync = None;
             it.set_disk_faults(|faults| *faults = Default::default());
@@ -141,6 +141,7 @@ impl World {
             if !node.replica.has_caught_up() {
                 return Err(format!("n{machine} has not caught up"));
             }
+            self.check_current(machine, node)?;
             let members = || node.membership.members().filter(|member| member.state.is_active());
             // A member that was suspected in the fault phase may not have refuted it yet.
             if let Some(suspect) = members().find(|it| it.state == MemberState::Suspect) {

@@ -52,7 +52,7 @@ impl World {
     pub(super) fn request(&mut self, client: usize, operation: usize, machine: usize) {
         let asked = RequestRef { client, operation };
         let attempt = self.clients[client].operations[operation].attempts;
-        if !self.machines[machine].is_open() {
+        if !self.machines[machine].is_open() || self.machines[machine].is_joining {
             let wait = self.network.one_way() + Duration::from_millis(5);
             return self.after(wait, Event::Refused { client, operation, attempt });
         }
@@ -189,6 +189,7 @@ impl World {
                     written.value.length(),
                 );
             }
+            self.check_may_acknowledge(machine, self.model.slot(write.key.0));
             let checked = self.acknowledge(machine, write.key, length);
             self.check("an acknowledged write is durable", machine, checked);
         }

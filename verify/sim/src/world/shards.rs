@@ -202,7 +202,7 @@ impl World {
     /// Whether an input at this local time may make a node ask another one from now on.
     pub(super) fn may_change_choice(&self, machine: usize, input: &Input, local: Duration) -> bool {
         let node = self.machines[machine].node.as_ref();
-        // The node may have waited too long for the disk of the other one.
+        // The node may have waited too long for the disk of the other one, or may review which nodes are current.
         let has_timeout =
             || node.and_then(|it| it.replica.next_deadline()).is_some_and(|at| at <= local);
         let is_reply =

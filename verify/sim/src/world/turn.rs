@@ -23,6 +23,9 @@ const TURN: Duration = Duration::from_micros(20);
 /// The most inputs that a turn handles before it executes the outputs.
 const TURN_INPUTS_MAX: usize = 8;
 
+/// How often work for a disk that hangs looks whether the disk is back.
+const HANG_RETRY: Duration = Duration::from_millis(200);
+
 /// How long a leaving node waits for its peers.
 const FLUSH_TIME: Duration = Duration::from_secs(5);
 
@@ -75,9 +78,13 @@ impl World {
         for input in taken {
             self.handle_input(machine, input, local);
         }
+        // The replica may review the health of other nodes here, and then choose another one to ask.
+        let (asked, may_change) =
+            (self.asked_nodes(machine), self.may_change_choice(machine, &Input::Tick, local));
         while let Some(output) = self.poll(machine) {
             self.execute(machine, output);
         }
+        self.check_choice(machine, &asked, may_change);
         self.check_node(machine);
         self.observe_voter(machine);
         self.advance_leave(machine);
@@ -92,6 +99,7 @@ impl World {
                 self.note_received(machine, *link, message);
             }
             Input::Merged { .. } => node.merged.0 -= 1,
+            Input::Persisted { .. } => node.observed.persisting_since = None,
             Input::LinkClosed { link } => node.frames.retain(|(of, _), _| of != link),
             _ => {}
         }
@@ -132,6 +140,7 @@ impl World {
                             is_filling: it.is_filling,
                         });
                         storage.submit(Batch { id: batch, delta, removals, identities, placement });
+                        node.observed.persisting_since = Some(self.now);
                         self.schedule_disk(machine);
                     }
                     None => {
@@ -189,6 +198,9 @@ impl World {
             return self.after(TURN * 100, Event::Disk { machine, epoch, work });
         }
         let Some(node) = it.node.as_mut().filter(|_| it.epoch == epoch) else { return };
+        if it.hangs > 0 {
+            return self.after(HANG_RETRY, Event::Disk { machine, epoch, work });
+        }
         let Some(storage) = &mut node.storage else { return };
         if work == Work::Commit {
             storage.note_pending(&mut it.ledger, self.options.has_feed());
@@ -229,6 +241,9 @@ impl World {
             }
         };
         self.check_questions(machine, &decoded, false);
+        if matches!(decoded, Message::Status { .. }) {
+            self.note_status(machine, link);
+        }
         let name = decoded.name();
         let mut entries = Lengths::new();
         if let Message::Delta { delta, .. } = &decoded {
@@ -248,6 +263,18 @@ impl World {
         if let Message::Delta { frame, .. } = decoded {
             let node = self.machines[machine].node.as_mut().expect("the node runs");
             node.frames.insert((link, frame), entries);
+        }
+    }
+
+    /// A node handles a status, and so has heard from the peer on this link.
+    fn note_status(&mut self, machine: usize, link: LinkId) {
+        let node = self.machines[machine].node.as_mut().expect("the node runs");
+        let end = node
+            .links
+            .get(&link)
+            .and_then(|it| Some(&self.connections.get(&it.connection)?.ends[it.side]));
+        if let Some(end) = end {
+            node.observed.heard.insert(end.peer, self.now);
         }
     }
 
@@ -280,6 +307,7 @@ impl World {
             self.check_choices(machine, &state);
         }
         self.check_shard(machine);
+        self.check_joined(machine);
         self.check_serving(machine);
         self.check_spread(machine);
         self.check_bounds(machine);

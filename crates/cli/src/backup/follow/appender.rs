@@ -16,6 +16,7 @@ use crate::backup::members::Members;
 use crate::backup::piece::{Piece, id_of, is_future, millisecond};
 use crate::backup::restore::for_each_part;
 use crate::backup::series::{Series, SeriesName};
+use crate::client::current::stale_warning;
 use crate::client::encoded;
 use crate::client::failover::{Failover, Fetched};
 use crate::error::ClientError;
@@ -52,6 +53,8 @@ pub(super) struct Appender {
     written: Option<Instant>,
     /// The shards that the last page waited for.
     unavailable: String,
+    /// Whether the last page may have been old.
+    was_stale: bool,
 }
 
 /// A piece that is not written yet.
@@ -67,6 +70,8 @@ pub(super) struct Draft {
     has_more: bool,
     is_replaying: bool,
     unavailable: String,
+    /// The node of its last page, if that node has said that the page may be old.
+    stale_at: Option<String>,
 }
 
 impl Appender {
@@ -91,6 +96,7 @@ impl Appender {
             cursor,
             written: None,
             unavailable: String::new(),
+            was_stale: false,
         }
     }
 
@@ -175,6 +181,16 @@ impl Appender {
         follower: &Follower,
     ) -> Result<Duration, ClientError> {
         let is_point = draft.is_point();
+        let is_stale = draft.stale_at.is_some();
+        let has_health_changed = std::mem::replace(&mut self.was_stale, is_stale) != is_stale;
+        if has_health_changed {
+            log(draft
+                .stale_at
+                .as_deref()
+                .map_or("the node is current again".to_owned(), stale_warning));
+            // The next piece is written even without changes, so that the metric of success follows at once.
+            self.written = None;
+        }
         let is_idle = self.last.is_some_and(|last| last.is_point)
             && self.written.is_some_and(|written| written.elapsed() < IDLE_INTERVAL);
         if draft.entries > 0 || (is_point && !is_idle) {
@@ -190,7 +206,7 @@ impl Appender {
             };
             let bytes = draft.bytes.len();
             follower.target.write(&self.series.to_string(), &piece.to_string(), draft.bytes)?;
-            follower.metrics.count_piece(&piece, bytes);
+            follower.metrics.count_piece(&piece, bytes, is_stale);
             (self.last, self.written) = (Some(piece), Some(Instant::now()));
         }
         if draft.anonymous.0 {
@@ -231,6 +247,7 @@ impl Draft {
         (self.cursor, self.has_more, self.is_replaying) =
             (cursor.to_owned(), has_more, is_replaying);
         self.time = Timestamp::now();
+        self.stale_at = page.is_stale().then(|| page.url.clone());
         self.unavailable = header(UNAVAILABLE).unwrap_or_default().to_owned();
         for_each_part(&format!("from {}", page.url), &mut &page.body[..], |part| {
             self.anonymous.look_into(&part.content);

@@ -59,10 +59,11 @@ impl Metrics {
         values.point = points().next_back().unwrap_or_default();
     }
 
-    pub(super) fn count_piece(&self, piece: &Piece, bytes: usize) {
+    /// A piece is stored. If it `is_stale`, it can be restored, but it is no success: recent likes may be missing.
+    pub(super) fn count_piece(&self, piece: &Piece, bytes: usize, is_stale: bool) {
         let mut values = self.values.lock();
         values.bytes += bytes as u64;
-        if piece.is_point {
+        if piece.is_point && !is_stale {
             // A time of the future would hide later failures.
             let time = values.point.max(piece.time);
             values.point = if is_future(time) { Timestamp::now() } else { time };
@@ -127,7 +128,11 @@ impl Metrics {
         let Values { point, full, is_lacking, failures, bytes } = *self.values.lock();
         let seconds = |time: Timestamp| time.as_duration().as_secs_f64();
         let metrics = [
-            ("last_success_timestamp_seconds", seconds(point), "Time of the latest restore point"),
+            (
+                "last_success_timestamp_seconds",
+                seconds(point),
+                "Time of the latest restore point from a current node",
+            ),
             (
                 "last_full_timestamp_seconds",
                 seconds(full),

@@ -100,7 +100,7 @@ impl Lease {
                  AND cursor IS NOT DISTINCT FROM $3",
             self.table
         );
-        let has_caught_up = page.has_caught_up();
+        let has_caught_up = page.has_caught_up() && !page.is_stale;
         let parameters = [
             (&self.mirrored as _, Type::TEXT_ARRAY),
             (&self.holder as _, Type::TEXT),

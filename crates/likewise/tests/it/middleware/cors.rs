@@ -104,6 +104,7 @@ fn only_pages_of_listed_origins_can_read_responses() {
         for header in [
             "etag",
             "likewise-alone",
+            "likewise-stale",
             "likewise-node",
             "ratelimit",
             "ratelimit-policy",

@@ -27,7 +27,7 @@ async fn gossip_with_faults(secret: &Arc<Secret>, node: u64, faults: Option<Faul
     let shared = Arc::new(Shared::new("c".to_owned(), me, Some(address), handle, None, faults));
     let seeds = Seeds::new(Vec::new(), None);
     let membership = Membership::new(identity, node, Duration::ZERO);
-    Gossip::new(membership, socket, secret.clone(), shared, seeds, JOIN_TIMEOUT)
+    Gossip::new(membership, socket, secret.clone(), shared, seeds, JOIN_TIMEOUT, None)
 }
 
 /// The first packet that a node sends to one that it wants to join.

@@ -1,7 +1,9 @@
 //! The verdict where there are shards. Only the nodes of one shard can be in sync with each other. Of the other shards, a
 //! node knows whether it can reach them.
 
-use super::{Groups, MemberView, SyncState, Verdict, listed, name, stalled};
+use likewise_replica::cluster::health::Health;
+
+use super::{Groups, MemberView, SyncState, Verdict, listed, name, sick};
 use crate::cluster::shards::ShardView;
 
 /// The verdict on these members, of which the first one is this node, and on all shards.
@@ -21,8 +23,8 @@ pub(super) fn verdict(members: &[MemberView], shards: &[ShardView]) -> Verdict {
         return Verdict { sync, sentence };
     }
     let mut sentences: Vec<String> = posts_out_of_reach(&lost).into_iter().collect();
-    if me.is_stalled {
-        sentences.push(stalled(&[me]));
+    if me.health == Some(Health::Behind) {
+        sentences.extend(sick(&[me]));
     } else if me.sync == Some(SyncState::CatchingUp) {
         sentences.push(format!("{} is catching up with shard {own}.", name(me)));
     } else {

@@ -7,41 +7,20 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use likewise_state::digest::Digest;
 use likewise_state::mistake;
 
-use super::readiness::{CATCHING_UP, STALLED};
+use super::contacts::Contact;
+use super::heartbeat::Status;
 use super::{Peers, Receiver};
 use crate::cluster::copies::{CopySettings, CopyStatus, count_zones};
-use crate::cluster::member::{NodeId, Peer};
+use crate::cluster::member::NodeId;
 use crate::limits::TICK_MIN;
 use crate::replication::proofs::Proofs;
-
-/// What the last status of a peer has said about its fitness.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-enum Fitness {
-    /// The peer has told no status yet, or has not caught up.
-    #[default]
-    Unknown,
-    Stalled,
-    Fit,
-}
-
-impl Fitness {
-    const fn of(status: Digest) -> Self {
-        match status {
-            CATCHING_UP => Self::Unknown,
-            STALLED => Self::Stalled,
-            _ => Self::Fit,
-        }
-    }
-}
 
 /// The proofs on one link to a peer of this shard. A new link begins at the head of the queue, because the peer may have
 /// lost its disk since the last link.
 #[derive(Default)]
 pub(super) struct Copying {
-    fitness: Fitness,
     /// The pieces before this number were sent, or have left the queue.
     sent: u64,
     /// The frames that the peer has not acknowledged, each with the number after that of its last piece.
@@ -65,10 +44,10 @@ impl Receiver {
     /// When the next frame of proofs may leave. `None` if the peer gets none at present.
     ///
     /// A frame leaves at once if the peer has acknowledged the last one. Otherwise the proofs of a tick share a frame.
-    fn proofs_due(&self, proofs: &Proofs) -> Option<Duration> {
-        let Copying { fitness, sent, in_flight, due, .. } = &self.copying;
+    fn proofs_due(&self, contact: &Contact, proofs: &Proofs, now: Duration) -> Option<Duration> {
+        let Copying { sent, in_flight, due, .. } = &self.copying;
         let has_unsent = proofs.len() > 0 && *sent < proofs.end();
-        if *fitness != Fitness::Fit || !has_unsent || !self.outbox.may_send() {
+        if !has_unsent || !self.is_same_shard || !contact.is_fit(now) || !self.outbox.may_send() {
             return None;
         }
         Some(if in_flight.is_empty() { Duration::ZERO } else { *due })
@@ -82,58 +61,47 @@ impl Peers {
         self.count_copies();
     }
 
-    /// The state of a new link to a peer. The peer may have told its status already, on the link that it has opened.
-    pub(super) fn begin_copying(&self, peer: &Peer) -> Copying {
-        // A link from an earlier run of the peer may not have timed out yet.
-        let mut links = self.links.values().filter(|it| {
-            it.is_same_shard && it.peer.node == peer.node && it.peer.incarnation >= peer.incarnation
-        });
-        let fitness = links.find_map(|it| it.root).map_or(Fitness::Unknown, Fitness::of);
-        Copying { fitness, ..Copying::default() }
-    }
-
-    /// A peer has told its status.
-    pub(super) fn note_fitness(&mut self, node: NodeId, status: Digest) {
-        let Some(receiver) = self.receivers.get_mut(&node) else { return };
-        let fitness = Fitness::of(status);
-        if receiver.is_same_shard && receiver.copying.fitness != fitness {
-            receiver.copying.fitness = fitness;
-            self.count_copies();
-        }
-    }
-
     /// Brings [`Self::copy_status`] up to date. O(links).
     pub(super) fn count_copies(&mut self) {
-        let wanted = self.copy_settings.min_copies;
+        let (wanted, now) = (self.copy_settings.min_copies, self.now);
         let wanted_by_peers = self.links.values().map(|link| link.peer.copies.min_copies);
+        // A write that changes nothing has no proof. If this node has missed a like, it would acknowledge the unlike of that
+        // like, and the like would come back. So a node that starts or returns first catches up with a peer.
+        let has_caught_up = self.readiness.health().has_caught_up()
+            && self.contacts.values().any(|contact| contact.is_in_touch(now));
+        mistake!("a node that returns takes writes at once" => let has_caught_up = true);
+        let has_stalled_peer =
+            self.of_this_shard().any(|it| self.status_of(it) == Some(Status::Stalled));
         self.copy_status = CopyStatus {
             wanted,
-            reachable: self.zones_with(|it| it.fitness == Fitness::Fit),
-            has_full_peer: self.receivers.values().any(|it| it.copying.fitness == Fitness::Stalled),
+            reachable: self.zones_with(|node, it| it.is_same_shard && self.says_current(node)),
+            has_caught_up: has_caught_up || wanted == 1,
+            has_stalled_peer,
             lowest_wanted: wanted_by_peers.fold(wanted, usize::min),
         };
     }
 
     /// The number of zones of this node and of the peers that meet a condition.
-    fn zones_with(&self, counts: impl Fn(&Copying) -> bool) -> usize {
-        let peers = self.receivers.values().filter(|receiver| counts(&receiver.copying));
-        let settings = peers.map(|receiver| &self.links[&receiver.link].peer.copies);
+    fn zones_with(&self, counts: impl Fn(NodeId, &Receiver) -> bool) -> usize {
+        let peers = self.receivers.iter().filter(|&(&node, receiver)| counts(node, receiver));
+        let settings = peers.map(|(_, receiver)| &self.links[&receiver.link].peer.copies);
         count_zones(settings.chain([&self.copy_settings]))
     }
 
     /// Whether enough zones have the pieces before `end`, once this node has their writes on its own disk.
     pub(crate) fn has_enough_copies(&self, end: u64) -> bool {
         mistake!("a proof counts when it is sent" =>
-            return self.zones_with(|it| it.sent >= end) >= self.copy_settings.min_copies);
+            return self.zones_with(|_, it| it.copying.sent >= end) >= self.copy_settings.min_copies);
         mistake!("a proof counts one piece too early" => let end = end.max(2) - 1);
-        self.zones_with(|it| it.confirmed >= end) >= self.copy_settings.min_copies
+        self.zones_with(|_, it| it.copying.confirmed >= end) >= self.copy_settings.min_copies
     }
 
     /// Sends the proofs that are due.
     pub(crate) fn send_proofs(&mut self, proofs: &Proofs) {
         let mut frames = Vec::new();
-        for receiver in self.receivers.values_mut() {
-            if receiver.proofs_due(proofs).is_none_or(|due| self.now < due) {
+        for (node, receiver) in &mut self.receivers {
+            let due = receiver.proofs_due(&self.contacts[node], proofs, self.now);
+            if due.is_none_or(|due| self.now < due) {
                 continue;
             }
             let Receiver { link, outbox, copying, .. } = receiver;
@@ -152,6 +120,9 @@ impl Peers {
 
     /// When [`Self::send_proofs`] has something to do, if nothing else happens before.
     pub(crate) fn next_proofs_at(&self, proofs: &Proofs) -> Option<Duration> {
-        self.receivers.values().filter_map(|receiver| receiver.proofs_due(proofs)).min()
+        let receivers = self.receivers.iter();
+        receivers
+            .filter_map(|(node, it)| it.proofs_due(&self.contacts[node], proofs, self.now))
+            .min()
     }
 }

@@ -55,9 +55,14 @@ impl Progress {
         self.has_had_peer
     }
 
+    /// How many changes the clients of this node have made.
+    pub(crate) const fn of_clients(&self) -> u64 {
+        self.changes - self.of_peers
+    }
+
     /// How many changes of clients no peer is known to have.
     pub(crate) fn unshared(&self) -> u64 {
-        self.changes - self.of_peers - self.shared.values().max().unwrap_or(&0)
+        self.of_clients() - self.shared.values().max().unwrap_or(&0)
     }
 
     /// A peer has all changes up to now, except for the last ones.

@@ -1,287 +1,272 @@
-//! Whether the likes of this node are fit to be read, and what it tells its peers about that.
+//! What this node knows about itself, and the review that turns this and the [records of the peers](super::contacts) into
+//! its [`Health`].
 //!
-//! A node is *stalled* while its memory or its disk is too full for the changes of peers. If a peer goes on, the stalled
-//! node is *behind*, and clients should read at that peer. That peer serves some of the same slots, and during a move
-//! it may be of another shard. The node stays behind while that peer is down: it still lacks the likes.
-//! If all nodes are stalled, none is behind, and reads go on.
+//! A node is *stalled* while its memory or its disk takes no changes of peers. A disk that hangs counts like a full one.
 //!
-//! To tell the two cases apart, only a node that is fit sends its digest in a [`Status`](Message::Status). Other nodes send
-//! one of two reserved values.
+//! The review runs once a second, and after each event that may change its result. All callers use the last result.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use likewise_state::digest::Digest;
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
-use super::view::View;
-use super::{Peers, root_digests};
-use crate::cluster::member::{LinkId, NodeId};
-use crate::limits::{ROUNDS_TO_CATCH_UP, STATUS_INTERVAL};
-use crate::message::Message;
+use super::Peers;
+use super::heartbeat::Status;
+use crate::cluster::health::{Facts, Health, HealthReport};
+use crate::cluster::member::NodeId;
+use crate::limits::{NEW_MEMBER_TIME, STATUS_INTERVAL};
 use crate::request::memory::Memory;
-
-/// The status of a node that takes no changes of peers.
-pub(super) const STALLED: Digest = Digest::from_bytes([0xff; 16]);
-
-/// The status of a node that has not caught up.
-pub(super) const CATCHING_UP: Digest = Digest::from_bytes([0xfe; 16]);
 
 /// Whether this node has caught up with its shard, and whether it has room to keep up.
 pub(crate) struct Readiness {
     /// Whether this node had any entries when it started.
     came_with_data: bool,
-    /// Whether this node holds what a peer held when this node started.
-    caught_up: bool,
-    /// How many peers of its shard a new node must have links to. Zero once the node has had those links.
+    /// Whether this node holds what a peer held when this node started, or has found no peer to catch up with.
+    has_likes_of_a_peer: bool,
+    /// How many peers of its shard a new node must copy from.
     expected_peers: usize,
-    /// What was missing here at the last comparison.
-    awaited: Option<Awaited>,
-    /// The comparisons after which everything has arrived that was missing.
-    completed_rounds: u32,
+    join: Join,
+    /// Whether this node is new, and knows of a member of its shard that is down.
+    awaits_mate: bool,
+    /// Whether this node knows which slots it serves. After a move it has to ask its peers.
+    knows_slots: bool,
     /// Whether the journal takes writes.
     writable: bool,
     memory: Memory,
-    /// The peers that were fit and had other likes at their last status, since this node has stalled. Each has the slots that
-    /// both nodes served.
-    ahead: BTreeMap<NodeId, Slots>,
+    /// The result of the last review.
+    health: Health,
+    /// When the next review is due: at the next regular one, or at once.
+    next_review: Duration,
     /// When the peers get the next regular status.
-    pub(super) next_status: Duration,
-    /// What the last status had in place of the digest.
-    last_unfit: Option<Digest>,
+    next_status: Duration,
+    /// What the last status was based on.
+    last_told: Option<(Health, bool, bool)>,
 }
 
-/// Entries that a peer holds and that were missing here. Entries from other peers don't count, because they may be
-/// different ones.
-#[derive(Clone, Copy)]
-struct Awaited {
-    from: NodeId,
-    /// How many are still to come.
-    entries: u64,
+/// How far a new node is with copying from the peers that it expects.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Join {
+    /// So many peers are still missing.
+    Copying(usize),
+    /// The copies are complete, but some of their entries may be only in memory.
+    Copied,
+    /// The node waits for the batch that makes the copies durable.
+    Saving,
+    Done,
 }
 
 impl Readiness {
     pub(super) const fn new(came_with_data: bool) -> Self {
         Self {
             came_with_data,
-            caught_up: false,
+            has_likes_of_a_peer: false,
             expected_peers: 0,
-            awaited: None,
-            completed_rounds: 0,
+            join: Join::Done,
+            awaits_mate: false,
+            knows_slots: true,
             writable: true,
             memory: Memory::Available,
-            ahead: BTreeMap::new(),
+            health: Health::Starting,
+            next_review: Duration::ZERO,
             next_status: Duration::ZERO,
-            last_unfit: None,
+            last_told: None,
         }
     }
 
-    /// This node has never caught up, whatever it holds, and must meet so many peers first.
+    /// The result of the last review.
+    pub(crate) const fn health(&self) -> Health {
+        self.health
+    }
+
+    /// The same with details. `asks_doubtful_node` tells whether reads go to another node that may not be current.
+    pub(crate) fn report(&self, asks_doubtful_node: bool) -> HealthReport {
+        HealthReport {
+            health: self.health,
+            is_stale: self.health != Health::Current || asks_doubtful_node,
+            is_stalled: self.is_stalled(),
+            expected_peers: self.expected_peers,
+            missing_peers: if let Join::Copying(missing) = self.join { missing } else { 0 },
+            awaits_mate: self.awaits_mate,
+        }
+    }
+
+    /// Something has happened that may change the health.
+    pub(super) const fn review_soon(&mut self) {
+        self.next_review = Duration::ZERO;
+    }
+
+    /// This node has never caught up, whatever it holds, and must copy from so many peers first.
     pub(crate) const fn expect(&mut self, peers: usize) {
         self.came_with_data = false;
         self.expected_peers = peers;
-    }
-
-    /// This node now has links to so many peers of its shard.
-    pub(super) const fn has_links_to(&mut self, peers: usize) {
-        if peers >= self.expected_peers {
-            self.expected_peers = 0;
+        if peers > 0 {
+            self.join = Join::Copying(peers);
         }
+        self.review_soon();
     }
 
-    pub(crate) const fn has_met_peers(&self) -> bool {
-        self.expected_peers == 0
+    pub(crate) const fn await_mate(&mut self) {
+        self.awaits_mate = true;
+        self.review_soon();
     }
 
-    pub(crate) const fn has_caught_up(&self) -> bool {
-        self.caught_up && self.has_met_peers()
+    /// True once, when a new node has all its copies. [`Self::copies_saved`] must follow when they are durable.
+    pub(crate) fn begin_saving_copies(&mut self) -> bool {
+        let is_due = self.join == Join::Copied;
+        if is_due {
+            self.join = Join::Saving;
+        }
+        is_due
     }
 
-    /// Whether this node holds what a peer held when this node started, or has no peer to catch up with.
+    pub(crate) const fn copies_saved(&mut self) {
+        self.join = Join::Done;
+        self.review_soon();
+    }
+
+    /// Whether this node has the likes of its shard, as far as it must before it is ready.
+    pub(crate) fn has_caught_up(&self) -> bool {
+        self.has_likes_of_a_peer && self.join == Join::Done
+    }
+
     pub(crate) const fn has_likes_of_a_peer(&self) -> bool {
-        self.caught_up
+        self.has_likes_of_a_peer
     }
 
     /// Whether other nodes can catch up with this one.
-    pub(crate) const fn is_bootstrapped(&self) -> bool {
-        self.caught_up || self.came_with_data
+    pub(crate) fn is_bootstrapped(&self) -> bool {
+        self.has_caught_up() || self.came_with_data
     }
 
     /// Whether this node has started with data of its own, and has not caught up yet.
     pub(super) const fn is_restarting(&self) -> bool {
-        self.came_with_data && !self.caught_up
-    }
-
-    /// A peer has opened a new link. Entries that were awaited from the peer were lost with its earlier link, and its
-    /// backlog must not count in their place.
-    pub(super) fn link_opened_by(&mut self, node: NodeId) {
-        self.awaited.take_if(|awaited| awaited.from == node);
-    }
-
-    /// So many entries have arrived from a peer. Returns true if this node has now caught up: in enough rounds, everything
-    /// has arrived that was missing.
-    pub(super) fn arrived(&mut self, from: NodeId, entries: u64) -> bool {
-        let Some(awaited) = &mut self.awaited else { return false };
-        if awaited.from != from {
-            return false;
-        }
-        awaited.entries = awaited.entries.saturating_sub(entries);
-        if awaited.entries > 0 {
-            return false;
-        }
-        self.awaited = None;
-        self.completed_rounds += 1;
-        self.completed_rounds >= ROUNDS_TO_CATCH_UP
+        self.came_with_data && !self.has_likes_of_a_peer
     }
 
     pub(crate) const fn is_writable(&self) -> bool {
         self.writable
     }
 
-    pub(crate) fn set_writable(&mut self, writable: bool) {
+    pub(crate) const fn set_writable(&mut self, writable: bool) {
         self.writable = writable;
-        self.room_changed();
+        self.review_soon();
     }
 
     pub(crate) const fn memory(&self) -> Memory {
         self.memory
     }
 
-    pub(crate) fn set_memory(&mut self, memory: Memory) {
+    pub(crate) const fn set_memory(&mut self, memory: Memory) {
         self.memory = memory;
-        self.room_changed();
-    }
-
-    fn room_changed(&mut self) {
-        if !self.is_stalled() {
-            self.ahead.clear();
-        }
+        self.review_soon();
     }
 
     /// Whether the changes of peers have to wait. Then there is no use in finding out what is missing here.
     pub(crate) fn is_stalled(&self) -> bool {
         !self.writable || self.memory >= Memory::Critical
     }
-
-    pub(crate) fn is_behind(&self) -> bool {
-        !self.ahead.is_empty()
-    }
-
-    /// This node serves these slots now. It is not behind with slots that it has handed over.
-    pub(super) fn set_serving(&mut self, serving: Slots) {
-        self.ahead.retain(|_, slots| slots.intersects(&serving));
-    }
-
-    /// What a status has in place of the digest, if this node is not fit.
-    fn unfit(&self) -> Option<Digest> {
-        match (self.is_stalled(), self.has_caught_up()) {
-            (true, _) => Some(STALLED),
-            (false, false) => Some(CATCHING_UP),
-            (false, true) => None,
-        }
-    }
-
-    /// Whether the peers get a status now: regularly, and at once when this node becomes fit or unfit.
-    fn take_due_status(&mut self, now: Duration) -> bool {
-        let unfit = self.unfit();
-        if now < self.next_status && unfit == self.last_unfit {
-            return false;
-        }
-        self.next_status = now + STATUS_INTERVAL;
-        self.last_unfit = unfit;
-        true
-    }
 }
 
 impl Peers {
+    /// This node holds what a peer held when this node started, or has no peer to catch up with.
     pub(crate) fn set_caught_up(&mut self) {
-        self.readiness.caught_up = true;
+        self.readiness.has_likes_of_a_peer = true;
+        self.readiness.review_soon();
         self.backlogs.end_restart();
     }
 
-    /// Whether this node has not caught up yet, and the peer on this link is of the same shard.
-    pub(crate) fn catches_up_on(&self, link: LinkId) -> bool {
-        !self.readiness.caught_up && self.is_same_shard(link)
-    }
-
-    /// A peer is sending so many entries that this node needs to catch up.
-    pub(crate) fn await_missing(&mut self, from: NodeId, entries: u64) {
-        self.readiness.awaited = Some(Awaited { from, entries });
-        // If nothing is missing, the round is complete already.
-        if self.readiness.arrived(from, 0) {
-            self.set_caught_up();
+    /// This node serves these slots now. `is_final` is false while it has yet to hear whether they have moved.
+    pub(crate) fn set_serving(&mut self, serving: Slots, is_final: bool) {
+        self.readiness.knows_slots = is_final;
+        for contact in self.contacts.values_mut() {
+            // This node is not behind with slots that it has handed over.
+            contact.ahead.take_if(|slots| !slots.intersects(&serving));
         }
+        self.readiness.review_soon();
     }
 
-    /// Whether the peer can catch up with this node. A peer of another shard can't.
-    pub(crate) fn helps_to_catch_up(&self, link: LinkId) -> bool {
-        mistake!("a node catches up with another shard" => return self.readiness.is_bootstrapped());
-        self.readiness.is_bootstrapped()
-            && self.links.get(&link).is_none_or(|it| it.is_same_shard && it.has_all_of_theirs)
-    }
-
-    pub(crate) fn heard_bootstrapped(&mut self, node: NodeId, bootstrapped: bool) {
-        if let Some(receiver) = self.receivers.get_mut(&node) {
-            receiver.bootstrapped = Some(bootstrapped);
+    /// These are the other members of this shard that have not left.
+    pub(crate) fn set_shard_members(&mut self, members: &BTreeSet<NodeId>) {
+        let is_current = self.readiness.health == Health::Current;
+        let spared_until = if is_current { self.now + NEW_MEMBER_TIME } else { Duration::ZERO };
+        for (node, contact) in &mut self.contacts {
+            contact.is_member &= members.contains(node);
         }
-    }
-
-    /// Whether this node should wait to catch up with a peer. A stalled peer repairs nothing, so a node that has data of its
-    /// own goes on without that peer.
-    pub(crate) fn can_catch_up_with(&self, node: NodeId) -> Option<bool> {
-        let mut links = self.links.values().filter(|link| link.peer.node == node);
-        if self.readiness.is_restarting() && links.any(|link| link.root == Some(STALLED)) {
-            return Some(false);
+        for &node in members {
+            let contact = self.contact(node);
+            if !contact.is_member {
+                contact.is_member = true;
+                contact.spared_until = contact.spared_until.max(spared_until);
+            }
         }
-        self.receivers.get(&node)?.bootstrapped
+        self.readiness.review_soon();
     }
 
-    /// Tells the peers the status of this node, if that is due.
-    pub(super) fn send_status(&mut self) {
-        if !self.readiness.take_due_status(self.now) {
+    /// Whether [`Self::review`] is due.
+    #[inline]
+    pub(crate) fn is_review_due(&self) -> bool {
+        self.now >= self.readiness.next_review
+    }
+
+    /// When the next review is due. Without any peer, the health does not depend on time.
+    pub(crate) fn next_review(&self) -> Option<Duration> {
+        Some(self.readiness.next_review).filter(|&at| at != Duration::MAX)
+    }
+
+    /// Brings the health and the status of copies up to date, and tells the peers. O(links and members).
+    pub(crate) fn review(&mut self) {
+        let (now, is_stalled) = (self.now, self.readiness.is_stalled());
+        let linked = BTreeSet::from_iter(self.links.values().map(|link| link.peer.node));
+        self.contacts.retain(|node, contact| {
+            contact.ahead.take_if(|_| !is_stalled);
+            linked.contains(node) || contact.matters_without_link(now)
+        });
+        self.review_join();
+        let counted = self.contacts.values().filter(|contact| contact.is_counted(now));
+        let readiness = &self.readiness;
+        self.readiness.health = Health::of(Facts {
+            is_new: readiness.expected_peers > 0 || readiness.awaits_mate,
+            has_caught_up: readiness.has_caught_up() && readiness.knows_slots,
+            has_peer_ahead: self.contacts.values().any(|contact| contact.ahead.is_some()),
+            peers: counted.clone().count(),
+            peers_in_touch: counted.filter(|contact| contact.is_in_touch(now)).count(),
+        });
+        self.count_copies();
+        self.send_statuses_if_due();
+        self.readiness.next_review =
+            if self.contacts.is_empty() { Duration::MAX } else { self.readiness.next_status };
+    }
+
+    /// Counts the peers that a new node has copied from.
+    fn review_join(&mut self) {
+        let Join::Copying(_) = self.readiness.join else { return };
+        let copied = self.contacts.values().filter(|contact| contact.is_copied);
+        // A stalled peer gives nothing. Without this excuse, one hung disk would block every replacement, and so all writes.
+        let has_source = copied.clone().any(|contact| contact.synced_at.is_some());
+        let is_excused = |node| has_source && self.status_of(node) == Some(Status::Stalled);
+        let excused = self.of_this_shard().filter(|&node| {
+            mistake!("a new node is ready with the likes of one peer" => return !self.contacts[&node].is_copied);
+            !self.contacts[&node].is_copied && is_excused(node)
+        });
+        let missing =
+            self.readiness.expected_peers.saturating_sub(copied.count() + excused.count());
+        let is_complete = missing == 0 && self.readiness.has_likes_of_a_peer;
+        self.readiness.join = if is_complete { Join::Copied } else { Join::Copying(missing) };
+    }
+
+    /// The peers get a status regularly, and at once when it changes.
+    fn send_statuses_if_due(&mut self) {
+        let readiness = &mut self.readiness;
+        let told = Some((readiness.health, readiness.is_stalled(), readiness.has_caught_up()));
+        if self.now < readiness.next_status && told == readiness.last_told {
             return;
         }
+        readiness.next_status = self.now + STATUS_INTERVAL;
+        readiness.last_told = told;
         // These two need no timer of their own.
         self.note_progress();
         self.end_transfers();
-        let state = self.state.clone();
-        let mut root = root_digests(&state);
-        let told = self.receivers.iter().filter(|&(&node, _)| !self.withholds_status(node));
-        let links: Vec<LinkId> = told.map(|(_, receiver)| receiver.link).collect();
-        for link in links {
-            self.send_status_on(link, &mut root);
-        }
-    }
-
-    /// Tells one peer the status of this node. `root` computes the digest of a view.
-    pub(super) fn send_status_on(&mut self, link: LinkId, root: impl FnOnce(View) -> Digest) {
-        let view = self.view(link);
-        let root = match self.readiness.unfit() {
-            // A peer of another shard can take over reads of this node only while both serve a slot.
-            Some(unfit) if self.is_same_shard(link) || !view.slots.is_empty() => unfit,
-            _ => root(view),
-        };
-        self.send(link, &Message::Status { root });
-    }
-
-    /// A peer has told its status.
-    pub(super) fn status_received(&mut self, link: LinkId, root: Digest) {
-        let is_stalled = self.readiness.is_stalled();
-        let Some(known) = self.links.get_mut(&link) else { return };
-        known.root = Some(root);
-        let (node, common) = (known.peer.node, known.view.slots);
-        let can_take_over = !common.is_empty();
-        mistake!("a stalled node looks only at its own shard" => let can_take_over = known.is_same_shard);
-        // A peer that catches up after a restart still has its likes.
-        if is_stalled && can_take_over && root != CATCHING_UP {
-            if root == STALLED || root == known.view.root_digest(&self.state) {
-                self.readiness.ahead.remove(&node);
-            } else {
-                self.readiness.ahead.insert(node, common);
-            }
-        }
-        self.note_fitness(node, root);
-        self.root_received(link);
+        self.send_statuses();
     }
 }

@@ -11,7 +11,7 @@
 use std::collections::BTreeSet;
 
 use super::Peers;
-use super::readiness::STALLED;
+use super::heartbeat::Status;
 use crate::cluster::member::NodeId;
 use crate::limits::{BACKLOG_TIMEOUT, MEMBER_LINK_TIMEOUT};
 
@@ -44,7 +44,7 @@ impl Peers {
         }
         awaited.extend(self.links.values().map(|link| link.peer.node));
         for link in self.links.values() {
-            if link.root.is_some() || !link.is_same_shard {
+            if link.has_told_status || !link.is_same_shard {
                 awaited.remove(&link.peer.node);
             }
         }
@@ -56,17 +56,15 @@ impl Peers {
         let Some(receiver) = self.receivers.get_mut(&node) else { return };
         if receiver.first_status_due.is_some() && !receiver.outbox.has_backlog() {
             receiver.first_status_due = None;
-            let (link, state) = (receiver.link, self.state.clone());
-            self.send_status_on(link, |view| view.root_digest(&state));
+            self.send_status_to(node);
         }
     }
 
     /// Whether the status for a peer waits for the backlog. If either node is stalled, readiness depends on the status.
     pub(super) fn withholds_status(&self, node: NodeId) -> bool {
         let due = self.receivers.get(&node).and_then(|receiver| receiver.first_status_due);
-        let mut links = self.links.values().filter(|link| link.peer.node == node);
         due.is_some_and(|due| self.now < due)
             && !self.readiness.is_stalled()
-            && !links.any(|link| link.root == Some(STALLED))
+            && self.status_of(node) != Some(Status::Stalled)
     }
 }

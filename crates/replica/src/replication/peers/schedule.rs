@@ -4,9 +4,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use likewise_state::digest::Digest;
 use likewise_state::mistake;
 use likewise_state::sketch::salted;
 
+use super::catching_up::Delivery;
 use super::{Peers, Receiver};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{
@@ -84,6 +86,9 @@ impl Peers {
         if let Some(receiver) = self.receivers.get_mut(&node) {
             receiver.pending_rounds = PENDING_REPAIR_ROUNDS;
             receiver.lapses += 1;
+            if matches!(receiver.delivery, Delivery::Sending(_)) {
+                receiver.delivery = Delivery::Repairing;
+            }
             self.schedule.due.insert(node, at);
         }
     }
@@ -103,6 +108,13 @@ impl Peers {
     pub(crate) fn repair_soon(&mut self, node: NodeId) {
         if self.receivers.contains_key(&node) {
             self.schedule.due.entry(node).or_insert(self.now);
+        }
+    }
+
+    /// Moves a comparison with a peer that is due later to the present.
+    pub(super) fn repair_now(&mut self, node: NodeId) {
+        if let Some(due) = self.schedule.due.get_mut(&node) {
+            *due = self.now.min(*due);
         }
     }
 
@@ -201,6 +213,7 @@ impl Peers {
         if !self.schedule.due.contains_key(&node) {
             receiver.pending_rounds = receiver.pending_rounds.saturating_sub(1);
         }
+        self.follow_delivery(node);
     }
 
     /// Whether a peer may lack entries that are not in its outbox.
@@ -228,15 +241,12 @@ impl Peers {
         whole.map(|(&node, _)| node)
     }
 
-    /// A peer has told its digest. One of another shard lacks the floor of a user, or has one that is missing here, if the
-    /// digests still differ when the last changes have arrived.
-    pub(super) fn root_received(&mut self, link: LinkId) {
+    /// A peer of another shard has told its digest. The peer lacks the floor of a user, or has one that is missing here, if
+    /// the digests still differ when the last changes have arrived.
+    pub(super) fn compare_if_different(&mut self, link: LinkId, theirs: Digest) {
         let Some(known) = self.links.get(&link) else { return };
-        let (node, view, theirs) = (known.peer.node, known.view, known.root);
-        if !known.is_same_shard
-            && theirs != Some(view.root_digest(&self.state))
-            && self.receivers.contains_key(&node)
-        {
+        let node = known.peer.node;
+        if theirs != known.view.root_digest(&self.state) && self.receivers.contains_key(&node) {
             self.schedule.due.entry(node).or_insert(self.now + SETTLING_TIME);
         }
     }

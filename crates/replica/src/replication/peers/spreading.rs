@@ -32,13 +32,14 @@ impl Wanted {
 }
 
 impl Peers {
-    /// Sets the slots that this node serves, and those that the peer on a link serves. `helps` tells whether this node has
-    /// all that the peer needs to catch up.
-    pub(crate) fn set_slots(&mut self, link: LinkId, ours: Slots, theirs: Slots, helps: bool) {
-        self.readiness.set_serving(ours);
-        if let Some(known) = self.links.get_mut(&link) {
-            known.view.slots = ours & theirs;
-            known.has_all_of_theirs = helps;
+    /// Sets the slots that this node serves, those that the peer on a link serves, and those that this shard owns.
+    pub(crate) fn set_slots(&mut self, link: LinkId, ours: Slots, theirs: Slots, owned: Slots) {
+        let Some(known) = self.links.get_mut(&link) else { return };
+        let before = std::mem::replace(&mut known.view.slots, ours & theirs);
+        known.has_all_of_theirs = ours.includes(&(theirs & owned));
+        if known.is_same_shard && !before.includes(&known.view.slots) {
+            let node = known.peer.node;
+            self.deliver_again(node);
         }
     }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::readiness::{CATCHING_UP, STALLED};
+use super::heartbeat::Status;
 use super::{Peers, Receiver, root_digests};
 use crate::cluster::member::{Direction, NodeId, Peer};
 use crate::limits::{LAG_IN_SYNC_MAX, SETTLING_TIME};
@@ -27,15 +27,32 @@ pub struct PeerStatus {
     pub overflows: u64,
     /// Whether its state equals this one, when it last told its digest. `None` for a peer of another shard.
     pub equal: Option<bool>,
-    /// Whether it is in sync: its state is equal, or differs only by changes of the last moments. Under load, states are
-    /// hardly ever equal.
+    /// Whether it is in sync: this node is in touch with it, and its state is equal or differs only by changes of the last
+    /// moments. Under load, states are hardly ever equal.
     pub in_sync: Option<bool>,
     /// Whether it may lack entries that are not in its outbox: repair has not ruled that out yet.
     pub repair_pending: bool,
-    /// Whether its memory or disk is too full for the changes of peers.
+    /// Whether its memory or its disk takes no changes of peers.
     pub is_stalled: bool,
+    /// Whether it has said that it is not current. Only a peer of another shard says so.
+    pub is_unsure: bool,
     /// Whether other nodes can catch up with it: it has caught up itself, or was started with data.
     pub bootstrapped: Option<bool>,
+}
+
+/// The changes that clients have made at this node since its start, and whether other nodes have them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct OwnChanges {
+    /// How many there are.
+    pub made: u64,
+    /// At most how many of them are at no other node. It is 0 if no one expects copies, because the shard has never had
+    /// another node.
+    pub unshared: u64,
+    /// Whether the shard has other members that have not left.
+    pub has_peers: bool,
+    /// Whether this node has had a link to a node of its shard since its start. If not, changes from before the start may
+    /// be at no other node either.
+    pub has_reached_peer: bool,
 }
 
 /// What repair has done so far.
@@ -77,6 +94,7 @@ impl PeerStatus {
             in_sync: None,
             repair_pending: false,
             is_stalled: false,
+            is_unsure: false,
             bootstrapped: None,
         }
     }
@@ -103,13 +121,16 @@ impl Peers {
             let unknown = || PeerStatus::new(link.peer.clone());
             let status = statuses.entry(link.peer.node).or_insert_with(unknown);
             status.incoming |= link.direction == Direction::Incoming;
-            status.is_stalled |= link.root == Some(STALLED);
-            if matches!(link.root, Some(STALLED | CATCHING_UP)) {
-                status.in_sync = Some(false);
-            }
+            let told = self.status_of(link.peer.node).filter(|_| link.has_told_status);
+            let Some(told) = told else { continue };
+            status.is_stalled = told == Status::Stalled;
+            status.is_unsure = told == Status::Unsure;
             if link.is_same_shard {
-                let is_equal = link.root.map(|theirs| theirs == root(link.view));
-                status.equal = status.equal.or(is_equal);
+                status.equal = Some(told == Status::Fit(root(link.view)));
+                let contact = &self.contacts[&link.peer.node];
+                if !contact.is_fit(self.now) || !contact.is_in_touch(self.now) {
+                    status.in_sync = Some(false);
+                }
             }
         }
         for (node, receiver) in &self.receivers {
@@ -152,20 +173,19 @@ impl Peers {
         self.members = members;
     }
 
-    pub(crate) const fn has_had_link(&self) -> bool {
-        self.first_link.is_some()
-    }
-
-    /// See [`Replica::unshared_changes`](crate::replica::Replica::unshared_changes).
-    pub(crate) fn unshared_changes(&self, had_peers_before: bool) -> u64 {
-        let has_had_peer = self.progress.has_had_peer() || self.of_this_shard().next().is_some();
-        // A node that has met only other shards is the only one of its own, as far as it knows.
-        let is_cut_off = had_peers_before && !self.has_had_link();
-        if !has_had_peer && !is_cut_off {
-            return 0;
-        }
+    pub(crate) fn own_changes(&self) -> OwnChanges {
+        let has_peers = self.contacts.values().any(|contact| contact.is_member);
+        let has_reached_peer =
+            self.progress.has_had_peer() || self.of_this_shard().next().is_some();
         let linked = self.receivers.values().filter(|it| it.is_same_shard);
-        linked.filter_map(Receiver::lacking).fold(self.progress.unshared(), u64::min)
+        let unshared =
+            linked.filter_map(Receiver::lacking).fold(self.progress.unshared(), u64::min);
+        OwnChanges {
+            made: self.progress.of_clients(),
+            unshared: if has_peers || has_reached_peer { unshared } else { 0 },
+            has_peers,
+            has_reached_peer,
+        }
     }
 
     /// About how many changes each peer is missing. Peers of which that is unknown are left out.

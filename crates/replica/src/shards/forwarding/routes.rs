@@ -5,7 +5,8 @@
 //! both ids decides, which spreads the load.
 //!
 //! The choice stays as long as it can, even if this node begins to serve the slot itself. The chosen node may have shown a
-//! like that has not arrived here yet, so a change could make a count go back.
+//! like that has not arrived here yet, so a change could make a count go back. There are two exceptions: this node
+//! leaves a node that may have old likes, and it returns to its own zone once a node there has been current for a while.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,7 +20,7 @@ use super::Question;
 use crate::cluster::directory::Directory;
 use crate::cluster::member::{LinkId, NodeId, Peer};
 use crate::cluster::shard::{Shard, Shards};
-use crate::limits::{HANDOVER_TIME_MAX, NOT_READY_TIME};
+use crate::limits::{HANDOVER_TIME_MAX, NOT_READY_TIME, ZONE_RETURN_TIME};
 use crate::message::moving::Held;
 use crate::shards::moving::Moving;
 
@@ -39,6 +40,8 @@ pub(crate) struct Routes {
     /// likes. Questions for these slots avoid that shard until the given time.
     released: BTreeMap<Shard, (Slots, Duration)>,
     pub(super) directory: Arc<Directory>,
+    /// Whether the questions for some slot go to a node that is not known to be current.
+    pub(crate) asks_doubtful_node: bool,
 }
 
 /// A link to another node.
@@ -48,6 +51,8 @@ pub(super) struct Route {
     pub(super) held: Held,
     /// The slots that the node was chosen for.
     chosen: Slots,
+    /// Since when the node has been current, as far as this node knows. `None` while there is a doubt.
+    current_since: Option<Duration>,
     /// When the node last replied that it is not ready.
     pub(super) refused_at: Option<Duration>,
     /// Until when it gets no writes.
@@ -71,6 +76,7 @@ struct Rank {
     refused_at: Option<Duration>,
     is_not_ready: bool,
     cannot_write: bool,
+    is_doubtful: bool,
     /// A node of this shard would hand nothing over when this node begins to serve the slot, so a count could go back.
     is_same_shard: bool,
     is_not_owner: bool,
@@ -126,6 +132,7 @@ impl Routes {
             links,
             released,
             directory,
+            asks_doubtful_node: false,
         }
     }
 
@@ -136,6 +143,7 @@ impl Routes {
             peer: peer.clone(),
             held: Held::of_ready(Slots::ALL),
             chosen: Slots::NONE,
+            current_since: None,
             refused_at: None,
             not_writable_until: Duration::ZERO,
             unsent: Vec::new(),
@@ -197,9 +205,61 @@ impl Routes {
     pub(super) fn give_up(&mut self, link: LinkId, now: Duration, note: impl FnOnce(&mut Route)) {
         if let Some(route) = self.links.get_mut(&link) {
             route.chosen = Slots::NONE;
+            route.current_since = route.current_since.map(|_| now);
             note(route);
             self.publish(now);
         }
+    }
+
+    /// Learns which nodes are current, and ends the choices for which there is a much better node now.
+    pub(crate) fn review(&mut self, is_current: impl Fn(NodeId) -> bool, now: Duration) {
+        let mut has_changed = false;
+        for route in self.links.values_mut() {
+            let since = is_current(route.peer.node).then(|| route.current_since.unwrap_or(now));
+            has_changed |= std::mem::replace(&mut route.current_since, since) != since;
+        }
+        let is_second_best = |route: &Route| route.current_since.is_none() || !self.is_near(route);
+        let doubted =
+            self.links.iter().filter(|(_, it)| !it.chosen.is_empty() && is_second_best(it));
+        for link in Vec::from_iter(doubted.map(|(&link, _)| link)) {
+            let slots = self.better_served_elsewhere(link, now);
+            self.links.get_mut(&link).expect("it was just found").chosen -= slots;
+            has_changed |= !slots.is_empty();
+        }
+        if has_changed {
+            self.publish(now);
+        }
+    }
+
+    /// The slots for which a node is chosen, but for which a new choice would find a much better node.
+    fn better_served_elsewhere(&self, link: LinkId, now: Duration) -> Slots {
+        let route = &self.links[&link];
+        // Slots that are changing hands follow the handover.
+        let mut left = (route.chosen & route.held.serving) - route.held.paused;
+        let mut found = Slots::NONE;
+        for (best, slots) in self.candidates(now) {
+            let other = &self.links[&best];
+            let is_better = other.current_since.is_some_and(|since| {
+                let is_steady = now >= since + ZONE_RETURN_TIME;
+                route.current_since.is_none() || is_steady && self.is_near(other)
+            });
+            if is_better && other.peer.shard == route.peer.shard {
+                found |= left & slots;
+            }
+            left -= slots;
+        }
+        found
+    }
+
+    /// Whether a node is in the zone of this node. Without zones, all nodes are equally near.
+    fn is_near(&self, route: &Route) -> bool {
+        self.zone.is_none() || route.peer.copies.zone == self.zone
+    }
+
+    /// Whether a node may have old likes of some slots, while another node that serves them is current.
+    fn has_current_rival(&self, route: &Route, slots: &Slots) -> bool {
+        let is_rival = |it: &Route| it.current_since.is_some() && it.held.serving.includes(slots);
+        route.current_since.is_none() && !slots.is_empty() && self.links.values().any(is_rival)
     }
 
     /// Forgets the released slots whose time is over. Returns whether there were any.
@@ -217,12 +277,17 @@ impl Routes {
     }
 
     /// Writes to the directory which slots the threads of clients may use here, and which shards answer for the others.
-    pub(super) fn publish(&self, now: Duration) {
+    pub(super) fn publish(&mut self, now: Duration) {
         let (mut parts, mut here) = (Vec::new(), Slots::NONE);
+        self.asks_doubtful_node = false;
         for (way, mut slots) in self.plan(Slots::ALL, now) {
             match way {
                 Way::Here => here = slots,
-                Way::Link(link) => parts.push((self.links[&link].peer.shard.clone(), slots)),
+                Way::Link(link) => {
+                    let route = &self.links[&link];
+                    self.asks_doubtful_node |= route.current_since.is_none();
+                    parts.push((route.peer.shard.clone(), slots));
+                }
                 // No node answers for these slots at present. Errors and cursors still need the name of a shard, so
                 // the slots count for the shard that has just released them, or else for their owner.
                 Way::Nowhere => {
@@ -267,6 +332,8 @@ impl Routes {
             let mut links = self.links.iter();
             let found = links
                 .rfind(|(_, route)| Some(route.peer.node) == question.node && serves_all(route));
+            // A consumer of the change feed must not follow a node that gets no likes. It moves on when its patience ends.
+            let found = found.filter(|(_, route)| !self.has_current_rival(route, &all));
             return (found.map_or(Way::Nowhere, |(&link, _)| Way::Link(link)), all);
         };
         let mut plan = self.plan(all, now).into_iter();
@@ -296,9 +363,10 @@ impl Routes {
                     refused_at: route.recent_refusal(now),
                     is_not_ready: !held.is_ready,
                     cannot_write: !route.can_write(now),
+                    is_doubtful: route.current_since.is_none(),
                     is_same_shard: peer.shard == self.own,
                     is_not_owner: !is_owner,
-                    is_other_zone: self.zone.is_some() && peer.copies.zone != self.zone,
+                    is_other_zone: !self.is_near(route),
                     hash: salted(peer.node.0, salt),
                 };
                 ranked.push((rank, link, slots));

@@ -65,7 +65,8 @@ impl Moving {
             self.changed();
         }
 
-        // 3. Catch up. Repair does that for the recovered slots, and a node without any has nothing to catch up on.
+        // 3. Catch up. Repair does that for the recovered slots, and a node without any has nothing to catch up on. A node that
+        //    expects peers must still copy from each of them, once it serves their slots.
         if starting.recovered.is_empty() && has_heard {
             peers.set_caught_up();
         }

@@ -108,7 +108,11 @@ async fn page<const N: usize>(
 
 /// Fails if this node may lack many likes: a copy of it would look complete.
 pub(super) fn check_complete(api: &Api) -> Result<(), ApiError> {
-    let Some(why) = api.node.why_incomplete() else { return Ok(()) };
+    let report = api.node.health_report();
+    if report.health.is_readable() {
+        return Ok(());
+    }
+    let why = api.node.explain(report).unwrap_or_default();
     Err(ApiError::NotReady(format!(
         "this node may lack likes ({why}); retry when it is ready, use another node, or get what it has \
          from /v1/backup?rescue=true"

@@ -52,7 +52,8 @@ pub(crate) struct ChangesAnswer<'a> {
 /// lost nodes. Values in between may be skipped. If the node that a cursor follows is lost, or no longer has the changes, the
 /// feed replays the likes of that shard, and ends with a `sweep`. Apply each page and save `next` in one transaction.
 ///
-/// A node of a cluster that has no link to any other node adds the header `Likewise-Alone: true`. Prefer a node without it.
+/// A node of a cluster adds the header `Likewise-Alone: true` if it has no link to any other node, or if its answers may be
+/// old. Prefer a node without it.
 #[utoipa::path(
     get, path = "/v1/changes", operation_id = "listChanges", tag = "likes",
     params(ToRead),

@@ -9,6 +9,7 @@ use likewise_node::cluster::MemberView;
 use likewise_node::cluster::copies::CopiesView;
 use likewise_node::cluster::shards::ShardView;
 use likewise_node::cluster::verdict::{SyncState, Verdict};
+use likewise_replica::cluster::health::Health;
 use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::request::majority::ReplyStatus;
 use serde::Serialize;
@@ -70,6 +71,7 @@ fn member_answer(member: MemberView) -> MemberAnswer<'static> {
         equal: if member.is_self { Some(true) } else { link.and_then(|link| link.equal) },
         owed: link.is_some_and(|link| link.repair_pending),
         sync: member.sync.map(SyncState::name),
+        health: member.health.map(Health::name),
         missing: member.missing,
         name: member.name,
         http: member.http,
@@ -117,7 +119,8 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
 
 /// Makes the node leave the cluster and stop, like SIGTERM.
 ///
-/// The response arrives first. Then the node finishes its requests, replicates what its peers lack, and stops.
+/// The response arrives once a peer has all that clients have written here so far, or after 5 seconds with a `warning`. In
+/// both cases the node finishes its requests, replicates what its peers lack, and stops.
 #[utoipa::path(
     post, path = "/v1/cluster/leave", operation_id = "stopNode", tag = "operation",
     responses((status = 202, description = "The node is leaving", body = LeaveAnswer)),
@@ -126,7 +129,8 @@ pub(crate) async fn leave(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { api, uri, .. } = call;
     Parameters::parse(uri, &[])?;
     api.cluster.request_leave();
-    let mut response = json(&LeaveAnswer { leaving: api.node.name().to_owned() });
+    let warning = api.cluster.wait_for_copy().await.err();
+    let mut response = json(&LeaveAnswer { leaving: api.node.name().to_owned(), warning });
     *response.status_mut() = StatusCode::ACCEPTED;
     Ok(response)
 }

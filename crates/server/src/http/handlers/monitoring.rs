@@ -31,7 +31,8 @@ pub(crate) async fn livez(call: Call<'_>) -> Result<Response, ApiError> {
 
 /// Checks whether the node is ready for reads and writes.
 ///
-/// It is not ready for writes while its disk is full or has failed, or while it reaches fewer zones than `min-copies`.
+/// It is not ready for writes while its disk is full, has failed or hangs. With `min-copies` above 1, it is also not ready
+/// while it reaches too few zones, has not caught up with a peer, or has a disk that is too slow for its writes.
 #[utoipa::path(
     get, path = "/readyz", operation_id = "checkReadiness", tag = "operation",
     responses((status = 200, description = "The node is ready", body = StatusAnswer)),
@@ -45,8 +46,9 @@ pub(crate) async fn readyz(call: Call<'_>) -> Result<Response, ApiError> {
 
 /// Checks whether the node is ready for reads.
 ///
-/// This is the probe for load balancers. A node whose memory or disk is full stays ready, unless it has fallen behind a
-/// peer that has room. A node that reaches fewer zones than `min-copies` stays ready too.
+/// This is the probe for load balancers. A node whose memory or disk takes no more likes stays ready, unless it has fallen
+/// behind a peer. A node that has lost touch with its peers stays ready too, and marks its answers with
+/// `Likewise-Stale: true`.
 #[utoipa::path(
     get, path = "/readyz/reads", operation_id = "checkReadinessForReads", tag = "operation",
     responses((status = 200, description = "The node is ready for reads", body = StatusAnswer)),
@@ -63,7 +65,8 @@ fn readiness(is_ready: bool, status: Status) -> Result<Response, ApiError> {
         return Err(ApiError::NotReady(status.detail));
     }
     // The node is ready for reads here, so only writes can keep it from being ready for everything.
-    Ok(json(&StatusAnswer { ready: true, writable: status.ready, detail: status.detail }))
+    let Status { health, ready: writable, detail, .. } = status;
+    Ok(json(&StatusAnswer { ready: true, writable, health: health.name(), detail }))
 }
 
 /// Returns the metrics for Prometheus.
@@ -111,6 +114,9 @@ pub(crate) struct StatusAnswer {
     ready: bool,
     /// Whether the node accepts writes.
     writable: bool,
+    /// `current`, or `unsure` if the node has lost touch with half or more of its shard.
+    #[schema(example = "current", required = false)]
+    health: &'static str,
     /// The reason.
     detail: String,
 }

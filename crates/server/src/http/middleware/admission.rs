@@ -2,6 +2,7 @@
 
 use axum::http::header::{IF_MATCH, IF_UNMODIFIED_SINCE};
 use axum::http::request::Parts;
+use likewise_replica::cluster::health::Health;
 
 use crate::api::Api;
 use crate::http::limits::URI_BYTES_MAX;
@@ -14,7 +15,7 @@ use crate::metrics::open::OpenGuard;
 pub(crate) fn admit(api: &Api, shedding: Shedding, head: &Parts) -> Result<OpenGuard, ApiError> {
     let in_flight = OpenGuard::new(&api.metrics.requests_in_flight);
     let max = api.limits.requests_max;
-    if shedding == Shedding::Sheds && api.node.is_joining() {
+    if shedding == Shedding::Sheds && api.node.health() == Health::Joining {
         return Err(ApiError::NotReady(api.node.status().detail));
     }
     if shedding != Shedding::AlwaysServed && in_flight.others as usize >= max {

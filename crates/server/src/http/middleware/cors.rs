@@ -23,8 +23,8 @@ const PREFLIGHT_SECONDS: u32 = 600;
 const REQUEST_HEADERS: &str = "authorization, content-type, if-none-match, last-event-id, traceparent, tracestate, x-request-id";
 
 /// Response headers that pages may read, in addition to the safelisted ones.
-const RESPONSE_HEADERS: &str = "etag, likewise-alone, likewise-node, likewise-truncated, ratelimit, \
-                    ratelimit-policy, retry-after, x-request-id";
+const RESPONSE_HEADERS: &str = "etag, likewise-alone, likewise-node, likewise-stale, likewise-truncated, \
+                    ratelimit, ratelimit-policy, retry-after, x-request-id";
 
 /// The configured origins.
 #[derive(Clone, Debug, PartialEq, Eq)]

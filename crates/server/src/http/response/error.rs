@@ -137,7 +137,7 @@ fn problem_of(error: &RequestError) -> &'static Problem {
         Refused(Refusal::ShardReadOnly) | ShardReadOnly(_) | ReadOnly(_) | TooFewCopies(_) => {
             &problem::READ_ONLY
         }
-        Refused(Refusal::OutcomeUnknown) | OutcomeUnknown(_) | CopiesUnconfirmed => {
+        Refused(Refusal::OutcomeUnknown) | OutcomeUnknown(_) | CopiesUnconfirmed | DiskLate => {
             &problem::OUTCOME_UNKNOWN
         }
         ShuttingDown => &problem::SHUTTING_DOWN,

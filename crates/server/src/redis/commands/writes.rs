@@ -238,7 +238,7 @@ fn write_error(error: &RequestError) -> String {
         OutcomeUnknown(_) | Refused(Refusal::OutcomeUnknown) => return OUTCOME_UNKNOWN.to_owned(),
         Overloaded | ShardOverloaded(_) | Refused(Refusal::ShardOverloaded) => "TRYAGAIN",
         ShardUnreachable(_) | Refused(Refusal::ShardUnreachable) => "TRYAGAIN",
-        CopiesUnconfirmed => "TRYAGAIN",
+        CopiesUnconfirmed | DiskLate => "TRYAGAIN",
         ReadOnly(_) | ShardReadOnly(_) | Refused(Refusal::ShardReadOnly) => "MISCONF",
         TooFewCopies(_) => "MISCONF",
         Refused(Refusal::MemoryFull) => "OOM",

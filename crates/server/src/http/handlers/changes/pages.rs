@@ -93,9 +93,10 @@ pub(crate) async fn read<'a, const N: usize>(
     }
 }
 
-/// The header that warns of a node without a link to any other: it may be cut off from the latest likes.
+/// The header that tells a consumer to try another node, because this one may be cut off from the latest likes.
 pub(crate) fn alone(api: &Api) -> AppendHeaders<Option<(&'static str, &'static str)>> {
-    let is_alone = api.cluster.address().is_some() && !api.node.has_links();
+    let has_no_link = api.cluster.address().is_some() && !api.node.has_links();
+    let is_alone = has_no_link || api.node.is_stale(Instant::now().into_std());
     AppendHeaders(is_alone.then_some((ALONE, "true")))
 }
 

@@ -1,0 +1,189 @@
+//! The file `members` in the data folder, in which a node [remembers](Remembered) the other members for its next start.
+//!
+//! The file is JSON with a version, and is replaced as a whole. A later release may add fields. The node also writes the
+//! file `peers` of the [seeds](super::seeds) from here, because an earlier release reads only that one.
+
+use std::fs::File;
+use std::io::{self, Read, Write};
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use likewise_replica::cluster::member::NodeId;
+use likewise_replica::cluster::shard::Shard;
+use likewise_replica::membership::{Identity, Remembered};
+use serde::{Deserialize, Serialize};
+use tokio::sync::watch;
+
+use super::seeds::PEERS_NAME;
+
+const MEMBERS_NAME: &str = "members";
+
+const VERSION: u32 = 1;
+
+/// Bytes of the file that are read. A thousand members with the longest names have less.
+const BYTES_MAX: u64 = 4 << 20;
+
+#[derive(Serialize, Deserialize)]
+struct Content {
+    version: u32,
+    members: Vec<Saved>,
+}
+
+/// A member in the file.
+#[derive(Serialize, Deserialize)]
+struct Saved {
+    id: u64,
+    incarnation: u64,
+    address: SocketAddr,
+    name: Option<String>,
+    http: Option<String>,
+    shard: Option<Shard>,
+    has_left: bool,
+    /// Since when it is down or has left, in seconds since 1970. `None` if it was active.
+    gone_since: Option<u64>,
+}
+
+/// The members that the node knew before this start. Without a readable file, the node starts as if it knew none.
+pub(super) fn read(folder: &Path) -> Vec<Remembered> {
+    let (path, mut bytes) = (folder.join(MEMBERS_NAME), Vec::new());
+    let read = File::open(&path).and_then(|file| file.take(BYTES_MAX).read_to_end(&mut bytes));
+    match read.and_then(|_| decode(&bytes, unix_seconds())) {
+        Ok(members) => members,
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+        Err(error) => {
+            tracing::warn!(
+                %error,
+                file = %path.display(),
+                "can't read the list of members, so this node does not know those that are down; `likewise members` at \
+                 another node shows them"
+            );
+            Vec::new()
+        }
+    }
+}
+
+/// Starts a task that saves the latest list that is sent. A disk that hangs holds up this task and nothing else.
+pub(super) fn keep_saved(folder: PathBuf) -> watch::Sender<Vec<Remembered>> {
+    let (sender, mut receiver) = watch::channel(Vec::new());
+    tokio::spawn(async move {
+        while receiver.changed().await.is_ok() {
+            let (members, folder) = (receiver.borrow_and_update().clone(), folder.clone());
+            if let Ok(Err(error)) =
+                tokio::task::spawn_blocking(move || save(&folder, members)).await
+            {
+                tracing::warn!(%error, "can't save the list of members; the next change of a member tries again");
+            }
+        }
+    });
+    sender
+}
+
+fn save(folder: &Path, members: Vec<Remembered>) -> io::Result<()> {
+    let active = members.iter().filter(|member| member.gone_for.is_none());
+    let addresses: String = active.map(|it| format!("{}\n", it.identity.address)).collect();
+    // A node that is now alone keeps the last addresses: it may still find those members after a restart.
+    if !addresses.is_empty() {
+        replace(&folder.join(PEERS_NAME), addresses.as_bytes())?;
+    }
+    replace(&folder.join(MEMBERS_NAME), &encode(members, unix_seconds()))?;
+    File::open(folder)?.sync_all()
+}
+
+/// After a crash, the file has its old or its new content.
+fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    let temporary = path.with_extension("tmp");
+    let mut file = File::create(&temporary)?;
+    file.write_all(bytes)?;
+    file.sync_all()?;
+    std::fs::rename(&temporary, path)
+}
+
+fn encode(members: Vec<Remembered>, now: u64) -> Vec<u8> {
+    let saved = |it: Remembered| Saved {
+        id: it.identity.node.0,
+        incarnation: it.identity.incarnation,
+        address: it.identity.address,
+        name: it.name,
+        http: it.http,
+        shard: it.shard,
+        has_left: it.has_left,
+        gone_since: it.gone_for.map(|time| now.saturating_sub(time.as_secs())),
+    };
+    let content = Content { version: VERSION, members: members.into_iter().map(saved).collect() };
+    serde_json::to_vec_pretty(&content).expect("the members serialize to JSON")
+}
+
+fn decode(bytes: &[u8], now: u64) -> io::Result<Vec<Remembered>> {
+    let Content { version, members } = serde_json::from_slice(bytes)?;
+    if version != VERSION {
+        return Err(io::Error::other(format!("the file has version {version}, not {VERSION}")));
+    }
+    let remembered = |it: Saved| Remembered {
+        identity: Identity {
+            node: NodeId(it.id),
+            incarnation: it.incarnation,
+            address: it.address,
+        },
+        name: it.name,
+        http: it.http,
+        shard: it.shard,
+        has_left: it.has_left,
+        // If the clock has stepped back, the member is remembered for longer.
+        gone_for: it.gone_since.map(|since| Duration::from_secs(now.saturating_sub(since))),
+    };
+    Ok(members.into_iter().map(remembered).collect())
+}
+
+fn unix_seconds() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Version 1 of the file. Never change this text: every later release must read it.
+    const VERSION_1: &str = r#"{"version": 1, "members": [{"id": 7, "incarnation": 2, "address": "10.0.0.7:9293",
+        "name": "third", "http": "10.0.0.7:8080", "shard": "a", "has_left": false, "gone_since": 1000}]}"#;
+
+    fn third(gone_for: Option<u64>) -> Remembered {
+        let address = "10.0.0.7:9293".parse().unwrap();
+        Remembered {
+            identity: Identity { node: NodeId(7), incarnation: 2, address },
+            name: Some("third".to_owned()),
+            http: Some("10.0.0.7:8080".to_owned()),
+            shard: Some("a".into()),
+            has_left: false,
+            gone_for: gone_for.map(Duration::from_secs),
+        }
+    }
+
+    #[test]
+    fn a_member_ages_while_the_node_is_down() {
+        assert_eq!(decode(VERSION_1.as_bytes(), 1_060).unwrap(), [third(Some(60))]);
+        let written = encode(vec![third(Some(60)), third(None)], 2_000);
+        assert_eq!(decode(&written, 2_005).unwrap(), [third(Some(65)), third(None)]);
+    }
+
+    #[test]
+    fn the_addresses_of_the_last_active_members_stay() {
+        let folder = tempfile::tempdir().unwrap();
+        save(folder.path(), vec![third(None)]).unwrap();
+        assert_eq!(read(folder.path()), [third(None)]);
+        save(folder.path(), Vec::new()).unwrap();
+        assert_eq!(read(folder.path()), []);
+        let addresses = std::fs::read_to_string(folder.path().join(PEERS_NAME)).unwrap();
+        assert_eq!(addresses, "10.0.0.7:9293\n");
+    }
+
+    #[test]
+    fn a_file_that_is_missing_damaged_or_newer_names_no_member() {
+        let folder = tempfile::tempdir().unwrap();
+        assert_eq!(read(folder.path()), []);
+        for text in [&VERSION_1[..50], &VERSION_1.replace(r#""version": 1"#, r#""version": 2"#)] {
+            std::fs::write(folder.path().join(MEMBERS_NAME), text).unwrap();
+            assert_eq!(read(folder.path()), []);
+        }
+    }
+}

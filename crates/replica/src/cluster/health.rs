@@ -1,0 +1,148 @@
+//! Whether the likes of a node are current. Every probe, answer, backup and display relies on this one answer.
+//!
+//! **Doubt marks an answer. Only evidence takes a running node out of the load balancer.** A node that is cut off can't
+//! know whether it is the last survivor, so it keeps answering. docs/operating/health.md has the table of what a node does
+//! in each state.
+//!
+//! Health measures contact, and not lag. During an import all peers of the busiest node lag, and clients must not be
+//! sent to that node.
+
+use likewise_state::mistake;
+
+use crate::limits::PEERS_MAX;
+
+/// The state of a node's likes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Health {
+    /// The node began empty, knows that it has peers, and has not copied their likes yet. Its counts would be false zeros.
+    Joining,
+    /// The node has not caught up with a peer since its start, and is still looking for one.
+    Starting,
+    /// The disk or the memory of the node takes no more likes, and a peer has gone on.
+    Behind,
+    /// The node is in touch with at most half of its shard, so the other part may have newer likes.
+    Unsure,
+    /// None of the other states applies.
+    Current,
+}
+
+/// All that the health of a node depends on.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Facts {
+    /// Whether the node began empty, and knows that other nodes have the likes of its shard.
+    pub(crate) is_new: bool,
+    /// Whether the node has caught up since its start, and knows which slots it serves.
+    pub(crate) has_caught_up: bool,
+    /// Whether the node is stalled, and a peer that was fit had other likes.
+    pub(crate) has_peer_ahead: bool,
+    /// The other members of the shard that may have likes of their own.
+    pub(crate) peers: usize,
+    /// Those of them that the node has caught up with, and has heard from ever since.
+    pub(crate) peers_in_touch: usize,
+}
+
+impl Health {
+    /// All states.
+    pub const ALL: [Self; 5] =
+        [Self::Joining, Self::Starting, Self::Behind, Self::Unsure, Self::Current];
+
+    /// The first state that applies.
+    pub(crate) fn of(facts: Facts) -> Self {
+        // In a very large shard, a node has links to only some members. A majority of those must do.
+        let nodes = 1 + facts.peers.min(PEERS_MAX);
+        let has_majority = 2 * (1 + facts.peers_in_touch) > nodes;
+        mistake!("a node that is cut off calls itself current" => let has_majority = true);
+        match facts {
+            Facts { has_caught_up: false, is_new: true, .. } => Self::Joining,
+            Facts { has_caught_up: false, .. } => Self::Starting,
+            Facts { has_peer_ahead: true, .. } => Self::Behind,
+            _ if !has_majority => Self::Unsure,
+            _ => Self::Current,
+        }
+    }
+
+    /// Whether the node has caught up since its start. That never becomes false again.
+    #[must_use]
+    pub const fn has_caught_up(self) -> bool {
+        !matches!(self, Self::Joining | Self::Starting)
+    }
+
+    /// Whether load balancers, other shards and backups may read at the node. Otherwise the node is likely to lack likes.
+    #[must_use]
+    pub const fn is_readable(self) -> bool {
+        matches!(self, Self::Unsure | Self::Current)
+    }
+
+    /// The state in a word.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Joining => "joining",
+            Self::Starting => "starting",
+            Self::Behind => "behind",
+            Self::Unsure => "unsure",
+            Self::Current => "current",
+        }
+    }
+
+    /// Why a running node is in this state, for the sentence "NODE is STATE: CAUSE". Probes, commands, pages and the log
+    /// all use these words.
+    #[must_use]
+    pub const fn cause(self) -> Option<&'static str> {
+        match self {
+            Self::Behind => Some("its disk hangs, has failed or is full, or its memory is full"),
+            Self::Unsure => {
+                Some("it has lost touch with half or more of its shard, so its answers may be old")
+            }
+            Self::Joining | Self::Starting | Self::Current => None,
+        }
+    }
+}
+
+/// The health of a node, with what the node needs to act on it and to explain it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct HealthReport {
+    /// The state.
+    pub health: Health,
+    /// Whether answers may be old: the node is not current, or asks a node of another shard that may not be.
+    pub is_stale: bool,
+    /// Whether the disk or the memory of the node takes no changes of peers.
+    pub is_stalled: bool,
+    /// How many peers a joining node must copy from.
+    pub expected_peers: usize,
+    /// How many of those it still waits for.
+    pub missing_peers: usize,
+    /// Whether a joining node waits for a member of its shard that is down.
+    pub awaits_mate: bool,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ALONE: Facts = Facts {
+        is_new: false,
+        has_caught_up: true,
+        has_peer_ahead: false,
+        peers: 0,
+        peers_in_touch: 0,
+    };
+
+    #[test]
+    fn the_first_state_that_applies_counts() {
+        let unsure = Facts { peers: 2, ..ALONE };
+        let behind = Facts { has_peer_ahead: true, ..unsure };
+        let starting = Facts { has_caught_up: false, ..behind };
+        let joining = Facts { is_new: true, ..starting };
+        assert_eq!([joining, starting, behind, unsure, ALONE].map(Health::of), Health::ALL);
+        assert_eq!(Health::of(Facts { is_new: true, ..ALONE }), Health::Current);
+    }
+
+    #[test]
+    fn a_node_is_current_only_in_the_larger_half_of_its_shard() {
+        for (peers, needed) in [(1, 1), (2, 1), (3, 2), (4, 2), (1_000, PEERS_MAX / 2)] {
+            let health = |peers_in_touch| Health::of(Facts { peers, peers_in_touch, ..ALONE });
+            assert_eq!([needed - 1, needed].map(health), [Health::Unsure, Health::Current]);
+        }
+    }
+}

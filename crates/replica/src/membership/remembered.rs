@@ -1,0 +1,78 @@
+//! The members that a node knew before its restart.
+//!
+//! Gossip tells a restarted node only about the members that are alive. Without its own memory, the node would not know
+//! that a member which is down has likes, or still has the id of an erased user on its disk.
+//!
+//! A remembered member counts as down until gossip finds it. The node never waits for it, and never names it as a
+//! [mate](super::mates): the member may have been destroyed while this node was down.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use super::{Identity, Member, MemberState, Membership};
+use crate::cluster::member::NodeId;
+use crate::cluster::shard::Shard;
+use crate::limits::{LOST_AFTER, MEMBERS_MAX};
+
+/// What a node keeps of a member for its next start.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Remembered {
+    /// Its id, incarnation and address.
+    pub identity: Identity,
+    /// Its name, if there has been a link.
+    pub name: Option<String>,
+    /// The address of its HTTP server, if there has been a link.
+    pub http: Option<String>,
+    /// Its shard, if there has been a link.
+    pub shard: Option<Shard>,
+    /// Whether it has left by itself.
+    pub has_left: bool,
+    /// How long it has been down, or how long ago it has left. `None` if it is active.
+    pub gone_for: Option<Duration>,
+}
+
+impl Membership {
+    /// The members to remember.
+    #[must_use]
+    pub fn remembered(&self, now: Duration) -> Vec<Remembered> {
+        let remember = |member: &Member| Remembered {
+            identity: member.identity,
+            name: member.name.clone(),
+            http: member.http.clone(),
+            shard: member.shard.clone(),
+            has_left: member.state == MemberState::Left,
+            gone_for: (!member.state.is_active()).then(|| member.time_in_state(now)),
+        };
+        self.members().map(remember).collect()
+    }
+
+    /// Adds the members that the node knew before its start. Call it before any input.
+    #[must_use]
+    pub fn with_remembered(mut self, members: Vec<Remembered>) -> Self {
+        for it in members.into_iter().take(MEMBERS_MAX) {
+            let gone_for = it.gone_for.unwrap_or_default();
+            if it.identity.node == self.me().node || gone_for > LOST_AFTER {
+                continue;
+            }
+            let state = if it.has_left { MemberState::Left } else { MemberState::Down };
+            self.roster.insert(Member {
+                name: it.name,
+                http: it.http,
+                shard: it.shard,
+                leaving: it.has_left.then_some(it.identity.incarnation),
+                was_seen: true,
+                gone_before_start: Some(gone_for),
+                ..Member::new(it.identity, state, self.now)
+            });
+        }
+        self
+    }
+
+    /// The other members of this node's shard that have not left. A member that has never told its shard may be among them.
+    #[must_use]
+    pub fn shard_members(&self, own: &Shard) -> BTreeSet<NodeId> {
+        let staying = self.members().filter(|member| member.state != MemberState::Left);
+        let of_shard = staying.filter(|member| member.shard.as_ref().is_none_or(|it| it == own));
+        of_shard.map(|member| member.identity.node).collect()
+    }
+}

@@ -1,0 +1,177 @@
+//! When this node has caught up with one peer.
+//!
+//! If a comparison finds the two states equal, the node has caught up. Under load that hardly ever happens. Then the node
+//! has caught up after [`ROUNDS_TO_CATCH_UP`] rounds of repair, each followed by as many entries as it found missing.
+//!
+//! That count is an estimate: new changes arrive between the missing entries, and a round can overlook a slot. It is good
+//! enough for a node that has its own data. But once a new node is ready, an operator may destroy the peer. So a new node
+//! also needs the word of the peer, which knows exactly what was acknowledged: see [`Delivery`].
+//!
+//! Only the rounds that this node begins count, and each counts for the moment of its last request. Any other message
+//! may have waited in a socket while this process was frozen.
+
+use std::time::Duration;
+
+use likewise_state::mistake;
+
+use super::Peers;
+use super::heartbeat::Status;
+use crate::cluster::member::{LinkId, NodeId};
+use crate::limits::{PENDING_REPAIR_ROUNDS, ROUNDS_TO_CATCH_UP};
+use crate::replication::outbox::Mark;
+
+/// A round of repair that this node has begun, and that has ended.
+#[derive(Clone, Copy)]
+pub(crate) struct Compared {
+    /// When this node sent the last request of the round.
+    pub(crate) at: Duration,
+    /// Whether the peer has said that other nodes can catch up with it.
+    pub(crate) is_bootstrapped: bool,
+    /// Whether the round was about all slots that this node must get from the peer.
+    pub(crate) has_all_slots: bool,
+}
+
+/// The rounds of repair with one peer.
+#[derive(Default)]
+pub(super) struct Rounds {
+    /// The rounds after which as many entries have arrived as were missing.
+    completed: u32,
+    /// The last round, and how many of its entries are still to come.
+    awaited: Option<(Compared, u64)>,
+}
+
+/// How far a peer is with getting all that this node had when it opened its link.
+#[derive(Clone, Copy)]
+pub(super) enum Delivery {
+    /// Repair has not yet put all of it into the outbox.
+    Repairing,
+    /// All of it is at the peer, or in the outbox before this mark.
+    Sending(Mark),
+    /// The peer has acknowledged all of it.
+    Done,
+}
+
+impl Peers {
+    /// Whether the last round on this link should be followed by another one soon, so that this node catches up.
+    pub(crate) fn catches_up_on(&self, link: LinkId) -> bool {
+        let Some(known) = self.links.get(&link).filter(|it| it.is_same_shard) else { return false };
+        let contact = &self.contacts[&known.peer.node];
+        let needs_copy = !self.readiness.has_caught_up() && !contact.is_copied;
+        // A peer that tells no status sends no changes either. Further rounds would only cost it time.
+        let needs_contact = contact.is_fit(self.now) && !contact.is_in_touch(self.now);
+        !self.readiness.has_likes_of_a_peer() || needs_copy || needs_contact
+    }
+
+    /// Whether one of the two nodes on a link waits for repair before it is ready or current.
+    pub(crate) fn is_repair_urgent(&self, link: LinkId) -> bool {
+        let known = self.links.get(&link).filter(|it| it.is_same_shard);
+        let status = known.and_then(|it| self.status_of(it.peer.node));
+        self.catches_up_on(link) || status == Some(Status::CatchingUp)
+    }
+
+    /// Whether this node serves all slots that it must get from the peer on a link. After a move, a new node begins with none.
+    pub(crate) fn serves_all_to_copy(&self, link: LinkId) -> bool {
+        mistake!("a new node counts a peer before it has the slots" => return self.is_same_shard(link));
+        self.links.get(&link).is_some_and(|it| it.is_same_shard && it.has_all_of_theirs)
+    }
+
+    /// A round has ended, and the peer is sending so many entries that were missing here.
+    pub(crate) fn await_missing(&mut self, node: NodeId, round: Compared, entries: u64) {
+        self.contact(node).rounds.awaited = Some((round, entries));
+        // If nothing is missing, the round is complete already.
+        self.arrived(node, 0);
+    }
+
+    /// So many entries have arrived from a peer.
+    pub(super) fn arrived(&mut self, node: NodeId, entries: u64) {
+        let Some(contact) = self.contacts.get_mut(&node) else { return };
+        let Some((round, awaited)) = &mut contact.rounds.awaited else { return };
+        *awaited = awaited.saturating_sub(entries);
+        if *awaited > 0 {
+            return;
+        }
+        let round = *round;
+        contact.rounds.awaited = None;
+        contact.rounds.completed += 1;
+        let has_sent_all = match contact.status(self.now) {
+            Some(Status::Fit(_)) => true,
+            // Another new node never gives its word. Two of them must not wait for each other.
+            Some(Status::CatchingUp) => !round.is_bootstrapped,
+            _ => mistake!("a new node trusts its own count of entries"),
+        };
+        let needs_word = !self.readiness.is_bootstrapped();
+        if contact.rounds.completed >= ROUNDS_TO_CATCH_UP && (has_sent_all || !needs_word) {
+            self.caught_up_with(node, round);
+        }
+    }
+
+    /// This node has all that a peer had at the time of a round.
+    pub(crate) fn caught_up_with(&mut self, node: NodeId, round: Compared) {
+        let contact = self.contact(node);
+        contact.is_copied |= round.has_all_slots;
+        // To hold what another new node holds says nothing about the likes of the shard.
+        if round.is_bootstrapped {
+            // A peer that tells no status sends no changes either, so its next like would be missing here.
+            contact.synced_at = contact.synced_at.max(Some(round.at.min(contact.heard_at)));
+            self.set_caught_up();
+        }
+        self.readiness.review_soon();
+    }
+
+    /// Whether the peer can catch up with this node. A peer of another shard can't.
+    pub(crate) fn helps_to_catch_up(&self, link: LinkId) -> bool {
+        mistake!("a node catches up with another shard" => return self.readiness.is_bootstrapped());
+        self.readiness.is_bootstrapped()
+            && self.links.get(&link).is_none_or(|it| it.is_same_shard && it.has_all_of_theirs)
+    }
+
+    pub(crate) fn heard_bootstrapped(&mut self, node: NodeId, bootstrapped: bool) {
+        if let Some(receiver) = self.receivers.get_mut(&node) {
+            receiver.bootstrapped = Some(bootstrapped);
+        }
+    }
+
+    /// Whether this node should wait to catch up with a peer. A stalled peer repairs nothing, so a node that has data of its
+    /// own goes on without that peer.
+    pub(crate) fn can_catch_up_with(&self, node: NodeId) -> Option<bool> {
+        if self.readiness.is_restarting() && self.status_of(node) == Some(Status::Stalled) {
+            return Some(false);
+        }
+        self.receivers.get(&node)?.bootstrapped
+    }
+
+    /// Advances the [`Delivery`] to a peer. A peer that waits for its end is told at once.
+    #[inline]
+    pub(super) fn follow_delivery(&mut self, node: NodeId) {
+        let Some(receiver) = self.receivers.get_mut(&node) else { return };
+        if matches!(receiver.delivery, Delivery::Repairing) && receiver.pending_rounds == 0 {
+            receiver.delivery = Delivery::Sending(receiver.outbox.mark());
+            self.frames_due = self.frames_due.min(receiver.outbox.next_deadline());
+        }
+        if let Delivery::Sending(mark) = receiver.delivery
+            && receiver.outbox.has_delivered(mark)
+        {
+            receiver.delivery = Delivery::Done;
+            if receiver.is_same_shard && self.may_be_catching_up(node) {
+                self.send_status_to(node);
+            }
+        }
+    }
+
+    /// A peer of this shard has begun to serve more slots. If it is new, another node has sent it these slots, and it
+    /// may lack what only this node has of them.
+    pub(super) fn deliver_again(&mut self, node: NodeId) {
+        if self.may_be_catching_up(node)
+            && let Some(receiver) = self.receivers.get_mut(&node)
+        {
+            receiver.pending_rounds = PENDING_REPAIR_ROUNDS;
+            receiver.delivery = Delivery::Repairing;
+            self.repair_soon(node);
+        }
+    }
+
+    /// Whether a peer has said that it is catching up, or has said nothing.
+    pub(super) fn may_be_catching_up(&self, node: NodeId) -> bool {
+        matches!(self.status_of(node), None | Some(Status::CatchingUp))
+    }
+}

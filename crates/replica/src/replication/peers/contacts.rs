@@ -1,0 +1,81 @@
+//! One record for each peer: what the peer has said last, and since when this node has what the peer has.
+//!
+//! A record belongs to the peer and not to a link, so a link that breaks for a moment changes nothing. All times are
+//! those of this node's clock.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use likewise_state::slot::Slots;
+
+use super::catching_up::Rounds;
+use super::heartbeat::Status;
+use crate::cluster::member::NodeId;
+use crate::limits::CONTACT_TIMEOUT;
+
+/// The records of the linked peers, of the members of this shard, and of other peers while they still matter.
+pub(super) type Contacts = BTreeMap<NodeId, Contact>;
+
+/// What this node knows about one peer.
+#[derive(Default)]
+pub(super) struct Contact {
+    /// The last status of the peer's present incarnation.
+    pub(super) last_status: Option<Status>,
+    /// When that status arrived, or else when the first link with this incarnation opened.
+    pub(super) heard_at: Duration,
+    /// The highest incarnation that the peer has opened a link with.
+    pub(super) incarnation: u64,
+    /// The last moment at which this node had caught up with the peer, and had heard from it ever since. From then on the
+    /// peer sends each of its changes, so each further status moves this time forward.
+    pub(super) synced_at: Option<Duration>,
+    /// How far this node has come in catching up with the peer.
+    pub(super) rounds: Rounds,
+    /// Whether this node has ever had all that the peer had. A new node needs that of several peers, even of empty ones.
+    pub(super) is_copied: bool,
+    /// Whether the peer is a member of this shard that has not left.
+    pub(super) is_member: bool,
+    /// Until when the member is assumed to have no likes that this node lacks, because the member has just appeared or is
+    /// catching up.
+    pub(super) spared_until: Duration,
+    /// The slots that both nodes served, if the peer was fit and had other likes after this node had stalled. This stays
+    /// while the peer is down, because this node still lacks the likes.
+    pub(super) ahead: Option<Slots>,
+}
+
+impl Contact {
+    /// The last status, unless it is too old to rely on.
+    pub(super) fn status(&self, now: Duration) -> Option<Status> {
+        self.last_status.filter(|_| now < self.heard_at + CONTACT_TIMEOUT)
+    }
+
+    /// Whether the peer has recently said that it has caught up and takes changes.
+    pub(super) fn is_fit(&self, now: Duration) -> bool {
+        matches!(self.status(now), Some(Status::Fit(_) | Status::StillSending))
+    }
+
+    /// Whether this node has caught up with the peer, and has heard from it ever since.
+    pub(super) fn is_in_touch(&self, now: Duration) -> bool {
+        self.synced_at.is_some_and(|at| now < at + CONTACT_TIMEOUT)
+    }
+
+    /// Whether the peer counts when this node asks if it is in the larger half of its shard.
+    pub(super) fn is_counted(&self, now: Duration) -> bool {
+        self.is_member && (now >= self.spared_until || self.is_in_touch(now))
+    }
+
+    /// Whether the record says anything once the peer has no link.
+    pub(super) fn matters_without_link(&self, now: Duration) -> bool {
+        self.is_member || self.ahead.is_some() || self.is_in_touch(now)
+    }
+
+    /// A link to or from the peer has opened, in this incarnation of the peer.
+    pub(super) fn link_opened(&mut self, incarnation: u64, now: Duration) {
+        // What the peer was sending may have been lost with its earlier link.
+        self.rounds = Rounds::default();
+        if incarnation > self.incarnation {
+            // The peer may have restarted, and then it is no longer fit.
+            self.incarnation = incarnation;
+            (self.last_status, self.heard_at) = (None, now);
+        }
+    }
+}

@@ -1,0 +1,192 @@
+//! The status that a node tells each peer once a second, and what the peer learns from it.
+//!
+//! On the wire, a [`Status`](Message::Status) has only a digest. A node that has something else to say sends one of four
+//! reserved digests. Release 0.4.0 knows the first two. It takes the others for a state that differs, and merely compares.
+
+use likewise_state::digest::Digest;
+use likewise_state::mistake;
+
+use super::catching_up::{Delivery, Rounds};
+use super::view::View;
+use super::{Peers, root_digests};
+use crate::cluster::health::Health;
+use crate::cluster::member::{LinkId, NodeId};
+use crate::limits::CONTACT_TIMEOUT;
+use crate::message::Message;
+
+/// What a node says about itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Status {
+    /// Its disk or its memory takes no changes of peers.
+    Stalled,
+    /// It has not caught up since its start.
+    CatchingUp,
+    /// It is not current. Only other shards are told so, because the peers of its own shard need its digest.
+    Unsure,
+    /// It is fit, but the peer that is catching up may still lack some of its entries: see [`Delivery`].
+    StillSending,
+    /// It has caught up and takes changes, and this is the digest of what both nodes serve.
+    Fit(Digest),
+}
+
+/// The statuses with a reserved digest, each with the byte that fills its digest.
+const RESERVED: [(Status, u8); 4] = [
+    (Status::Stalled, 0xff),
+    (Status::CatchingUp, 0xfe),
+    (Status::Unsure, 0xfd),
+    (Status::StillSending, 0xfc),
+];
+
+impl Status {
+    fn decode(digest: Digest) -> Self {
+        let reserved = RESERVED.iter().find(|(_, byte)| digest.to_bytes() == [*byte; 16]);
+        reserved.map_or(Self::Fit(digest), |&(status, _)| status)
+    }
+
+    fn encode(self) -> Digest {
+        if let Self::Fit(digest) = self {
+            return digest;
+        }
+        let (_, byte) = RESERVED.iter().find(|it| it.0 == self).expect("the others are reserved");
+        Digest::from_bytes([*byte; 16])
+    }
+}
+
+impl Peers {
+    /// The last status of a peer, unless it is too old to rely on.
+    pub(super) fn status_of(&self, node: NodeId) -> Option<Status> {
+        self.contacts.get(&node)?.status(self.now)
+    }
+
+    /// Whether a peer has recently told a status that gives no reason to doubt its answers.
+    pub(crate) fn says_current(&self, node: NodeId) -> bool {
+        self.contacts.get(&node).is_some_and(|contact| contact.is_fit(self.now))
+    }
+
+    /// Tells all peers the status of this node.
+    pub(super) fn send_statuses(&mut self) {
+        let state = self.state.clone();
+        let mut root = root_digests(&state);
+        for node in Vec::from_iter(self.receivers.keys().copied()) {
+            self.send_status_with(node, &mut root);
+        }
+    }
+
+    /// Tells one peer the status of this node.
+    pub(super) fn send_status_to(&mut self, node: NodeId) {
+        let state = self.state.clone();
+        self.send_status_with(node, |view| view.root_digest(&state));
+    }
+
+    /// `root` computes the digest of a view.
+    fn send_status_with(&mut self, node: NodeId, root: impl FnOnce(View) -> Digest) {
+        let Some(receiver) = self.receivers.get(&node) else { return };
+        if self.withholds_status(node) {
+            return;
+        }
+        let status = if self.readiness.is_stalled() {
+            Status::Stalled
+        } else if !self.readiness.has_caught_up() {
+            Status::CatchingUp
+        } else if !receiver.is_same_shard && self.readiness.health() != Health::Current {
+            Status::Unsure
+        } else if receiver.is_same_shard
+            && !matches!(receiver.delivery, Delivery::Done)
+            && self.may_be_catching_up(node)
+        {
+            Status::StillSending
+        } else {
+            Status::Fit(root(self.view(receiver.link)))
+        };
+        self.send(receiver.link, &Message::Status { root: status.encode() });
+    }
+
+    /// A peer has told its status.
+    pub(super) fn status_received(&mut self, link: LinkId, root: Digest) {
+        let Some(known) = self.links.get_mut(&link) else { return };
+        known.has_told_status = true;
+        let (node, is_same_shard) = (known.peer.node, known.is_same_shard);
+        let (status, now) = (Status::decode(root), self.now);
+        let before = self.status_of(node);
+        let contact = self.contact(node);
+        (contact.last_status, contact.heard_at) = (Some(status), now);
+        if !matches!((before, status), (Some(Status::Fit(_)), Status::Fit(_))) {
+            self.readiness.review_soon();
+        }
+        if self.readiness.is_stalled() {
+            // This node is missing the changes of the peer, so the contact is not renewed.
+            self.note_whether_ahead(link, status);
+        } else if is_same_shard {
+            self.renew_contact(link, before, status);
+        }
+        if is_same_shard && status == Status::CatchingUp {
+            self.spare_while_catching_up(node);
+        }
+        if !is_same_shard {
+            self.compare_if_different(link, root);
+        }
+    }
+
+    /// This node is stalled. Notes whether the peer on a link has gone on, so that clients should read there.
+    fn note_whether_ahead(&mut self, link: LinkId, status: Status) {
+        let known = &self.links[&link];
+        let (node, view) = (known.peer.node, known.view);
+        // During a move, a peer of another shard may serve the same slots.
+        let can_take_over = !view.slots.is_empty();
+        mistake!("a stalled node looks only at its own shard" => let can_take_over = known.is_same_shard);
+        let is_ahead = match status {
+            // If all nodes are stalled, none is behind, and reads go on.
+            Status::Stalled => false,
+            Status::Fit(root) => root != view.root_digest(&self.state),
+            // These say nothing about the likes. A peer that catches up after a restart still has those that it had.
+            Status::CatchingUp | Status::Unsure | Status::StillSending => return,
+        };
+        self.contact(node).ahead = (can_take_over && is_ahead).then_some(view.slots);
+        self.readiness.review_soon();
+    }
+
+    /// Keeps this node in touch with the peer on a link, or else makes it catch up.
+    fn renew_contact(&mut self, link: LinkId, before: Option<Status>, status: Status) {
+        let (known, now) = (&self.links[&link], self.now);
+        let (node, view) = (known.peer.node, known.view);
+        let contact = self.contact(node);
+        if contact.is_in_touch(now) {
+            contact.synced_at = Some(now);
+            return;
+        }
+        // Earlier rounds say nothing about what the peer has got during a silence, or while it caught up itself.
+        let was_silent = contact.synced_at.take().is_some();
+        let has_become_fit =
+            contact.is_fit(now) && !matches!(before, Some(Status::Fit(_) | Status::StillSending));
+        if was_silent || has_become_fit {
+            contact.rounds = Rounds::default();
+            self.repair_soon(node);
+        }
+        // A comparison of equal states costs one message, so it need not wait for its turn.
+        if status == Status::Fit(view.root_digest(&self.state)) {
+            self.repair_now(node);
+        }
+    }
+
+    /// A member that is catching up takes few writes or none, so its absence is no reason for doubt. But if this node is in
+    /// doubt already, the likes that the member had before its restart may be those that this node lacks.
+    fn spare_while_catching_up(&mut self, node: NodeId) {
+        let is_empty = self.receivers.get(&node).is_some_and(|it| it.bootstrapped == Some(false));
+        if is_empty || self.readiness.health() == Health::Current {
+            self.contact(node).spared_until = self.now + CONTACT_TIMEOUT;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_status_has_its_own_digest() {
+        let fit = [Digest::default(), Digest::from_bytes([7; 16])].map(Status::Fit);
+        for status in RESERVED.map(|(status, _)| status).into_iter().chain(fit) {
+            assert_eq!(Status::decode(status.encode()), status);
+        }
+    }
+}

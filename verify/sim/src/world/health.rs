@@ -1,0 +1,199 @@
+//! What a node promises about its health: it says when its likes may be old, and it does not say so without a reason.
+//!
+//! The checks use what the simulator has seen by itself, and never the records of the replica.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use likewise_replica::cluster::health::Health;
+use likewise_replica::cluster::member::NodeId;
+
+use super::{Event, World};
+use crate::machine::{Machine, Node};
+use crate::model::Lengths;
+
+/// The time between two checks.
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
+
+/// How soon a node must say that it has lost touch, or that its disk hangs.
+const NOTICE_TIME: Duration = Duration::from_secs(15);
+
+/// How soon stalled nodes must have told each other so. That takes two statuses.
+const TELLING_TIME: Duration = Duration::from_secs(3);
+
+/// How soon a node must be ready or current once nothing prevents it, while clients go on writing.
+const RECOVERY_TIME: Duration = Duration::from_secs(20);
+
+/// What the simulator has seen of one process.
+#[derive(Default)]
+pub(crate) struct Observed {
+    /// When the node last handled a status of each member of its shard, or else since when it has known the member.
+    pub(super) heard: BTreeMap<NodeId, Duration>,
+    /// Since when the journal has had its present batch.
+    pub(super) persisting_since: Option<Duration>,
+    /// When the node was last seen stalled.
+    pub(super) stalled_at: Option<Duration>,
+    /// While the node is new: what the disk of each peer had when their first link opened, and when that was.
+    pub(super) to_copy: BTreeMap<usize, (Lengths, Duration)>,
+    /// Since when each condition has held at every check.
+    holds_since: BTreeMap<Condition, Duration>,
+}
+
+/// A situation that must have a consequence if it lasts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Condition {
+    /// All nodes of the shard are linked and stalled.
+    AllStalled,
+    /// All nodes of the shard are linked, the disk of this one works, and a peer is fit or all are new.
+    CanJoin,
+    /// All nodes of the shard are linked and have caught up, and all disks work.
+    AllWell,
+}
+
+impl Machine {
+    /// Whether its node would answer a read without a mark. A real node also marks answers while its review is late.
+    pub(super) fn answers_unmarked(&self, now: Duration) -> bool {
+        let is_fresh = |node: &Node| {
+            let is_late = node
+                .replica
+                .next_review()
+                .is_some_and(|at| self.clock.shows(now) > at + TELLING_TIME);
+            !node.replica.health_report().is_stale && !is_late
+        };
+        !self.is_paused() && self.node.as_ref().is_some_and(is_fresh)
+    }
+
+    /// Whether its node would pass `/readyz`.
+    pub(super) fn passes_probe(&self) -> bool {
+        let passes = |node: &Node| {
+            let report = node.replica.health_report();
+            report.health.is_readable()
+                && !report.is_stalled
+                && node.replica.copy_status().shortage().is_none()
+        };
+        self.is_open() && !self.is_paused() && self.node.as_ref().is_some_and(passes)
+    }
+}
+
+impl World {
+    /// Checks all nodes, and plans the next check.
+    pub(super) fn check_health(&mut self) {
+        self.after(CHECK_INTERVAL, Event::CheckHealth);
+        for machine in Vec::from_iter(self.running()) {
+            if self.machines[machine].node.is_some() {
+                self.check_doubt(machine);
+                self.check_service(machine);
+                self.check_recovery(machine);
+            }
+        }
+    }
+
+    /// A node that has a reason for doubt says so in time.
+    fn check_doubt(&mut self, machine: usize) {
+        let (now, is_unmarked) = (self.now, self.machines[machine].answers_unmarked(self.now));
+        let Node { membership, me, observed, .. } =
+            self.machines[machine].node.as_mut().expect("the node runs");
+        let members = membership.shard_members(&me.shard);
+        observed.heard.retain(|member, _| members.contains(member));
+        let mut is_silent =
+            |member| now >= *observed.heard.entry(member).or_insert(now) + NOTICE_TIME;
+        let silent = members.iter().filter(|&&member| is_silent(member)).count();
+        let hangs = observed.persisting_since.is_some_and(|since| now >= since + NOTICE_TIME);
+        if is_unmarked && 2 * silent > members.len() {
+            let detail = format!("n{machine} has not heard {silent} of {} peers", members.len());
+            self.fail("a node that has lost touch is not current", detail);
+        }
+        if hangs && self.machines[machine].passes_probe() {
+            self.fail("a node whose disk hangs is not ready", format!("n{machine}"));
+        }
+    }
+
+    /// A node that has started leaves the load balancer only if it is stalled. Without copies, it also takes writes.
+    fn check_service(&mut self, machine: usize) {
+        let it = &self.machines[machine];
+        let replica = &it.node.as_ref().expect("the node runs").replica;
+        let report = replica.health_report();
+        let is_refusing = !report.health.is_readable()
+            || self.options.copies.is_none() && replica.copy_status().shortage().is_some();
+        if !it.is_joining && report.health.has_caught_up() && !report.is_stalled && is_refusing {
+            self.fail(
+                "a node that is not stalled keeps serving",
+                format!("n{machine}: {report:?}"),
+            );
+        }
+    }
+
+    /// What keeps a node from being ready or current ends when its cause has ended.
+    fn check_recovery(&mut self, machine: usize) {
+        let shard = self.shard_machines(&self.shard_of(machine));
+        let runs = |&it: &usize| self.machines[it].node.is_some() && !self.machines[it].is_paused();
+        let are_linked = shard.iter().all(runs) && !self.network.is_blocked_anywhere();
+        let report =
+            |it: usize| self.machines[it].node.as_ref().map(|node| node.replica.health_report());
+        let is_stalled = |&it: &usize| report(it).is_some_and(|it| it.is_stalled);
+        let has_disk =
+            |&it: &usize| self.machines[it].hangs == 0 && self.machines[it].slow_sync.is_none();
+        let is_fit =
+            |it: &usize| has_disk(it) && report(*it).is_some_and(|it| it.health.is_readable());
+        let are_new = shard.iter().all(|it| self.machines[*it].is_joining && has_disk(it));
+        let health = report(machine).expect("the node runs").health;
+        // A new node that gets its slots by a move also depends on the other shards.
+        let can_join =
+            has_disk(&machine) && (shard.iter().any(is_fit) || are_new) && self.moves.is_none();
+        let checks = [
+            (
+                Condition::AllStalled,
+                shard.iter().all(is_stalled) && self.moves.is_none(),
+                TELLING_TIME,
+            ),
+            (Condition::CanJoin, can_join, RECOVERY_TIME),
+            (Condition::AllWell, shard.iter().all(is_fit), RECOVERY_TIME),
+        ];
+        for (condition, holds, time) in checks {
+            let (is_kept, check) = match condition {
+                Condition::AllStalled => {
+                    (health != Health::Behind, "if all nodes are stalled, none is behind")
+                }
+                Condition::CanJoin => (health.has_caught_up(), "a new node becomes ready"),
+                Condition::AllWell => {
+                    (health == Health::Current, "a linked majority becomes current")
+                }
+            };
+            if self.has_lasted(machine, condition, are_linked && holds) >= time && !is_kept {
+                self.fail(check, format!("n{machine} is {}", health.name()));
+            }
+        }
+    }
+
+    /// Notes whether a condition holds at a machine, and returns for how long it has held.
+    fn has_lasted(&mut self, machine: usize, condition: Condition, holds: bool) -> Duration {
+        let since =
+            &mut self.machines[machine].node.as_mut().expect("the node runs").observed.holds_since;
+        if !holds {
+            since.remove(&condition);
+            return Duration::ZERO;
+        }
+        self.now - *since.entry(condition).or_insert(self.now)
+    }
+
+    /// After all faults, a node is current unless half of the members that it knows in its shard are gone for good.
+    pub(super) fn check_current(&self, machine: usize, node: &Node) -> Result<(), String> {
+        let members = 1 + node.membership.shard_members(&node.me.shard).len();
+        let has_majority = 2 * self.shard_machines(&node.me.shard).len() > members;
+        match node.replica.health() {
+            health if has_majority && health != Health::Current => {
+                Err(format!("n{machine} is {}", health.name()))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// A machine has acknowledged a write to a slot. If it waits for copies and holds the slot, it must have caught up.
+    pub(super) fn check_may_acknowledge(&mut self, machine: usize, slot: usize) {
+        let node = self.machines[machine].node.as_ref().expect("the node has just answered");
+        let is_own = self.moves.is_none() && self.owns(machine, slot);
+        if is_own && node.me.copies.min_copies > 1 && !node.replica.has_caught_up() {
+            self.fail("a starting node with copies acknowledges no write", format!("n{machine}"));
+        }
+    }
+}
