@@ -6,7 +6,7 @@ import { byId, find, h, list, mark, say } from "./dom.js";
 import { feed } from "./feed.js";
 import { age, count, counted, dayAndTime, time } from "./format.js";
 import { history } from "./history.js";
-import { KINDS, lag, nameOf, standing } from "./member.js";
+import { KINDS, isSick, lag, nameOf, standing } from "./member.js";
 import { poll, sparing } from "./poll.js";
 import { draw } from "./ring.js";
 import { open } from "./stream.js";
@@ -38,20 +38,20 @@ const connected = connection({
 
 /* The verdict. */
 
-let shown = { sync: "", at: 0 };
+let shown = { sync: "", kind: "", at: 0 };
 let node = "";
 
 const MARKS = { good: "✓", warn: "≠", bad: "!", "": "…" };
 
-function showVerdict({ node: name, sync, verdict }) {
-  if (sync === shown.sync && Date.now() - shown.at < SENTENCE_INTERVAL) return;
+function showVerdict({ node: name, sync, verdict, members }) {
+  const kind = sync !== "unreachable" && members.some(isSick) ? "warn" : KINDS[sync];
+  if (sync === shown.sync && kind === shown.kind && Date.now() - shown.at < SENTENCE_INTERVAL) return;
   node = name;
-  showSentence(sync, verdict);
+  showSentence(sync, verdict, kind);
 }
 
-function showSentence(sync, sentence) {
-  shown = { sync, at: Date.now() };
-  const kind = KINDS[sync] ?? "";
+function showSentence(sync, sentence, kind = "") {
+  shown = { sync, kind, at: Date.now() };
   const place = find("verdict");
   say(place, sentence);
   mark(place, { "data-sync": sync });

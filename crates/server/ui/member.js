@@ -10,8 +10,15 @@ export const KINDS = { "in-sync": "good", reachable: "good", waiting: "", "catch
 
 const WORDS = { "in-sync": "in sync", reachable: "reachable", waiting: "waiting", "catching-up": "catching up", unreachable: "unreachable" };
 
+/** The look of each health that is a problem. */
+const SICK = { behind: "bad", unsure: "warn" };
+
+/** Whether a member is behind or unsure. Its `sync` may look fine meanwhile. */
+export const isSick = ({ health }) => health in SICK;
+
 /** How a member compares with the node that answers, as `{kind, text}`. */
-export function standing({ self, sync, missing }) {
+export function standing({ self, sync, health, missing }) {
+  if (isSick({ health })) return { kind: SICK[health], text: health };
   if (self && sync === "in-sync") return { kind: "good", text: "this node" };
   if (sync === null) return { kind: "", text: "–" };
   const isBehind = missing && (sync === "catching-up" || sync === "unreachable");
