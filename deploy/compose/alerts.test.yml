@@ -72,7 +72,7 @@ tests:
             exp_annotations:
               summary: "cut:8080 refuses writes for lack of copies; zones that it reaches: 1"
               description: >-
-                Reads go on. `likewise members` shows which nodes of its shard are down, cut off or full. Bring one of
+                Reads go on. `likewise members` shows which nodes of its shard are down, cut off or behind. Bring one of
                 another zone back, and writes resume. See docs/operating/copies.md#when-too-few-zones-are-left
       - eval_time: 15m
         alertname: LikewiseNoSpareZone
@@ -192,19 +192,63 @@ tests:
         exp_samples:
           - {labels: '{instance="a:8080"}', value: 1}
 
-  - name: a hanging disk and a failed one have different alerts
+  - name: a disk that hangs is reported although it makes the node read-only, and a slow one is not
     interval: 15s
     input_series:
       - {series: 'likewise_journal_waiting_seconds{job="likewise", instance="hangs:8080"}', values: "0 0 15+15x20"}
-      - {series: 'likewise_writable{job="likewise", instance="hangs:8080"}', values: "1x22"}
-      - {series: 'likewise_journal_waiting_seconds{job="likewise", instance="failed:8080"}', values: "0 0 15+15x20"}
-      - {series: 'likewise_writable{job="likewise", instance="failed:8080"}', values: "1 1 0x20"}
+      - {series: 'likewise_writable{job="likewise", instance="hangs:8080"}', values: "1 1 0x20"}
+      - {series: 'likewise_journal_waiting_seconds{job="likewise", instance="slow:8080"}', values: "3x22"}
+      - {series: 'likewise_writable{job="likewise", instance="slow:8080"}', values: "1x22"}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 3m
         exp_samples:
           - {labels: '{alertname="LikewiseJournalStalled", instance="hangs:8080"}', value: 1}
-          - {labels: '{alertname="LikewiseNodeReadOnly", instance="failed:8080"}', value: 1}
+          - {labels: '{alertname="LikewiseNodeReadOnly", instance="hangs:8080"}', value: 1}
+
+  - name: a node that stays behind or unsure is named with the cause, and a short doubt is not reported
+    interval: 15s
+    input_series:
+      - {series: 'likewise_behind{job="likewise", instance="hangs:8080"}', values: "0 1x20"}
+      - {series: 'likewise_health{job="likewise", instance="cut:8080", state="unsure"}', values: "0 1x20"}
+      - {series: 'likewise_health{job="likewise", instance="well:8080", state="unsure"}', values: "0x9 1x2 0x8"}
+      - {series: 'likewise_health{job="likewise", instance="well:8080", state="current"}', values: "1x9 0x2 1x8"}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: LikewiseNodeBehind
+        exp_alerts:
+          - exp_labels: {severity: critical, job: likewise, instance: "hangs:8080"}
+            exp_annotations:
+              summary: "hangs:8080 is behind: its disk hangs, has failed or is full, or its memory is full"
+              description: >-
+                New likes have one copy less, and it gets no reads. `GET /readyz` has the cause. Remove that, and the
+                node catches up. See docs/operating/health.md#behind
+      - eval_time: 3m
+        alertname: LikewiseNodeUnsure
+        exp_alerts:
+          - exp_labels: {severity: warning, job: likewise, instance: "cut:8080", state: unsure}
+            exp_annotations:
+              summary: "cut:8080 is unsure: it has lost touch with half or more of its shard, so its answers may be old"
+              description: >-
+                It keeps answering. Start or reconnect the members that `likewise members` shows as unreachable there,
+                or remove those that will not come back with `likewise forget NAME`. See
+                docs/operating/health.md#unsure
+
+  - name: a damaged snapshot is reported from the first scrape on, and for a day
+    interval: 1m
+    input_series:
+      # This process started an hour less than a day before the first scrape.
+      - {series: 'process_start_time_seconds{job="likewise", instance="a:8080"}', values: "-82800x70"}
+      - {series: 'likewise_journal_damaged_snapshots_total{job="likewise", instance="a:8080"}', values: "1x70"}
+      - {series: 'process_start_time_seconds{job="likewise", instance="b:8080"}', values: "0x70"}
+      - {series: 'likewise_journal_damaged_snapshots_total{job="likewise", instance="b:8080"}', values: "0x70"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="LikewiseSnapshotDamaged", instance="a:8080"}', value: 1}
+    alert_rule_test:
+      - {eval_time: 65m, alertname: LikewiseSnapshotDamaged, exp_alerts: []}
 
   - name: the 99th percentile latency is too high
     interval: 15s
@@ -274,8 +318,8 @@ tests:
               summary: stuck has had no restore point for five minutes
               description: &backup-old >-
                 If all nodes are lost now, so are the changes since. The log of `likewise backup --follow` says whether
-                it waits for the nodes, a shard or the target. The alert also fires until the first full backup is
-                complete, and if the clock of the follower is wrong.
+                it waits for the nodes, a shard or the target, or reads from a node whose answers may be old. The alert
+                also fires until the first full backup is complete, and if the clock of the follower is wrong.
           - exp_labels: {severity: critical, target: gone}
             exp_annotations:
               summary: gone has had no restore point for five minutes

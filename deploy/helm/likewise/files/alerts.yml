@@ -25,8 +25,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has not been ready for five minutes"
           description: >-
-            It accepts writes, but it is still syncing with its peers, or it is stopping. `GET /readyz` says what it
-            waits for. If it waits for a link, check the refused links of this node, and the network.
+            It is catching up with its peers, is behind, has a slow disk, or is stopping. `GET /readyz` says which. If
+            it waits for a link, check the refused links of this node, and the network.
 
       - alert: LikewiseNodeReadOnly
         expr: likewise_writable == 0
@@ -35,9 +35,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is read-only"
           description: >-
-            Its disk is full or has failed; `GET /readyz` says which. If it is full, free some space, and the node
-            recovers by itself. If it has failed, replace the disk and start the node with an empty data folder; it
-            copies all data from its peers.
+            Its disk hangs, has failed or is full; `GET /readyz` says which. If it is full, free some space, and the
+            node recovers by itself. If it has failed, replace the disk and start the node with an empty data folder;
+            it copies all data from its peers.
 
       - alert: LikewiseMemoryHigh
         expr: likewise_memory_used_bytes / likewise_memory_capacity_bytes > 0.8
@@ -70,10 +70,22 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has no room for the likes of its peers"
+          summary: "{{ $labels.instance }} is behind: its disk hangs, has failed or is full, or its memory is full"
           description: >-
-            New likes have one copy less, and it gets no reads. `GET /readyz` says whether its memory or its disk is
-            full. Give it as much as its peers have, and it catches up.
+            New likes have one copy less, and it gets no reads. `GET /readyz` has the cause. Remove that, and the node
+            catches up. See docs/operating/health.md#behind
+
+      - alert: LikewiseNodeUnsure
+        expr: likewise_health{state="unsure"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} is unsure: it has lost touch with half or more of its shard, so its answers may be
+            old
+          description: >-
+            It keeps answering. Start or reconnect the members that `likewise members` shows as unreachable there, or
+            remove those that will not come back with `likewise forget NAME`. See docs/operating/health.md#unsure
 
       - alert: LikewiseNodeRestarts
         expr: changes(process_start_time_seconds[15m]) >= 3 and on (job, instance) likewise_ready
@@ -208,7 +220,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses writes for lack of copies; zones that it reaches: {{ $value }}"
           description: >-
-            Reads go on. `likewise members` shows which nodes of its shard are down, cut off or full. Bring one of
+            Reads go on. `likewise members` shows which nodes of its shard are down, cut off or behind. Bring one of
             another zone back, and writes resume. See docs/operating/copies.md#when-too-few-zones-are-left
 
       - alert: LikewiseNoSpareZone
@@ -345,15 +357,28 @@ groups:
   - name: likewise-disk
     rules:
       - alert: LikewiseJournalStalled
-        expr: likewise_journal_waiting_seconds > 10 and on (job, instance) likewise_writable == 1
+        # A disk that hangs makes the node read-only, so the metrics can't tell it from one that is full or has failed.
+        expr: likewise_journal_waiting_seconds > 10
         for: 15s
         labels: {severity: critical}
         annotations:
           summary: "the disk of {{ $labels.instance }} has not finished a sync for {{ $value | humanizeDuration }}"
           description: >-
-            Writes wait, reads still work. The disk hangs: check the system log for errors. Clients can use any other
-            node. If the disk does not recover, kill the node and start it again with its data, or with an empty data
-            folder on another disk.
+            The node refuses writes, and clients can use any other node. `GET /readyz` says whether the disk hangs, has
+            failed or is full. Check the system log for errors. If the disk does not recover, kill the node and start
+            it again with its data, or with an empty data folder on another disk.
+
+      - alert: LikewiseSnapshotDamaged
+        # The counter has its value from the start of the process on, so it never increases. The alert ends after a day.
+        expr: >-
+          likewise_journal_damaged_snapshots_total > 0
+          and on (job, instance) time() - process_start_time_seconds < 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has set a damaged snapshot aside"
+          description: >-
+            It has started from older files with the same likes, so none is lost. Its log names the file. Check its
+            disk. See docs/operating/data.md#if-the-folder-is-damaged
 
       - alert: LikewiseCommitsSlow
         expr: |
@@ -398,8 +423,8 @@ groups:
           summary: "{{ $labels.target }} has had no restore point for five minutes"
           description: >-
             If all nodes are lost now, so are the changes since. The log of `likewise backup --follow` says whether it
-            waits for the nodes, a shard or the target. The alert also fires until the first full backup is complete,
-            and if the clock of the follower is wrong.
+            waits for the nodes, a shard or the target, or reads from a node whose answers may be old. The alert also
+            fires until the first full backup is complete, and if the clock of the follower is wrong.
 
       - alert: LikewiseBackupFails
         # The follower tries to delete old backups every ten minutes. A lack of likes has an alert of its own.
