@@ -21,6 +21,7 @@ from .deadline import Deadline
 from .errors import LikewiseError, Refused, Unavailable
 from .forks import PerProcess
 from .ids import Id, id_text
+from .rotation import Rotation
 
 Token = str | Callable[[], str] | None
 
@@ -32,15 +33,15 @@ BACKOFF_MAX = 2.0
 CONNECTIONS_KEPT = 32
 # A line of a stream or an export has a few KiB at most.
 LINE_BYTES_MAX = 1 << 16
-# The header of a node that can reach no other node of its cluster, and so may lack new likes.
+# The header of a node that is not current, and so may lack new likes.
+STALE = "Likewise-Stale"
+# The same for a page of the change feed. Nodes of earlier releases have only this header.
 ALONE = "Likewise-Alone"
-# Seconds between two searches for a node that is not alone. A search may take the timeouts of dead nodes.
-SEARCH_INTERVAL = 30.0
 
 
 @dataclass(frozen=True)
 class LongPoll:
-    """A request that a node may hold for `wait` seconds. It is not attempted again once `abandoned` is set."""
+    """A read of the change feed that a node may hold for `wait` seconds. No attempt begins once `abandoned` is set."""
 
     wait: float
     abandoned: threading.Event
@@ -59,11 +60,10 @@ class Transport:
             if parts.scheme not in ("http", "https") or not parts.hostname or parts.query or parts.fragment:
                 raise ValueError(f"{url!r} is not the URL of a node; write it like 'http://127.0.0.1:8080'")
         self._urls = [url.rstrip("/") for url in urls]
-        self._current = 0
+        self._rotation = Rotation(len(urls))
         self._token = token
         self._timeout = timeout
         self._retry_for = retry_for
-        self._next_search = time.monotonic()
         self._pool = PerProcess(
             lambda: PoolManager(num_pools=len(urls), maxsize=CONNECTIONS_KEPT, retries=False, ssl_context=tls)
         )
@@ -105,7 +105,12 @@ class Transport:
         def attempt(index: int) -> BaseHTTPResponse:
             if poll and poll.abandoned.is_set():
                 raise Unavailable(f"{method} {target} was abandoned")
-            return self._attempt(method, self._urls[index] + target, data, idle, last_id, held, deadline)
+            response = self._attempt(method, self._urls[index] + target, data, idle, last_id, held, deadline)
+            if STALE in response.headers or ALONE in response.headers:
+                self._rotation.marked(index)
+            elif response.status < 300:
+                self._rotation.succeeded(index)
+            return response
 
         # The time for which a node has held the request must not use up the time for retries.
         retry_until = None if held else time.monotonic() + self._retry_for
@@ -113,20 +118,19 @@ class Transport:
         failure: Exception = TimeoutError("the earlier requests of the call have used up the time")
         while True:
             wait = backoff * random.uniform(0.5, 1)
-            first = self._current
+            first = self._rotation.in_use
             for offset in range(len(self._urls)):
                 index = (first + offset) % len(self._urls)
-                # The move comes before the check, so that the next call avoids a node that has used up the deadline.
-                self._current = index
                 if deadline and not deadline.left():
                     raise Unavailable(f"{method} {target} has missed {deadline}: {failure}") from failure
                 try:
                     response = attempt(index)
                     if response.status < 300:
-                        return self._prefer_linked(response, index, attempt)
+                        return self._prefer_linked(response, index, attempt) if poll else response
                     failure = Refused(response.status, response.data, response.headers.get("Location"))
                 except HTTPError as error:
                     failure = error
+                    self._rotation.failed(index)
                     continue
                 if response.status not in TEMPORARY:
                     raise failure
@@ -135,6 +139,7 @@ class Transport:
                 # Each node has its own limits, so moving on would evade them.
                 if response.status == 429:
                     break
+                self._rotation.failed(index)
             if retry_until is None:
                 retry_until = time.monotonic() + self._retry_for
             if time.monotonic() + wait > retry_until or (deadline and wait >= deadline.left()):
@@ -145,19 +150,24 @@ class Transport:
     def _prefer_linked(
         self, response: BaseHTTPResponse, index: int, attempt: Callable[[int], BaseHTTPResponse]
     ) -> BaseHTTPResponse:
-        """If the node at `index` is alone, moves on to a node that is not, and returns the response of that one."""
-        if ALONE not in response.headers or time.monotonic() < self._next_search:
+        """Follows the search with one read of the change feed, and returns the page of the node where it stops.
+
+        A page of a node that is alone could say that the consumer has caught up, or could begin a replay.
+        """
+        if ALONE not in response.headers:
             return response
-        for offset in range(1, len(self._urls)):
-            other = (index + offset) % len(self._urls)
+        pages = {index: response}
+        while (other := self._rotation.in_use) not in pages:
+            pages[other] = response
             with suppress(HTTPError):
-                better = attempt(other)
-                if better.status < 300 and ALONE not in better.headers:
-                    self._current = other
-                    return better
+                if (page := attempt(other)).status < 300:
+                    if ALONE not in page.headers:
+                        return page
+                    pages[other] = page
+                    continue
+            self._rotation.failed(other)
         # The node may be the last one that runs, and then it has the best answer that there is.
-        self._next_search = time.monotonic() + SEARCH_INTERVAL
-        return response
+        return pages[other]
 
     def _attempt(
         self,

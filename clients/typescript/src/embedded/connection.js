@@ -9,7 +9,7 @@ const RETRY_MS_MAX = 8000;
 /** A request fails at once if the node asks for a longer wait. */
 const RETRY_AFTER_MS_MAX = 30_000;
 const REDIRECTS_MAX = 10;
-/** The time between two searches for a node that is not alone. A search may take the timeouts of dead nodes. */
+/** The time between two searches for a node that is current. A search may take the timeouts of dead nodes. */
 const SEARCH_MS = 30_000;
 /** Some servers have one of these two names. For example, Cloudflare Workers have `origin`. */
 const IS_BROWSER = "origin" in globalThis && "location" in globalThis;
@@ -54,12 +54,59 @@ export class LikewiseError extends Error {
   }
 }
 
-/** The nodes of a cluster. Requests go to one node until it fails, so that a client reads its own writes. */
+/**
+ * Which node gets the next request. Requests go to one node until it fails, or marks an answer as possibly old.
+ * A mark begins a search: each further mark or failure moves on by one node. A search that comes back to its first node
+ * ends there, because that node has answered, and each change of node can make counts step back.
+ * Only the node in use can cause a move, so concurrent requests that learn the same thing move once.
+ */
+class Rotation {
+  inUse = 0;
+  #size;
+  /**
+   * The node at which the open search began.
+   * @type {number | null}
+   */
+  #origin = null;
+  #nextSearch = 0;
+
+  /** @param {number} size */
+  constructor(size) {
+    this.#size = size;
+  }
+
+  /** @param {number} node */
+  failed(node) {
+    if (node === this.inUse) this.#moveOn();
+  }
+
+  /** @param {number} node */
+  marked(node) {
+    if (node !== this.inUse) return;
+    if (this.#origin === null && performance.now() >= this.#nextSearch) this.#origin = node;
+    if (this.#origin !== null) this.#moveOn();
+  }
+
+  /**
+   * Notes a success without a mark. It does not end a search at once, because some routes never have a mark.
+   * @param {number} node
+   */
+  succeeded(node) {
+    if (node === this.inUse && performance.now() >= this.#nextSearch) this.#origin = null;
+  }
+
+  #moveOn() {
+    this.inUse = (this.inUse + 1) % this.#size;
+    if (this.#origin !== null) this.#nextSearch = performance.now() + SEARCH_MS;
+    if (this.#origin === this.inUse) this.#origin = null;
+  }
+}
+
+/** The nodes of a cluster. Requests stay with one node while it is well, so that a client reads its own writes. */
 export class Connection {
   #urls;
   #token;
-  #current = 0;
-  #nextSearch = 0;
+  #rotation;
 
   /**
    * @param {string[]} urls absolute, each with a slash at the end
@@ -68,6 +115,7 @@ export class Connection {
   constructor(urls, { token, timeout = TIMEOUT_MS, attempts = Math.max(ATTEMPTS, urls.length) } = {}) {
     this.#urls = urls;
     this.#token = token;
+    this.#rotation = new Rotation(urls.length);
     this.timeout = timeout;
     this.attempts = attempts;
   }
@@ -104,27 +152,26 @@ export class Connection {
   }
 
   /**
-   * Calls `attempt` for the node in use. A node that can reach no other node of its cluster may lack new likes. In that
-   * case, this moves on to a node that is not alone, and returns the answer of that one.
+   * Follows the search with one read of the change feed, and returns the page of the node where it stops.
+   * A page of a node that is alone could say that the consumer has caught up, or could begin a replay.
    * @template {{ isAlone: boolean }} T
    * @param {(node: number) => Promise<T>} attempt
    * @returns {Promise<T>}
    */
   async preferLinked(attempt) {
-    const first = this.#current;
-    const answer = await attempt(first);
-    if (!answer.isAlone || performance.now() < this.#nextSearch) return answer;
-    for (let offset = 1; offset < this.#urls.length; offset++) {
-      const node = (first + offset) % this.#urls.length;
-      const better = await attempt(node).catch(() => null);
-      if (better && !better.isAlone) {
-        this.#current = node;
-        return better;
-      }
+    let node = this.#rotation.inUse;
+    const first = await attempt(node);
+    if (!first.isAlone) return first;
+    const pages = new Map([[node, first]]);
+    while (!pages.has(this.#rotation.inUse)) {
+      node = this.#rotation.inUse;
+      const page = await attempt(node).catch(() => null);
+      if (!page) this.#rotation.failed(node);
+      else if (!page.isAlone) return page;
+      pages.set(node, page ?? first);
     }
     // The node may be the last one that runs, and then it has the best answer that there is.
-    this.#nextSearch = performance.now() + SEARCH_MS;
-    return answer;
+    return pages.get(this.#rotation.inUse) ?? first;
   }
 
   /**
@@ -171,11 +218,10 @@ export class Connection {
     const token = await resolveToken(this.#token, signal);
     if (token) headers.set("Authorization", `Bearer ${token}`);
     if (body !== undefined) headers.set("Content-Type", "application/json");
-    const node = request.node ?? this.#current;
+    const node = request.node ?? this.#rotation.inUse;
     const url = new URL(path + queryString(query), this.#urls[node]);
-    // Of several requests that fail at one node, each moves on to the same next node.
     const failOver = () => {
-      if (this.#current === node && !request.signal?.aborted) this.#current = (node + 1) % this.#urls.length;
+      if (!request.signal?.aborted) this.#rotation.failed(node);
     };
     const failed = (/** @type {unknown} */ cause) => {
       failOver();
@@ -184,6 +230,9 @@ export class Connection {
     /** @type {RequestInit} */
     const options = { method, headers, body: JSON.stringify(body), keepalive, signal, cache };
     const response = await fetchWithSameMethod(url, path, options).catch((cause) => Promise.reject(failed(cause)));
+    // Nodes of earlier releases have only the second header, and only on pages of the change feed.
+    if (response.headers.has("Likewise-Stale") || response.headers.has("Likewise-Alone")) this.#rotation.marked(node);
+    else if (response.ok) this.#rotation.succeeded(node);
     const isMisled = response.redirected && !(await isIntendedResponse(response, method, url, path));
     if (response.ok && !isMisled) return { response, failed };
     const error = isMisled || isRedirect(response) ? redirectError(response, url) : await errorOf(response);
