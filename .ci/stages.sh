@@ -89,7 +89,7 @@ stage_clients() { use_optimized_binary; .ci/clients; }
 stage_wheels() { use_optimized_binary; .ci/wheels; }
 
 # The tests of clusters that keep nodes under load for a long time, or that fill the memory of nodes.
-long_tests=(histories:: partition:: choices:: memory::)
+long_tests=(gray:: histories:: partition:: choices:: memory::)
 
 stage_clusters() {
     install_for_nodes
@@ -192,6 +192,7 @@ stage_sweep() {
     target/debug/likewise-sim --runs 4000
     target/debug/likewise-sim --runs 1000 --scenario moving
     target/debug/likewise-sim --runs 1000 --scenario copies
+    target/debug/likewise-sim --runs 1000 --scenario health
 }
 
 stage_macos() { .ci/macos; }

@@ -50,7 +50,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
 use likewise_replica::cluster::copies::CopySettings;
-use likewise_replica::cluster::health::Health;
+use likewise_replica::cluster::health::{Health, HealthReport};
 use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::PEERS_MAX;
@@ -183,6 +183,8 @@ pub struct MemberView {
     /// The health of this node. Of another member, this node knows only what the member has said: that it is behind
     /// because it is stalled, or, if it is of another shard, that it is unsure.
     pub health: Option<Health>,
+    /// Whether its memory or its disk takes no changes of other nodes.
+    pub is_stalled: bool,
 }
 
 /// The TCP and UDP sockets of the cluster address.
@@ -340,6 +342,7 @@ impl Cluster {
                 shard: shard.or(member.shard).filter(|_| has_shards).map(String::from),
                 copies: link.as_ref().map(|link| link.peer.copies.clone()).or(copies),
                 sync: sync.filter(|_| are_all_linked || link.is_some()),
+                is_stalled: link.as_ref().is_some_and(|link| link.is_stalled),
                 health: link.as_ref().and_then(verdict::told_health),
                 link,
                 missing: missing.get(&member.identity.node).copied(),
@@ -355,7 +358,7 @@ impl Cluster {
     fn local_member(&self) -> MemberView {
         let shared = &self.0;
         let NodeMetadata { version, uptime, shard, copies } = shared.metadata();
-        let health = shared.node.health();
+        let HealthReport { health, is_stalled, .. } = shared.node.health_report();
         MemberView {
             node: shared.me.node,
             is_self: true,
@@ -373,6 +376,7 @@ impl Cluster {
             sync: Some(SyncState::of_this_node(health)),
             missing: None,
             health: Some(health),
+            is_stalled,
         }
     }
 

@@ -502,4 +502,9 @@ pub const MISTAKES: &[Mistake] = &[
         run: (Health, 1),
         found_by: &["a starting node with copies"],
     },
+    Mistake {
+        name: "a member that is down is not dialled",
+        run: (Health, 1),
+        found_by: &["a linked majority"],
+    },
 ];

@@ -61,9 +61,14 @@ impl Network {
             && !self.blocks_connections(opener, acceptor)
     }
 
-    /// Whether any fault blocks packets or connections.
-    pub(crate) fn is_blocked_anywhere(&self) -> bool {
-        !(self.cuts.is_empty() && self.firewalls.is_empty() && self.datagram_loss.is_empty())
+    /// Whether any fault blocks connections.
+    pub(crate) fn blocks_any_connection(&self) -> bool {
+        !(self.cuts.is_empty() && self.firewalls.is_empty())
+    }
+
+    /// Whether any fault blocks the datagrams of a machine.
+    pub(crate) fn blocks_any_datagram(&self) -> bool {
+        !self.datagram_loss.is_empty()
     }
 
     /// The latency of each copy of a datagram that arrives: none, one or several.

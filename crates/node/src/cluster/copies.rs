@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use likewise_replica::cluster::copies::{CopySettings, CopyStatus, Storage, count_zones};
-use likewise_replica::cluster::health::Health;
 
 use super::shards::ShardView;
 use super::verdict::{SyncState, names};
@@ -73,7 +72,7 @@ fn margin_of_shard(shard: &str, members: &[MemberView]) -> Option<String> {
     let usable = members.iter().filter(|member| {
         member.shard.as_deref() == Some(shard)
             && member.sync == Some(SyncState::Reachable)
-            && member.health != Some(Health::Behind)
+            && !member.is_stalled
     });
     let usable: Vec<&CopySettings> = usable.filter_map(|member| member.copies.as_ref()).collect();
     let wanted = usable.iter().map(|copies| copies.min_copies).max()?;

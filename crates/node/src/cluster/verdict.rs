@@ -196,7 +196,12 @@ fn sick(members: &[&MemberView]) -> Vec<String> {
     let (told, others) = members.split_at(members.len().min(NAMES_MAX));
     let sentence = |member: &&MemberView| {
         let health = member.health?;
-        Some(format!("{} is {}: {}.", name(member), health.name(), health.cause()?))
+        Some(format!(
+            "{} is {}: {}.",
+            name(member),
+            health.name(),
+            health.cause(member.is_stalled)?
+        ))
     };
     let more = (!others.is_empty()).then(|| format!("Also behind or unsure: {}.", names(others)));
     told.iter().filter_map(sentence).chain(more).collect()
@@ -270,6 +275,7 @@ pub(super) mod tests {
             sync,
             missing,
             health: None,
+            is_stalled: false,
         }
     }
 

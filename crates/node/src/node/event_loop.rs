@@ -27,6 +27,7 @@ use likewise_journal::placement::Placement;
 use likewise_journal::writer::{self, Writer};
 use likewise_replica::cluster::member::LinkId;
 use likewise_replica::input::Input;
+use likewise_replica::limits::DISK_HANG_TIME;
 use likewise_replica::output::{BatchId, Output};
 use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::replica::Replica;
@@ -357,7 +358,9 @@ impl EventLoop {
     fn handle_journal_event(&mut self, event: writer::Event) {
         match event {
             writer::Event::Persisted(batch) => {
-                self.node.0.persisting.end(Instant::now());
+                if self.node.0.persisting.end(Instant::now()) >= DISK_HANG_TIME {
+                    tracing::info!("the disk has finished the write that hung: writes resume");
+                }
                 self.persisted(BatchId(batch.0));
             }
             writer::Event::Stalled { error } => {

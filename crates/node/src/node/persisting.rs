@@ -30,11 +30,11 @@ impl Persisting {
         self.0.lock().since = Some(now);
     }
 
-    /// The batch is durable.
-    pub(super) fn end(&self, now: Instant) {
-        let mut times = self.0.lock();
-        let was_slow = times.since.take().is_some_and(|since| now >= since + COPIES_TIMEOUT);
-        times.slow_ended = was_slow.then_some(now);
+    /// The batch is durable. Returns how long it took.
+    pub(super) fn end(&self, now: Instant) -> Duration {
+        let took = self.time(now);
+        *self.0.lock() = Times { since: None, slow_ended: (took >= COPIES_TIMEOUT).then_some(now) };
+        took
     }
 
     /// The batch was written at once, without the journal's thread.

@@ -137,7 +137,7 @@ impl Node {
     pub fn explain(&self, report: HealthReport) -> Option<String> {
         let health = report.health;
         if health.has_caught_up() {
-            return Some(format!("{} is {}: {}", self.name(), health.name(), health.cause()?));
+            return Some(format!("{} is {}: {}", self.name(), health.name(), report.cause()?));
         }
         let mut why = match self.0.cluster.lock().peers.len() {
             0 => "no link to any member yet".to_owned(),
@@ -168,9 +168,15 @@ impl Node {
         if self.is_draining() {
             return;
         }
-        let (name, was, health) = (self.name(), before.report.health, now.report.health);
-        match health.cause() {
-            _ if health == was => {}
+        let (name, was, health) = (self.name(), before.report, now.report.health);
+        // The journal reports all other problems of the disk itself.
+        if let Some(hang) =
+            self.0.persisting.hang().filter(|_| now.report.is_stalled && !was.is_stalled)
+        {
+            tracing::error!("writes are refused, and reads go on: {hang}");
+        }
+        match now.report.cause() {
+            _ if health == was.health => {}
             Some(cause) => tracing::warn!("{name} is {}: {cause}", health.name()),
             None if was.cause().is_some() => tracing::info!("{name} is current again"),
             None => {}

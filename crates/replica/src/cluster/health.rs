@@ -86,15 +86,17 @@ impl Health {
     }
 
     /// Why a running node is in this state, for the sentence "NODE is STATE: CAUSE". Probes, commands, pages and the log
-    /// all use these words.
+    /// all use these words. A node that `is_stalled` loses touch although it hears its peers.
     #[must_use]
-    pub const fn cause(self) -> Option<&'static str> {
-        match self {
-            Self::Behind => Some("its disk hangs, has failed or is full, or its memory is full"),
-            Self::Unsure => {
+    pub const fn cause(self, is_stalled: bool) -> Option<&'static str> {
+        match (self, is_stalled) {
+            (Self::Behind, _) | (Self::Unsure, true) => {
+                Some("its disk hangs, has failed or is full, or its memory is full")
+            }
+            (Self::Unsure, false) => {
                 Some("it has lost touch with half or more of its shard, so its answers may be old")
             }
-            Self::Joining | Self::Starting | Self::Current => None,
+            (Self::Joining | Self::Starting | Self::Current, _) => None,
         }
     }
 }
@@ -114,6 +116,14 @@ pub struct HealthReport {
     pub missing_peers: usize,
     /// Whether a joining node waits for a member of its shard that is down.
     pub awaits_mate: bool,
+}
+
+impl HealthReport {
+    /// See [`Health::cause`].
+    #[must_use]
+    pub const fn cause(&self) -> Option<&'static str> {
+        self.health.cause(self.is_stalled)
+    }
 }
 
 #[cfg(test)]

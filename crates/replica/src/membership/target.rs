@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use likewise_state::mistake;
 use likewise_state::sketch::salted;
 
 use super::{Identity, MemberState, Membership};
@@ -61,6 +62,7 @@ impl Membership {
             let (identity, is_down) = (member.identity, !member.state.is_active());
             let is_replaced =
                 identity.address == mine || is_down && taken.contains(&identity.address);
+            mistake!("a member that is down is not dialled" => let is_replaced = is_replaced || is_down);
             (identity.node, Target { identity, dial: !is_replaced, is_down })
         });
         let mut targets: Targets = targets.collect();

@@ -17,7 +17,7 @@ pub(crate) fn in_zone(zone: &str) -> CopySettings {
 }
 
 /// Linked nodes with these settings. They belong to these shards in turn.
-fn start(settings: &[CopySettings], shards: &[&str], bounds: Bounds) -> Cluster {
+pub(crate) fn start(settings: &[CopySettings], shards: &[&str], bounds: Bounds) -> Cluster {
     let mut cluster = Cluster::with_bounds(settings.len(), bounds);
     // A single name stands for a cluster without shards.
     let list = Shards::new(shards.iter().map(|&name| name.to_owned())).ok();

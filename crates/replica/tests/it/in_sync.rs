@@ -115,10 +115,11 @@ fn changes_are_unshared_again_when_the_peer_that_had_them_is_forgotten() {
 }
 
 #[test]
-fn a_node_without_links_has_unshared_changes_only_if_it_once_had_peers() {
+fn a_node_without_links_has_unshared_changes_only_if_it_knows_of_peers() {
     let mut cluster = Cluster::connected(1);
     (0..3).for_each(|user| cluster.like(0, 1, user));
     cluster.run_for(START_TIME);
-    let replica = &cluster.nodes[0].replica;
-    assert_eq!([false, true].map(|had_peers| replica.unshared_changes(had_peers)), [0, 3]);
+    assert_eq!(unshared(&cluster), 0);
+    cluster.handle(0, Input::ShardMembers([NodeId(1)].into()));
+    assert_eq!(unshared(&cluster), 3);
 }

@@ -7,6 +7,7 @@ mod copies;
 mod deletions;
 mod old_deletions;
 mod durability;
+mod health;
 mod in_sync;
 mod joining;
 mod membership;

@@ -15,6 +15,7 @@ use super::*;
 mod leaving;
 mod link_limit;
 mod mates;
+mod remembered;
 mod renewal;
 
 /// The one-way latency of the network.

@@ -4,6 +4,12 @@
 #![expect(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 
 mod faults;
+#[cfg(target_os = "linux")]
+mod hanging_disk;
+#[cfg(target_os = "linux")]
+mod health;
+#[cfg(target_os = "linux")]
+mod gray;
 mod joining;
 mod leaving;
 #[cfg(target_os = "linux")]

@@ -26,6 +26,15 @@ pub(crate) struct Network {
     pub(crate) namespaces: Vec<String>,
 }
 
+/// The links of a node that a firewall blocks.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Way {
+    /// Those that its peers open.
+    Inbound,
+    /// Those that it opens.
+    Outbound,
+}
+
 /// Checks whether this process can create such a network.
 pub(crate) fn is_possible() -> Result<(), String> {
     let network = NETWORKS.fetch_add(1, Ordering::Relaxed);
@@ -90,6 +99,17 @@ impl Network {
     pub(crate) fn block_udp(&self, number: usize) {
         let namespace = &self.namespaces[number];
         ip(&["-n", namespace, "rule", "add", "pref", "1", "ipproto", "udp", "blackhole"]);
+    }
+
+    /// Blocks some links of a node, or ends that. Gossip and the other links go on.
+    pub(crate) fn set_firewall(&self, number: usize, way: Way, is_blocked: bool) {
+        let port = match way {
+            Way::Inbound => "sport",
+            Way::Outbound => "dport",
+        };
+        let change = if is_blocked { "add" } else { "delete" };
+        let rule = ["pref", "2", "ipproto", "tcp", port, "9293", "blackhole"];
+        ip(&[&["-n", &self.namespaces[number], "rule", change], &rule[..]].concat());
     }
 
     /// Removes every cut.

@@ -22,14 +22,14 @@ use super::tally::Tally;
 
 pub(crate) const FILES: Drill = Drill {
     name: "damaged-files",
-    fault: "after `kill -9`, random bytes flipped or the end truncated in each kind of file (segment, store, incarnation, peers), then a start",
+    fault: "after `kill -9`, random bytes flipped or the end truncated in each kind of file (segment, store, incarnation, peers, members), then a start",
     waits: false,
     run: files,
 };
 
 pub(crate) const SNAPSHOTS: Drill = Drill {
     name: "damaged-snapshots",
-    fault: "random bytes flipped or the end truncated in snapshots and segments, then a start; the suggested remedy applied",
+    fault: "random bytes flipped or the end truncated in snapshots and segments, then a start",
     waits: false,
     run: snapshots,
 };
@@ -103,7 +103,7 @@ fn try_start(node: &mut Node, tally: &mut Tally, record: &Record, damage: &Damag
             "{}: the error has no offset: {log}",
             damage.what
         );
-        let remedies = ["restore", "move this one away", "remove the file", "run the release"];
+        let remedies = ["restore", "remove the file", "run the release"];
         let has_remedy = remedies.iter().any(|remedy| log.contains(remedy));
         assert!(has_remedy, "{}: the error has no remedy: {log}", damage.what);
         tally.count("starts refused with file, offset and remedy", 1);
@@ -166,7 +166,7 @@ fn files(tally: &mut Tally) -> Result<(), String> {
     drop(other);
     node.kill();
     for _ in 0..tally.rounds_wanted {
-        for kind in ["journal-", "journal-", "store", "incarnation", "peers"] {
+        for kind in ["journal-", "journal-", "store", "incarnation", "peers", "members"] {
             let files = files_with_prefix(&node.setup.data, kind);
             let file = files.last().unwrap_or_else(|| panic!("no file {kind}*"));
             let damage = Damage::make(file, &mut tally.random);
@@ -210,16 +210,12 @@ fn snapshots(tally: &mut Tally) -> Result<(), String> {
         let segment = &segments[tally.random.below(segments.len())];
         for file in [newest, older, segment] {
             let damage = Damage::make(file, &mut tally.random);
-            if try_start(&mut node, tally, &record, &damage) {
-                damage.undo();
-                continue;
-            }
+            try_start(&mut node, tally, &record, &damage);
             if file == newest {
-                // The remedy of the error message: the older snapshot and the later segments contain everything.
-                let aside = folder.path().join("aside");
-                fs::rename(newest, &aside).unwrap();
+                // The node has set the file aside, because the older snapshot and the later segments contain everything.
+                fs::remove_file(newest.with_extension("damaged")).unwrap();
+                assert!(node.find_log(|line| line.contains("was set aside")).is_some());
                 node.try_start().unwrap();
-                tally.audit(&node.url, &record, || record.clone());
                 tally.audit_ballast(&node.url, &ballast);
                 node.kill();
                 tally.count("recovered from the previous snapshot", 1);

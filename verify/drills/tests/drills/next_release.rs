@@ -20,7 +20,7 @@ pub(crate) fn serve() -> ExitCode {
     };
     let mut config = Config::load(&args.settings, args.config.as_deref()).unwrap();
     config.cluster.as_mut().unwrap().versions.newest += 1;
-    logging::start(&config);
+    logging::start(&config).unwrap();
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
         let started = Instant::now();

@@ -45,7 +45,18 @@ fn one_after_another(rng: &mut Rng, options: &Options) -> Vec<Planned> {
             4 | 5 => Fault::OneWayLinks { machine, is_inbound: rng.chance(0.5), lasts },
             6 => Fault::Pause { machine, lasts },
             7 => Fault::Partition { side: 1 << machine, one_way: rng.chance(0.3), lasts },
-            8 => Fault::DatagramLoss { machine, lasts },
+            8 => {
+                // The links break once, and gossip can't say that the members are back.
+                let cut =
+                    Fault::Partition { side: 1 << machine, one_way: false, lasts: SECOND * 8 };
+                planned.push(Planned { at, fault: cut });
+                planned.push(Planned {
+                    at,
+                    fault: Fault::DatagramLoss { machine, lasts: lasts + SECOND * 8 },
+                });
+                at += lasts + SECOND * 8;
+                continue;
+            }
             9 => Fault::SlowDisk { machine, sync: rng.duration(SECOND / 10..SECOND), lasts },
             10 => Fault::Kill { machine, down: lasts },
             _ => Fault::PowerLoss { machine, down: lasts },

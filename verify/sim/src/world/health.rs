@@ -127,7 +127,7 @@ impl World {
     fn check_recovery(&mut self, machine: usize) {
         let shard = self.shard_machines(&self.shard_of(machine));
         let runs = |&it: &usize| self.machines[it].node.is_some() && !self.machines[it].is_paused();
-        let are_linked = shard.iter().all(runs) && !self.network.is_blocked_anywhere();
+        let are_linked = shard.iter().all(runs) && !self.network.blocks_any_connection();
         let report =
             |it: usize| self.machines[it].node.as_ref().map(|node| node.replica.health_report());
         let is_stalled = |&it: &usize| report(it).is_some_and(|it| it.is_stalled);
@@ -137,9 +137,9 @@ impl World {
             |it: &usize| has_disk(it) && report(*it).is_some_and(|it| it.health.is_readable());
         let are_new = shard.iter().all(|it| self.machines[*it].is_joining && has_disk(it));
         let health = report(machine).expect("the node runs").health;
-        // A new node that gets its slots by a move also depends on the other shards.
-        let can_join =
-            has_disk(&machine) && (shard.iter().any(is_fit) || are_new) && self.moves.is_none();
+        // A new node finds its peers by gossip. If it gets its slots by a move, it also depends on the other shards.
+        let finds_peers = !self.network.blocks_any_datagram() && self.moves.is_none();
+        let can_join = has_disk(&machine) && (shard.iter().any(is_fit) || are_new) && finds_peers;
         let checks = [
             (
                 Condition::AllStalled,

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use likewise_sim::options::Options;
 use likewise_sim::run::Totals;
-use likewise_sim::scenario::Scenario::{self, Copies, Default, Moving};
+use likewise_sim::scenario::Scenario::{self, Copies, Default, Health, Moving};
 use likewise_sim::schedule::{Fault, Kind, Planned};
 use likewise_sim::world::World;
 
@@ -105,6 +105,15 @@ fn runs_with_zones_pass_and_lose_disks() {
         "{:?}",
         sum.stats
     );
+}
+
+#[test]
+fn runs_with_gray_failures_pass_and_replace_nodes() {
+    let sum = totals_of(Health, 0..RUNS / 4);
+    assert!(sum.stats.replaced > sum.runs, "{} nodes were replaced", sum.stats.replaced);
+    for kind in [Kind::HungDisk, Kind::OneWayLinks, Kind::Pause] {
+        assert!(sum.stats.faults_by_kind[kind as usize] > 0, "no {kind:?}");
+    }
 }
 
 /// Each retransmission waits twice as long as the last one, so packet loss delays streams for seconds after it ends.

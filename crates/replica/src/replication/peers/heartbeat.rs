@@ -114,7 +114,6 @@ impl Peers {
             self.readiness.review_soon();
         }
         if self.readiness.is_stalled() {
-            // This node is missing the changes of the peer, so the contact is not renewed.
             self.note_whether_ahead(link, status);
         } else if is_same_shard {
             self.renew_contact(link, before, status);
@@ -127,7 +126,8 @@ impl Peers {
         }
     }
 
-    /// This node is stalled. Notes whether the peer on a link has gone on, so that clients should read there.
+    /// This node is stalled. Notes whether the peer on a link has gone on, so that clients should read there. The changes of
+    /// the peer have to wait, so only an equal digest keeps this node in touch.
     fn note_whether_ahead(&mut self, link: LinkId, status: Status) {
         let known = &self.links[&link];
         let (node, view) = (known.peer.node, known.view);
@@ -141,7 +141,12 @@ impl Peers {
             // These say nothing about the likes. A peer that catches up after a restart still has those that it had.
             Status::CatchingUp | Status::Unsure | Status::StillSending => return,
         };
-        self.contact(node).ahead = (can_take_over && is_ahead).then_some(view.slots);
+        let now = self.now;
+        let contact = self.contact(node);
+        contact.ahead = (can_take_over && is_ahead).then_some(view.slots);
+        if !is_ahead && status != Status::Stalled && contact.is_in_touch(now) {
+            contact.synced_at = Some(now);
+        }
         self.readiness.review_soon();
     }
 

@@ -1,0 +1,48 @@
+//! Members that are down stay known through a restart, and are still dialled.
+
+use likewise_replica::limits::LOST_AFTER;
+
+use super::*;
+
+/// Node 1 of three has restarted, and knows only what it has saved. Node 3 had died this long before.
+fn after_restart(ago: Duration) -> World {
+    let mut world = World::formed(3);
+    world.introduce(1, 3, "third");
+    world.nodes.remove(&3);
+    world.run_for(ago);
+    let saved = world.nodes[&1].membership.remembered(world.now);
+    world.nodes.clear();
+    world.start(1, 2, address(1));
+    let node = world.nodes.get_mut(&1).unwrap();
+    node.membership = Membership::new(*node.membership.me(), 1, world.now).with_remembered(saved);
+    world
+}
+
+#[test]
+fn a_remembered_member_is_down_until_it_returns() {
+    let mut world = after_restart(Duration::from_secs(20));
+    assert_eq!(world.member(1, 3).unwrap().name.as_deref(), Some("third"));
+    assert_eq!([2, 3].map(|it| world.state(1, it)), [Some(MemberState::Down); 2]);
+    let membership = &world.nodes[&1].membership;
+    assert_eq!(membership.shard_members(&Default::default()).len(), 2);
+    assert!(membership.targets().values().all(|target| target.dial && target.is_down));
+    world.start(3, 2, address(3));
+    world.run_for(Duration::from_secs(10));
+    assert_eq!(world.state(1, 3), Some(MemberState::Alive));
+}
+
+#[test]
+fn a_restart_does_not_prolong_the_time_for_which_a_member_is_remembered() {
+    let mut world = after_restart(Duration::from_secs(120));
+    let later = world.now + LOST_AFTER - Duration::from_secs(60);
+    world.nodes.get_mut(&1).unwrap().membership.tick(later);
+    assert_eq!([2, 3].map(|it| world.state(1, it)), [Some(MemberState::Down), None]);
+}
+
+#[test]
+fn no_node_waits_for_a_member_that_is_only_remembered() {
+    let world = after_restart(Duration::from_secs(20));
+    let teller = &world.nodes[&1].membership;
+    let empty = Peer { started_empty: true, ..Peer::named(NodeId(4), "fourth") };
+    assert_eq!(teller.view_for(&empty, &"other".into()), teller.view());
+}
