@@ -121,8 +121,6 @@ struct Shared {
     waiting_permits: WaitingPermits,
     own_shard: OwnShard,
     directory: Arc<Directory>,
-    /// Whether the replica decides when the node is ready even without a peer, because slots may have moved.
-    must_hear_peers: bool,
     /// Runs long reads for other shards. `None` if the node was started outside of a runtime, and so without links.
     runtime: Option<Handle>,
     cluster: Mutex<ClusterView>,
@@ -190,6 +188,7 @@ enum Event {
     Coordinate { operation: Operation, timeout: Duration, reply: Reply<Agreed> },
     Ask { question: Question, reply: Reply<Lookup> },
     Input(Input),
+    Decide { input: Input, done: std_mpsc::SyncSender<()> },
     Journal(writer::Event),
     LinkOpened { link: LinkId, peer: Peer, direction: Direction, outgoing: mpsc::Sender<Vec<u8>> },
     Received { link: LinkId, message: Vec<u8>, _permit: OwnedSemaphorePermit },
@@ -291,7 +290,6 @@ impl Node {
             long_reads: Lanes::default(),
             waiting_permits: WaitingPermits::default(),
             directory: replica.directory(),
-            must_hear_peers: replica.is_starting(),
             own_shard,
             runtime: Handle::try_current().ok(),
             cluster: Mutex::new(ClusterView {

@@ -316,8 +316,12 @@ pub const FORWARDED_MESSAGE_BYTES: usize = 64 << 10;
 /// would try it again and lose a round trip.
 pub const NOT_READY_TIME: Duration = Duration::from_secs(1);
 
-/// How long a node of this node's zone must have been current before forwarded requests return to it. A count can step back
-/// at each change of the node, so a node that comes and goes must not get them.
+/// How long a node that gets forwarded requests may be in doubt before they go to a current node. Their answers are marked
+/// meanwhile. A count can step back at each change of the node, and the doubt about a new link ends with its first status.
+pub const DOUBT_TIME: Duration = Duration::from_secs(2);
+
+/// How long a node of this node's zone must have been current before forwarded requests return to it. A node that comes
+/// and goes must not get them.
 pub const ZONE_RETURN_TIME: Duration = Duration::from_secs(30);
 
 /// How long to send no writes to a node whose disk is full, has failed or hangs. Reads still go there.

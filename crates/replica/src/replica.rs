@@ -301,7 +301,7 @@ impl Replica {
         if direction == Direction::Outgoing
             && let Some(forwarding) = self.role.forwarding_mut()
         {
-            forwarding.asking.routes.opened(link, &peer);
+            forwarding.asking.routes.opened(link, &peer, self.replication.now());
         }
         // The replication goes before the quorum and moving, because they look the link up there.
         self.replication.peers.opened(link, peer, direction);

@@ -206,7 +206,8 @@ fn print_totals(totals: &Totals) {
     ));
     print(&format!(
         "events: {} outbox overflows, {} link overflows, {} rejected requests, {} merged by clients, {} disk stalls, {} snapshots, \
-         {} repairs, {} transferred slots, {} dropped slots, {} members marked down, {} rejoined, {} comparisons of a consumer",
+         {} repairs, {} transferred slots, {} dropped slots, {} members marked down, {} rejoined, {} replaced by the script, \
+         {} comparisons of a consumer",
         it.overflows,
         it.links_overflowed,
         it.rejected,
@@ -218,6 +219,7 @@ fn print_totals(totals: &Totals) {
         it.dropped_slots,
         it.marked_down,
         it.rejoined,
+        it.replaced,
         it.pages_compared
     ));
     print(&format!(

@@ -20,6 +20,7 @@
 
 use std::collections::HashMap;
 use std::sync::atomic::Ordering;
+use std::sync::mpsc::SyncSender;
 use std::time::{Duration, Instant};
 
 use likewise_journal::error::JournalError;
@@ -95,6 +96,8 @@ pub(super) struct EventLoop {
     standing: Option<VoterStatus>,
     /// The health and the status of copies that were published last.
     decided: Decided,
+    /// The caller who waits for the health that this turn publishes.
+    deciding: Option<SyncSender<()>>,
     /// The numbers of moves and of layouts that were published last.
     moves: u64,
     layouts: u64,
@@ -130,7 +133,8 @@ impl Loop for EventLoop {
 impl EventLoop {
     pub(super) fn new(replica: Replica, node: Node, writer: Option<Writer>) -> Self {
         Self {
-            decided: Decided::by(&replica),
+            decided: Decided::assumed(&replica),
+            deciding: None,
             replica,
             standing: None,
             started: node.0.readiness.started,
@@ -255,6 +259,7 @@ impl EventLoop {
             self.node.publish(&self.decided, &decided);
             self.decided = decided;
         }
+        self.deciding = None;
         if self.layouts != shared.directory.layouts() {
             // Open event streams check for this when they wake up.
             self.layouts = shared.directory.layouts();
@@ -330,6 +335,10 @@ impl EventLoop {
                 self.handle(Input::Ask { request, question });
             }
             Event::Input(input) => self.handle(input),
+            Event::Decide { input, done } => {
+                self.deciding = Some(done);
+                self.handle(input);
+            }
             Event::Journal(event) => self.handle_journal_event(event),
             Event::LinkOpened { link, peer, direction, outgoing } => {
                 self.links.insert(link, outgoing);

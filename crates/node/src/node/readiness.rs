@@ -3,6 +3,7 @@
 //! The replica decides the [`Health`] of the node, and the event loop publishes it here for all threads.
 
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
+use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
 use likewise_replica::cluster::copies::CopyStatus;
@@ -44,6 +45,11 @@ pub(super) struct Decided {
 }
 
 impl Decided {
+    /// What the operator assumes before the first decision, so that a shortage from the start is logged.
+    pub(super) fn assumed(replica: &Replica) -> Self {
+        Self { copies: CopyStatus::default(), ..Self::by(replica) }
+    }
+
     #[inline]
     pub(super) fn by(replica: &Replica) -> Self {
         let next_review = replica.next_review();
@@ -67,15 +73,15 @@ pub(super) struct Readiness {
 impl Readiness {
     pub(super) fn new(decided: Decided) -> Self {
         let (draining, health, unmarked_until) = Default::default();
-        let (decided, started) = (Mutex::new(decided), Instant::now());
-        let readiness = Self { draining, decided, started, health, unmarked_until };
-        readiness.change(|_| {});
+        let started = Instant::now();
+        let readiness =
+            Self { draining, decided: Mutex::new(decided), started, health, unmarked_until };
+        readiness.set(decided);
         readiness
     }
 
-    fn change(&self, change: impl FnOnce(&mut Decided)) {
-        let mut decided = self.decided.lock();
-        change(&mut decided);
+    fn set(&self, decided: Decided) {
+        *self.decided.lock() = decided;
         let until = match decided.next_review {
             _ if decided.report.is_stale => 0,
             Some(review) => (review + REVIEW_LATE_MAX).as_secs() + 1,
@@ -163,7 +169,7 @@ impl Node {
 
     /// Publishes a new decision of the replica, and tells the operator when a problem begins or ends.
     pub(super) fn publish(&self, before: &Decided, now: &Decided) {
-        self.0.readiness.change(|decided| *decided = *now);
+        self.0.readiness.set(*now);
         // A node that stops closes its links itself.
         if self.is_draining() {
             return;
@@ -209,14 +215,7 @@ impl Node {
     /// Keeps the node from serving likes until it has copied from so many peers of its shard. Call it before the first
     /// link opens.
     pub(crate) fn expect_peers(&self, peers: usize) {
-        // Not left to the node thread, because the first request may come sooner.
-        if peers > 0 {
-            self.0.readiness.change(|Decided { report, .. }| {
-                report.health = Health::Joining;
-                (report.expected_peers, report.missing_peers) = (peers, peers);
-            });
-        }
-        self.0.turns.events.send(Event::Input(Input::Joining { peers }));
+        self.decide(Input::Joining { peers });
     }
 
     /// Keeps the node from serving likes until it has caught up, because a member of its shard that is down may have them.
@@ -230,14 +229,17 @@ impl Node {
         self.0.turns.events.send(Event::Input(Input::Alone));
     }
 
-    /// The same for a node that knows of no other node. It is ready at once, and so before its first request.
+    /// The same for a node that knows of no other node. It is ready when this returns, unless slots have moved.
     pub fn start_alone(&self) {
-        if !self.0.must_hear_peers {
-            self.0.readiness.change(|Decided { report, .. }| {
-                (report.health, report.is_stale) = (Health::Current, false);
-            });
-        }
-        self.skip_catch_up();
+        self.decide(Input::Alone);
+    }
+
+    /// Gives the replica an input, and blocks until the health is published that follows from it. Only for the start.
+    fn decide(&self, input: Input) {
+        let (done, published) = mpsc::sync_channel(0);
+        self.0.turns.events.send(Event::Decide { input, done });
+        // The event loop drops the sender.
+        let _ = published.recv();
     }
 
     /// Reports "not ready" from now on, so that load balancers send new requests to other nodes.

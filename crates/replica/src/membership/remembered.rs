@@ -31,6 +31,14 @@ pub struct Remembered {
     pub gone_for: Option<Duration>,
 }
 
+impl Member {
+    /// Whether it is gone, and never had a link with this node. A node that replaces another one hears of its predecessor
+    /// for a few seconds. Each replacement would add such a member, until they are half of the shard.
+    const fn is_hearsay(&self) -> bool {
+        !self.state.is_active() && self.shard.is_none()
+    }
+}
+
 impl Membership {
     /// The members to remember.
     #[must_use]
@@ -43,7 +51,7 @@ impl Membership {
             has_left: member.state == MemberState::Left,
             gone_for: (!member.state.is_active()).then(|| member.time_in_state(now)),
         };
-        self.members().map(remember).collect()
+        self.members().filter(|member| !member.is_hearsay()).map(remember).collect()
     }
 
     /// Adds the members that the node knew before its start. Call it before any input.
@@ -68,10 +76,10 @@ impl Membership {
         self
     }
 
-    /// The other members of this node's shard that have not left. A member that has never told its shard may be among them.
+    /// The other members of this node's shard that have not left. An active member that has not told its shard yet counts too.
     #[must_use]
     pub fn shard_members(&self, own: &Shard) -> BTreeSet<NodeId> {
-        let staying = self.members().filter(|member| member.state != MemberState::Left);
+        let staying = self.members().filter(|it| it.state != MemberState::Left && !it.is_hearsay());
         let of_shard = staying.filter(|member| member.shard.as_ref().is_none_or(|it| it == own));
         of_shard.map(|member| member.identity.node).collect()
     }

@@ -2,7 +2,7 @@
 
 use likewise_replica::cluster::copies::Shortage;
 use likewise_replica::limits::{
-    Bounds, CONTACT_TIMEOUT, NEW_MEMBER_TIME, STATUS_INTERVAL, ZONE_RETURN_TIME,
+    Bounds, CONTACT_TIMEOUT, DOUBT_TIME, NEW_MEMBER_TIME, STATUS_INTERVAL, ZONE_RETURN_TIME,
 };
 use likewise_replica::shards::forwarding::Question;
 use likewise_state::query::posts::ValueOf;
@@ -70,7 +70,7 @@ fn another_shard_leaves_an_unsure_node_and_marks_its_answers_if_no_other_is_left
     let mut cluster = recipe(&["a", "b"]);
     assert_eq!(asked(&mut cluster), 1);
     [3, 5].into_iter().for_each(|other| cluster.disconnect(1, other));
-    cluster.run_for(SILENCE);
+    cluster.run_for(SILENCE + DOUBT_TIME + STATUS_INTERVAL);
     assert_ne!(asked(&mut cluster), 1);
     assert!(!cluster.nodes[0].replica.health_report().is_stale);
     [3, 5].into_iter().for_each(|other| cluster.disconnect(0, other));

@@ -187,8 +187,7 @@ impl World {
         let (node, incarnation, address) = (NodeId(id), found.incarnation, it.address);
         let identity = Identity { node, incarnation, address };
         let remembered = it.remembered.clone();
-        let knows_members = !remembered.is_empty();
-        let is_alone = !has_seeds && it.known_addresses.is_empty() && !knows_members;
+        let is_alone = !has_seeds && it.known_addresses.is_empty() && remembered.is_empty();
         let me = self.peer(machine, node, &found);
         let replica = self.new_replica(machine, node, &found);
         let seed = self.rng.u64();
@@ -228,11 +227,16 @@ impl World {
         };
         self.machines[machine].node = Some(node);
         self.record(machine, "start", id, || format!("node {id:016x} at {address}"));
+        self.look_for_cluster(machine, is_alone);
+    }
+
+    /// The first steps of a process.
+    fn look_for_cluster(&mut self, machine: usize, is_alone: bool) {
         self.expect_nodes(machine);
         if is_alone {
             self.enqueue(machine, Input::Alone);
         }
-        if is_alone || knows_members {
+        if is_alone || !self.machines[machine].remembered.is_empty() {
             self.tell_members(machine);
         }
         self.drive_membership(machine);

@@ -140,7 +140,7 @@ impl Peers {
         self.receivers.get(&node)?.bootstrapped
     }
 
-    /// Advances the [`Delivery`] to a peer. A peer that waits for its end is told at once.
+    /// Advances the [`Delivery`] to a peer. The peer may be waiting for its end, and is told at once.
     #[inline]
     pub(super) fn follow_delivery(&mut self, node: NodeId) {
         let Some(receiver) = self.receivers.get_mut(&node) else { return };
@@ -152,7 +152,7 @@ impl Peers {
             && receiver.outbox.has_delivered(mark)
         {
             receiver.delivery = Delivery::Done;
-            if receiver.is_same_shard && self.may_be_catching_up(node) {
+            if receiver.is_same_shard {
                 self.send_status_to(node);
             }
         }

@@ -20,7 +20,7 @@ use super::Question;
 use crate::cluster::directory::Directory;
 use crate::cluster::member::{LinkId, NodeId, Peer};
 use crate::cluster::shard::{Shard, Shards};
-use crate::limits::{HANDOVER_TIME_MAX, NOT_READY_TIME, ZONE_RETURN_TIME};
+use crate::limits::{DOUBT_TIME, HANDOVER_TIME_MAX, NOT_READY_TIME, ZONE_RETURN_TIME};
 use crate::message::moving::Held;
 use crate::shards::moving::Moving;
 
@@ -51,8 +51,10 @@ pub(super) struct Route {
     pub(super) held: Held,
     /// The slots that the node was chosen for.
     chosen: Slots,
-    /// Since when the node has been current, as far as this node knows. `None` while there is a doubt.
-    current_since: Option<Duration>,
+    /// Whether the node is known to be current.
+    is_current: bool,
+    /// When that has last changed, or when a current node has last refused a request.
+    since: Duration,
     /// When the node last replied that it is not ready.
     pub(super) refused_at: Option<Duration>,
     /// Until when it gets no writes.
@@ -113,6 +115,11 @@ impl Route {
         self.refused_at.filter(|&at| now < at + NOT_READY_TIME)
     }
 
+    /// Whether the node has been in doubt for so long that a current node should get its requests.
+    fn is_given_up(&self, now: Duration) -> bool {
+        !self.is_current && now >= self.since + DOUBT_TIME
+    }
+
     pub(super) fn can_write(&self, now: Duration) -> bool {
         self.not_writable_until <= now
     }
@@ -138,12 +145,13 @@ impl Routes {
 
     /// This node has opened a link. In a cluster with voters, every peer serves all slots. In any other cluster,
     /// [`Self::follow`] replaces that assumption before the next input.
-    pub(crate) fn opened(&mut self, link: LinkId, peer: &Peer) {
+    pub(crate) fn opened(&mut self, link: LinkId, peer: &Peer, now: Duration) {
         let route = Route {
             peer: peer.clone(),
             held: Held::of_ready(Slots::ALL),
             chosen: Slots::NONE,
-            current_since: None,
+            is_current: false,
+            since: now,
             refused_at: None,
             not_writable_until: Duration::ZERO,
             unsent: Vec::new(),
@@ -205,7 +213,9 @@ impl Routes {
     pub(super) fn give_up(&mut self, link: LinkId, now: Duration, note: impl FnOnce(&mut Route)) {
         if let Some(route) = self.links.get_mut(&link) {
             route.chosen = Slots::NONE;
-            route.current_since = route.current_since.map(|_| now);
+            if route.is_current {
+                route.since = now;
+            }
             note(route);
             self.publish(now);
         }
@@ -215,10 +225,12 @@ impl Routes {
     pub(crate) fn review(&mut self, is_current: impl Fn(NodeId) -> bool, now: Duration) {
         let mut has_changed = false;
         for route in self.links.values_mut() {
-            let since = is_current(route.peer.node).then(|| route.current_since.unwrap_or(now));
-            has_changed |= std::mem::replace(&mut route.current_since, since) != since;
+            if route.is_current != is_current(route.peer.node) {
+                (route.is_current, route.since) = (!route.is_current, now);
+                has_changed = true;
+            }
         }
-        let is_second_best = |route: &Route| route.current_since.is_none() || !self.is_near(route);
+        let is_second_best = |route: &Route| !route.is_current || !self.is_near(route);
         let doubted =
             self.links.iter().filter(|(_, it)| !it.chosen.is_empty() && is_second_best(it));
         for link in Vec::from_iter(doubted.map(|(&link, _)| link)) {
@@ -239,10 +251,9 @@ impl Routes {
         let mut found = Slots::NONE;
         for (best, slots) in self.candidates(now) {
             let other = &self.links[&best];
-            let is_better = other.current_since.is_some_and(|since| {
-                let is_steady = now >= since + ZONE_RETURN_TIME;
-                route.current_since.is_none() || is_steady && self.is_near(other)
-            });
+            let is_home = self.is_near(other) && now >= other.since + ZONE_RETURN_TIME;
+            let is_better =
+                other.is_current && (route.is_given_up(now) || is_home && !self.is_near(route));
             if is_better && other.peer.shard == route.peer.shard {
                 found |= left & slots;
             }
@@ -257,9 +268,9 @@ impl Routes {
     }
 
     /// Whether a node may have old likes of some slots, while another node that serves them is current.
-    fn has_current_rival(&self, route: &Route, slots: &Slots) -> bool {
-        let is_rival = |it: &Route| it.current_since.is_some() && it.held.serving.includes(slots);
-        route.current_since.is_none() && !slots.is_empty() && self.links.values().any(is_rival)
+    fn has_current_rival(&self, route: &Route, slots: &Slots, now: Duration) -> bool {
+        let is_rival = |it: &Route| it.is_current && it.held.serving.includes(slots);
+        route.is_given_up(now) && !slots.is_empty() && self.links.values().any(is_rival)
     }
 
     /// Forgets the released slots whose time is over. Returns whether there were any.
@@ -285,7 +296,7 @@ impl Routes {
                 Way::Here => here = slots,
                 Way::Link(link) => {
                     let route = &self.links[&link];
-                    self.asks_doubtful_node |= route.current_since.is_none();
+                    self.asks_doubtful_node |= !route.is_current;
                     parts.push((route.peer.shard.clone(), slots));
                 }
                 // No node answers for these slots at present. Errors and cursors still need the name of a shard, so
@@ -333,7 +344,7 @@ impl Routes {
             let found = links
                 .rfind(|(_, route)| Some(route.peer.node) == question.node && serves_all(route));
             // A consumer of the change feed must not follow a node that gets no likes. It moves on when its patience ends.
-            let found = found.filter(|(_, route)| !self.has_current_rival(route, &all));
+            let found = found.filter(|(_, route)| !self.has_current_rival(route, &all, now));
             return (found.map_or(Way::Nowhere, |(&link, _)| Way::Link(link)), all);
         };
         let mut plan = self.plan(all, now).into_iter();
@@ -363,7 +374,7 @@ impl Routes {
                     refused_at: route.recent_refusal(now),
                     is_not_ready: !held.is_ready,
                     cannot_write: !route.can_write(now),
-                    is_doubtful: route.current_since.is_none(),
+                    is_doubtful: !route.is_current,
                     is_same_shard: peer.shard == self.own,
                     is_not_owner: !is_owner,
                     is_other_zone: !self.is_near(route),

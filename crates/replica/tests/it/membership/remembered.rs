@@ -7,6 +7,7 @@ use super::*;
 /// Node 1 of three has restarted, and knows only what it has saved. Node 3 had died this long before.
 fn after_restart(ago: Duration) -> World {
     let mut world = World::formed(3);
+    world.introduce(1, 2, "second");
     world.introduce(1, 3, "third");
     world.nodes.remove(&3);
     world.run_for(ago);
@@ -37,6 +38,17 @@ fn a_restart_does_not_prolong_the_time_for_which_a_member_is_remembered() {
     let later = world.now + LOST_AFTER - Duration::from_secs(60);
     world.nodes.get_mut(&1).unwrap().membership.tick(later);
     assert_eq!([2, 3].map(|it| world.state(1, it)), [Some(MemberState::Down), None]);
+}
+
+#[test]
+fn a_member_that_died_before_its_first_link_does_not_count() {
+    let mut world = World::formed(2);
+    assert_eq!(world.nodes[&1].membership.shard_members(&Default::default()).len(), 1);
+    world.nodes.remove(&2);
+    world.run_for(Duration::from_secs(20));
+    let membership = &world.nodes[&1].membership;
+    assert!(membership.shard_members(&Default::default()).is_empty());
+    assert_eq!(membership.remembered(world.now), []);
 }
 
 #[test]
