@@ -5,10 +5,10 @@
 # are selected by their target. `cargo test` and `cargo test --workspace` share features: see verify/harness/Cargo.toml.
 
 # In the order in which they run: first those that need the least compiling.
-change=(hooks dependencies lint test build smoke examples clients clusters drills simulator)
+change=(hooks dependencies lint test build examples clients clusters drills simulator)
 # The stages in the first line rarely break. The others need the binary of a release, or check outside tools.
 release=(
-    long-clusters long-drills wheels mirror imports s3 pages verify counts macos searches
+    smoke long-clusters long-drills wheels mirror imports s3 pages verify counts macos searches
     manifests proxies generated-clients redis-clients http2-clients benchmarks update package image kubernetes sweep
 )
 # These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
@@ -17,11 +17,17 @@ computing=(counts simulator macos searches sweep)
 # Compiles for a stage while earlier ones run.
 build_ahead() {
     case $1 in
-        smoke | examples | clients | wheels | *clusters | mirror | imports | *drills | s3) use_optimized_binary ;;
+        smoke | wheels | long-clusters | mirror | imports | long-drills | s3) use_optimized_binary ;;
         pages) use_optimized_binary && .ci/lab ;;
         update) .ci/previous-release && .ci/previous-release 0.2.0 ;;
         kubernetes) .ci/previous-release ;;
     esac
+}
+
+# The binary of the README's test command. An optimized build would take longer than all the stages of `change` that use this one.
+use_unoptimized_binary() {
+    [ -n "${LIKEWISE_BINARY:-}" ] || test_workspace --no-run --test corpus
+    use_binary target/debug/likewise
 }
 
 # The binary of the README's run command.
@@ -82,18 +88,18 @@ stage_build() { test_workspace --no-run --test processes --test drills --test si
 
 stage_smoke() { .ci/smoke; }
 
-stage_examples() { use_optimized_binary; .ci/examples; }
+stage_examples() { use_unoptimized_binary; .ci/examples; }
 
-stage_clients() { use_optimized_binary; .ci/clients; }
+stage_clients() { use_unoptimized_binary; .ci/clients; }
 
 stage_wheels() { use_optimized_binary; .ci/wheels; }
 
-# The tests of clusters that keep nodes under load for a long time, or that fill the memory of nodes.
-long_tests=(gray:: histories:: partition:: choices:: memory::)
+# The tests of clusters that keep nodes under load for a long time, or that have so much data that they need an optimized binary.
+long_tests=(gray:: histories:: partition:: choices:: memory:: large_imports::)
 
 stage_clusters() {
     install_for_nodes
-    use_optimized_binary
+    use_unoptimized_binary
     test_workspace --test processes -- "${long_tests[@]/#/--skip=}"
 }
 
@@ -118,7 +124,7 @@ stage_imports() {
 
 stage_drills() {
     install_for_nodes
-    use_optimized_binary
+    use_unoptimized_binary
     test_workspace --test drills -- --rounds 1 kill- disk closed-shard damage malformed wrong-key
 }
 

@@ -31,8 +31,8 @@ jobs:
         # The stages of a job share most of what they compile.
         include:
           - stages: hooks dependencies lint manifests macos
-          - stages: test build verify simulator searches sweep
-          - stages: smoke examples clients wheels clusters drills counts
+          - stages: test build examples clients clusters drills simulator
+          - stages: smoke wheels verify searches sweep counts
           - stages: long-clusters long-drills mirror imports s3 pages
           - stages: proxies generated-clients redis-clients http2-clients benchmarks package image
           - stages: update

@@ -1,5 +1,5 @@
 //! Tests of clusters of real processes, with faults of nodes and of the network, and tests with so much data that
-//! they need the optimized binary.
+//! they need an optimized binary.
 
 #![expect(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 
