@@ -108,7 +108,9 @@ impl World {
 
     /// Reads a like, or all posts, of another shard through some machine.
     pub(super) fn read_elsewhere(&mut self) {
-        let wait = self.read_rng.jitter(READ_INTERVAL, 0.1);
+        // Runs about health are long, and their changes last for seconds.
+        let interval = READ_INTERVAL * if self.options.health.is_some() { 10 } else { 1 };
+        let wait = self.read_rng.jitter(interval, 0.1);
         if self.is_recovering {
             return;
         }
