@@ -20,7 +20,7 @@
 //! - A node that leaves tells the others, so it is not marked down.
 //! - Links carry whole views of the cluster from time to time, because gossip can miss members forever.
 //! - A node that starts empty is told which members belong to its shard, so that it waits for those that are down.
-//! - A node that restarts still knows the members that are down.
+//! - A node that restarts still knows the members that are down, and a node that starts empty learns them from its peers.
 //!
 //! Drive it like the replica: pass in each event, carry out what [`poll_output`](Membership::poll_output) returns
 //! until it gives `None`, and call [`tick`](Membership::tick) at [`next_deadline`](Membership::next_deadline).
@@ -54,6 +54,7 @@ mod target;
 mod leaving;
 mod mates;
 mod remembered;
+mod heritage;
 
 pub use identity::{GossipError, Identity, SameNode};
 pub use output::{Event, EventKind, ForgetError, Output};
@@ -89,6 +90,8 @@ pub struct Membership {
     renewals: VecDeque<Duration>,
     /// Pairs of members with the same name, and since when both seem to be alive.
     same_names: VecDeque<(Duration, [NodeId; 2])>,
+    /// The name of this node, if a peer has told it with the [`heritage`].
+    own_name: Option<String>,
     leaving: Option<Leaving>,
     voters: Option<Voters>,
 }
@@ -117,6 +120,7 @@ impl Membership {
             next_lost: 0,
             renewals: VecDeque::new(),
             same_names: VecDeque::new(),
+            own_name: None,
             leaving: None,
             voters: None,
         }
@@ -214,6 +218,7 @@ impl Membership {
             self.outputs.push_back(Output::ShareView { notice: self.view() });
         }
         self.check_same_names();
+        self.hide_predecessors();
         for node in self.roster.expired(now) {
             self.hide(node);
             self.drop_member(node);
@@ -309,6 +314,7 @@ impl Membership {
                 let _ = self.foca.apply_many([gone].into_iter(), true, &mut self.runtime);
             }
             Notice::Leaving(_) => {}
+            Notice::Heritage { heir, members } => self.inherit(heir, members),
             Notice::Forget { node, incarnation } => {
                 let known = self.roster.find(node);
                 let is_gone = known.is_some_and(|known| {
@@ -330,15 +336,21 @@ impl Membership {
     pub fn handle_introduction(&mut self, peer: &Peer, now: Duration) {
         self.now = now;
         let known = self.roster.find(peer.node);
-        let is_new = known.is_some_and(|known| known.name.as_ref() != Some(&peer.name));
+        let is_new =
+            known.is_some_and(|it| it.shard.is_none() || it.name.as_ref() != Some(&peer.name));
         let others = self.roster.introduce(peer);
         if let Some(member) = self.roster.find(peer.node).filter(|_| is_new).cloned() {
             self.outputs.push_back(Output::Event(Event { kind: EventKind::Introduced, member }));
         }
+        self.compare_names(peer.node, others);
+    }
+
+    /// A member has the same name as these others. Those of them that are gone have been replaced.
+    fn compare_names(&mut self, node: NodeId, others: Vec<NodeId>) {
         for other in others {
-            let pair = [peer.node, other];
+            let pair = [node, other];
             if self.same_names.len() < LOST_MAX {
-                self.same_names.push_back((now, pair));
+                self.same_names.push_back((self.now, pair));
             }
         }
         self.check_same_names();

@@ -183,8 +183,10 @@ impl Gossip {
             }
             Command::LinkOpened { peer, notices } => {
                 self.membership.handle_introduction(&peer, now);
-                // The queue of a new link is empty, so this can't fail for lack of space.
-                let _ = notices.try_send(self.membership.view_for(&peer, &self.shared.me.shard));
+                for notice in self.membership.first_notices(&peer, &self.shared.me.shard, now) {
+                    // The queue of a new link is empty, so this can't fail for lack of space.
+                    let _ = notices.try_send(notice);
+                }
                 self.notices.retain(|link| !link.is_closed());
                 self.notices.push(notices);
             }

@@ -8,7 +8,6 @@ use super::notice::{Mate, Notice};
 use super::{Event, EventKind, Member, Membership, Output};
 use crate::cluster::member::Peer;
 use crate::cluster::shard::Shard;
-use crate::limits::LOST_MAX;
 
 impl Membership {
     /// The notice that begins a link to a peer. It has the [view](Self::view), and also the mates of the peer if the peer
@@ -46,11 +45,6 @@ impl Membership {
             self.outputs.push_back(Output::Event(Event { kind: EventKind::Down, member }));
         }
         // A node that replaces the mate may have introduced itself already.
-        for other in self.roster.others_named(&name, node) {
-            if self.same_names.len() < LOST_MAX {
-                self.same_names.push_back((self.now, [other, node]));
-            }
-        }
-        self.check_same_names();
+        self.compare_names(node, self.roster.others_named(&name, node));
     }
 }

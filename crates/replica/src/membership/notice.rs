@@ -7,11 +7,16 @@
 //! 2  leaving: the sender is about to leave
 //! 3  forget:  id and incarnation of a member that will not come back
 //! 4  mates:   how many (2 bytes), the id and the name of each, and then the members as in 1
+//! 5  heritage: the name of the receiver, and for each member: as in 1, the seconds for which it has been gone (4 bytes),
+//!             its name and its HTTP address
 //! ```
 
-use bytes::{Buf, BufMut};
-use foca::Member;
+use std::time::Duration;
 
+use bytes::{Buf, BufMut};
+use foca::{Member, State};
+
+use super::Remembered;
 use super::identity::{GossipError, Identity, put_member, read_member};
 use crate::cluster::member::NodeId;
 use crate::limits::MEMBERS_MAX;
@@ -28,6 +33,8 @@ pub(super) enum Notice {
     Leaving(Identity),
     /// An operator has decided that this member will not come back.
     Forget { node: NodeId, incarnation: u64 },
+    /// The members whose names the sender knows, without their shards, for a receiver that has started empty.
+    Heritage { heir: String, members: Vec<Remembered> },
 }
 
 /// A member of the receiver's shard.
@@ -40,19 +47,49 @@ pub(super) struct Mate {
 impl Mate {
     fn put(&self, bytes: &mut Vec<u8>) {
         bytes.put_u64_le(self.node.0);
-        bytes.put_u16_le(self.name.len() as u16);
-        bytes.put_slice(self.name.as_bytes());
+        put_text(bytes, &self.name);
     }
 
     fn read(bytes: &mut &[u8]) -> Result<Self, GossipError> {
-        let node = NodeId(bytes.try_get_u64_le()?);
-        let length = usize::from(bytes.try_get_u16_le()?);
-        let Some((name, rest)) = bytes.split_at_checked(length) else {
-            return Err(bytes::TryGetError { requested: length, available: bytes.len() }.into());
-        };
-        *bytes = rest;
-        Ok(Self { node, name: String::from_utf8_lossy(name).into_owned() })
+        Ok(Self { node: NodeId(bytes.try_get_u64_le()?), name: read_text(bytes)? })
     }
+}
+
+fn put_text(bytes: &mut Vec<u8>, text: &str) {
+    bytes.put_u16_le(text.len() as u16);
+    bytes.put_slice(text.as_bytes());
+}
+
+fn read_text(bytes: &mut &[u8]) -> Result<String, GossipError> {
+    let length = usize::from(bytes.try_get_u16_le()?);
+    let Some((text, rest)) = bytes.split_at_checked(length) else {
+        return Err(bytes::TryGetError { requested: length, available: bytes.len() }.into());
+    };
+    *bytes = rest;
+    Ok(String::from_utf8_lossy(text).into_owned())
+}
+
+fn put_inherited(bytes: &mut Vec<u8>, it: &Remembered) {
+    let state = if it.gone_for.is_some() { State::Down } else { State::Alive };
+    put_member(bytes, &Member::new(it.identity, 0, state));
+    bytes.push(u8::from(it.has_left));
+    bytes.put_u32_le(it.gone_for.unwrap_or_default().as_secs() as u32);
+    put_text(bytes, it.name.as_deref().unwrap_or_default());
+    put_text(bytes, it.http.as_deref().unwrap_or_default());
+}
+
+fn read_inherited(bytes: &mut &[u8]) -> Result<Remembered, GossipError> {
+    let member = read_member(&mut *bytes)?;
+    let has_left = bytes.try_get_u8()? != 0;
+    let gone_for = Duration::from_secs(bytes.try_get_u32_le()?.into());
+    Ok(Remembered {
+        identity: *member.id(),
+        name: Some(read_text(bytes)?),
+        http: Some(read_text(bytes)?),
+        shard: None,
+        has_left,
+        gone_for: (member.state() == State::Down).then_some(gone_for),
+    })
 }
 
 impl Notice {
@@ -82,6 +119,11 @@ impl Notice {
                 bytes.put_u64_le(node.0);
                 bytes.put_u64_le(*incarnation);
             }
+            Self::Heritage { heir, members } => {
+                bytes.push(5);
+                put_text(&mut bytes, heir);
+                members.iter().take(MEMBERS_MAX).for_each(|it| put_inherited(&mut bytes, it));
+            }
         }
         bytes
     }
@@ -107,6 +149,13 @@ impl Notice {
             3 => {
                 let node = NodeId(bytes.try_get_u64_le()?);
                 Self::Forget { node, incarnation: bytes.try_get_u64_le()? }
+            }
+            5 => {
+                let (heir, mut members) = (read_text(&mut bytes)?, Vec::new());
+                while !bytes.is_empty() && members.len() < MEMBERS_MAX {
+                    members.push(read_inherited(&mut bytes)?);
+                }
+                Self::Heritage { heir, members }
             }
             tag => return Err(GossipError::UnknownTag(tag)),
         })

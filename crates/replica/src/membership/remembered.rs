@@ -19,9 +19,9 @@ use crate::limits::{LOST_AFTER, MEMBERS_MAX};
 pub struct Remembered {
     /// Its id, incarnation and address.
     pub identity: Identity,
-    /// Its name, if there has been a link.
+    /// Its name, if it is known.
     pub name: Option<String>,
-    /// The address of its HTTP server, if there has been a link.
+    /// The address of its HTTP server, if it is known.
     pub http: Option<String>,
     /// Its shard, if there has been a link.
     pub shard: Option<Shard>,
@@ -51,29 +51,36 @@ impl Membership {
             has_left: member.state == MemberState::Left,
             gone_for: (!member.state.is_active()).then(|| member.time_in_state(now)),
         };
-        self.members().filter(|member| !member.is_hearsay()).map(remember).collect()
+        self.members().filter(|it| !it.is_hearsay() || it.name.is_some()).map(remember).collect()
     }
 
     /// Adds the members that the node knew before its start. Call it before any input.
     #[must_use]
     pub fn with_remembered(mut self, members: Vec<Remembered>) -> Self {
-        for it in members.into_iter().take(MEMBERS_MAX) {
-            let gone_for = it.gone_for.unwrap_or_default();
-            if it.identity.node == self.me().node || gone_for > LOST_AFTER {
-                continue;
-            }
-            let state = if it.has_left { MemberState::Left } else { MemberState::Down };
-            self.roster.insert(Member {
-                name: it.name,
-                http: it.http,
-                shard: it.shard,
-                leaving: it.has_left.then_some(it.identity.incarnation),
-                was_seen: true,
-                gone_before_start: Some(gone_for),
-                ..Member::new(it.identity, state, self.now)
-            });
+        for member in members.into_iter().take(MEMBERS_MAX) {
+            self.add_gone(member);
         }
         self
+    }
+
+    /// Adds a member that this node has not seen active since its start, unless the member has been gone for too long.
+    pub(super) fn add_gone(&mut self, it: Remembered) -> Option<Member> {
+        let gone_for = it.gone_for.unwrap_or_default();
+        if it.identity.node == self.me().node || gone_for > LOST_AFTER {
+            return None;
+        }
+        let state = if it.has_left { MemberState::Left } else { MemberState::Down };
+        let member = Member {
+            name: it.name,
+            http: it.http,
+            shard: it.shard,
+            leaving: it.has_left.then_some(it.identity.incarnation),
+            was_seen: true,
+            gone_before_start: Some(gone_for),
+            ..Member::new(it.identity, state, self.now)
+        };
+        self.roster.insert(member.clone());
+        Some(member)
     }
 
     /// The other members of this node's shard that have not left. An active member that has not told its shard yet counts too.

@@ -59,9 +59,9 @@ pub struct Member {
     /// How long it had been gone when this node started, if this node only [remembers](super::remembered) it. `None` once it
     /// has been active since then.
     pub gone_before_start: Option<Duration>,
-    /// Its name, once there has been a link.
+    /// Its name, once there has been a link or a peer has [told it](super::heritage).
     pub name: Option<String>,
-    /// The address of its HTTP server, once there has been a link.
+    /// The address of its HTTP server, which comes with its name.
     pub http: Option<String>,
     /// Its shard, once there has been a link.
     pub shard: Option<Shard>,

@@ -201,10 +201,12 @@ impl World {
             dial.stage = Stage::Open { connection: end.connection, since: local };
         }
         node.membership.handle_introduction(&peer, local);
-        let view = node.membership.view_for(&peer, &node.me.shard);
+        let notices = node.membership.first_notices(&peer, &node.me.shard, local);
         let direction = Self::direction(end.side);
         self.enqueue(machine, Input::LinkOpened { link, peer, direction });
-        self.send_frame(end, Frame::Notice(view));
+        for notice in notices {
+            self.send_frame(end, Frame::Notice(notice));
+        }
         self.drive_membership(machine);
     }
 

@@ -58,3 +58,39 @@ fn no_node_waits_for_a_member_that_is_only_remembered() {
     let empty = Peer { started_empty: true, ..Peer::named(NodeId(4), "fourth") };
     assert_eq!(teller.view_for(&empty, &"other".into()), teller.view());
 }
+
+/// Starts the empty node 4, which gets the first notices of a link from node 1.
+fn inherit(world: &mut World, name: &str) {
+    world.start(4, 1, address(4));
+    let (now, peer) = (world.now, Peer { started_empty: true, ..Peer::named(NodeId(4), name) });
+    for notice in world.nodes[&1].membership.first_notices(&peer, &Default::default(), now) {
+        world.nodes.get_mut(&4).unwrap().membership.handle_notice(&notice, now).unwrap();
+    }
+}
+
+#[test]
+fn a_new_node_lists_and_remembers_a_member_that_is_down_but_does_not_count_it() {
+    let mut world = World::formed(3);
+    world.introduce(1, 3, "third");
+    world.nodes.remove(&3);
+    world.run_for(Duration::from_secs(20));
+    inherit(&mut world, "fourth");
+    assert_eq!(world.member(4, 3).unwrap().name.as_deref(), Some("third"));
+    assert_eq!(world.state(4, 3), Some(MemberState::Down));
+    let membership = &world.nodes[&4].membership;
+    assert!(membership.remembered(world.now).iter().any(|it| it.identity.node == NodeId(3)));
+    assert!(!membership.shard_members(&Default::default()).contains(&NodeId(3)));
+}
+
+#[test]
+fn a_new_node_does_not_list_the_member_that_it_replaces() {
+    for ago in [0, 20].map(Duration::from_secs) {
+        let mut world = World::formed(3);
+        world.introduce(1, 3, "third");
+        world.nodes.remove(&3);
+        world.run_for(ago);
+        inherit(&mut world, "third");
+        world.run_for(Duration::from_secs(20));
+        assert_eq!(world.state(4, 3), None);
+    }
+}

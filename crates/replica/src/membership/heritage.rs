@@ -1,0 +1,68 @@
+//! A node that starts empty inherits the names of the members that its peers know.
+//!
+//! Gossip has no names, and tells a new node only about the members that are alive. So once all nodes were replaced, no
+//! node would know of a member that is down and still has the id of an erased user on its disk. And a node that replaces
+//! another one at once would list its own predecessor as a member that is down.
+//!
+//! The shard of a member is not inherited, so the member does not count for the [health](crate::cluster::health) of the new
+//! node. Otherwise nodes with random names would pass on their dead members until these are half of the shard.
+
+use std::time::Duration;
+
+use super::notice::Notice;
+use super::{Event, EventKind, Membership, Output, Remembered};
+use crate::cluster::member::Peer;
+use crate::cluster::shard::Shard;
+
+impl Membership {
+    /// The notices that begin a link to a peer: its [view](Self::view_for), and its heritage if it has started empty.
+    #[must_use]
+    pub fn first_notices(&self, peer: &Peer, own: &Shard, now: Duration) -> Vec<Vec<u8>> {
+        let mut notices = vec![self.view_for(peer, own)];
+        let mut members = self.remembered(now);
+        members.retain(|it| it.name.is_some() && it.identity.node != peer.node);
+        // Release 0.4.0 logs a warning about this notice, so it is sent only if a member is gone or replaced.
+        let matters =
+            |it: &Remembered| it.gone_for.is_some() || it.name.as_ref() == Some(&peer.name);
+        if peer.started_empty && members.iter().any(matters) {
+            notices.push(Notice::Heritage { heir: peer.name.clone(), members }.encode());
+        }
+        notices
+    }
+
+    /// A peer has told the members that it knows, and the name of this node.
+    pub(super) fn inherit(&mut self, own_name: String, members: Vec<Remembered>) {
+        for told in members {
+            let node = told.identity.node;
+            let known = self.roster.find(node);
+            if node == self.me().node
+                || known.is_some_and(|it| it.is_forgotten || it.name.is_some())
+            {
+                continue;
+            }
+            let others = self.roster.others_named(told.name.as_deref().unwrap_or_default(), node);
+            if let Some(known) = self.roster.find_mut(node).filter(|it| it.was_seen) {
+                (known.name, known.http) = (told.name, told.http);
+            } else if told.gone_for.is_some() && told.name.as_ref() != Some(&own_name) {
+                let kind = if told.has_left { EventKind::Left } else { EventKind::Down };
+                if let Some(member) = self.add_gone(told) {
+                    self.outputs.push_back(Output::Event(Event { kind, member }));
+                }
+            }
+            // A node that replaces the member may have introduced itself already.
+            self.compare_names(node, others);
+        }
+        self.own_name = Some(own_name);
+        self.hide_predecessors();
+    }
+
+    /// Forgets the members that had the name of this node, once they are gone.
+    pub(super) fn hide_predecessors(&mut self) {
+        let Some(name) = &self.own_name else { return };
+        for node in self.roster.others_named(name, self.me().node) {
+            if self.roster.find(node).is_some_and(|member| !member.state.is_active()) {
+                self.hide(node);
+            }
+        }
+    }
+}
