@@ -183,6 +183,8 @@ pub struct MemberView {
     /// The health of this node. Of another member, this node knows only what the member has said: that it is behind
     /// because it is stalled, or, if it is of another shard, that it is unsure.
     pub health: Option<Health>,
+    /// What is wrong with it, if that is known.
+    pub cause: Option<&'static str>,
     /// Whether its memory or its disk takes no changes of other nodes.
     pub is_stalled: bool,
 }
@@ -344,6 +346,7 @@ impl Cluster {
                 sync: sync.filter(|_| are_all_linked || link.is_some()),
                 is_stalled: link.as_ref().is_some_and(|link| link.is_stalled),
                 health: link.as_ref().and_then(verdict::told_health),
+                cause: link.as_ref().and_then(|it| verdict::told_health(it)?.cause(it.is_stalled)),
                 link,
                 missing: missing.get(&member.identity.node).copied(),
             }
@@ -358,7 +361,7 @@ impl Cluster {
     fn local_member(&self) -> MemberView {
         let shared = &self.0;
         let NodeMetadata { version, uptime, shard, copies } = shared.metadata();
-        let HealthReport { health, is_stalled, .. } = shared.node.health_report();
+        let report @ HealthReport { health, is_stalled, .. } = shared.node.health_report();
         MemberView {
             node: shared.me.node,
             is_self: true,
@@ -376,6 +379,7 @@ impl Cluster {
             sync: Some(SyncState::of_this_node(health)),
             missing: None,
             health: Some(health),
+            cause: verdict::own_cause(report),
             is_stalled,
         }
     }

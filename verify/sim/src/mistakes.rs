@@ -469,28 +469,18 @@ pub const MISTAKES: &[Mistake] = &[
     // Health.
     Mistake {
         name: "a disk that hangs is not noticed",
-        run: (Health, 1),
+        run: (Health, 14),
         found_by: &["a node whose disk hangs", "a 200 from a ready node"],
     },
     Mistake {
         name: "a new node is ready with the likes of one peer",
-        run: (Health, 1),
+        run: (Health, 7),
         found_by: &[JOINED, "replacing a ready node"],
     },
     Mistake {
         name: "a node that is cut off calls itself current",
-        run: (Health, 1),
+        run: (Health, 31),
         found_by: &["a node that has lost touch"],
-    },
-    Mistake {
-        name: "a new node trusts its own count of entries",
-        run: (Health, 1),
-        found_by: &[JOINED],
-    },
-    Mistake {
-        name: "a new node counts a peer before it has the slots",
-        run: (Health, 1),
-        found_by: &[JOINED],
     },
     Mistake {
         name: "a new node is ready before its copy is on disk",
@@ -499,12 +489,12 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a node that returns takes writes at once",
-        run: (Health, 1),
+        run: (Health, 34),
         found_by: &["a starting node with copies"],
     },
     Mistake {
         name: "a member that is down is not dialled",
-        run: (Health, 1),
+        run: (Health, 28),
         found_by: &["a linked majority"],
     },
 ];

@@ -38,7 +38,7 @@ impl Cluster {
             let now = node.own_changes().await;
             // Clients may still be writing, and their later changes are on their way.
             let unshared = now.unshared.saturating_sub(now.made.saturating_sub(made));
-            if !now.has_peers || unshared == 0 && now.has_reached_peer {
+            if !now.has_peers || unshared == 0 && now.has_shared_older {
                 return Ok(());
             }
             if Instant::now() >= end {
@@ -67,9 +67,7 @@ impl Cluster {
 
 fn only_copy(name: &str, changes: u64, has_folder: bool) -> String {
     let what = match changes {
-        0 => {
-            "has reached no peer since its start, so it may have likes that no peer has".to_owned()
-        }
+        0 => "no peer has confirmed the likes that it had at its start".to_owned(),
         _ => format!("has {} that no peer has confirmed", counted(changes, "change")),
     };
     let remedy = match has_folder {

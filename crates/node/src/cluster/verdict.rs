@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use likewise_replica::cluster::health::Health;
+use likewise_replica::cluster::health::{Health, HealthReport, STALLED};
 use likewise_replica::cluster::shard::Shard;
 use likewise_replica::membership::MemberState;
 use likewise_replica::replication::peers::PeerStatus;
@@ -91,6 +91,12 @@ pub(super) const fn told_health(link: &PeerStatus) -> Option<Health> {
     }
 }
 
+/// What is wrong with this node. A stalled node stays current until it lacks a like, but its operator must hear of it.
+pub(super) fn own_cause(report: HealthReport) -> Option<&'static str> {
+    let is_stalled = report.is_stalled && report.health == Health::Current;
+    report.cause().or_else(|| is_stalled.then_some(STALLED))
+}
+
 /// The state of the whole cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
@@ -110,7 +116,7 @@ impl Verdict {
             sharded::verdict(members, shards)
         };
         // The problem of this node comes first, because it limits what the node knows about the others.
-        if members[0].health == Some(Health::Unsure) {
+        if members[0].health != Some(Health::Behind) && members[0].cause.is_some() {
             verdict.sentence = format!("{} {}", sick(&[&members[0]]).join(" "), verdict.sentence);
         }
         verdict.sentence.truncate(verdict.sentence.trim_end().len());
@@ -195,13 +201,11 @@ impl<'a> Groups<'a> {
 fn sick(members: &[&MemberView]) -> Vec<String> {
     let (told, others) = members.split_at(members.len().min(NAMES_MAX));
     let sentence = |member: &&MemberView| {
-        let health = member.health?;
-        Some(format!(
-            "{} is {}: {}.",
-            name(member),
-            health.name(),
-            health.cause(member.is_stalled)?
-        ))
+        let (name, cause) = (name(member), member.cause?);
+        Some(match member.health? {
+            Health::Current => format!("{name} stores no likes: {cause}."),
+            health => format!("{name} is {}: {cause}.", health.name()),
+        })
     };
     let more = (!others.is_empty()).then(|| format!("Also behind or unsure: {}.", names(others)));
     told.iter().filter_map(sentence).chain(more).collect()
@@ -275,6 +279,7 @@ pub(super) mod tests {
             sync,
             missing,
             health: None,
+            cause: None,
             is_stalled: false,
         }
     }
@@ -324,8 +329,9 @@ pub(super) mod tests {
     #[test]
     fn a_sick_node_is_named_with_its_cause() {
         use SyncState::{CatchingUp, InSync, Unreachable, Waiting};
-        let with = |number, sync, health| MemberView {
+        let with = |number, sync, health: Health| MemberView {
             health: Some(health),
+            cause: health.cause(false),
             ..member(number, Some(sync), None)
         };
         let sentence = |members: &[MemberView]| Verdict::of(members, &[]).sentence;
@@ -333,6 +339,9 @@ pub(super) mod tests {
         let sick = with(1, CatchingUp, Health::Behind);
         assert_eq!(sentence(&[with(0, InSync, Health::Current), sick.clone()]), behind);
         assert_eq!(sentence(&[sick, member(0, Some(InSync), None)]), behind);
+        let hung = MemberView { cause: Some(STALLED), ..with(0, InSync, Health::Current) };
+        let said = sentence(&[hung, member(1, Some(InSync), None)]);
+        assert!(said.starts_with("n0 stores no likes: its disk hangs"), "{said}");
         assert_eq!(
             sentence(&[with(0, Waiting, Health::Unsure), member(1, Some(Unreachable), None)]),
             "n0 is unsure: it has lost touch with half or more of its shard, so its answers may be old. Can't reach n1."

@@ -180,12 +180,12 @@ impl EventLoop {
 
     /// An operator who has stopped a node cleanly expects that its disk is no longer needed.
     fn warn_of_unshared_changes(&self) {
-        let OwnChanges { unshared: changes, has_peers, has_reached_peer, .. } =
+        let OwnChanges { unshared: changes, has_peers, has_shared_older, .. } =
             self.replica.own_changes();
         if changes == 0 {
-            if has_peers && !has_reached_peer {
+            if has_peers && !has_shared_older {
                 tracing::warn!(
-                    "this node has reached no peer since its start, so it may have likes that no peer has: keep its data folder"
+                    "no peer has confirmed the likes that this node had at its start, so it may have the only copy of some: keep its data folder"
                 );
             }
             return;

@@ -11,6 +11,9 @@ use likewise_state::mistake;
 
 use crate::limits::PEERS_MAX;
 
+/// Why a node stores no likes of its peers.
+pub const STALLED: &str = "its disk hangs, has failed or is full, or its memory is full";
+
 /// The state of a node's likes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Health {
@@ -37,7 +40,8 @@ pub(crate) struct Facts {
     pub(crate) has_peer_ahead: bool,
     /// The other members of the shard that may have likes of their own.
     pub(crate) peers: usize,
-    /// Those of them that the node has caught up with, and has heard from ever since.
+    /// Those of them that the node has caught up with, and has heard from ever since. A peer does not count if it has handed
+    /// over slots in a move that the node has missed.
     pub(crate) peers_in_touch: usize,
 }
 
@@ -90,9 +94,7 @@ impl Health {
     #[must_use]
     pub const fn cause(self, is_stalled: bool) -> Option<&'static str> {
         match (self, is_stalled) {
-            (Self::Behind, _) | (Self::Unsure, true) => {
-                Some("its disk hangs, has failed or is full, or its memory is full")
-            }
+            (Self::Behind, _) | (Self::Unsure, true) => Some(STALLED),
             (Self::Unsure, false) => {
                 Some("it has lost touch with half or more of its shard, so its answers may be old")
             }
@@ -110,6 +112,8 @@ pub struct HealthReport {
     pub is_stale: bool,
     /// Whether the disk or the memory of the node takes no changes of peers.
     pub is_stalled: bool,
+    /// Whether the node serves slots that a peer has handed over, and may lack the likes that their new owner has taken.
+    pub has_missed_move: bool,
     /// How many peers a joining node must copy from.
     pub expected_peers: usize,
     /// How many of those it still waits for.
@@ -122,7 +126,12 @@ impl HealthReport {
     /// See [`Health::cause`].
     #[must_use]
     pub const fn cause(&self) -> Option<&'static str> {
-        self.health.cause(self.is_stalled)
+        match self.health {
+            Health::Unsure if self.has_missed_move && !self.is_stalled => Some(
+                "it has missed a move of posts to another shard, so its answers may be old until it reaches that shard",
+            ),
+            health => health.cause(self.is_stalled),
+        }
     }
 }
 

@@ -352,7 +352,7 @@ impl Moving {
     /// Makes links compare what both sides serve, and sends changes to the peers that own or serve their slots.
     fn adapt_replication(&self, peers: &mut Peers) {
         let placement = &self.placement;
-        peers.set_serving(placement.serving, self.has_started());
+        peers.set_serving(placement.serving, placement.owned(), self.has_started());
         for (&link, heard) in &self.heard {
             peers.set_slots(link, placement.serving, heard.held.serving, placement.owned());
             if peers.is_sending_on(link) {

@@ -73,6 +73,20 @@ fn changes_are_counted_for_a_peer_without_a_link() {
     assert_eq!((in_sync(&cluster), missing(&cluster, 1)), (vec![Some(true); 2], Some(0)));
 }
 
+#[test]
+fn a_link_alone_does_not_share_the_likes_from_before_the_start() {
+    let mut cluster = Cluster::new(2);
+    cluster.like(0, 1, 1);
+    cluster.run_for(START_TIME);
+    cluster.nodes[1].disk_is_paused = true;
+    cluster.connect(0, 1);
+    cluster.run_for(START_TIME);
+    assert!(!cluster.nodes[0].replica.own_changes().has_shared_older);
+    cluster.nodes[1].disk_is_paused = false;
+    cluster.persist(1);
+    cluster.run_until("shared", |it| it.nodes[0].replica.own_changes().has_shared_older);
+}
+
 fn unshared(cluster: &Cluster) -> u64 {
     cluster.nodes[0].replica.own_changes().unshared
 }

@@ -1,4 +1,7 @@
-//! A new node that expects peers has caught up only after it has met them.
+//! A new node that expects peers has caught up only after it has copied from them.
+
+use likewise_replica::limits::Bounds;
+use likewise_state::id::{Kind, PostId};
 
 use super::cluster::Cluster;
 use super::*;
@@ -28,4 +31,26 @@ fn a_peer_that_has_not_caught_up_is_not_in_sync() {
     cluster.connect(0, 1);
     cluster.run_for(Duration::from_secs(2));
     assert_eq!(cluster.nodes[0].replica.peers()[0].in_sync, Some(false));
+}
+
+#[test]
+fn new_changes_do_not_count_in_place_of_the_likes_that_a_new_node_lacks() {
+    // Each round of repair brings only an outbox of likes, and more new changes than that arrive until the next round.
+    let mut cluster = Cluster::with_bounds(2, Bounds { outbox_entries: 16, ..Bounds::default() });
+    for user in 0..1_140 {
+        cluster.recover(0, 0, user);
+    }
+    // The node was restarted in the middle of its first copy.
+    (0..1_000).for_each(|user| cluster.recover(1, 0, user));
+    cluster.connect(0, 1);
+    cluster.handle(0, Input::Alone);
+    cluster.handle(1, Input::Joining { peers: 1 });
+    let is_ready = (0..20_000).any(|user| {
+        cluster.like(0, 1, user);
+        cluster.run_for(Duration::from_millis(2));
+        cluster.nodes[1].replica.has_caught_up()
+    });
+    assert!(is_ready, "the node is not ready under load");
+    let likes = cluster.nodes[1].state.post(PostId::new("post-0").unwrap(), Kind::LIKE).likes;
+    assert_eq!(likes, 1_140);
 }

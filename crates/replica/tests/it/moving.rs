@@ -251,6 +251,64 @@ fn a_node_that_was_away_hands_over_what_only_it_has_and_serves_no_old_counts() {
     assert_eq!(likes(&cluster)[2..], [moved + 2; 2]);
 }
 
+#[test]
+fn a_node_that_has_missed_a_move_is_unsure_until_it_reaches_the_new_shard() {
+    for restarts in [false, true] {
+        let mut cluster = cluster(Bounds::default());
+        let members = || Input::ShardMembers([NodeId(0)].into());
+        cluster.handle(1, members());
+        [0, 2, 3].into_iter().for_each(|other| cluster.disconnect(1, other));
+        cluster.handle(0, Input::Map(grown()));
+        cluster.run_for(Duration::from_secs(15));
+        assert_eq!(status(&cluster, 0).outgoing, Slots::NONE);
+        if restarts {
+            start(&mut cluster, 1, Bounds::default());
+            cluster.handle(1, members());
+        }
+        cluster.connect(1, 0);
+        cluster.run_for(Duration::from_secs(30));
+        let report = cluster.nodes[1].replica.health_report();
+        assert_eq!(report.health, Health::Unsure);
+        assert!(report.cause().unwrap().contains("has missed a move"));
+
+        [2, 3].into_iter().for_each(|other| cluster.connect(1, other));
+        cluster.run_until("current", |it| it.nodes[1].replica.health() == Health::Current);
+        assert_eq!(status(&cluster, 1).outgoing, Slots::NONE);
+    }
+}
+
+#[test]
+fn after_a_move_a_new_node_is_ready_only_with_the_likes_of_each_peer() {
+    let mut cluster = Cluster::new(4);
+    cluster.nodes[3].shard = b();
+    (0..4).for_each(|node| start(&mut cluster, node, Bounds::default()));
+    (0..3).for_each(|node| cluster.handle(node, Input::Alone));
+    (0..4).for_each(|one| (0..one).for_each(|other| cluster.connect(one, other)));
+    let map = ShardMap::default().completed(|_| 2).opened(&b(), 1);
+    cluster.handle(0, Input::Map(map.clone()));
+    settle(&mut cluster, &map);
+
+    // Only node 0 gets a like, and node 2 is replaced.
+    [(0, 1), (2, 0), (2, 1), (2, 3)]
+        .into_iter()
+        .for_each(|(one, other)| cluster.disconnect(one, other));
+    let post = (0..).find(|post| !posts_of_b(&cluster).contains(post)).unwrap();
+    cluster.like(0, post, 0);
+    cluster.nodes[2].placement = None;
+    start(&mut cluster, 2, Bounds::default());
+    cluster.handle(2, Input::Joining { peers: 2 });
+
+    // The new node serves no slot yet, so it is equal to node 0 in all that both serve. Then node 1 gives it the slots.
+    cluster.open(2, 0);
+    cluster.run_for(Duration::from_secs(2));
+    [1, 3].into_iter().for_each(|other| cluster.connect(2, other));
+    cluster.run_for(Duration::from_secs(30));
+    assert_eq!(cluster.nodes[2].replica.health(), Health::Joining);
+    cluster.open(0, 2);
+    cluster.run_until("ready", |cluster| cluster.nodes[2].replica.has_caught_up());
+    assert_eq!(likes(&cluster)[2], 1);
+}
+
 /// The slots that node 0 gets an answer about.
 fn answered(cluster: &mut Cluster, question: Question) -> Slots {
     let request = cluster.request(0, |request| Input::Ask { request, question });

@@ -188,6 +188,7 @@ mod tests {
         let link = PeerStatus { outgoing: true, incoming: true, ..PeerStatus::new(peer) };
         MemberView {
             health: None,
+            cause: None,
             is_stalled: false,
             node,
             is_self: false,

@@ -120,7 +120,8 @@ impl Drill {
         let (mut nodes, mut disks) = (Vec::new(), Vec::new());
         for (number, namespace) in network.namespaces.iter().enumerate() {
             let (shard, zone) = (shards[number / ZONES], format!("zone-{}", number % ZONES));
-            let recipe = ["--min-copies", "2", "--expect-nodes", "3", "--zone", &zone, "--insecure"];
+            let recipe =
+                ["--min-copies", "2", "--expect-nodes", "3", "--zone", &zone, "--insecure"];
             let mut setup = Setup::new(&format!("{shard}-{zone}"), folder).with(&recipe);
             if shards.len() > 1 {
                 setup = setup.with(&["--shards", &shards.join(","), "--shard", shard]);

@@ -102,7 +102,7 @@ fn a_node_that_stops_with_likes_that_no_peer_has_says_how_many() {
     assert!(warning.contains("WARN") && warning.contains("changes=100"), "{warning}");
     node.restart();
     assert!(node.stop().success());
-    node.wait_for_log("has reached no peer since its start");
+    node.wait_for_log("no peer has confirmed the likes that this node had at its start");
 }
 
 #[test]

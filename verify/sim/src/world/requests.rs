@@ -256,7 +256,8 @@ impl World {
     fn pause_client(&mut self, client: usize) {
         let wait = self.clients[client].rest(self.options.rest);
         // In runs with moves, zones or gray failures, clients rest longer, and some rests are a hundred times the usual one.
-        let rests_long = self.moves.is_some() || self.clicks.is_some() || self.options.health.is_some();
+        let rests_long =
+            self.moves.is_some() || self.clicks.is_some() || self.options.health.is_some();
         let wait = if rests_long { wait.min(self.options.fault_phase / 2) } else { wait };
         self.after(wait, Event::NextRequest { client });
     }

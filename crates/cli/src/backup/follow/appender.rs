@@ -187,7 +187,7 @@ impl Appender {
             log(draft
                 .stale_at
                 .as_deref()
-                .map_or("the node is current again".to_owned(), stale_warning));
+                .map_or_else(|| "the node is current again".to_owned(), stale_warning));
             // The next piece is written even without changes, so that the metric of success follows at once.
             self.written = None;
         }

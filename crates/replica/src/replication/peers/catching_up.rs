@@ -71,7 +71,6 @@ impl Peers {
 
     /// Whether this node serves all slots that it must get from the peer on a link. After a move, a new node begins with none.
     pub(crate) fn serves_all_to_copy(&self, link: LinkId) -> bool {
-        mistake!("a new node counts a peer before it has the slots" => return self.is_same_shard(link));
         self.links.get(&link).is_some_and(|it| it.is_same_shard && it.has_all_of_theirs)
     }
 
@@ -97,7 +96,7 @@ impl Peers {
             Some(Status::Fit(_)) => true,
             // Another new node never gives its word. Two of them must not wait for each other.
             Some(Status::CatchingUp) => !round.is_bootstrapped,
-            _ => mistake!("a new node trusts its own count of entries"),
+            _ => false,
         };
         let needs_word = !self.readiness.is_bootstrapped();
         if contact.rounds.completed >= ROUNDS_TO_CATCH_UP && (has_sent_all || !needs_word) {
@@ -153,6 +152,9 @@ impl Peers {
         {
             receiver.delivery = Delivery::Done;
             if receiver.is_same_shard {
+                if receiver.keeps_entries {
+                    self.progress.delivered_to(node);
+                }
                 self.send_status_to(node);
             }
         }

@@ -28,6 +28,8 @@ pub(super) struct Contact {
     /// The last moment at which this node had caught up with the peer, and had heard from it ever since. From then on the
     /// peer sends each of its changes, so each further status moves this time forward.
     pub(super) synced_at: Option<Duration>,
+    /// The slots that both nodes serve.
+    pub(super) common: Slots,
     /// How far this node has come in catching up with the peer.
     pub(super) rounds: Rounds,
     /// Whether this node has ever had all that the peer had. A new node needs that of several peers, even of empty ones.
@@ -56,6 +58,11 @@ impl Contact {
     /// Whether this node has caught up with the peer, and has heard from it ever since.
     pub(super) fn is_in_touch(&self, now: Duration) -> bool {
         self.synced_at.is_some_and(|at| now < at + CONTACT_TIMEOUT)
+    }
+
+    /// Whether this node is in touch with the peer, and the peer still serves these slots.
+    pub(super) fn is_source_of(&self, slots: &Slots, now: Duration) -> bool {
+        self.is_in_touch(now) && self.common.includes(slots)
     }
 
     /// Whether the peer counts when this node asks if it is in the larger half of its shard.

@@ -67,8 +67,9 @@ impl Peers {
         let wanted_by_peers = self.links.values().map(|link| link.peer.copies.min_copies);
         // A write that changes nothing has no proof. If this node has missed a like, it would acknowledge the unlike of that
         // like, and the like would come back. So a node that starts or returns first catches up with a peer.
+        let unrelayed = self.unrelayed_slots();
         let has_caught_up = self.readiness.health().has_caught_up()
-            && self.contacts.values().any(|contact| contact.is_in_touch(now));
+            && self.contacts.values().any(|contact| contact.is_source_of(&unrelayed, now));
         mistake!("a node that returns takes writes at once" => let has_caught_up = true);
         let has_stalled_peer =
             self.of_this_shard().any(|it| self.status_of(it) == Some(Status::Stalled));

@@ -21,6 +21,8 @@ pub(crate) struct Progress {
     of_peers: u64,
     /// How many of the others, which clients have made, each member of this shard is known to have.
     shared: BTreeMap<NodeId, u64>,
+    /// The members of this shard that have acknowledged all that this node had at its start.
+    delivered: BTreeSet<NodeId>,
     has_had_peer: bool,
 }
 
@@ -48,6 +50,17 @@ impl Progress {
     /// What a node that is no longer a member has confirmed is lost with it.
     pub(crate) fn set_members(&mut self, members: &BTreeSet<NodeId>) {
         self.shared.retain(|node, _| members.contains(node));
+        self.delivered.retain(|node| members.contains(node));
+    }
+
+    /// A peer of this shard has acknowledged all that this node had when their link opened.
+    pub(crate) fn delivered_to(&mut self, node: NodeId) {
+        self.delivered.insert(node);
+    }
+
+    /// Whether a member has all that this node had at its start.
+    pub(crate) fn has_delivered(&self) -> bool {
+        !self.delivered.is_empty()
     }
 
     /// Whether the progress of a peer of this shard has ever been noted.

@@ -31,6 +31,10 @@ pub(crate) struct Readiness {
     awaits_mate: bool,
     /// Whether this node knows which slots it serves. After a move it has to ask its peers.
     knows_slots: bool,
+    /// The slots that this node still serves, although the map gives them to another shard.
+    outgoing: Slots,
+    /// Whether a peer in touch has handed over slots that this node serves without hearing their new owner.
+    has_missed_move: bool,
     /// Whether the journal takes writes.
     writable: bool,
     memory: Memory,
@@ -65,6 +69,8 @@ impl Readiness {
             join: Join::Done,
             awaits_mate: false,
             knows_slots: true,
+            outgoing: Slots::NONE,
+            has_missed_move: false,
             writable: true,
             memory: Memory::Available,
             health: Health::Starting,
@@ -85,6 +91,7 @@ impl Readiness {
             health: self.health,
             is_stale: self.health != Health::Current || asks_doubtful_node,
             is_stalled: self.is_stalled(),
+            has_missed_move: self.has_missed_move,
             expected_peers: self.expected_peers,
             missing_peers: if let Join::Copying(missing) = self.join { missing } else { 0 },
             awaits_mate: self.awaits_mate,
@@ -176,8 +183,10 @@ impl Peers {
         self.backlogs.end_restart();
     }
 
-    /// This node serves these slots now. `is_final` is false while it has yet to hear whether they have moved.
-    pub(crate) fn set_serving(&mut self, serving: Slots, is_final: bool) {
+    /// This node serves these slots now, and its shard owns those. `is_final` is false while the node has yet to hear whether
+    /// its slots have moved.
+    pub(crate) fn set_serving(&mut self, serving: Slots, owned: Slots, is_final: bool) {
+        self.readiness.outgoing = serving - owned;
         self.readiness.knows_slots = is_final;
         for contact in self.contacts.values_mut() {
             // This node is not behind with slots that it has handed over.
@@ -223,19 +232,38 @@ impl Peers {
             linked.contains(node) || contact.matters_without_link(now)
         });
         self.review_join();
+        let unrelayed = self.unrelayed_slots();
         let counted = self.contacts.values().filter(|contact| contact.is_counted(now));
+        let in_touch = counted.clone().filter(|contact| contact.is_in_touch(now));
+        let sources = in_touch.clone().filter(|it| it.is_source_of(&unrelayed, now)).count();
+        self.readiness.has_missed_move = sources < in_touch.count();
         let readiness = &self.readiness;
         self.readiness.health = Health::of(Facts {
             is_new: readiness.expected_peers > 0 || readiness.awaits_mate,
             has_caught_up: readiness.has_caught_up() && readiness.knows_slots,
             has_peer_ahead: self.contacts.values().any(|contact| contact.ahead.is_some()),
-            peers: counted.clone().count(),
-            peers_in_touch: counted.filter(|contact| contact.is_in_touch(now)).count(),
+            peers: counted.count(),
+            peers_in_touch: sources,
         });
         self.count_copies();
         self.send_statuses_if_due();
         self.readiness.next_review =
             if self.contacts.is_empty() { Duration::MAX } else { self.readiness.next_status };
+    }
+
+    /// The outgoing slots whose likes this node can get only from its own shard. A peer that has handed them over has none
+    /// of their new likes, so it is no help to be in touch with that peer.
+    ///
+    /// A node of the new owner sends its changes too. But that is enough only if this node has been current all along.
+    pub(super) fn unrelayed_slots(&self) -> Slots {
+        let mut slots = self.readiness.outgoing;
+        if !slots.is_empty() && self.readiness.health == Health::Current {
+            let of_other_shards = self.links.values().filter(|link| !link.is_same_shard);
+            for link in of_other_shards.filter(|link| self.says_current(link.peer.node)) {
+                slots -= link.view.slots;
+            }
+        }
+        slots
     }
 
     /// Counts the peers that a new node has copied from.

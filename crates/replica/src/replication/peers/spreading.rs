@@ -37,10 +37,11 @@ impl Peers {
         let Some(known) = self.links.get_mut(&link) else { return };
         let before = std::mem::replace(&mut known.view.slots, ours & theirs);
         known.has_all_of_theirs = ours.includes(&(theirs & owned));
-        if known.is_same_shard && !before.includes(&known.view.slots) {
-            let node = known.peer.node;
+        let (node, common) = (known.peer.node, known.view.slots);
+        if known.is_same_shard && !before.includes(&common) {
             self.deliver_again(node);
         }
+        self.contact(node).common = common;
     }
 
     /// Sets which changes go to a peer.

@@ -50,9 +50,9 @@ pub struct OwnChanges {
     pub unshared: u64,
     /// Whether the shard has other members that have not left.
     pub has_peers: bool,
-    /// Whether this node has had a link to a node of its shard since its start. If not, changes from before the start may
-    /// be at no other node either.
-    pub has_reached_peer: bool,
+    /// Whether a node of its shard has confirmed all that this node had at its start. If not, changes from before the start
+    /// may be at no other node either.
+    pub has_shared_older: bool,
 }
 
 /// What repair has done so far.
@@ -184,7 +184,7 @@ impl Peers {
             made: self.progress.of_clients(),
             unshared: if has_peers || has_reached_peer { unshared } else { 0 },
             has_peers,
-            has_reached_peer,
+            has_shared_older: self.progress.has_delivered(),
         }
     }
 
