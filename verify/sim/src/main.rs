@@ -27,12 +27,12 @@ struct Arguments {
     #[arg(long, conflicts_with = "runs")]
     seed: Option<u64>,
 
-    /// Inject only these faults of the seed, by number: 0,3,7, or none
-    #[arg(long, requires = "seed", value_parser = numbers)]
+    /// Inject only these faults of a seed, by number: 0,3,7, or none
+    #[arg(long, value_parser = numbers)]
     only: Option<Numbers>,
 
-    /// Leave these out of the run
-    #[arg(long, requires = "seed", value_delimiter = ',', value_parser = names())]
+    /// Leave these out of each run
+    #[arg(long, value_delimiter = ',', value_parser = names())]
     without: Vec<String>,
 
     /// Print the options and the result, but not the trace
@@ -74,6 +74,14 @@ struct Arguments {
     /// Enable the planted mistake of this name, which the runs should then find
     #[arg(long, value_name = "NAME", value_parser = mistakes(), hide_possible_values = true)]
     mistake: Option<String>,
+}
+
+impl Arguments {
+    /// The run of a seed.
+    fn spec(&self, seed: u64) -> RunSpec {
+        let only = self.only.clone().map(|Numbers(only)| only);
+        RunSpec { scenario: self.scenario, seed, only, without: self.without.clone() }
+    }
 }
 
 /// The numbers of faults.
@@ -127,9 +135,7 @@ fn print(line: &str) {
 }
 
 fn run_one(seed: u64, arguments: &Arguments) -> bool {
-    let only = arguments.only.clone().map(|Numbers(only)| only);
-    let spec =
-        RunSpec { scenario: arguments.scenario, seed, only, without: arguments.without.clone() };
+    let spec = arguments.spec(seed);
     describe(&spec);
     let trace = if arguments.quiet { Trace::hashing() } else { Trace::printing(print) };
     let (result, trace) = run(&spec, trace);
@@ -163,7 +169,7 @@ fn run_many(runs: usize, arguments: &Arguments) -> bool {
     let work = || {
         loop {
             let Some(seed) = locked(&sweep).next_seed() else { return };
-            let (result, _) = run(&RunSpec::new(scenario, seed), Trace::hashing());
+            let (result, _) = run(&arguments.spec(seed), Trace::hashing());
             // Printed under the lock, so that the lines are in the order of the seeds.
             for (seed, failure) in locked(&sweep).ended(seed, result) {
                 print(&format!("seed {seed} FAILED: {failure}"));
@@ -179,7 +185,7 @@ fn run_many(runs: usize, arguments: &Arguments) -> bool {
     let sweep = locked(&sweep);
     print_totals(sweep.totals());
     if let Some((seed, failure)) = sweep.failures().first().filter(|_| !arguments.no_shrink) {
-        print_shrunk(&RunSpec::new(scenario, *seed), failure, arguments.shrink_runs);
+        print_shrunk(&arguments.spec(*seed), failure, arguments.shrink_runs);
     }
     let is_decided = sweep.totals().is_decided();
     if !is_decided {

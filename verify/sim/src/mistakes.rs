@@ -38,8 +38,42 @@ const JOINED: &str = "a new node is ready only";
 
 const CONSUMER: &[&str] = &["a consumer ", "a sweep keeps", "all nodes converge"];
 
-const JOURNALED: &[&str] =
-    &["what survives a restart", "a page has nothing", "a consumer ", "an acknowledged write"];
+const JOURNALED: &[&str] = &[
+    "what survives a restart",
+    "a page has nothing",
+    "a consumer ",
+    "an acknowledged write",
+    "an acknowledged frame",
+];
+
+/// The mistakes that their recorded seed finds only with these arguments of the simulator.
+///
+/// A change of the protocol shifts the timing of all runs, and a rare mistake may then need thousands of new seeds. But the
+/// options and faults of its old seed still suit it. So a few dozen runs of that seed, each with other parts left out, usually
+/// find the mistake again.
+pub const VARIANTS: &[(&str, &str)] = &[
+    (
+        "voters compare a choice without its group",
+        "--without tail,padding,all-but-one-client,all-but-two-users",
+    ),
+    (
+        "voters confirm a displaced choice without its winner",
+        "--without drift,snapshots,batches,merged,all-but-one-client,all-but-one-post",
+    ),
+    ("the feed skips a void unlike", "--without tail"),
+    ("runs are counted", "--only 1,2,3,4,5,6,7,8,9,10,11,12,13,14"),
+    (
+        "a scan goes on in another process",
+        "--only 0,3,4,6,7,8,9,10,11,12 --without snapshots,merged",
+    ),
+    ("the first page of a replay has items", "--without snapshots,batches,all-but-two-users"),
+    ("replies of replaced voters count", "--without tail"),
+    ("the floor of a user stays in one shard", "--without loss"),
+    ("a slot is served after its first chunk", "--without tail"),
+    ("a confirmation outlives its link", "--without all-but-two-users"),
+    ("a node stops serving before its outbox has arrived", "--without all-but-one-post"),
+    ("a node that is cut off calls itself current", "--without duplicates"),
+];
 
 /// All planted mistakes.
 pub const MISTAKES: &[Mistake] = &[
@@ -66,12 +100,12 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "no repair after an overflow",
-        run: (Default, 3),
+        run: (Default, 16),
         found_by: &["all nodes converge"],
     },
     Mistake {
         name: "no deadline for a changed outbox",
-        run: (Default, 1),
+        run: (Default, 2),
         found_by: &["all nodes converge"],
     },
     Mistake {
@@ -154,7 +188,7 @@ pub const MISTAKES: &[Mistake] = &[
     // Deletions of posts and users. The first mistake is the rule of release 0.2.0.
     Mistake {
         name: "a deletion is a floor at the clock",
-        run: (Default, 39),
+        run: (Default, 177),
         found_by: &[DELETED, ERASED, STAYS, REMOVED],
     },
     Mistake {
@@ -164,7 +198,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "the floor of a like is the highest floor",
-        run: (Default, 29),
+        run: (Default, 57),
         found_by: &[DELETED, ERASED, REMOVED],
     },
     Mistake {
@@ -196,7 +230,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "the floor of a user leaves earlier likes",
-        run: (Default, 39),
+        run: (Default, 34),
         found_by: &[DELETED, ERASED, AGREE, REMOVED],
     },
     Mistake {
@@ -206,7 +240,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "voters compare a post without its floors",
-        run: (Default, 388),
+        run: (Default, 308),
         found_by: &["a post is linearizable", "voters answer in the recovery phase"],
     },
     // Exclusive kinds.
@@ -321,7 +355,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "readers join a round that has started",
-        run: (Default, 19),
+        run: (Default, 24),
         found_by: &[POST],
     },
     Mistake {
@@ -332,7 +366,7 @@ pub const MISTAKES: &[Mistake] = &[
     Mistake { name: "a list is not the agreed one", run: (Default, 18), found_by: &[POST] },
     Mistake {
         name: "the length of a like is not written back",
-        run: (Default, 148),
+        run: (Default, 78),
         found_by: &[LIKE],
     },
     // Shards.
@@ -370,7 +404,7 @@ pub const MISTAKES: &[Mistake] = &[
     Mistake { name: "one confirmation is enough", run: (Moving, 13), found_by: &[DROPPED] },
     Mistake {
         name: "a confirmation is given before the sync",
-        run: (Moving, 14),
+        run: (Moving, 19),
         found_by: &[DROPPED],
     },
     Mistake {
@@ -407,12 +441,12 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "replication follows the map only",
-        run: (Moving, 19),
+        run: (Moving, 4),
         found_by: &["a like reaches all"],
     },
     Mistake {
         name: "the assignment looks at who is alive",
-        run: (Moving, 0),
+        run: (Moving, 2),
         found_by: &["only an operator moves"],
     },
     Mistake {
@@ -474,7 +508,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a new node is ready with the likes of one peer",
-        run: (Health, 7),
+        run: (Health, 16),
         found_by: &[JOINED, "replacing a ready node"],
     },
     Mistake {
@@ -484,7 +518,7 @@ pub const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a new node is ready before its copy is on disk",
-        run: (Health, 1),
+        run: (Health, 3),
         found_by: &[JOINED],
     },
     Mistake {

@@ -216,6 +216,8 @@ impl World {
                 rest = REST_MAX;
             }
         }
+        // A late duplicate of a request can still change a like, and the consumer must see that before the last check.
+        let rest = if self.is_recovering { rest.min(TIMEOUT) } else { rest };
         self.after(rest, Event::Consume { attempts });
     }
 

@@ -10,7 +10,7 @@ use std::process::Command;
 use std::sync::Mutex;
 use std::thread;
 
-use likewise_sim::mistakes::{MISTAKES, Mistake};
+use likewise_sim::mistakes::{MISTAKES, Mistake, VARIANTS};
 
 const SIMULATOR: &str = env!("CARGO_BIN_EXE_likewise-sim");
 
@@ -116,7 +116,10 @@ fn output_does_not_depend_on_threads() {
 /// Searches with the known seed first, then with all, and returns how the mistake was found.
 fn search(mistake: &Mistake) -> Result<String, String> {
     let known = mistake.run.1.to_string();
-    if let Ok(found) = search_in(mistake, &["--start", &known, "--runs", "1"]) {
+    let mut recorded = vec!["--start", &known, "--runs", "1"];
+    let variant = VARIANTS.iter().filter(|(name, _)| *name == mistake.name);
+    recorded.extend(variant.flat_map(|(_, arguments)| arguments.split(' ')));
+    if let Ok(found) = search_in(mistake, &recorded) {
         return Ok(found);
     }
     let found = search_in(mistake, &["--runs", RUNS])?;

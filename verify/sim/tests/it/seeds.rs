@@ -15,6 +15,7 @@ use super::*;
 /// Seeds that once found a bug, with a description. A change of the simulator changes the run of a seed, so each bug
 /// also has its own test.
 const FOUND: &[(Scenario, u64, &str)] = &[
+    (Default, 23_317, "the simulated consumer rested through the last check"),
     (Default, 13, "a repair that overflowed the outbox restarted in an endless loop"),
     (Default, 33, "the same"),
     (Default, 95, "a repair larger than the outbox sent the same entries repeatedly"),
