@@ -25,16 +25,19 @@ impl CopiesView {
     /// The view of a node with this `status`. `members` begins with that node, and `shards` has all shards, if there are any.
     #[must_use]
     pub fn of(status: CopyStatus, members: &[MemberView], shards: &[ShardView]) -> Self {
+        // A node that can't store likes does not count as a copy, here as at its peers.
+        let is_stalled = members.first().is_some_and(|me| me.is_stalled);
+        let zones = status.reachable.saturating_sub(is_stalled.into());
         let own = match status.shortage() {
             Some(shortage) => Some(format!("This node refuses writes: {shortage}.")),
-            None => margin("This node", status.wanted, status.reachable),
+            None => margin("This node", status.wanted, zones),
         };
         let others = shards.iter().filter(|shard| shard.forwarded.is_some() && shard.slots > 0);
         let others = others.filter_map(|shard| margin_of_shard(&shard.name, members));
         let differences = differences(members);
         Self {
             min: status.wanted,
-            zones: status.reachable,
+            zones,
             settings_differ: !differences.is_empty(),
             warnings: own.into_iter().chain(others).chain(differences).collect(),
         }
@@ -153,6 +156,12 @@ mod tests {
         assert!(warnings(["x", "y", "z"]).is_empty());
         assert!(warnings(["x", "y", "y"])[0].starts_with("Shard b has only the 2 zones"));
         assert!(warnings(["x", "x", "x"])[0].starts_with("Shard b has only 1 of the 2 zones"));
+    }
+
+    #[test]
+    fn a_node_that_cannot_store_likes_does_not_count_its_own_zone() {
+        let me = MemberView { is_stalled: true, ..node(0, Some("x"), 2) };
+        assert_eq!(CopiesView::of(status(2, 3), &[me], &[]).zones, 2);
     }
 
     #[test]

@@ -203,7 +203,7 @@ fn sick(members: &[&MemberView]) -> Vec<String> {
     let sentence = |member: &&MemberView| {
         let (name, cause) = (name(member), member.cause?);
         Some(match member.health? {
-            Health::Current => format!("{name} stores no likes: {cause}."),
+            Health::Current => format!("{name} can't store likes: {cause}."),
             health => format!("{name} is {}: {cause}.", health.name()),
         })
     };
@@ -341,7 +341,7 @@ pub(super) mod tests {
         assert_eq!(sentence(&[sick, member(0, Some(InSync), None)]), behind);
         let hung = MemberView { cause: Some(STALLED), ..with(0, InSync, Health::Current) };
         let said = sentence(&[hung, member(1, Some(InSync), None)]);
-        assert!(said.starts_with("n0 stores no likes: its disk hangs"), "{said}");
+        assert!(said.starts_with("n0 can't store likes: its disk hangs"), "{said}");
         assert_eq!(
             sentence(&[with(0, Waiting, Health::Unsure), member(1, Some(Unreachable), None)]),
             "n0 is unsure: it has lost touch with half or more of its shard, so its answers may be old. Can't reach n1."
