@@ -27,7 +27,7 @@ const RECOVERY_TIME: Duration = Duration::from_secs(20);
 /// What the simulator has seen of one process.
 #[derive(Default)]
 pub(crate) struct Observed {
-    /// When the node last handled a status of each member of its shard, or else since when it has known the member.
+    /// When the node last got a status or a new link from each member of its shard, or else since when it has known the member.
     pub(super) heard: BTreeMap<NodeId, Duration>,
     /// Since when the journal has had its present batch.
     pub(super) persisting_since: Option<Duration>,

@@ -200,6 +200,10 @@ impl World {
         {
             dial.stage = Stage::Open { connection: end.connection, since: local };
         }
+        // The first status on a new link waits for the changes that this node has missed, so the hello stands in for it.
+        if end.side == 1 {
+            node.observed.heard.insert(peer.node, self.now);
+        }
         node.membership.handle_introduction(&peer, local);
         let notices = node.membership.first_notices(&peer, &node.me.shard, local);
         let direction = Self::direction(end.side);

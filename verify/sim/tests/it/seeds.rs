@@ -15,6 +15,7 @@ use super::*;
 /// Seeds that once found a bug, with a description. A change of the simulator changes the run of a seed, so each bug
 /// also has its own test.
 const FOUND: &[(Scenario, u64, &str)] = &[
+    (Health, 1_798_583_635, "the check took a peer for silent that had just opened a new link"),
     (Default, 23_317, "the simulated consumer rested through the last check"),
     (Default, 13, "a repair that overflowed the outbox restarted in an endless loop"),
     (Default, 33, "the same"),
