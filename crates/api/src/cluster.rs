@@ -101,7 +101,7 @@ pub struct VoterAnswer<'a> {
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[schema(as = Member)]
 pub struct MemberAnswer<'a> {
-    /// Its name. Null until this node has had a link to it.
+    /// Its name. Null until a link or a peer has told it.
     pub name: Option<String>,
     /// Its id, which belongs to its data folder and identifies it.
     pub id: String,
@@ -110,7 +110,7 @@ pub struct MemberAnswer<'a> {
     pub is_self: bool,
     /// Its cluster address. Null for a node without a cluster.
     pub address: Option<String>,
-    /// Its HTTP address. Null until this node has had a link to it.
+    /// Its HTTP address. Null until a link or a peer has told it.
     pub http: Option<String>,
     /// `alive`, `suspect` (it does not respond), `down` (marked as down) or `left` (it has stopped cleanly).
     #[schema(example = "alive")]
