@@ -333,12 +333,27 @@ impl Membership {
     ///
     /// A lost member of the same name has been replaced by it, and is forgotten. A member of that name that seems to be
     /// alive may be lost too: gossip gets the time to find out.
+    ///
+    /// The peer is running, whatever gossip says. So a peer that was forgotten is a member again. Otherwise no link would
+    /// be opened to it while its gossip packets are lost.
     pub fn handle_introduction(&mut self, peer: &Peer, now: Duration) {
         self.now = now;
         let known = self.roster.find(peer.node);
         let is_new =
             known.is_some_and(|it| it.shard.is_none() || it.name.as_ref() != Some(&peer.name));
+        if let Some(member) = self.roster.find_mut(peer.node)
+            && member.is_forgotten
+            && member.state == MemberState::Down
+        {
+            (member.is_forgotten, member.was_seen) = (false, true);
+            let member = member.clone();
+            self.outputs.push_back(Output::Event(Event { kind: EventKind::Down, member }));
+        }
         let others = self.roster.introduce(peer);
+        let is_active =
+            |node: &NodeId| self.roster.find(*node).is_some_and(|it| it.state.is_active());
+        let (others, replaced): (Vec<_>, Vec<_>) = others.into_iter().partition(is_active);
+        replaced.into_iter().for_each(|node| self.hide(node));
         if let Some(member) = self.roster.find(peer.node).filter(|_| is_new).cloned() {
             self.outputs.push_back(Output::Event(Event { kind: EventKind::Introduced, member }));
         }

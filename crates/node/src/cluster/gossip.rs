@@ -226,7 +226,8 @@ impl Gossip {
         }
         let peers = self.shared.node.cluster().peers;
         let is_bootstrapped = |node| peers.iter().find(|peer| peer.peer.node == node)?.bootstrapped;
-        if timeout.has_expired(&self.membership, is_bootstrapped, self.started.elapsed()) {
+        let own = &self.shared.me.shard;
+        if timeout.has_expired(&self.membership, own, is_bootstrapped, self.started.elapsed()) {
             tracing::info!(
                 "found no member to catch up with: starting without one, and still trying to reach the seeds"
             );

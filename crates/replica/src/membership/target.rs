@@ -8,6 +8,7 @@ use likewise_state::sketch::salted;
 
 use super::{Identity, MemberState, Membership};
 use crate::cluster::member::NodeId;
+use crate::cluster::shard::Shard;
 use crate::cluster::voters::Voters;
 use crate::limits::PEERS_MAX;
 
@@ -98,17 +99,20 @@ impl Membership {
 /// The timeout of a node that was told to join a cluster. If it finds no other node in time, or only nodes that are as
 /// new as itself, there is nothing to catch up with. The timeout does not run while a [mate](Membership::absent_mates) is
 /// absent, because the mate may have all likes of the shard.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct JoinTimeout {
     since: Duration,
     length: Duration,
+    /// The members of other shards that this node has had a link to. They have nothing more to tell, so their failures
+    /// must not keep a new shard waiting.
+    met_elsewhere: BTreeSet<NodeId>,
 }
 
 impl JoinTimeout {
     /// A timeout that begins `now`. Its length is [`JOIN_TIMEOUT`](crate::limits::JOIN_TIMEOUT), except in tests.
     #[must_use]
     pub const fn new(now: Duration, length: Duration) -> Self {
-        Self { since: now, length }
+        Self { since: now, length, met_elsewhere: BTreeSet::new() }
     }
 
     /// Begins the timeout again.
@@ -116,19 +120,27 @@ impl JoinTimeout {
         self.since = now;
     }
 
-    /// Whether it has expired. `is_bootstrapped` tells what peers have said of themselves: see
+    /// Whether it has expired for a node of the shard `own`. `is_bootstrapped` tells what peers have said of themselves: see
     /// [`PeerStatus::bootstrapped`](crate::replication::peers::PeerStatus::bootstrapped).
     pub fn has_expired(
         &mut self,
         membership: &Membership,
+        own: &Shard,
         is_bootstrapped: impl Fn(NodeId) -> Option<bool>,
         now: Duration,
     ) -> bool {
-        let mut active = membership.members().filter(|member| member.state.is_active());
-        // A member that has not said anything yet may have data.
-        if active.any(|member| is_bootstrapped(member.identity.node) != Some(false))
-            || membership.absent_mates().next().is_some()
-        {
+        let mut is_awaiting = membership.absent_mates().next().is_some();
+        for member in membership.members().filter(|member| member.state.is_active()) {
+            let node = member.identity.node;
+            let is_elsewhere = member.shard.as_ref().is_some_and(|shard| shard != own);
+            match is_bootstrapped(node) {
+                Some(false) if is_elsewhere => _ = self.met_elsewhere.insert(node),
+                Some(false) => {}
+                // A member that has not said anything yet may have data.
+                _ => is_awaiting |= !self.met_elsewhere.contains(&node),
+            }
+        }
+        if is_awaiting {
             self.restart(now);
         }
         now.saturating_sub(self.since) >= self.length

@@ -226,7 +226,7 @@ impl Peers {
             self.add_receiver(link, &peer);
         }
         let now = self.now;
-        self.contact(peer.node).link_opened(peer.incarnation, now);
+        self.contact(peer.node).link_opened(peer.incarnation, direction, now);
         self.first_link.get_or_insert(self.now);
         let node = peer.node;
         let opened = Link {

@@ -370,6 +370,19 @@ fn a_wiped_node_replaces_the_lost_member_with_its_name() {
 }
 
 #[test]
+fn a_forgotten_member_that_opens_a_link_is_dialled_again_and_replaces_its_predecessor() {
+    let mut world = World::formed(3);
+    world.introduce(1, 2, "likes-2");
+    world.cut_between(&[1], &[2, 3]);
+    world.run_until("down", |world| world.nodes_see_active(&[1], 0));
+    let now = world.now;
+    world.nodes.get_mut(&1).unwrap().membership.forget(NodeId(3), now).unwrap();
+    world.introduce(1, 3, "likes-2");
+    let targets = world.nodes[&1].membership.targets();
+    assert_eq!(Vec::from_iter(targets.keys().copied()), [NodeId(3)]);
+}
+
+#[test]
 fn a_wiped_node_may_rejoin_before_its_former_id_is_suspected() {
     let mut world = World::formed(3);
     world.introduce(1, 3, "likes-2");

@@ -181,6 +181,7 @@ impl World {
         }
         if join_timeout.has_expired(
             &node.membership,
+            &node.me.shard,
             |peer| node.replica.is_bootstrapped(peer),
             local,
         ) {

@@ -10,7 +10,7 @@ use likewise_state::slot::Slots;
 
 use super::catching_up::Rounds;
 use super::heartbeat::Status;
-use crate::cluster::member::NodeId;
+use crate::cluster::member::{Direction, NodeId};
 use crate::limits::CONTACT_TIMEOUT;
 
 /// The records of the linked peers, of the members of this shard, and of other peers while they still matter.
@@ -21,7 +21,7 @@ pub(super) type Contacts = BTreeMap<NodeId, Contact>;
 pub(super) struct Contact {
     /// The last status of the peer's present incarnation.
     pub(super) last_status: Option<Status>,
-    /// When that status arrived, or else when the first link with this incarnation opened.
+    /// When that status arrived, or else when this incarnation last opened a link to this node.
     pub(super) heard_at: Duration,
     /// The highest incarnation that the peer has opened a link with.
     pub(super) incarnation: u64,
@@ -76,13 +76,17 @@ impl Contact {
     }
 
     /// A link to or from the peer has opened, in this incarnation of the peer.
-    pub(super) fn link_opened(&mut self, incarnation: u64, now: Duration) {
+    pub(super) fn link_opened(&mut self, incarnation: u64, direction: Direction, now: Duration) {
         // What the peer was sending may have been lost with its earlier link.
         self.rounds = Rounds::default();
         if incarnation > self.incarnation {
             // The peer may have restarted, and then it is no longer fit.
             self.incarnation = incarnation;
-            (self.last_status, self.heard_at) = (None, now);
+            self.last_status = None;
+        }
+        // Only a link that the peer has opened brings its changes.
+        if direction == Direction::Incoming && self.last_status.is_none() {
+            self.heard_at = now;
         }
     }
 }

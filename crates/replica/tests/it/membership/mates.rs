@@ -39,6 +39,7 @@ fn waits(world: &World, number: u64) -> bool {
     let mut timeout = JoinTimeout::new(world.now, JOIN_TIMEOUT);
     !timeout.has_expired(
         &world.nodes[&number].membership,
+        &"b".into(),
         |_| Some(false),
         world.now + JOIN_TIMEOUT,
     )
@@ -75,4 +76,18 @@ fn a_node_of_another_shard_or_with_data_gets_the_plain_view() {
     for peer in [peer(6, "c0"), Peer { started_empty: false, ..peer(6, "b2") }] {
         assert_eq!(teller.view_for(&peer, &"a".into()), teller.view());
     }
+}
+
+#[test]
+fn a_member_of_another_shard_delays_a_new_shard_only_until_their_first_link() {
+    let mut world = World::formed(2);
+    let now = world.now;
+    let membership = &mut world.nodes.get_mut(&1).unwrap().membership;
+    membership.handle_introduction(&peer(2, "a0"), now);
+    let mut timeout = JoinTimeout::new(now, JOIN_TIMEOUT);
+    let mut has_expired = |said: Option<bool>, timeouts: u32| {
+        timeout.has_expired(membership, &"b".into(), |_| said, now + JOIN_TIMEOUT * timeouts)
+    };
+    assert!(!has_expired(None, 1) && !has_expired(Some(false), 1));
+    assert!(has_expired(None, 2));
 }
