@@ -55,11 +55,18 @@ export async function startNode(t: TestContext, ...flags: string[]): Promise<Nod
   return { url, kill };
 }
 
-/** Starts two nodes of one cluster. */
+/** Starts two nodes of one cluster, and waits until neither calls itself alone. A client would leave such a node. */
 export async function startCluster(t: TestContext): Promise<[Node, Node]> {
   const first = await startNode(t, "--name", "a", "--cluster", "127.0.0.1:0");
   const { members } = (await (await fetch(`${first.url}/v1/cluster`)).json()) as { members: { address: string }[] };
-  return [first, await startNode(t, "--name", "b", "--cluster", "127.0.0.1:0", "--join", members[0].address)];
+  const second = await startNode(t, "--name", "b", "--cluster", "127.0.0.1:0", "--join", members[0].address);
+  for (const { url } of [first, second]) {
+    await eventually(async () => {
+      const { headers } = await fetch(`${url}/v1/changes?after=now`);
+      if (headers.has("Likewise-Alone")) throw new Error(`${url} is still alone`);
+    });
+  }
+  return [first, second];
 }
 
 /** Starts an HTTP server, and returns its URL. */
