@@ -70,7 +70,15 @@ pub const VARIANTS: &[(&str, &str)] = &[
     ("replies of replaced voters count", "--without tail"),
     ("the floor of a user stays in one shard", "--without loss"),
     ("a slot is served after its first chunk", "--without tail"),
-    ("a confirmation outlives its link", "--without all-but-two-users"),
+    (
+        "a confirmation outlives its link",
+        "--without loss,drift,bounds,weak-disks,all-but-two-users",
+    ),
+    ("replication follows the map only", "--without tail,loss,merged,padding,all-but-two-users"),
+    (
+        "the floor of a like is the highest floor",
+        "--without duplicates,link-spare,snapshots,all-but-one-post",
+    ),
     ("a node stops serving before its outbox has arrived", "--without all-but-one-post"),
     ("a node that is cut off calls itself current", "--without duplicates"),
 ];

@@ -1,7 +1,7 @@
 //! Writes of clients and their outcomes: likes and unlikes, and entries of a backup.
 
 use likewise_state::entry::Entry;
-use likewise_state::floor::{Floor, FloorChange, Floors, Rule};
+use likewise_state::floor::{CLICKS_AHEAD_MAX, Floor, FloorChange, Floors, Rule};
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::mistake;
@@ -406,11 +406,15 @@ impl Written {
     /// Whether the user does not like the post, and a clear or a deletion lies between `seen` and the present version.
     #[must_use]
     pub fn is_void(&self, seen: CausalLength) -> bool {
+        !self.value.liked() && self.is_cleared_since(seen)
+    }
+
+    /// Whether a clear or a deletion lies between `seen` and the present version.
+    #[must_use]
+    pub fn is_cleared_since(&self, seen: CausalLength) -> bool {
         let length = self.value.length();
         // Only a floor leads to such a length, and a user's own changes are few.
-        !length.liked()
-            && length > CausalLength::FROZEN
-            && length.value() > seen.value() + SEEN_AHEAD_MAX
+        length > CausalLength::FROZEN && length.value() > seen.value() + CLICKS_AHEAD_MAX
     }
 }
 

@@ -255,7 +255,7 @@ fn a_clear_by_majority_covers_likes_that_its_coordinator_has_not_received() {
     }
     let mut writes = Writes::default();
     writes.push_floor(Floor::Post(ann.post), FloorChange::Clear, 100);
-    assert_eq!(cluster.agree(3, by_majority(Level::Quorum, writes)), Ok(904));
+    assert_eq!(cluster.agree(3, by_majority(Level::Quorum, writes)), Ok(1_008));
     let cleared = cluster.nodes[..3].iter().filter(|voter| voter.likes() == 0);
     assert!(cleared.count() >= 2, "the client was answered before a majority had the floor");
 }

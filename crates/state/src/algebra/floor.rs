@@ -14,11 +14,22 @@
 
 use crate::algebra::id::{Kind, PostId, UserId};
 use crate::algebra::length::CausalLength;
-use crate::algebra::life::{CLOCK_MAX, END, LAST_LIFE, LIMIT, Parts};
+use crate::algebra::life::{CLOCK_MAX, END, LAST_LIFE, LIMIT, Parts, STEP};
 use crate::mistake;
 
 /// An erasure by [`Rule::Clock`] covers likes of nodes whose clocks are up to a minute ahead, in microseconds.
 const CLOCKS_AHEAD: u64 = 60_000_000;
+
+/// A version that is further ahead of a write comes from a clear or a deletion, and not from the user's own clicks.
+/// Released client packages rely on this number.
+pub const CLICKS_AHEAD_MAX: u64 = 100;
+
+/// A clear raises the versions that it covers by at least this much, whatever the clock shows. The step is no larger,
+/// because many clears in a row then move the floor ahead of the clock.
+const CLEAR_STEP_MIN: u64 = CLICKS_AHEAD_MAX + 4;
+
+/// That step in positions, in a later life.
+pub(crate) const CLEAR_POSITIONS_MAX: u64 = CLEAR_STEP_MIN * STEP;
 
 /// Names a floor by the likes that it covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -178,19 +189,25 @@ impl FloorChange {
             None => (Parts { user_life: owner.user_life + 1, ..Parts::default() }, CLOCKS_AHEAD),
         };
         let has_end = rule == Rule::Lives && owner.post_life.max(owner.user_life) < LAST_LIFE;
-        let clear = |now: u64| {
-            let highest = now.min(CLOCK_MAX).max(owner.position).max(known.position);
+        let covered = owner.position.max(known.position);
+        let clear_step =
+            if known.owner.needs_lives() { CLEAR_POSITIONS_MAX } else { CLEAR_STEP_MIN };
+        let floor_above = |now: u64, step: u64| {
+            let highest = now.min(CLOCK_MAX).max(covered + step);
             Parts { position: (highest / 4 * 4 + 4).min(LIMIT), ..owner }.floor()
         };
         match (self, is_closed(known.owner)) {
             (Self::Clear, true) | (Self::Open, false) => None,
-            (Self::Clear, false) => Some(clear(now)),
+            (Self::Clear, false) if rule == Rule::Clock => Some(floor_above(now, 0)),
+            (Self::Clear, false) => Some(floor_above(now, clear_step)),
             _ if matches!(floor, Floor::Kind(..)) => None,
             (Self::Close, _) if has_end => Some(Parts { position: END, ..owner }.floor()),
             (Self::Open, true) if has_end => Some(next_life.floor()),
             // Deleting again removes what has beaten the first deletion.
             (Self::Close, true) if known.position <= owner.position => None,
-            (Self::Close, _) => CausalLength::new(clear(now.saturating_add(ahead)).value() + 2),
+            (Self::Close, _) => {
+                CausalLength::new(floor_above(now.saturating_add(ahead), 0).value() + 2)
+            }
             (Self::Open, true) => CausalLength::new(known.owner.value() + 2),
         }
     }
@@ -202,9 +219,30 @@ pub const fn is_closed(floor: CausalLength) -> bool {
     floor.value() % 4 == 2
 }
 
+/// Whether a deletion or a reopening has made this floor of a post or a user. Otherwise a clear has made it.
+#[must_use]
+pub const fn is_deletion_or_reopening(floor: CausalLength) -> bool {
+    is_closed(floor) || (floor.needs_lives() && floor.parts().position == 0)
+}
+
 #[cfg(test)]
 mod tests {
     use super::{FloorChange::*, *};
+
+    #[test]
+    fn a_clear_is_further_ahead_than_clicks_whatever_the_clock_shows() {
+        let post = Floor::Post(PostId::new("p").unwrap());
+        let now = 1_800_000_000_000_000;
+        for post_life in [0, 1, LAST_LIFE] {
+            let first = Parts { post_life, user_life: 0, position: now }.floor();
+            let liked = CausalLength::new(first.value() + 1).unwrap();
+            let known = Known { owner: first, position: liked.parts().position };
+            for clock in [now - 120_000_000, now, now + 50] {
+                let second = Clear.target(post, known, clock, Rule::Lives).unwrap();
+                assert!(second.value() > liked.value() + CLICKS_AHEAD_MAX, "{post_life} {clock}");
+            }
+        }
+    }
 
     #[test]
     fn the_rule_of_the_clock_makes_the_floors_of_release_0_2() {

@@ -39,7 +39,7 @@ const USER_SHIFT: u32 = 40;
 const STEPS: u64 = 1 << USER_SHIFT;
 
 /// The positions in one step.
-const STEP: u64 = LATER_LIVES / STEPS;
+pub(crate) const STEP: u64 = LATER_LIVES / STEPS;
 
 /// The parts of a causal length.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

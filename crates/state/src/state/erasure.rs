@@ -12,7 +12,7 @@ use std::sync::atomic::Ordering;
 
 use parking_lot::RwLockReadGuard;
 
-use crate::algebra::floor::{Floor, Known, Target, is_closed};
+use crate::algebra::floor::{CLEAR_POSITIONS_MAX, Floor, Known, Target, is_closed};
 use crate::algebra::id::UserId;
 use crate::algebra::length::CausalLength;
 use crate::algebra::life::CLOCK_MAX;
@@ -86,9 +86,11 @@ impl State {
             _ => CausalLength::UNTOUCHED,
         };
         let mut raised = Raised::unchanged(before.into(), 0);
-        // A clear goes above the clock anyway, so only higher positions matter.
+        // A clear goes above the clock anyway, so only positions near the clock or above it matter.
         let least = match target {
-            Target::Change(_, now, _) if !is_closed(before) => now.min(CLOCK_MAX),
+            Target::Change(_, now, _) if !is_closed(before) => {
+                now.min(CLOCK_MAX).saturating_sub(CLEAR_POSITIONS_MAX)
+            }
             _ => 0,
         };
         let known = || Known {
