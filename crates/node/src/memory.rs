@@ -193,7 +193,7 @@ pub(crate) fn problem(level: Memory, usage: MemoryUsage) -> Option<String> {
         Memory::Exhausted => "all changes",
     };
     Some(format!(
-        "the memory is full ({usage}): {refused} are refused; add memory, or raise memory-max"
+        "the memory is full ({usage}): {refused} are refused; add memory, raise memory-max, or delete posts"
     ))
 }
 

@@ -3,9 +3,14 @@
 //!
 //! Threads that allocate may have to wait meanwhile. So it is asked only when the state has changed much, when the process
 //! grows towards its capacity, or when the memory is full.
+//!
+//! The state keeps some freed memory too. A full node makes the state return that memory once deletions have ended.
 
+use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
+
+use likewise_state::state::State;
 
 /// The shortest time between two releases. While a large deletion is going on, each has little to do.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -21,6 +26,9 @@ const INTERVAL_WHEN_FULL: Duration = Duration::from_secs(2);
 /// bytes of its capacity. So freed memory is at most this part of the memory with which a node begins to refuse likes.
 const GROWTH_SHARE: u64 = 64;
 
+/// A full node compacts its state when the state has shrunk by one in so many. Compacting copies the whole state.
+const COMPACTION_SHARE: u64 = 200;
+
 /// Decides when to release memory.
 #[derive(Default)]
 pub(crate) struct Releases {
@@ -30,6 +38,8 @@ pub(crate) struct Releases {
     /// Whether it has changed much since.
     has_changed: bool,
     released_at: Duration,
+    /// The largest size of the state since it was last compacted.
+    size_max: u64,
     /// The fewest bytes that the process has used since the last release that its growth caused.
     used_min: u64,
     thread: Option<JoinHandle<()>>,
@@ -47,9 +57,13 @@ pub(crate) struct Look {
 
 impl Releases {
     /// Releases memory on another thread if it is time to.
-    pub(crate) fn look(&mut self, look: Look, now: Duration) {
-        if self.is_idle() && self.take_due(look, now) {
-            self.begin();
+    pub(crate) fn look(&mut self, state: &Arc<State>, look: Look, now: Duration) {
+        if !self.is_idle() {
+            return;
+        }
+        let compacts = self.take_due_compaction(look);
+        if self.take_due(look, now) || compacts {
+            self.begin(compacts.then(|| Arc::clone(state)));
         }
     }
 
@@ -59,7 +73,7 @@ impl Releases {
     pub(crate) fn make_room(&mut self, used: u64, capacity: u64) -> bool {
         if used < capacity {
             if self.is_idle() && self.take_due_by_growth(used, capacity) {
-                self.begin();
+                self.begin(None);
             }
             return false;
         }
@@ -77,9 +91,27 @@ impl Releases {
         self.thread.as_ref().is_none_or(JoinHandle::is_finished)
     }
 
-    fn begin(&mut self) {
+    /// Releases memory on another thread, which first compacts the state if it gets one.
+    fn begin(&mut self, to_compact: Option<Arc<State>>) {
+        let work = move || {
+            if let Some(state) = to_compact {
+                state.compact();
+            }
+            release();
+        };
         // Without a thread, the memory stays with the allocator until the next time.
-        self.thread = std::thread::Builder::new().name("release".into()).spawn(release).ok();
+        self.thread = std::thread::Builder::new().name("release".into()).spawn(work).ok();
+    }
+
+    fn take_due_compaction(&mut self, look: Look) -> bool {
+        self.size_max = self.size_max.max(look.size);
+        let has_shrunk = self.size_max - look.size > self.size_max / COMPACTION_SHARE;
+        let has_settled = look.size == self.size && !look.is_sweeping;
+        let is_due = look.is_full && has_shrunk && has_settled;
+        if is_due {
+            self.size_max = look.size;
+        }
+        is_due
     }
 
     fn take_due_by_growth(&mut self, used: u64, capacity: u64) -> bool {
@@ -140,6 +172,21 @@ mod glibc {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_full_node_compacts_once_when_deletions_have_ended() {
+        let compactions = |is_full| {
+            let mut releases = Releases::default();
+            [100_000, 99_900, 99_900, 95_000, 90_000, 90_000, 90_000].map(|size| {
+                let look = Look { size, is_sweeping: false, is_full };
+                let is_due = releases.take_due_compaction(look);
+                releases.take_due(look, Duration::ZERO);
+                is_due
+            })
+        };
+        assert_eq!(compactions(true), [false, false, false, false, false, true, false]);
+        assert_eq!(compactions(false), [false; 7]);
+    }
 
     #[test]
     fn a_node_that_is_filled_fast_is_full_only_when_its_likes_fill_it() {

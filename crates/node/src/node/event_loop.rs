@@ -231,7 +231,8 @@ impl EventLoop {
             let Totals { posts, likes, users } = state.totals();
             limit.adapt_reserve(state, likes);
             let (is_sweeping, is_full) = (state.sweep_due() == Due::Now, before >= Memory::Full);
-            self.releases.look(Look { size: posts + likes + users, is_sweeping, is_full }, now);
+            let look = Look { size: posts + likes + users, is_sweeping, is_full };
+            self.releases.look(state, look, now);
         }
         let mut usage = limit.measure();
         if before == Memory::Available

@@ -144,6 +144,16 @@ impl State {
         self.sweep(usize::MAX);
     }
 
+    /// Returns the memory that removed likes have left, which is otherwise kept for later likes until much of it is unused.
+    /// It copies the whole state, and locks one slot or one group of names at a time.
+    pub fn compact(&self) {
+        for slot in &self.store.slots {
+            slot.write().posts.table.records.compact();
+        }
+        self.store.ids.users.compact();
+        self.store.ids.folders.compact();
+    }
+
     /// Does chores for about `entries` entries, at up to a microsecond each. O(1) if there are none.
     #[inline]
     pub fn sweep(&self, entries: usize) -> Vec<Erased> {

@@ -62,6 +62,14 @@ impl Bag {
         self.len -= 1;
     }
 
+    /// Returns the memory that removed numbers have left.
+    pub(super) fn compact(&mut self) {
+        for list in &mut self.lists {
+            // Unlike `shrink_to_fit`, a copy leaves no gap that is too small for another list.
+            *list = list.clone();
+        }
+    }
+
     fn list_of(&self, number: u64) -> usize {
         page_of(number.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32, self.lists.len())
     }

@@ -95,6 +95,15 @@ impl Names {
         self.groups.iter().map(|group| group.read().table.len() as u64).sum()
     }
 
+    /// Returns the memory that removed names and links have left. It locks one group at a time. O(bytes).
+    pub(crate) fn compact(&self) {
+        for group in &self.groups {
+            let mut group = group.write();
+            group.table.records.compact();
+            group.bags.values_mut().for_each(Bag::compact);
+        }
+    }
+
     /// One more than the highest position in a group.
     pub(crate) fn end(&self, group: usize) -> u32 {
         self.groups[group].read().table.records.end()

@@ -235,6 +235,17 @@ impl Records {
         page.shrink();
     }
 
+    /// Returns the memory of all holes, and most of the free room. O(bytes).
+    pub(crate) fn compact(&mut self) {
+        for page in &mut self.pages {
+            // Without any room, the next few likes would make every page grow.
+            let capacity = page.used + page.room() / 4;
+            if page.heap.capacity() > capacity {
+                page.compact_into(capacity);
+            }
+        }
+    }
+
     fn page_of(&mut self, number: u32) -> (&mut Page, usize) {
         (&mut self.pages[(number / PAGE_RECORDS) as usize], (number % PAGE_RECORDS) as usize)
     }
@@ -299,7 +310,11 @@ impl Page {
 
     /// Copies all records into a heap without holes, with space for `more` bytes.
     fn compact(&mut self, more: usize) {
-        let mut heap = Vec::with_capacity(self.used + more + self.room());
+        self.compact_into(self.used + more + self.room());
+    }
+
+    fn compact_into(&mut self, capacity: usize) {
+        let mut heap = Vec::with_capacity(capacity);
         // Neighbors that have not moved since the last time are copied at once.
         let mut run = 0..0;
         for offset in self.offsets.iter_mut().filter(|offset| **offset != REMOVED) {
