@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use axum::response::Response;
 use jiff::Timestamp;
-use jiff::tz::TimeZone;
+use jiff::tz::{AmbiguousOffset, TimeZone};
 use likewise_access::visitors::Disclosure;
 use likewise_api::posts::{HistoryAnswer, HistoryStep};
 use likewise_api::scopes::ScopeHistoryAnswer;
@@ -41,6 +41,9 @@ const ZONE: Parameter = query(
 );
 
 const DAY: u32 = 86_400;
+
+/// The most by which a zone sets its clocks back, in seconds.
+const CLOCK_CHANGE_MAX: i64 = 2 * 3_600;
 
 parameters!(ToRead: POST, START, STEP, KINDS, ZONE);
 parameters!(ToReadScope: SCOPE, START, STEP, KINDS, ZONE);
@@ -108,27 +111,54 @@ fn starts(since: u32, now: u32, step: u32, zone: Option<&TimeZone>) -> Result<Ve
     // Steps are regular on the clocks of the zone. The 5th of January 1970 was a Monday.
     let origin =
         if zone.is_some() && step.is_multiple_of(7 * DAY) { 4 * i64::from(DAY) } else { 0 };
+    // While the clocks repeat an hour, a time on them may be earlier than `since` shows, or later than `now` shows.
+    let margin = if zone.is_some() { CLOCK_CHANGE_MAX / i64::from(step) } else { 0 };
     let (zone, step) = (zone.cloned().unwrap_or(TimeZone::UTC), i64::from(step));
-    let instant =
-        |seconds| Timestamp::from_second(seconds).expect("it is within 200 years of 1970");
+    let now = now.max(since);
     let [first, last] = [since, now].map(|time| {
         let local = i64::from(time) + i64::from(zone.to_offset(instant(time.into())).seconds());
         (local - origin).div_euclid(step)
     });
-    let steps = (last - first).max(0) + 1;
-    if steps > HISTORY_STEPS_MAX.into() {
-        let since = Time::new(since).map_or_else(|| "1970".to_owned(), |it| At(it).to_string());
-        let problem = format!(
-            "makes {steps} steps since {since}, and there can be {HISTORY_STEPS_MAX}; use a longer one"
-        );
-        return Err(STEP.error(problem));
+    check_count(last - first + 1, since)?;
+    let mut starts = BTreeSet::new();
+    for number in first - margin..=last + margin {
+        let instants = instants_of_clock(&zone, origin + number * step, step);
+        let seconds = instants.into_iter().flatten().map(|it| it.clamp(1, u32::MAX.into()) as u32);
+        starts.extend(seconds);
     }
-    let starts = (first..first + steps).filter_map(|number| {
-        let clock = TimeZone::UTC.to_datetime(instant(origin + number * step));
-        Time::new(zone.to_timestamp(clock).ok()?.as_second().clamp(1, u32::MAX.into()) as u32)
-    });
-    // A time that the clocks skip stands for one that they show later.
-    Ok(BTreeSet::from_iter(starts).into_iter().collect())
+    let earliest = *starts.range(..=since).next_back().or_else(|| starts.first()).unwrap_or(&since);
+    let starts = starts.range(earliest..=now.max(earliest));
+    let starts = Vec::from_iter(starts.filter_map(|&seconds| Time::new(seconds)));
+    check_count(starts.len() as i64, since)?;
+    Ok(starts)
+}
+
+/// When the clocks of a zone show a time, which is counted in seconds like an instant in UTC.
+///
+/// A time that the clocks skip stands for one that they show later. A time that they repeat begins two steps, if a `step`
+/// fits between the two instants. A longer step contains the repeated hour instead.
+fn instants_of_clock(zone: &TimeZone, clock: i64, step: i64) -> [Option<i64>; 2] {
+    let ambiguous = zone.to_ambiguous_timestamp(TimeZone::UTC.to_datetime(instant(clock)));
+    let first = ambiguous.compatible().ok().map(Timestamp::as_second);
+    let repeated_after = match ambiguous.offset() {
+        AmbiguousOffset::Fold { before, after } => i64::from(before.seconds() - after.seconds()),
+        _ => 0,
+    };
+    [first, first.filter(|_| repeated_after >= step).map(|first| first + repeated_after)]
+}
+
+fn instant(seconds: i64) -> Timestamp {
+    Timestamp::from_second(seconds).expect("it is within 200 years of 1970")
+}
+
+fn check_count(steps: i64, since: u32) -> Result<(), ApiError> {
+    if steps <= HISTORY_STEPS_MAX.into() {
+        return Ok(());
+    }
+    let since = Time::new(since).map_or_else(|| "1970".to_owned(), |it| At(it).to_string());
+    Err(STEP.error(format!(
+        "makes {steps} steps since {since}, and there can be {HISTORY_STEPS_MAX}; use a longer one"
+    )))
 }
 
 fn zone(name: &str) -> Result<TimeZone, ApiError> {
@@ -151,6 +181,25 @@ mod tests {
         let zone = name.map(|name| zone(name).unwrap());
         let starts = starts(since, now, seconds_of_step(step).unwrap(), zone.as_ref()).unwrap();
         starts.into_iter().map(|start| At(start).to_string()).collect()
+    }
+
+    #[test]
+    fn short_steps_keep_their_length_while_the_clocks_repeat_an_hour() {
+        let berlin = Some("Europe/Berlin");
+        for (since, now) in
+            [("00:50", "00:58"), ("00:50", "01:11"), ("01:06", "01:11"), ("00:10", "02:30")]
+        {
+            let [since, now] = [since, now].map(|time| format!("2027-10-31T{time}:00Z"));
+            for step in ["1m", "5m", "1h"] {
+                let in_utc = steps(&since, &now, step, None);
+                assert_eq!(steps(&since, &now, step, berlin), in_utc, "{since} {now} {step}");
+            }
+        }
+        // Longer steps stay at their times of the day.
+        assert_eq!(
+            steps("2027-10-31T01:30:00Z", "2027-10-31T05:00:00Z", "6h", berlin),
+            ["2027-10-30T22:00:00Z", "2027-10-31T05:00:00Z"]
+        );
     }
 
     #[test]
