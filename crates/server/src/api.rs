@@ -15,7 +15,7 @@ use tokio::sync::Semaphore;
 
 use crate::budgets::Budgets;
 use crate::consistency::Consistency;
-use crate::limits::{BACKUPS_MAX, CONSUMERS_MAX, EXPORTS_MAX, ServeLimits};
+use crate::limits::{BACKUPS_MAX, CONSUMERS_MAX, EXPORTS_MAX, ServeLimits, WAITING_CONSUMERS_MAX};
 use crate::metrics::Metrics;
 
 /// How a node serves its clients. The default has no access control and no TLS.
@@ -54,6 +54,8 @@ pub struct Shared {
     pub(crate) exports: Arc<Semaphore>,
     pub(crate) backups: Arc<Semaphore>,
     pub(crate) consumers: Semaphore,
+    /// The same for the requests that wait for a change.
+    pub(crate) waiting_consumers: Semaphore,
     pub(crate) budgets: Budgets,
 }
 
@@ -81,6 +83,7 @@ impl Api {
             exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
             backups: Arc::new(Semaphore::new(BACKUPS_MAX)),
             consumers: Semaphore::new(CONSUMERS_MAX),
+            waiting_consumers: Semaphore::new(WAITING_CONSUMERS_MAX),
             budgets: Budgets::new(&limits, metrics.budgets.clone()),
             metrics,
             node,

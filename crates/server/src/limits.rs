@@ -16,8 +16,14 @@ pub(crate) const EXPORTS_MAX: usize = 2;
 /// Concurrent backups, each of which takes a thread and keeps a copy of a slot in memory. Any more get a 503.
 pub(crate) const BACKUPS_MAX: usize = 2;
 
-/// Concurrent requests for pages of the change feed, including those that wait. Any more get a 503.
+/// Concurrent requests that read a page of the change feed. Any more get a 503.
 pub(crate) const CONSUMERS_MAX: usize = 64;
+
+/// Requests that wait for a change, and need little memory meanwhile. Any more get their empty page at once.
+///
+/// They don't count among [`CONSUMERS_MAX`], because many may have no client any more. Over HTTP/1, a client that has gone
+/// looks like one that has only finished sending.
+pub(crate) const WAITING_CONSUMERS_MAX: usize = 512;
 
 /// Open streams of membership events, each of which holds a connection. Any more get a 503.
 pub(crate) const EVENT_STREAMS_MAX: usize = 256;

@@ -250,6 +250,17 @@ fn a_request_waits_for_a_change_in_any_shard() {
 }
 
 #[test]
+fn consumers_that_have_gone_keep_no_other_one_from_the_feed() {
+    let node = Node::start("unused".as_ref(), &["--in-memory"]);
+    let cursor = text(&client(&node).get("/v1/changes?after=now").json()["next"]);
+    let poll = format!("GET /v1/changes?after={cursor}&wait=30s HTTP/1.1\r\nhost: test\r\n\r\n");
+    for _ in 0..100 {
+        client(&node).send(poll.as_bytes());
+        assert_eq!(client(&node).get("/v1/changes?after=now").status, 200);
+    }
+}
+
+#[test]
 fn retained_changes_outlast_snapshots_but_not_an_erasure() {
     let folder = tempfile::tempdir().unwrap();
     let node = Node::start(folder.path(), &["--erase-within", "4s"]);

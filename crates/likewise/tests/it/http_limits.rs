@@ -276,3 +276,17 @@ fn an_error_reaches_a_client_that_is_still_sending_and_the_connection_stays_open
     }
     assert_eq!(client.get("/livez").status, 200);
 }
+
+#[test]
+fn after_an_unread_body_the_connection_stays_open_or_the_response_says_that_it_closes() {
+    let served = Served::with_limits(high());
+    let mut client = served.client();
+    client.send(b"GET /livez HTTP/1.1\r\nhost: test\r\ncontent-length: 2\r\n\r\n");
+    std::thread::sleep(SHORT);
+    client.send(b"{}");
+    let answer = client.answer("GET");
+    assert_eq!((answer.status, answer.header("connection")), (200, None));
+    client.send(b"POST /nowhere HTTP/1.1\r\nhost: test\r\ncontent-length: 2\r\nexpect: 100-continue\r\n\r\n");
+    let answer = client.answer("POST");
+    assert_eq!((answer.status, answer.header("connection")), (404, Some("close")));
+}

@@ -10,12 +10,13 @@
 //! can read a 503, and operators see it in the log.
 
 use std::net::IpAddr;
+use std::sync::Once;
 use std::time::Instant;
 
 use axum::body::{Body, HttpBody};
 use axum::http::header::{ALLOW, CONTENT_LENGTH};
 use axum::http::request::Parts;
-use axum::http::{HeaderName, HeaderValue, Method, Request};
+use axum::http::{HeaderName, HeaderValue, Method, Request, StatusCode};
 use axum::response::{IntoResponse, Response};
 use likewise_api::headers::STALE;
 use likewise_node::traces::{RequestSpan, RootSpan};
@@ -44,6 +45,8 @@ pub(crate) struct Router {
     pub(crate) middleware: Middleware,
     routes: matchit::Router<(Route, RouteMeter)>,
     unknown: (Route, RouteMeter),
+    /// Logs the warning about a proxy that is not trusted.
+    proxy_warning: Once,
 }
 
 /// A request on its way through the steps.
@@ -51,6 +54,8 @@ struct Exchange<'a> {
     route: &'a Route,
     head: Parts,
     body: Body,
+    /// The other end of the connection.
+    peer: IpAddr,
     client: ClientKey,
     span: Option<RequestSpan>,
     /// Set once the request is within the budgets of a visitor.
@@ -69,7 +74,7 @@ impl Router {
             inserted.expect("no two templates match the same path");
         }
         let unknown = with_meter(Route::unknown());
-        Self { api, middleware, routes, unknown }
+        Self { api, middleware, routes, unknown, proxy_warning: Once::new() }
     }
 
     /// Answers a request that has arrived on a connection from `peer`.
@@ -81,7 +86,7 @@ impl Router {
         let address = middleware.proxies.as_ref().map(|it| it.client(peer, &head.headers));
         let span = self.span(route, &head);
         let mut exchange =
-            Exchange { route, head, body, client: client_key(address), span, visitor: None };
+            Exchange { route, head, body, peer, client: client_key(address), span, visitor: None };
 
         let was_stale = api.node.is_stale(begun);
         let mut response = match admission::admit(api, route.shedding, &exchange.head) {
@@ -96,7 +101,7 @@ impl Router {
             let visitor = exchange.visitor.as_ref();
             response = Box::pin(budgets::hold(api, visitor, response, is_read)).await;
         }
-        if response.status().as_u16() >= 400 {
+        if unread_body::is_left(head, &exchange.body, &response) {
             Box::pin(unread_body::discard(head, &mut exchange.body, &mut response)).await;
         }
         if route.template.ends_with("/events") && sse::is_event_source(&head.headers) {
@@ -144,11 +149,29 @@ impl Router {
             }
             None => self.call_handler(exchange).await,
         };
-        let mut response = result.unwrap_or_else(IntoResponse::into_response);
+        let mut response =
+            result.unwrap_or_else(|error| self.blame_proxy(error, exchange).into_response());
         if let Some((rates, verdict)) = rates.zip(verdict) {
             rates.add_headers(verdict, response.headers_mut());
         }
         response
+    }
+
+    /// Adds the likely cause to a refusal of a client that has reached its limit: a proxy that hides the clients' addresses.
+    fn blame_proxy(&self, error: ApiError, exchange: &Exchange<'_>) -> ApiError {
+        let Exchange { peer, head, .. } = exchange;
+        let proxies = self.middleware.proxies.as_ref();
+        let is_hidden = proxies.is_some_and(|it| it.is_untrusted_proxy(*peer, &head.headers));
+        if error.status() != StatusCode::TOO_MANY_REQUESTS || !is_hidden {
+            return error;
+        }
+        self.proxy_warning.call_once(|| {
+            tracing::warn!(
+                "a request from {peer} with X-Forwarded-For has reached a limit; if that address is your proxy, all \
+                 your readers share the limits of one client, so add --trusted-proxies {peer}"
+            );
+        });
+        ApiError::ThroughUntrustedProxy(Box::new(error))
     }
 
     /// Checks the permission and the budgets of the caller, and calls the handler.
@@ -203,7 +226,10 @@ fn no_handler(route: &Route, head: &Parts) -> ApiError {
 /// Turns the response to a GET into that to a HEAD.
 fn remove_body(response: &mut Response) {
     let body = std::mem::take(response.body_mut());
-    if let Some(length) = body.size_hint().exact() {
+    // The length in a 304 would have to be that of the response that the client has.
+    if response.status() != StatusCode::NOT_MODIFIED
+        && let Some(length) = body.size_hint().exact()
+    {
         response.headers_mut().insert(CONTENT_LENGTH, length.into());
     }
 }

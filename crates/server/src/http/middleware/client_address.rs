@@ -36,6 +36,11 @@ impl TrustedProxies {
         client
     }
 
+    /// Whether a request comes through a proxy whose header is not believed, so that all its clients share one address.
+    pub(crate) fn is_untrusted_proxy(&self, peer: IpAddr, headers: &HeaderMap) -> bool {
+        headers.contains_key(&X_FORWARDED_FOR) && !self.trusts(peer.to_canonical())
+    }
+
     fn trusts(&self, address: IpAddr) -> bool {
         self.0.iter().any(|network| network.contains(&address))
     }

@@ -111,6 +111,11 @@ pub(crate) enum ApiError {
         "{cause}; {accepted} {what} were accepted before the error, and retrying the whole request is safe"
     )]
     Partial { cause: Box<Self>, what: &'static str, accepted: u64 },
+    #[error(
+        "{0}; this request came through a proxy that the node does not trust, so all clients of that proxy may share \
+         one limit; the operator should name the proxy with --trusted-proxies"
+    )]
+    ThroughUntrustedProxy(Box<Self>),
 }
 
 impl From<Refusal> for ApiError {
@@ -199,7 +204,7 @@ impl ApiError {
             Self::Denied(Denial::KeysUnavailable) => &problem::KEYS_UNAVAILABLE,
             Self::Denied(_) => &problem::INVALID_TOKEN,
             Self::Backup(_) => &problem::INVALID_BACKUP,
-            Self::Partial { cause, .. } => cause.problem(),
+            Self::Partial { cause, .. } | Self::ThroughUntrustedProxy(cause) => cause.problem(),
         }
     }
 
@@ -243,12 +248,14 @@ impl ApiError {
                 | Exceeded::Work { seconds, .. }
                 | Exceeded::AnonymousIds { seconds, .. },
             ) => Some(*seconds),
-            Self::Partial { cause, .. } => cause.seconds_to_retry(),
+            Self::Partial { cause, .. } | Self::ThroughUntrustedProxy(cause) => {
+                cause.seconds_to_retry()
+            }
             _ => self.problem().retry_after,
         }
     }
 
-    fn status(&self) -> StatusCode {
+    pub(crate) fn status(&self) -> StatusCode {
         self.problem().status
     }
 }

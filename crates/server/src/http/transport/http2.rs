@@ -145,10 +145,11 @@ where
     }
 
     fn start(&mut self, request: Request<RecvStream>, to: SendResponse<Bytes>) {
-        let answer = (self.answer)(self.bodies.add(request));
+        let (request, first_read) = self.bodies.add(request);
+        let answer = (self.answer)(request);
         let (open, stall_time) = (self.activity.open(), self.stall_time);
         tokio::spawn(async move {
-            if let Err(error) = response::send(answer, to, open, stall_time).await {
+            if let Err(error) = response::send(answer, first_read, to, open, stall_time).await {
                 tracing::debug!(%error, "the response ended early");
             }
         });

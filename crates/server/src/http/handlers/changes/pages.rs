@@ -56,7 +56,7 @@ pub(crate) async fn read<'a, const N: usize>(
     let mut layout = api.node.layout();
     let mut cursor = cursor(api, &layout, after, wanted)?;
     let permit = api.consumers.try_acquire();
-    let permit = permit
+    let mut permit = permit
         .map_err(|_| ApiError::TooMany { what: "requests for changes", max: CONSUMERS_MAX })?;
     loop {
         let status = api.node.status();
@@ -85,7 +85,12 @@ pub(crate) async fn read<'a, const N: usize>(
         if !page.is_idle() || left.is_zero() || after == "now" {
             return Ok((page, unavailable, permit));
         }
+        let Ok(_waiting) = api.waiting_consumers.try_acquire() else {
+            return Ok((page, unavailable, permit));
+        };
+        drop(permit);
         api.node.wait_after(&layout, &page, left).await;
+        permit = api.consumers.acquire().await.expect("the semaphore is never closed");
         if api.node.is_draining() {
             return Ok((page, unavailable, permit));
         }

@@ -11,12 +11,13 @@ use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, Waker};
 
 use axum::body::{Body, HttpBody};
-use axum::http::Request;
-use axum::http::header::CONTENT_LENGTH;
+use axum::http::header::{CONTENT_LENGTH, EXPECT};
+use axum::http::{HeaderValue, Request};
 use bytes::Bytes;
 use h2::{Reason, RecvStream};
 use hyper::body::{Frame, SizeHint};
 use parking_lot::Mutex;
+use tokio::sync::oneshot;
 
 /// Bytes up to which frames are joined. It is the size of the largest frame.
 const PIECE_BYTES_MAX: usize = 16 << 10;
@@ -26,19 +27,27 @@ const PIECE_BYTES_MAX: usize = 16 << 10;
 pub(super) struct RequestBodies(Vec<Weak<Mutex<Received>>>);
 
 impl RequestBodies {
-    /// Gives a request the body that its handler reads.
-    pub(super) fn add(&mut self, request: Request<RecvStream>) -> Request<Body> {
+    /// Gives a request the body that its handler reads. If the client waits for `100 Continue`, the receiver tells when the
+    /// handler first wants the body.
+    pub(super) fn add(
+        &mut self,
+        request: Request<RecvStream>,
+    ) -> (Request<Body>, Option<oneshot::Receiver<()>>) {
         if request.body().is_end_stream() {
-            return request.map(|_| Body::empty());
+            return (request.map(|_| Body::empty()), None);
         }
-        let left =
-            request.headers().get(CONTENT_LENGTH).and_then(|it| it.to_str().ok()?.parse().ok());
-        request.map(|stream| {
+        let headers = request.headers();
+        let left = headers.get(CONTENT_LENGTH).and_then(|it| it.to_str().ok()?.parse().ok());
+        let expectation = headers.get(EXPECT).map(HeaderValue::as_bytes);
+        let waits = expectation.is_some_and(|text| text.eq_ignore_ascii_case(b"100-continue"));
+        let (on_first_read, first_read) = waits.then(oneshot::channel).unzip();
+        let request = request.map(|stream| {
             let received = Received { stream, pieces: VecDeque::new(), end: None, handler: None };
             let received = Arc::new(Mutex::new(received));
             self.0.push(Arc::downgrade(&received));
-            Body::new(RequestBody { received, left })
-        })
+            Body::new(RequestBody { received, left, on_first_read })
+        });
+        (request, first_read)
     }
 
     /// Takes all frames out of h2. The connection calls this whenever h2 has run, so h2 needs no waker.
@@ -106,6 +115,7 @@ struct RequestBody {
     received: Arc<Mutex<Received>>,
     /// The bytes that the handler has not read, if the request states its length.
     left: Option<u64>,
+    on_first_read: Option<oneshot::Sender<()>>,
 }
 
 impl HttpBody for RequestBody {
@@ -116,7 +126,11 @@ impl HttpBody for RequestBody {
         self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, h2::Error>>> {
-        let Self { received, left } = self.get_mut();
+        let Self { received, left, on_first_read } = self.get_mut();
+        if let Some(sender) = on_first_read.take() {
+            // Without a receiver, the client has cancelled the request.
+            let _ = sender.send(());
+        }
         let mut received = received.lock();
         if let Some(piece) = received.pieces.pop_front() {
             received.stream.flow_control().release_capacity(piece.len())?;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use axum::body::{Body, HttpBody};
 use axum::http::header::{CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, DATE};
-use axum::http::{HeaderMap, HeaderValue};
+use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
 use bytes::Bytes;
 use h2::server::SendResponse;
@@ -16,6 +16,7 @@ use h2::{Reason, SendStream};
 use http_body_util::BodyExt;
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimePrinter;
+use tokio::sync::oneshot;
 
 use crate::http::request::pace::Pace;
 use crate::http::response::sse::EVENT_STREAM;
@@ -23,8 +24,11 @@ use crate::http::transport::http2::SEND_BYTES_MAX;
 use crate::http::transport::http2::activity::OpenRequest;
 
 /// Waits for the handler's response and sends it. Drops the handler if the client cancels the request.
+///
+/// A client that waits for `100 Continue` gets it at the handler's `first_read` of the body.
 pub(super) async fn send(
     answer: impl Future<Output = Response>,
+    first_read: Option<oneshot::Receiver<()>>,
     mut to: SendResponse<Bytes>,
     mut request: OpenRequest,
     stall_time: Duration,
@@ -32,7 +36,7 @@ pub(super) async fn send(
     let response = tokio::select! {
         biased;
         response = answer => response,
-        reason = poll_fn(|context| to.poll_reset(context)) => return Err(reason?.into()),
+        reason = until_reset(&mut to, first_read) => return Err(reason?.into()),
     };
     let (mut head, body) = response.into_parts();
     if head.headers.get(CONTENT_TYPE).is_some_and(|it| it == EVENT_STREAM) {
@@ -42,6 +46,23 @@ pub(super) async fn send(
     let is_empty = body.is_end_stream();
     let stream = to.send_response(Response::from_parts(head, ()), is_empty)?;
     if is_empty { Ok(()) } else { send_body(body, stream, Pace::new(stall_time)).await }
+}
+
+/// Waits until the client cancels its request, and sends `100 Continue` meanwhile if that is due.
+async fn until_reset(
+    to: &mut SendResponse<Bytes>,
+    first_read: Option<oneshot::Receiver<()>>,
+) -> Result<Reason, h2::Error> {
+    if let Some(first_read) = first_read {
+        tokio::select! {
+            Ok(()) = first_read => {}
+            reason = poll_fn(|context| to.poll_reset(context)) => return reason,
+        }
+        let mut interim = Response::new(());
+        *interim.status_mut() = StatusCode::CONTINUE;
+        to.send_informational(interim)?;
+    }
+    poll_fn(|context| to.poll_reset(context)).await
 }
 
 fn complete_headers(headers: &mut HeaderMap, body: &Body) {

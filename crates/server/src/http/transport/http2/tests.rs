@@ -269,3 +269,23 @@ async fn a_client_with_many_event_streams_keeps_them_and_is_sent_to_a_new_connec
     assert_eq!(times(&received, GOAWAY), [2]);
     assert_eq!(received.iter().filter(|it| it.payload == b"event").count(), EVENT_STREAMS_MAX);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_client_that_expects_100_continue_gets_it_when_the_handler_wants_the_body() {
+    let mut client = Client::with_settings().await;
+    for (stream, path) in [(1, "/count"), (3, "/")] {
+        // As in `Client::request`, and then `expect`, which is header 35 of RFC 7541.
+        let start = [0x82, 0x87, 0x41, 1, b't', 0x04, u8::try_from(path.len()).unwrap()];
+        let head = [&start, path.as_bytes(), &[0x0f, 35 - 15, 12], b"100-continue"].concat();
+        client.send(HEADERS, END_HEADERS, stream, &head).await;
+    }
+    sleep(Duration::from_secs(7)).await;
+    client.send(DATA, END_STREAM, 1, b"body").await;
+    let (received, _) = client.closed().await;
+    let times_of_heads = |stream| {
+        let heads = received.iter().filter(|frame| frame.kind == HEADERS && frame.stream == stream);
+        Vec::from_iter(heads.map(|frame| frame.at))
+    };
+    assert_eq!((times_of_heads(1), times_of_heads(3)), (vec![5, 7], vec![0]));
+    assert_eq!(body(&received, 1), "4 in 1");
+}
