@@ -7,6 +7,7 @@
 pub mod time;
 pub mod problem;
 pub mod headers;
+pub mod export;
 pub mod posts;
 pub mod writes;
 pub mod scopes;

@@ -39,6 +39,15 @@ pub struct WrittenAnswer<'a> {
     /// another choice, or by an unlike of the whole group. Absent with consistency `quorum` or `linearizable`, like `changed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replaced: Option<String>,
+    /// The user's choice in the group of `kind`, if this like has lost against that choice. To switch anyway, send the
+    /// like again with `version` as `seen`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub choice: Option<String>,
+    /// True if the write had no effect, because its `seen` is from before a clear or a deletion. Absent otherwise. If the
+    /// user still wants the write, send it again with `version` as `seen`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    pub void: bool,
 }
 
 /// The result of a bulk write.

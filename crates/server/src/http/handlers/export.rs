@@ -2,8 +2,11 @@
 
 use std::ops::ControlFlow;
 
+use axum::http::HeaderMap;
+use axum::http::header::ACCEPT;
 use axum::response::Response;
 use bytes::Bytes;
+use likewise_api::export::{END_MARK, PLAIN, WITH_END_MARK};
 use likewise_api::time::At;
 use likewise_replica::limits::SEEN_AHEAD_MAX;
 use likewise_replica::shards::query::entries::{CountAll, Wanted};
@@ -51,14 +54,18 @@ pub(crate) struct ExportLine<'a> {
 /// The response is NDJSON with one like per line, in the format of `POST /v1/likes`. Importing it
 /// on any node sets each like to at least its exported version, so an import merges and can be
 /// repeated. A like with a version above 1,000 takes one line per thousand. Likes that arrive
-/// during the export may be missing. If the download is interrupted, the export is incomplete. With
-/// shards, it contains the likes of all of them, and breaks off if one can't be reached.
+/// during the export may be missing. With shards, it contains the likes of all of them, and breaks
+/// off if one can't be reached.
+///
+/// A proxy can make an export that broke off look complete. To notice that, send
+/// `Accept: application/x-ndjson;end-mark=true`. The response then has this `Content-Type`, and its
+/// last line is `{"end":true}`.
 #[utoipa::path(
     get, path = "/v1/export", operation_id = "exportLikes", tag = "operation",
     responses((status = 200, description = "All likes", body = ExportLine<'static>, content_type = "application/x-ndjson")),
 )]
 pub(crate) async fn export(call: Call<'_>) -> Result<Response, ApiError> {
-    let Call { api, uri, .. } = call;
+    let Call { api, uri, headers, .. } = call;
     Parameters::parse(uri, &[])?;
     check_complete(api)?;
     let Ok(permit) = api.exports.clone().try_acquire_owned() else {
@@ -66,15 +73,26 @@ pub(crate) async fn export(call: Call<'_>) -> Result<Response, ApiError> {
     };
     // If a shard is missing, this says so before anything is sent.
     api.node.read_all(&CountAll).await?;
-    let (download, response) = Download::new("application/x-ndjson");
+    let has_end_mark = wants_end_mark(headers);
+    let (download, response) = Download::new(if has_end_mark { WITH_END_MARK } else { PLAIN });
     let api = api.clone();
-    tokio::task::spawn_blocking(move || send(&api, download, permit));
+    tokio::task::spawn_blocking(move || send(&api, download, has_end_mark, permit));
     Ok(response)
+}
+
+fn wants_end_mark(headers: &HeaderMap) -> bool {
+    let mut lists = headers.get_all(ACCEPT).iter().filter_map(|list| list.to_str().ok());
+    lists.any(|list| list.replace(' ', "").contains(WITH_END_MARK))
 }
 
 /// Sends the lines piece by piece, and waits for the client in between: the text of one popular post can be larger than
 /// the whole state. Breaks when the client disconnects.
-fn send(api: &Api, to: Download, _permit: OwnedSemaphorePermit) -> ControlFlow<()> {
+fn send(
+    api: &Api,
+    to: Download,
+    has_end_mark: bool,
+    _permit: OwnedSemaphorePermit,
+) -> ControlFlow<()> {
     let runtime = Handle::current();
     let mut pieces = Pieces::new(|piece| runtime.block_on(to.send(piece)).is_ok());
     let mut pages = api.node.entries(Wanted::Exported);
@@ -90,6 +108,10 @@ fn send(api: &Api, to: Download, _permit: OwnedSemaphorePermit) -> ControlFlow<(
                 return ControlFlow::Break(());
             }
         }
+    }
+    if has_end_mark {
+        pieces.lines.extend(END_MARK.as_bytes());
+        pieces.flush()?;
     }
     runtime.block_on(to.finish());
     ControlFlow::Continue(())

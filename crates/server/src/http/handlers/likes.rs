@@ -14,7 +14,7 @@ use likewise_state::length::{Action, CausalLength};
 use likewise_state::query::feed::Feed;
 use likewise_state::query::kinds::FeedKinds;
 use likewise_state::query::posts::{IsLiked, ValueOf};
-use likewise_state::value::Value;
+use likewise_state::value::{Time, Value};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -30,6 +30,7 @@ use crate::http::request::parameter::{
 use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default, tagged_json};
+use crate::timestamp;
 
 const LEVEL: Parameter = CONSISTENCY.about("`local` asks this node only. `quorum` and `linearizable` ask a majority of the voters: `quorum` is linearizable per like, `linearizable` per post. Defaults to the node's setting");
 
@@ -99,7 +100,39 @@ async fn write(
         return Box::pin(remove_choice(api, requester, visitor, like, seen, voters)).await;
     }
     let permitted = permit(api, requester, visitor, like, action, seen).await?;
-    Ok(json(&commit(api, permitted, action, voters).await?))
+    let (like, seen) = (permitted.like, permitted.seen);
+    let mut written = commit(api, permitted, action, voters).await?;
+    if written.liked && written.replaced.is_some() && written.at.is_none() {
+        written.at = Box::pin(date_switch(api, like, seen)).await;
+    }
+    if action == Action::Like && !written.liked && like.kind.is_choice() {
+        written.choice = Box::pin(standing_choice(api, like, voters)).await;
+    }
+    Ok(json(&written))
+}
+
+/// Gives the present time to a switch whose `seen` was the version of the previous choice.
+///
+/// A like with an odd `seen` counts as the repeat of an earlier like, and so gets no time. Only the choice that it has
+/// replaced shows that the like is new. The switch is done, so a failure of this write must not fail the request.
+async fn date_switch(api: &Api, like: Like<'_>, seen: Option<CausalLength>) -> Option<At> {
+    let mut writes = Writes::default();
+    writes.push(like, Action::Like, seen, Time::new(timestamp::now()));
+    api.write(writes).await.ok()?.pop()?.ok()?.value.at().map(At)
+}
+
+/// The choice against which a like has lost, if the user has one.
+///
+/// The node must not switch by itself, because a late copy of an earlier request looks exactly like a switch. The write is
+/// done, so a failure of this read must not fail the request.
+async fn standing_choice(
+    api: &Api,
+    lost: Like<'_>,
+    voters: Option<QuorumOptions>,
+) -> Option<String> {
+    let group = read_group(api, Like { kind: lost.kind.group()?, ..lost }, voters).await.ok()?;
+    let chosen = group.kinds.iter().find(|choice| choice.value.liked())?.kind.as_str();
+    (chosen != lost.kind.as_str()).then(|| chosen.to_owned())
 }
 
 /// Removes the choice of a user in the group that `like` has as its kind.
@@ -196,8 +229,11 @@ async fn commit<'a>(
     let Permitted { like, seen, _kinds } = permitted;
     let is_local = voters.is_none();
     let retry = if is_local || seen.is_some() { Retry::Unchanged } else { Retry::ReadFirst };
-    let Written { value, changed, likes, replaced, .. } =
+    let written =
         api.write_with(Writes::one(like, action, seen), voters, retry).await?.swap_remove(0)?;
+    let has_failed = written.value.liked() != (action == Action::Like);
+    let void = has_failed && seen.is_some_and(|seen| written.is_cleared_since(seen));
+    let Written { value, changed, likes, replaced, .. } = written;
     let changed = is_local.then_some(changed);
     api.metrics.count_operation(action, changed);
     Ok(WrittenAnswer {
@@ -210,6 +246,8 @@ async fn commit<'a>(
         changed,
         likes: is_local.then_some(likes),
         replaced: replaced.map(String::from),
+        choice: None,
+        void,
     })
 }
 
