@@ -14,8 +14,9 @@ from urllib.parse import urlsplit
 # What happens to a request. A status is sent without asking the node. The node processes the others, and then the
 # response is lost, cut off, never sent, or lost after the function has run. Bytes are the body of a 200.
 # "drip" is a response whose bytes keep coming, too slowly to ever end.
+# "shorten" is a response that ends after its first line and looks complete, as nginx sends it when the node dies.
 # A redirect leads to the node. A pair is the type and the Retry-After of a node's 503.
-Fault = int | bytes | tuple[str, int] | Literal["lose", "cut", "hang", "drip"] | Callable[[], object]
+Fault = int | bytes | tuple[str, int] | Literal["lose", "cut", "shorten", "hang", "drip"] | Callable[[], object]
 
 
 class Proxy(ThreadingHTTPServer):
@@ -79,6 +80,11 @@ class Handler(BaseHTTPRequestHandler):
                 self.end_headers()
                 while not self.server.closed.wait(0.02):
                     self.wfile.write(b" ")
+            elif fault == "shorten":
+                self.send_response(response.status)
+                self.send_header("Content-Type", response.headers["Content-Type"])
+                self.end_headers()
+                self.wfile.write(response.readline())
             elif fault != "lose":
                 self.send_response(response.status)
                 if fault == "cut":

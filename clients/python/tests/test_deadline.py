@@ -31,6 +31,15 @@ class Deadlines(Case):
                 proxy.faults.extend([fault] * 100)
                 self.assert_gives_up(self.impatient(proxy.url).likers("p").page)
 
+    def test_a_deadline_without_a_timeout_leaves_time_for_a_second_node(self) -> None:
+        node = self.node()
+        silent = self.proxy(node)
+        silent.faults.extend(["hang", "hang"])
+        with Likewise([silent.url, node.url], deadline=4) as likes:
+            self.assertEqual(likes.count("p")["likes"], 0)
+        with Likewise([silent.url, node.url], deadline=1) as likes:
+            self.assert_gives_up(lambda: likes.write([{"post": "p", "user": "ann"}]))
+
     def test_the_deadline_covers_the_lookup_of_a_name(self) -> None:
         likes = self.impatient(self.node().url)
         ended = threading.Event()

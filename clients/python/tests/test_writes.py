@@ -16,10 +16,26 @@ class Writes(Case):
         self.likes = self.client(self.between.url)
         self.other = self.client(self.server.url)
 
+    def test_an_export_that_a_proxy_has_shortened_is_an_error(self) -> None:
+        self.likes.write([{"post": "p", "user": "ann"}, {"post": "p", "user": "bob"}])
+        self.between.faults.append("shorten")
+        self.assertRaisesRegex(Unavailable, "cut off", list, self.likes.export())
+
     def test_each_click_takes_one_request(self) -> None:
         clicks = [self.likes.like, self.likes.like, self.likes.unlike, self.likes.like]
         self.assertEqual([click("p", "ann")["version"] for click in clicks], [1, 1, 2, 3])
         self.assertEqual([request[-1] for request in self.between.requests], ["0", "1", "1", "2"])
+
+    def test_the_version_of_the_previous_choice_switches_a_vote_unless_it_is_replayed(self) -> None:
+        for first, second in [("vote:up", "vote:down"), ("vote:down", "vote:up")]:
+            seen = self.likes.like(first, "ann", kind=first, seen=0)["version"]
+            self.assertEqual(self.likes.like(first, "ann", kind=second, seen=seen).get("replaced"), first)
+        seen = self.likes.like("p", "ann", kind="vote:up", seen=0)["version"]
+        self.assertEqual(self.likes.like("p", "ann", kind="vote:down", seen=seen, replay=True).get("choice"), "vote:up")
+        # A later click of the user stands.
+        self.likes.unlike("p", "ann", kind="vote:up")
+        self.likes.like("p", "ann", kind="vote:up")
+        self.assertEqual(self.likes.like("p", "ann", kind="vote:down", seen=seen).get("choice"), "vote:up")
 
     def test_a_click_wins_over_the_changes_of_another_client(self) -> None:
         self.other.like("p", "ann")

@@ -46,6 +46,8 @@ export interface Written extends Like {
   likes?: number;
   /** The user's previous choice in the group, if this write has removed it. Only known with consistency `local`. */
   replaced?: string;
+  /** True if the write had no effect, because its `seen` is from before a clear or a deletion. */
+  void?: boolean;
 }
 
 export interface Count {

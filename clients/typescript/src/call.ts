@@ -5,11 +5,14 @@ import { type Connection, Deadline, LikewiseError, type Request } from "./embedd
 export class Call {
   readonly #connection: Connection;
   readonly #milliseconds: number | undefined;
+  readonly #reservesTime: boolean;
   readonly #began = performance.now();
 
-  constructor(connection: Connection, milliseconds: number | undefined) {
+  /** @param reservesTime whether the first attempt of a request gets only half of the time, so that another node can be asked */
+  constructor(connection: Connection, milliseconds: number | undefined, reservesTime: boolean) {
     this.#connection = connection;
     this.#milliseconds = milliseconds;
+    this.#reservesTime = reservesTime;
   }
 
   /** Sends a request with retries, and returns the JSON of the response. */
@@ -23,7 +26,10 @@ export class Call {
     const attempt = async () => {
       // An attempt without any time would count as a failure of a node that was never asked.
       deadline.signal.throwIfAborted();
-      return this.#connection.attempt<T>(request, deadline.signal).catch((error: Error) => Promise.reject((failure = error)));
+      const isFirst = failure === undefined;
+      const limit = Math.min(this.#connection.timeout, isFirst && this.#reservesTime ? Math.ceil(left / 2) : Infinity);
+      const answer = this.#connection.attempt<T>(request, deadline.signal, limit);
+      return answer.catch((error: Error) => Promise.reject((failure = error)));
     };
     try {
       return await this.#connection.retry(attempt, deadline.signal);

@@ -19,6 +19,7 @@ type Query = options.Abortable & { kind?: string; consistency?: api.Consistency 
 export class Likewise {
   readonly #connection: Connection;
   readonly #deadline: number | undefined;
+  readonly #reservesTime: boolean;
 
   /** @param urls a node or a load balancer, or several nodes of one cluster */
   constructor(urls: string | URL | readonly (string | URL)[], settings: options.ClientOptions = {}) {
@@ -32,6 +33,7 @@ export class Likewise {
     }
     this.#connection = new Connection(bases, settings);
     this.#deadline = settings.deadline;
+    this.#reservesTime = settings.timeout === undefined && bases.length > 1 && settings.attempts !== 1;
   }
 
   /** Likes a post. A kind such as `vote:up` replaces the user's other choice in its group. */
@@ -76,7 +78,8 @@ export class Likewise {
    * Lines need their own `seen` to be safe against late duplicates.
    */
   write(lines: readonly WithIdValues<api.BulkLine>[], options: options.Abortable = {}): Promise<api.BulkWritten> {
-    return writeLines(lines, (body) => this.#request("POST", "v1/likes", options, body));
+    const { signal, ...query } = options;
+    return writeLines(lines, (body) => this.#beginCall({ isBulk: true }).request({ method: "POST", path: "v1/likes", query, body, signal }));
   }
 
   /** Whether a user likes a post. With a group as `kind`, `choice` says which kind. */
@@ -231,8 +234,9 @@ export class Likewise {
     return this.#beginCall().request<T>({ method, path, query, body, signal });
   }
 
-  #beginCall() {
-    return new Call(this.#connection, this.#deadline);
+  /** A bulk write may need the whole deadline at a healthy node. */
+  #beginCall({ isBulk = false } = {}) {
+    return new Call(this.#connection, this.#deadline, this.#reservesTime && !isBulk);
   }
 }
 

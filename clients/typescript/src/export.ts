@@ -4,18 +4,29 @@ import type { ExportedLine } from "./api.js";
 import { type Connection, Deadline } from "./embedded/connection.js";
 import { readRecords } from "./embedded/records.js";
 
+/** A proxy can hide that an export was cut off. With this media type, the node marks the end with a last line. */
+const WITH_END_MARK = "application/x-ndjson;end-mark=true";
+const END_MARK = '{"end":true}';
+
 export async function* readExport(connection: Connection, signal?: AbortSignal): AsyncGenerator<ExportedLine, void, undefined> {
   let deadline = new Deadline(signal);
   const open = () => {
     deadline.release();
     deadline = new Deadline(signal);
     deadline.start(connection.timeout);
-    return connection.send({ method: "GET", path: "v1/export", cache: "no-store", signal }, deadline.signal);
+    const headers = { Accept: WITH_END_MARK };
+    return connection.send({ method: "GET", path: "v1/export", headers, cache: "no-store", signal }, deadline.signal);
   };
   try {
     const { response, failed } = await connection.retry(open, signal);
     if (!response.body) throw failed("the response has no body");
-    for await (const line of readRecords(response.body, /\n/, deadline, failed)) yield JSON.parse(line) as ExportedLine;
+    // Nodes before release 0.5.0 send no mark.
+    let awaitsMark = response.headers.get("Content-Type")?.startsWith(WITH_END_MARK);
+    for await (const line of readRecords(response.body, /\n/, deadline, failed)) {
+      if (line === END_MARK) awaitsMark = false;
+      else yield JSON.parse(line) as ExportedLine;
+    }
+    if (awaitsMark) throw failed("the export was cut off");
   } finally {
     deadline.abort();
     deadline.release();

@@ -73,6 +73,17 @@ test("a consumer equals the export after a bulk write and deletions", async (t) 
   deepEqual(await collect(likes.changes({ after: mirror.cursor })), []);
 });
 
+test("an export that a proxy has shortened is an error", async (t) => {
+  const { url } = await startNode(t);
+  await new Likewise(url).write(["ann", "bob"].map((user) => ({ post: "p", user })));
+  const shortening = await serve(t, async (request, response) => {
+    const whole = await fetch(url + request.url, { headers: { Accept: `${request.headers.accept}` } });
+    const [firstLine] = (await whole.text()).split("\n");
+    response.writeHead(200, { "Content-Type": `${whole.headers.get("Content-Type")}` }).end(`${firstLine}\n`);
+  });
+  await rejects(collect(new Likewise(shortening).export()), { name: "LikewiseError", message: /cut off/ });
+});
+
 test("`now` skips the replay, and counts can come alone", async (t) => {
   const likes = new Likewise((await startNode(t)).url);
   await likes.like("old", "ann");

@@ -44,6 +44,12 @@ test("the next call has a new deadline, and avoids the silent node", async (t) =
   equal((await likes.like("p", "ann")).likes, 1);
 });
 
+test("a deadline without a timeout leaves time for a second node", async (t) => {
+  const urls = [await serve(t, () => {}), (await startNode(t)).url];
+  equal((await new Likewise(urls, { deadline: 4000 }).count("p")).likes, 0);
+  await givesUp(new Likewise(urls, { deadline: 1000 }).write([{ post: "p", user: "ann" }]));
+});
+
 test("within the deadline, retries, refusals and signals work as without it", async (t) => {
   const proxy = await startProxy(t, (await startNode(t)).url);
   const likes = new Likewise(proxy.url, { deadline: 20_000 });

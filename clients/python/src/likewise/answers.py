@@ -16,12 +16,17 @@ class Like(TypedDict):
 
 
 class Written(Like):
-    """A like after a write. `changed` and the count `likes` are only known with consistency `local`."""
+    """A like after a write. `changed` and the count `likes` are only known with consistency `local`.
+
+    If a like has lost against another choice of the user, `choice` is that choice.
+    """
 
     changed: NotRequired[bool]
     likes: NotRequired[int]
     replaced: NotRequired[str]
     """The user's previous choice in the group, if this write has removed it. Only known with consistency `local`."""
+    void: NotRequired[bool]
+    """True if the write had no effect, because its `seen` is from before a clear or a deletion."""
 
 
 class Count(TypedDict):

@@ -35,14 +35,20 @@ RESENDS_MAX = 3
 # Posts in one query, and lines in one bulk write. Longer inputs take several requests.
 BATCH_MAX = 1_000
 ERRORS_MAX = 100
+# Seconds of silence after which an attempt fails, unless the caller sets another time.
+TIMEOUT = 5
+# A proxy can hide that an export was cut off. With this media type, the node marks the end with a last line.
+EXPORT_WITH_END_MARK = "application/x-ndjson;end-mark=true"
+END_MARK = b'{"end":true}'
 
 
 class Likewise:
     """A client of one cluster, which threads can share, and which keeps working after a fork.
 
     `urls` is a node or a load balancer, or several. `token` may be a function, which is called for each request.
-    An attempt fails after `timeout` seconds of silence. Each URL is tried, and tried again for `retry_for` seconds.
-    With `deadline`, a call raises `Unavailable` after that many seconds at the latest, retries included. Each page of a
+    An attempt fails after `timeout` seconds of silence, 5 by default. Each URL is tried, and tried again for
+    `retry_for` seconds. With `deadline`, a call raises `Unavailable` after that many seconds at the latest, retries
+    included. With several URLs and no `timeout`, the first attempt gets half of that time. Each page of a
     list counts as one call. `events`, `changes` and `export` are meant to run for long, so they have no deadline.
     `tls` is for private authorities: `ssl.create_default_context(cafile=…)`.
 
@@ -57,7 +63,7 @@ class Likewise:
         urls: str | Sequence[str],
         *,
         token: Token = None,
-        timeout: float = 5,
+        timeout: float | None = None,
         retry_for: float = 10,
         deadline: float | None = None,
         versions_max: int = 10_000,
@@ -66,7 +72,9 @@ class Likewise:
         if deadline is not None and not 0 < deadline < threading.TIMEOUT_MAX:
             raise ValueError(f"invalid deadline {deadline}; use a positive number of seconds, or None for no deadline")
         self._deadline = deadline
-        self._transport = Transport([urls] if isinstance(urls, str) else urls, token, timeout, retry_for, tls)
+        urls = [urls] if isinstance(urls, str) else urls
+        self._reserves_time = timeout is None and len(urls) > 1
+        self._transport = Transport(urls, token, TIMEOUT if timeout is None else timeout, retry_for, tls)
         self._versions = PerProcess(lambda: Versions(versions_max))
 
     def __enter__(self) -> Self:
@@ -83,9 +91,11 @@ class Likewise:
         """Calls any JSON route below /v1, such as `request("GET", "cluster")`. The request may be sent repeatedly."""
         return self._request(self._begin_call(), method, *path, body=body, **query)
 
-    def _begin_call(self) -> Deadline | None:
-        """Starts the deadline that all requests of one call share."""
-        return None if self._deadline is None else Deadline(self._deadline)
+    def _begin_call(self, *, is_bulk: bool = False) -> Deadline | None:
+        """Starts the deadline that all requests of one call share. A bulk write may need all of it at a healthy node."""
+        if self._deadline is None:
+            return None
+        return Deadline(self._deadline, reserves_time=self._reserves_time and not is_bulk)
 
     def _request(
         self, deadline: Deadline | None, method: str, /, *path: Id, body: object = None, **query: object
@@ -106,7 +116,7 @@ class Likewise:
 
         Without `seen`, this is a new click, which wins over all earlier changes. With the version that the user saw as
         `seen`, it loses against the user's later clicks, so a form can be submitted twice. It still wins over a clear,
-        unless `replay` says that the request may be older than the clear.
+        and over the choice that has this version, unless `replay` says that the request may be older than those.
         """
         return self._click(self._begin_call(), post, user, kind, True, seen, replay, consistency)
 
@@ -176,7 +186,9 @@ class Likewise:
             self._versions.get().note(*key, like["version"])
             was_cleared = like["version"] > base + CLICKS_AHEAD_MAX
             is_still_wanted = seen is None or (was_cleared and not replay)
-            if like["liked"] == liked or not is_still_wanted:
+            # `seen` was the version of the user's previous choice, which only a later round is sure to beat.
+            is_switch = "choice" in like and seen is not None and like["version"] == seen + 1 and seen % 2 == 1
+            if like["liked"] == liked or not (is_still_wanted or (is_switch and not replay)):
                 break
             base = like["version"]
         return like
@@ -184,7 +196,7 @@ class Likewise:
     def write(self, likes: Iterable[answers.Line]) -> answers.BulkWritten:
         """Writes many likes. Invalid lines are reported and skipped. Only lines with `seen` are safe to replay."""
         total: answers.BulkWritten = {"accepted": 0, "changed": 0, "void": 0, "rejected": 0, "errors": []}
-        deadline = self._begin_call()
+        deadline = self._begin_call(is_bulk=True)
         for number, batch in enumerate(_batches(map(_prepare_line, likes))):
             part = self._write_batch(deadline, [line.fields for line in batch])
             for name in ("accepted", "changed", "void", "rejected"):
@@ -206,9 +218,17 @@ class Likewise:
     def export(self) -> Iterator[answers.Line]:
         """Yields all likes and unlikes, for `write`. An export that breaks can't resume, and raises `Unavailable`."""
         process = os.getpid()
-        for line in lines(self._transport.send("GET", target(["export"], {}), idle=IDLE_TIMEOUT)):
+        response = self._transport.send("GET", target(["export"], {}), idle=IDLE_TIMEOUT, accept=EXPORT_WITH_END_MARK)
+        # Nodes before release 0.5.0 send no mark.
+        awaits_mark = response.headers.get("Content-Type", "").startswith(EXPORT_WITH_END_MARK)
+        for line in lines(response):
+            if line == END_MARK:
+                awaits_mark = False
+                continue
             yield json.loads(line)
             process = take_over(process, "export")
+        if awaits_mark:
+            raise Unavailable("the export was cut off; check that the node and its shards are running, and try again")
 
     def state(self, post: Id, user: Id, *, kind: str = "like", consistency: Consistency = None) -> answers.Like:
         """Whether a user likes a post, or the user's `choice` in a group."""

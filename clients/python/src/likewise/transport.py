@@ -11,6 +11,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from functools import partial
+from itertools import count
 from typing import Any
 from urllib.parse import quote, urlencode, urlsplit
 
@@ -95,17 +96,23 @@ class Transport:
         *,
         idle: float | None = None,
         last_id: str | None = None,
+        accept: str | None = None,
         poll: LongPoll | None = None,
         deadline: Deadline | None = None,
     ) -> BaseHTTPResponse:
         """Returns the first successful response. With `idle`, its body is unread, and may pause for that long."""
         data = None if body is None else json.dumps(body, ensure_ascii=False, separators=(",", ":")).encode()
         held = poll.wait if poll else 0
+        media_type = None if data is None else "application/json"
+        optional = {"Content-Type": media_type, "Last-Event-ID": last_id, "Accept": accept}
+        headers = {name: value for name, value in optional.items() if value}
+        attempts = count()
 
         def attempt(index: int) -> BaseHTTPResponse:
             if poll and poll.abandoned.is_set():
                 raise Unavailable(f"{method} {target} was abandoned")
-            response = self._attempt(method, self._urls[index] + target, data, idle, last_id, held, deadline)
+            url, is_first = self._urls[index] + target, next(attempts) == 0
+            response = self._attempt(method, url, data, idle, headers, held, deadline, is_first)
             if STALE in response.headers or ALONE in response.headers:
                 self._rotation.marked(index)
             elif response.status < 300:
@@ -175,24 +182,20 @@ class Transport:
         url: str,
         data: bytes | None,
         idle: float | None,
-        last_id: str | None,
+        headers: dict[str, str],
         held: float,
         deadline: Deadline | None,
+        is_first: bool,
     ) -> BaseHTTPResponse:
-        headers = {}
         if token := self._token() if callable(self._token) else self._token:
             # Checked here, because the error of the HTTP library would show the token.
             if not re.fullmatch(r"[!-~]+", token.strip()):
                 raise ValueError("the token has spaces or characters beyond ASCII; pass it without 'Bearer'")
-            headers["Authorization"] = f"Bearer {token.strip()}"
-        if data is not None:
-            headers["Content-Type"] = "application/json"
-        if last_id:
-            headers["Last-Event-ID"] = last_id
+            headers = {**headers, "Authorization": f"Bearer {token.strip()}"}
         pool = self._pool.get()
         request = partial(pool.request, method, url, data, headers=headers, redirect=False, preload_content=not idle)
         if deadline:
-            return deadline.enforce(lambda left: request(timeout=min(self._timeout, left)))
+            return deadline.enforce(lambda left: request(timeout=min(self._timeout, left)), is_first=is_first)
         return request(timeout=Timeout(connect=self._timeout, read=idle or self._timeout + held))
 
 

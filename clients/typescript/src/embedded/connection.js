@@ -193,11 +193,12 @@ export class Connection {
    * @template T
    * @param {Request} request
    * @param {AbortSignal} [signal] ends the attempt. Unlike the request's own signal, it counts as a failure of the node
+   * @param {number} [timeout] in milliseconds
    * @returns {Promise<T>}
    */
-  async attempt(request, signal = request.signal) {
+  async attempt(request, signal = request.signal, timeout = this.timeout) {
     const deadline = new Deadline(signal);
-    deadline.start(this.timeout);
+    deadline.start(timeout);
     try {
       const { response, failed } = await this.send(request, deadline.signal);
       return await response.json().catch((cause) => Promise.reject(failed(cause)));
