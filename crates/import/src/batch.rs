@@ -10,9 +10,8 @@ use crate::like::{LINE_BYTES_MAX, Line};
 use crate::look::Look;
 use crate::source::Source;
 
-/// The size of one request, in bytes: small enough for a smooth progress bar, large enough to make the round trip
-/// negligible.
-pub const REQUEST_BYTES_MAX: usize = 8 << 20;
+/// The most bytes in one request of any command. It is what nginx takes with its default settings.
+pub const REQUEST_BYTES_MAX: usize = 1 << 20;
 
 /// The lines of one request.
 #[derive(Debug, Default)]
@@ -26,7 +25,7 @@ pub struct Batch {
 }
 
 /// Passes the requests for a file to `send`, until `send` returns `false`. Likes are written `again` by omitting their
-/// versions. The requests of several `lanes` are smaller, so that they need no more memory than those of one lane.
+/// versions.
 ///
 /// # Errors
 /// If the file can't be read to its end.
@@ -39,7 +38,7 @@ pub fn for_each_batch(
 ) -> Result<(), Fault> {
     let empty = |lane| Batch { lane, ..Batch::default() };
     let mut batches = Vec::from_iter((0..lanes).map(empty));
-    let bytes_max = REQUEST_BYTES_MAX / lanes - LINE_BYTES_MAX;
+    let bytes_max = REQUEST_BYTES_MAX - LINE_BYTES_MAX;
     // `Err(None)` means that the sender takes no more batches, and has its own error.
     let read = look.for_each_line(source, Some, |number, mut line: Line<'_>| {
         if again {

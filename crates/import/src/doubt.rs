@@ -35,6 +35,8 @@ pub(crate) struct Doubt {
     strength: Strength,
     /// When each choice is right, and its flags. The most likely one comes first.
     remedies: Vec<(&'static str, Vec<Flag>)>,
+    /// Whether the first remedy is very likely right, so that a refusal may propose it as a command.
+    has_favorite: bool,
 }
 
 /// The doubts about a file, sorted by their effect.
@@ -77,7 +79,16 @@ impl Extend<Doubt> for Doubts {
 impl Doubt {
     /// A doubt that stops the import.
     pub(crate) const fn new(problem: String) -> Self {
-        Self { problem, strength: Strength::Strong, remedies: Vec::new() }
+        Self { problem, strength: Strength::Strong, remedies: Vec::new(), has_favorite: true }
+    }
+
+    /// Only the user can tell which remedy is right. A user who runs a wrong proposal gets a wrong import with exit 0.
+    pub(crate) fn without_favorite(self) -> Self {
+        Self { has_favorite: false, ..self }
+    }
+
+    fn can_be_proposed(&self) -> bool {
+        self.has_favorite && self.strength == Strength::Strong && !self.remedies.is_empty()
     }
 
     pub(crate) fn with_strength(self, strength: Strength) -> Self {
@@ -109,13 +120,16 @@ impl Doubt {
     }
 }
 
-/// Lists doubts with their choices, and extends the user's `command` to one that settles all of them.
+/// Lists doubts with their choices. If each doubt has a choice that is very likely right, it extends the user's `command`
+/// by these choices.
 pub(crate) fn refusal(doubts: &[Doubt], command: &[String]) -> Fault {
     let mut text = String::from_iter(doubts.iter().map(Doubt::text));
-    if doubts.iter().all(|doubt| !doubt.remedies.is_empty()) {
+    if doubts.iter().all(Doubt::can_be_proposed) {
         let flags = Vec::from_iter(doubts.iter().flat_map(Doubt::flags).cloned());
         let command = typed(command, &flags);
         let _ = write!(text, "nothing was written; if the first choice fits, run:\n  {command}");
+    } else if doubts.iter().all(|doubt| !doubt.remedies.is_empty()) {
+        text += "nothing was written; add the flags of the choice that fits, and check the result with --dry-run";
     }
     Fault(text.trim_end().to_owned())
 }

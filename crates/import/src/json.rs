@@ -3,7 +3,7 @@
 //! Each path of keys, such as `subject.uri`, is a column. Numbers stay text, so that no digit is lost.
 
 use std::borrow::Cow;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::fmt;
 use std::io::BufRead;
 
@@ -158,6 +158,17 @@ impl Objects {
 
 const EMPTY: &str = "it is empty";
 const INCOMPLETE: &str = "its JSON has no end, so the file is incomplete; export it again";
+
+/// The key of an object that holds rows under their ids, as an export of Firebase does. It is empty if that object is the
+/// whole file. Such rows show as columns like `likes.a1.post` and `likes.a2.post`, which differ only in the id.
+pub(crate) fn key_of_rows(columns: &[String]) -> Option<&str> {
+    let mut seen = HashSet::new();
+    columns.iter().find_map(|column| {
+        let (row, field) = column.rsplit_once('.')?;
+        let key = row.rsplit_once('.').map_or("", |(key, _id)| key);
+        (!seen.insert((key, field))).then_some(key)
+    })
+}
 
 /// What to do with likes that are a list under a key. A key that would need quotes in jq or in the shell is not shown.
 pub(crate) fn jq(key: &str) -> String {

@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 
 use jiff::Timestamp;
 
-use crate::doubt::{Doubts, refusal};
+use crate::doubt::{Doubt, Doubts, Strength, refusal};
 use crate::filter::Filter;
 use crate::history::History;
 use crate::layout::Layout;
@@ -69,10 +69,21 @@ impl Look {
         }
         let mut look = Self { layout, plan, pass, doubts, now };
         repeats::compare(&mut look, source)?;
+        look.doubts.extend(look.lack_of_times());
         if !look.doubts.errors.is_empty() {
             return Err(refusal(&look.doubts.errors, command));
         }
         Ok(look)
+    }
+
+    /// The warning about a file in which no like has a time. An export says by itself that its times are unknown.
+    fn lack_of_times(&self) -> Option<Doubt> {
+        let Summary { likes, undated, .. } = self.pass.summary;
+        let problem = "no row has a time, so all likes will count as given today, and will lead today's top posts";
+        let doubt = Doubt::new(problem.to_owned()).with_strength(Strength::Weak);
+        let doubt =
+            doubt.remedy("to give them a day in the past", [("--at", "=2020-01-01".to_owned())]);
+        (likes > 0 && undated == likes && self.plan.seen.is_none()).then_some(doubt)
     }
 
     /// The doubts that don't stop the import, as lines of text. Each warning names the flags that settle it.

@@ -4,7 +4,7 @@ use likewise_state::id::Kind;
 
 use crate::doubt::{Doubt, Doubts};
 use crate::id::Style;
-use crate::json::jq;
+use crate::json::{jq, key_of_rows};
 use crate::layout::Layout;
 use crate::like::is_removal;
 use crate::names::{AT, Names};
@@ -71,7 +71,10 @@ impl Plan {
     ) -> Result<(Self, Doubts), Vec<Doubt>> {
         let mut planner = Planner::new(names, survey, reading).map_err(|problem| {
             let lists = names.iter().zip(&survey.columns).find(|(_, column)| column.has_list);
-            let hint = lists.map(|(key, _)| format!("; {}", jq(key)));
+            let key = lists
+                .map(|(key, _)| key.as_str())
+                .or_else(|| key_of_rows(names).filter(|_| survey.rows == 1));
+            let hint = key.map(|key| format!("; {}", jq(key)));
             vec![Doubt::new(problem + &hint.unwrap_or_default())]
         })?;
         planner.find_state();

@@ -33,6 +33,7 @@ pub fn text(look: &Look, source: &Source) -> Result<String, Fault> {
     let span = |(first, last)| format!("{} to {}", At(first), At(last));
     lines.extend(summary.times.map(|times| ("times", span(times))));
     lines.push(("rows", rows(summary)));
+    lines.extend(effect_of_unlikes(look).map(|effect| ("unlikes", effect)));
     let bound = if summary.has_more_repeats { "at least " } else { "" };
     lines.push(("rows that repeat an earlier row", format!("{bound}{}", summary.repeated)));
     lines.push(("rows that displace an earlier row", format!("{bound}{}", summary.displaced)));
@@ -62,6 +63,7 @@ pub fn json(look: &Look, source: &Source) -> Result<Value, Fault> {
         "likes": summary.likes,
         "undated": summary.undated,
         "unlikes": summary.unlikes,
+        "unlikes_remove_likes": look.plan.removes_likes,
         "left_out": summary.left_out,
         "repeated": summary.repeated,
         "displaced": summary.displaced,
@@ -128,6 +130,20 @@ fn columns(look: &Look) -> Vec<(&'static str, String)> {
 fn with_few_values(look: &Look) -> impl Iterator<Item = (&String, &Profile)> {
     let column = |&it: &usize| (&look.pass.names[it], &look.pass.survey.columns[it]);
     look.plan.ignored.iter().map(column).filter(|(_, it)| it.has_codes()).take(LISTED_MAX)
+}
+
+/// What the rows that say "not liked" do to the likes that the cluster has already. That depends on how the column was found.
+fn effect_of_unlikes(look: &Look) -> Option<String> {
+    let column = look.plan.liked.as_ref().filter(|_| look.pass.summary.unlikes > 0)?.column;
+    let name = &look.pass.names[column];
+    match look.plan.removes_likes {
+        // The versions of an export decide which likes it removes.
+        _ if look.plan.seen.is_some() => None,
+        true => Some(format!(
+            "they REMOVE likes that the cluster has already; to keep those likes, add --liked {name}"
+        )),
+        false => Some("they cancel earlier rows of this file, and remove no other like".to_owned()),
+    }
 }
 
 fn example(like: &Value) -> String {

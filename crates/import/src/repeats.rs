@@ -76,10 +76,11 @@ fn merged(line: &Line<'_>, columns: &[String], plan: &Plan, names: &Names<'_>) -
         doubt = doubt.remedy("to leave out guests", [("--deleted", format!("{user}={GUEST}"))]);
     }
     let doubt = doubt
+        .remedy("if they are one like", [("--ignore", all)])
         .remedy("if they are different posts", [("--post", names.prefixed(column, &plan.post))])
         .remedy("if they are different users", [("--user", names.prefixed(column, &plan.user))])
         .remedy("if they are different reactions", [("--kind", column.clone())]);
-    Some(doubt.remedy("if they are one like", [("--ignore", all)]))
+    Some(doubt)
 }
 
 /// The doubt about a choice that displaces another, if its colon is only that of a custom emoji: `mxc://…` or `name:ID`.

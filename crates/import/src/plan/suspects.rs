@@ -179,7 +179,7 @@ impl Planner<'_> {
     /// A column such as `comment_id` that every row has. Repeats show it only if a user has liked two comments of one post.
     fn comment(&self, it: &Suspect<'_>) -> Option<Doubt> {
         let of_comments = [("--post", format!("comment/{{{}}}", it.typed))];
-        let doubt = it.doubt("so the rows may be likes of comments");
+        let doubt = it.doubt("so the rows may be likes of comments").without_favorite();
         (COMMENT.has(it.name) && it.values.set == self.survey.rows)
             .then(|| doubt.remedy("to import the likes of comments", of_comments))
     }
@@ -206,7 +206,8 @@ impl Planner<'_> {
             it.name == "liked" || (ACTION_PARTS.occur_in(it.name) && self.free_times() > 0);
         let problem = format!("column {} is empty in some rows, which may be no likes", it.typed);
         let (at, empty) = (("--at", it.typed.clone()), ("--deleted", format!("{}=", it.typed)));
-        let doubt = Doubt::new(problem).remedy("to leave them out", [at.clone(), empty]);
+        let doubt =
+            Doubt::new(problem).without_favorite().remedy("to leave them out", [at.clone(), empty]);
         (is_mark && self.plan.liked.is_none() && it.values.filled < it.values.present)
             .then(|| doubt.remedy("if only their time is unknown", [at]))
     }
@@ -216,7 +217,8 @@ impl Planner<'_> {
         let (name, values) = (it.name, &it.values.values);
         let is_picture = |it| matches!(it, '\u{2600}'..='\u{2bff}' | '\u{1f000}'..='\u{1faff}');
         let is_emoji = |it: &&String| it.starts_with(is_picture) && !it.bytes().any(|b| b < 128);
-        let are_emoji = 2 * values.iter().filter(is_emoji).count() > values.len();
+        let emoji = values.iter().filter(is_emoji).count();
+        let are_emoji = 2 * emoji > values.len();
         let is_action = |stem: &str| stem.is_empty() || ACTION_PARTS.occur_in(stem);
         // More than three numbers are a rating, and a `reaction_id` that never repeats is the key of the row.
         let is_called = TYPE_ENDS.strip_from(name).is_some_and(is_action)
@@ -229,9 +231,15 @@ impl Planner<'_> {
         // A table can have both the name of an emoji and its character.
         let mut kinds = self.plan.kind.iter().flat_map(Template::indexes);
         let is_second = kinds.any(|column| REACTION.has(&self.names.plain[column]));
-        let strength =
-            if are_emoji || it.has_like() { Strength::Strong } else { it.strength_as_type() };
-        ((are_emoji || are_codes) && !is_second).then(|| it.as_kinds().with_strength(strength))
+        let strength = if are_emoji || it.has_like() {
+            Strength::Strong
+        } else if are_codes {
+            it.strength_as_type()
+        } else {
+            // The other values may be custom emoji. But a column of comments has a few emoji too.
+            Strength::Weak
+        };
+        ((emoji > 0 || are_codes) && !is_second).then(|| it.as_kinds().with_strength(strength))
     }
 }
 

@@ -72,6 +72,11 @@ fn files_are_judged_by_their_values() {
 }
 
 #[test]
+fn rare_emoji_get_a_warning_and_rows_under_their_ids_get_a_remedy() {
+    assert_eq!(check("shapes", 2), ["emoji-in-key.csv", "keyed-by-id.json"]);
+}
+
+#[test]
 fn a_suspicion_is_a_warning_on_standard_error() {
     let folder = tempfile::tempdir().unwrap();
     let node = Node::start(folder.path(), &["--in-memory"]);
