@@ -100,6 +100,23 @@ impl Secrets {
         Ok(Self(keys))
     }
 
+    /// These secrets, and also the `earlier` ones, which only verify.
+    #[must_use]
+    pub fn with_earlier(mut self, earlier: Self) -> Self {
+        self.0.extend(earlier.0);
+        self
+    }
+
+    /// A number that is the same for nodes that accept the same tokens. It reveals no more than a token does.
+    #[must_use]
+    pub fn digest(&self) -> u64 {
+        let digest_of = |key| {
+            let tag = hmac::sign(key, b"the digest of a secret");
+            u64::from_le_bytes(*tag.as_ref().first_chunk().expect("a tag has 32 bytes"))
+        };
+        self.0.iter().map(digest_of).fold(0, u64::wrapping_add)
+    }
+
     /// Creates a visitor with a random id.
     ///
     /// # Errors

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use likewise_state::id::{IdError, Kind, Kinds};
+use sha2::{Digest, Sha256};
 
 const VARIATION_SELECTOR: char = '\u{fe0f}';
 
@@ -131,6 +132,13 @@ impl PrivateKinds {
             names.extend(kinds.one().filter(|kind| kind.is_plain()).map(|_| format!("{name}:")));
         }
         Ok(Self { names })
+    }
+
+    /// A number that is the same for lists that hide the same kinds.
+    #[must_use]
+    pub fn digest(&self) -> u64 {
+        let names = Vec::from_iter(self.names.iter().map(String::as_str)).join(",");
+        u64::from_le_bytes(*Sha256::digest(names).first_chunk().expect("a hash has 32 bytes"))
     }
 
     /// Whether all selected kinds are private.

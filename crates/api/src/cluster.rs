@@ -43,6 +43,10 @@ pub struct ClusterAnswer<'a> {
     #[serde(default)]
     #[schema(required)]
     pub copies: CopiesAnswer,
+    /// The settings for visitors in which other members differ from this node, in sentences. Left out if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub warnings: Vec<String>,
     /// The voters, sorted by name. Empty if none are configured.
     pub voters: Vec<VoterAnswer<'a>>,
     /// How many voters must answer a request with consistency `quorum` or `linearizable`.

@@ -33,7 +33,7 @@ Exit codes:
 const TOKEN_EXAMPLE: &str = "\
 Example:
   # Write the token to `web.token`, and add its hash to `tokens`
-  (umask 077; likewise token like --name web > web.token 2>> tokens)
+  (umask 077; likewise token like --name web --add-to tokens > web.token)
   likewise serve --tokens-file tokens
   likewise like hello ann --token-file web.token";
 
@@ -59,8 +59,8 @@ pub enum Command {
     Keygen(KeygenArgs),
     /// Create a token that gives a client access
     ///
-    /// The command prints the token, which you give to the client. On standard error, it prints a line with the hash of
-    /// the token. Add that line to the file that `likewise serve --tokens-file` names.
+    /// The command prints the token, which you give to the client. Nodes need only a line with the hash of the token, in
+    /// the file that `likewise serve --tokens-file` names. --add-to writes the line there.
     #[command(after_help = TOKEN_EXAMPLE)]
     Token(TokenArgs),
     /// Run a temporary cluster on this machine, to try Likewise out
@@ -151,6 +151,10 @@ pub struct TokenArgs {
     /// Name of the client, which the nodes show in their logs
     #[arg(long, value_name = "NAME")]
     pub name: Option<String>,
+    /// The tokens file to add the token's line to. It is created if needed, and keeps its other tokens. Without this flag,
+    /// the command prints the line on standard error
+    #[arg(long, value_name = "FILE")]
+    pub add_to: Option<PathBuf>,
 }
 
 fn named_permission(name: String) -> Permission {

@@ -12,6 +12,10 @@ use likewise_state::state::Totals;
 
 use crate::{Config, Server};
 
+/// What a node of a cluster says about its default.
+const ONE_COPY: &str =
+    "a write is acknowledged before a peer has it; --min-copies 2 makes it wait for a second disk";
+
 /// The banner; printed by its `Display`.
 pub struct Banner<'a> {
     /// The name of the node.
@@ -79,6 +83,9 @@ impl fmt::Display for Banner<'_> {
         if self.copies.min_copies > 1 {
             writeln!(f, "  copies   each write waits for {} zones", self.copies.min_copies)?;
         }
+        if self.acknowledges_one_copy() {
+            writeln!(f, "  copies   {ONE_COPY}")?;
+        }
         match (self.data, self.recovery) {
             (Some(folder), Some(recovery)) => {
                 write!(f, "  data     {} · ", folder.display())?;
@@ -129,6 +136,9 @@ impl Banner<'_> {
         for warning in self.warnings {
             tracing::warn!("{warning}");
         }
+        if self.acknowledges_one_copy() {
+            tracing::info!("{ONE_COPY}");
+        }
         tracing::info!(
             node = self.name,
             url = url(self.address, self.tls),
@@ -143,6 +153,11 @@ impl Banner<'_> {
             milliseconds = self.took.as_millis() as u64,
             "ready"
         );
+    }
+
+    /// Whether an operator may expect that the cluster keeps each acknowledged write if one disk is lost.
+    const fn acknowledges_one_copy(&self) -> bool {
+        self.cluster.is_some() && self.data.is_some() && self.copies.min_copies == 1
     }
 
     /// The line about what anyone can do on a node with access control, if anything.

@@ -12,14 +12,15 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
-use likewise_access::Access;
 use likewise_access::reload::Reloader;
+use likewise_access::{Access, AccessSettings};
 use likewise_journal::disk::file::FileDisk;
 use likewise_journal::placement::PLACEMENT_NAME;
 use likewise_journal::recovery::Recovery;
 use likewise_journal::voter_state::VOTER_STATE_NAME;
 use likewise_node::cluster::faults::Faults;
 use likewise_node::cluster::secret::Secret;
+use likewise_node::cluster::visitor_settings::VisitorSettings;
 use likewise_node::cluster::{Cluster, Sockets, StartOptions, joining};
 use likewise_node::memory::MemoryLimit;
 use likewise_node::node::{Node, NodeThread, Role};
@@ -125,6 +126,7 @@ impl Server {
                     secret,
                     versions: settings.versions,
                     voters: config.voters.clone(),
+                    visitor_settings: visitor_settings(&config.access, &access),
                     faults,
                     seed: u64::from_le_bytes(*random()?.first_chunk().expect("it has 16 bytes")),
                 };
@@ -329,6 +331,20 @@ fn voting(
         restarts: me.incarnation,
         persisted: kept,
     }))
+}
+
+/// What the node tells its peers about visitors.
+fn visitor_settings(settings: &AccessSettings, access: &Access) -> VisitorSettings {
+    let has_jwts = settings.jwks_file.is_some() || settings.jwks_url.is_some();
+    // A node that takes only the tokens of back ends has no visitors.
+    let has_visitors = settings.is_open() || has_jwts || access.needs_addresses();
+    // A secret file is read again when it changes, which peers would not learn.
+    let fixed_secrets =
+        access.anonymous_secrets().filter(|_| settings.anonymous_secret_file.is_none());
+    VisitorSettings {
+        private_kinds: has_visitors.then(|| settings.visitors.private.digest()),
+        anonymous_secrets: fixed_secrets.map(|secrets| secrets.digest()),
+    }
 }
 
 fn warn_of_open_cluster(config: &Config, secret: &Secret) {

@@ -71,6 +71,7 @@ use crate::cluster::metrics::ClusterMetrics;
 use crate::cluster::secret::Secret;
 use crate::cluster::seeds::Seeds;
 use crate::cluster::verdict::SyncState;
+use crate::cluster::visitor_settings::VisitorSettings;
 use crate::node::{ClusterView, Node, clock};
 
 pub mod secret;
@@ -95,6 +96,7 @@ pub mod shards;
 pub mod moves;
 pub mod verdict;
 pub mod copies;
+pub mod visitor_settings;
 mod log_limiter;
 pub mod faults;
 
@@ -123,6 +125,7 @@ pub(crate) struct Shared {
     began: Instant,
     members: Mutex<Vec<Member>>,
     peer_metadata: PeerMetadata,
+    visitor_settings: VisitorSettings,
     targets: watch::Sender<Targets>,
     events: broadcast::Sender<MemberEvent>,
     metrics: ClusterMetrics,
@@ -173,6 +176,8 @@ pub struct MemberView {
     pub shard: Option<String>,
     /// Its zone and its `min-copies`, if it has told us.
     pub copies: Option<CopySettings>,
+    /// Its settings for visitors, as far as it has told us.
+    pub visitor_settings: VisitorSettings,
     /// The state of the links with it; `None` if there is none.
     pub link: Option<PeerStatus>,
     /// Whether it is in sync with this node. `None` if it has left, or if this cluster is so large that not all nodes
@@ -234,6 +239,8 @@ pub struct StartOptions<'a> {
     pub versions: Versions,
     /// The voters, if there are any.
     pub voters: Option<Voters>,
+    /// The settings for visitors, which the node compares with those of its peers.
+    pub visitor_settings: VisitorSettings,
     /// A random seed for the choices of the membership protocol.
     pub seed: u64,
     /// Injected network faults, for the demo and the tests.
@@ -262,6 +269,7 @@ impl Cluster {
             secret,
             versions,
             voters,
+            visitor_settings,
             seed,
             faults,
         } = options;
@@ -270,7 +278,8 @@ impl Cluster {
             .with_voters(voters)
             .with_remembered(data.map(members_file::read).unwrap_or_default());
         let queued = Some(commands.clone());
-        let shared = Arc::new(Shared::new(cluster, me, Some(advertise), node, queued, faults));
+        let shared = Shared::new(cluster, me, Some(advertise), node, queued, faults);
+        let shared = Arc::new(Shared { visitor_settings, ..shared });
         let secret = Arc::new(secret);
         let seeds = Seeds::new(join, data);
         let knows_others = !seeds.is_empty() || membership.members().next().is_some();
@@ -324,7 +333,7 @@ impl Cluster {
         let are_all_linked = members.len() <= PEERS_MAX;
         let (own, has_shards) = (&shared.node.own_shard().shard, self.has_shards());
         let others = members.into_iter().map(|member| {
-            let NodeMetadata { version, uptime, shard, copies } =
+            let NodeMetadata { version, uptime, shard, copies, visitor_settings } =
                 shared.peer_metadata.of(member.identity.node);
             let since =
                 shared.started() + member.since - member.gone_before_start.unwrap_or_default();
@@ -343,6 +352,7 @@ impl Cluster {
                 uptime: uptime.filter(|_| member.state == MemberState::Alive),
                 shard: shard.or(member.shard).filter(|_| has_shards).map(String::from),
                 copies: link.as_ref().map(|link| link.peer.copies.clone()).or(copies),
+                visitor_settings,
                 sync: sync.filter(|_| are_all_linked || link.is_some()),
                 is_stalled: link.as_ref().is_some_and(|link| link.is_stalled),
                 health: link.as_ref().and_then(verdict::told_health),
@@ -360,7 +370,7 @@ impl Cluster {
 
     fn local_member(&self) -> MemberView {
         let shared = &self.0;
-        let NodeMetadata { version, uptime, shard, copies } = shared.metadata();
+        let NodeMetadata { version, uptime, shard, copies, visitor_settings } = shared.metadata();
         let report @ HealthReport { health, is_stalled, .. } = shared.node.health_report();
         MemberView {
             node: shared.me.node,
@@ -375,6 +385,7 @@ impl Cluster {
             uptime,
             shard: shard.filter(|_| self.has_shards()).map(String::from),
             copies,
+            visitor_settings,
             link: None,
             sync: Some(SyncState::of_this_node(health)),
             missing: None,
@@ -434,6 +445,7 @@ impl Shared {
             began: Instant::now(),
             members: Mutex::default(),
             peer_metadata: PeerMetadata::default(),
+            visitor_settings: VisitorSettings::default(),
             targets: watch::Sender::new(Targets::new()),
             events: broadcast::Sender::new(EVENTS_MAX),
             metrics: ClusterMetrics::new(),
@@ -455,11 +467,17 @@ impl Shared {
             &self.me,
             self.began,
             Some(self.node.own_shard().shard.clone()),
+            self.visitor_settings.clone(),
         )
     }
 
     /// Keeps the metadata that a node sent when a link to it opened.
-    fn keep_metadata(&self, node: NodeId, metadata: NodeMetadata) {
+    fn keep_metadata(&self, peer: &Peer, metadata: NodeMetadata) {
+        let node = peer.node;
+        // Links open often, and settings change seldom.
+        if self.peer_metadata.of(node).visitor_settings != metadata.visitor_settings {
+            self.visitor_settings.log_differences(&peer.name, &metadata.visitor_settings);
+        }
         let members = self.members.lock().clone();
         self.peer_metadata
             .keep(node, metadata, |id| members.iter().any(|it| it.identity.node == id));

@@ -74,8 +74,9 @@ function showFacts(cluster) {
 }
 
 /** Warnings are never folded away. */
-function showWarnings({ copies }, isFull) {
-  const warnings = [...copies.warnings, ...(isFull ? ["The memory of this node is full, so it refuses new likes."] : [])];
+function showWarnings({ copies, warnings: ofSettings = [] }, isFull) {
+  const ofMemory = isFull ? ["The memory of this node is full, so it refuses new likes."] : [];
+  const warnings = [...copies.warnings, ...ofSettings, ...ofMemory];
   list(find("copies"), warnings, { key: (words) => words, make: () => h("p", { class: "notice warn" }), fill: say });
   find("copies").hidden = !warnings.length;
 }

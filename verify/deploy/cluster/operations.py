@@ -75,7 +75,7 @@ def protections(namespace: Namespace) -> None:
         f" -addext basicConstraints=CA:FALSE -addext 'subjectAltName=DNS:*.{domain}'"
     )
     namespace.run(f"{INSTALL} --set replicas=2,voters=none --wait")
-    namespace.run("likewise token admin > admin 2> tokens")
+    namespace.run("likewise token admin --add-to tokens > admin")
     namespace.run("kubectl create secret generic likes-admin --from-file=token=admin")
     namespace.run(block("tls.secret"))
     assert "1  helm-test" in namespace.run(block("--all-containers"))

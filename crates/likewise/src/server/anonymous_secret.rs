@@ -2,7 +2,7 @@
 //!
 //! | node | secret |
 //! |---|---|
-//! | in a cluster | derived from the cluster key file, so that all nodes have the same one |
+//! | in a cluster | derived from the cluster key file, so that all nodes have the same one. The file from its time alone still verifies |
 //! | alone | in a file of the data folder, which the first start creates |
 //! | alone and in memory | random: a restart loses the likes of the visitors too |
 
@@ -31,7 +31,12 @@ pub(super) fn provide(
     }
     let secrets = if config.cluster.is_some() {
         let key = cluster_secret.anonymous_key();
-        Secrets::new(key.expect("the configuration requires a key file or a secret file"))
+        let shared =
+            Secrets::new(key.expect("the configuration requires a key file or a secret file"));
+        match config.data.as_deref().and_then(from_time_alone) {
+            Some(earlier) => shared.with_earlier(earlier),
+            None => shared,
+        }
     } else if let Some(folder) = &config.data {
         of_folder(folder)?
     } else {
@@ -41,6 +46,29 @@ pub(super) fn provide(
     };
     access.set_anonymous_secrets(secrets);
     Ok(())
+}
+
+/// The secret of a node that ran alone before it joined a cluster. Its visitors would lose their ids without that secret.
+fn from_time_alone(folder: &Path) -> Option<Secrets> {
+    let file = folder.join(NAME);
+    if !file.exists() {
+        return None;
+    }
+    match Secrets::read(&file) {
+        Ok(secrets) => {
+            tracing::info!(
+                "anonymous visitors from before the cluster keep their ids, because of {}; each node needs a copy of \
+                 this file in its data folder",
+                file.display()
+            );
+            Some(secrets)
+        }
+        // Earlier releases ignore the file in a cluster, so the node must still start.
+        Err(error) => {
+            tracing::warn!("anonymous visitors from before the cluster lose their ids: {error}");
+            None
+        }
+    }
 }
 
 fn of_folder(folder: &Path) -> Result<Secrets, StartError> {

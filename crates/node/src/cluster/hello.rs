@@ -11,6 +11,7 @@ use likewise_state::digest::{Digest, DigestKey};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::metadata::NodeMetadata;
+use crate::cluster::visitor_settings::VisitorSettings;
 
 /// Bytes of a name or an address. A hello with a longer one is rejected.
 const TEXT_BYTES_MAX: usize = 512;
@@ -62,6 +63,9 @@ pub(crate) struct Hello {
     /// Whether it has no data folder.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     in_memory: bool,
+    /// Its settings for visitors.
+    #[serde(default, skip_serializing_if = "VisitorSettings::is_empty")]
+    visitors: VisitorSettings,
 }
 
 /// Why a hello was rejected.
@@ -105,6 +109,7 @@ impl Hello {
             min_copies: (me.copies.min_copies > 1).then_some(me.copies.min_copies),
             syncs: me.copies.storage == Storage::SyncedDisk,
             in_memory: me.copies.storage == Storage::Memory,
+            visitors: metadata.visitor_settings,
         }
     }
 
@@ -150,6 +155,7 @@ impl Hello {
             uptime,
             shard: Some(shard.clone()),
             copies: Some(copies.clone()),
+            visitor_settings: hello.visitors,
         };
         let Self { name, http, incarnation, takes_contexts, can_move, started_empty, .. } = hello;
         let peer = Peer {
@@ -256,6 +262,10 @@ mod tests {
                 uptime,
                 shard: Some(Shard::default()),
                 copies: Some(CopySettings::default()),
+                visitor_settings: VisitorSettings {
+                    private_kinds: Some(1),
+                    anonymous_secrets: None,
+                },
             };
             let hello =
                 Hello::new(&peer(1, "a", false), metadata.clone(), &key, &OwnShard::default())

@@ -320,7 +320,7 @@ impl Links {
         if let Some(version) = &metadata.version {
             release::check(&peer.name, version)?;
         }
-        self.shared.keep_metadata(peer.node, metadata);
+        self.shared.keep_metadata(&peer, metadata);
         Ok(peer)
     }
 

@@ -8,6 +8,8 @@ use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::shard::Shard;
 use parking_lot::Mutex;
 
+use crate::cluster::visitor_settings::VisitorSettings;
+
 /// What a node reports about itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct NodeMetadata {
@@ -19,17 +21,25 @@ pub(crate) struct NodeMetadata {
     pub(crate) shard: Option<Shard>,
     /// Its zone and its `min-copies`, once it has told them.
     pub(crate) copies: Option<CopySettings>,
+    /// Its settings for visitors.
+    pub(crate) visitor_settings: VisitorSettings,
 }
 
 impl NodeMetadata {
     /// The metadata of this process, which is the node `me` and has `started` then.
-    pub(crate) fn of_this_process(me: &Peer, started: Instant, shard: Option<Shard>) -> Self {
+    pub(crate) fn of_this_process(
+        me: &Peer,
+        started: Instant,
+        shard: Option<Shard>,
+        visitor_settings: VisitorSettings,
+    ) -> Self {
         let version = env!("CARGO_PKG_VERSION").to_owned();
         Self {
             version: Some(version),
             uptime: Some(started.elapsed()),
             shard,
             copies: Some(me.copies.clone()),
+            visitor_settings,
         }
     }
 }

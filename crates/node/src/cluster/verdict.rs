@@ -275,6 +275,7 @@ pub(super) mod tests {
             uptime: None,
             shard: None,
             copies: None,
+            visitor_settings: Default::default(),
             link: None,
             sync,
             missing,

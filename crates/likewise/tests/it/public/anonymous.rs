@@ -67,6 +67,33 @@ fn a_token_is_valid_on_all_nodes_and_after_the_cluster_key_was_replaced() {
 }
 
 #[test]
+fn tokens_outlive_the_growth_into_a_cluster_and_a_node_without_their_secret_is_named() {
+    let folder = tempfile::tempdir().unwrap();
+    let (_, key) = written(folder.path(), "cluster.key", &key_file::generate().unwrap());
+    let setup =
+        |name| Setup::new(name, folder.path()).with(&["--anonymous", "--cluster-key-file", &key]);
+    let alone = Setup { cluster: None, ..Setup::new("a", folder.path()) };
+    let early = Caller::anonymous(&alone.with(&["--anonymous"]).start());
+    let a = setup("a").start();
+    early.expect(&a, 200, &[OWN_LIKE]);
+    let mut b = setup("b").join(&a.address).start();
+    Caller::anonymous(&a).expect(&b, 200, &[OWN_LIKE]);
+    b.wait_for_log("This node and a differ in their secrets for anonymous visitors");
+    b.kill();
+    std::fs::copy(folder.path().join("a/anonymous.key"), folder.path().join("b/anonymous.key"))
+        .unwrap();
+    b.restart();
+    b.wait_until_ready();
+    early.expect(&b, 200, &[OWN_LIKE]);
+    // After a leak, a secret file replaces both secrets.
+    drop((a, b));
+    let (_, secret) = written(folder.path(), "secret", &key_file::generate().unwrap());
+    let a = setup("a").with(&["--anonymous-secret-file", &secret]).start();
+    a.wait_until_ready();
+    early.expect(&a, 401, &[OWN_LIKE]);
+}
+
+#[test]
 fn a_replaced_secret_file_revokes_the_tokens() {
     let folder = tempfile::tempdir().unwrap();
     let (file, argument) = written(folder.path(), "secret", &key_file::generate().unwrap());
@@ -104,8 +131,13 @@ fn an_address_gets_a_limited_number_of_ids() {
     assert!(answers[2].text().contains("--anonymous-per-day"));
     assert!(answers[2].header("retry-after").unwrap().parse::<u32>().unwrap() > 40_000);
     // Only a trusted proxy can report an address.
-    let (node, _folder) = start(&flags);
+    let (mut node, _folder) = start(&flags);
     assert_eq!(addresses.map(|address| create(&node, address).status), [200, 200, 429, 429, 429]);
+    assert!(create(&node, "192.0.2.1").text().contains("--trusted-proxies"));
+    let direct = Caller::without_token().send(&node, "POST /v1/visitors");
+    assert!(![direct.text(), answers[2].text()].concat().contains("--trusted-proxies"));
+    node.wait_for_log("add --trusted-proxies 127.0.0.1");
+    assert_eq!(node.count_log(|line| line.contains("--trusted-proxies")), 1);
 }
 
 #[test]

@@ -157,3 +157,20 @@ fn the_redis_port_shows_a_visitor_only_counts_and_their_own_like() {
     }
     expect_of_kind(&ann, &node, 403, "*", &LIKERS);
 }
+
+#[test]
+fn nodes_with_different_lists_link_and_warn() {
+    use likewise_harness::command::output;
+    use likewise_harness::node::Setup;
+
+    let folder = tempfile::tempdir().unwrap();
+    let mut hiding =
+        Setup::new("a", folder.path()).with(&["--public=likers", "--private-kinds=vote:"]).start();
+    let open = Setup::new("b", folder.path()).join(&hiding.address).start();
+    open.wait_until_ready();
+    hiding.wait_for_log("This node and b differ in private-kinds");
+    assert!(
+        output(&open.url, &["members"])
+            .contains("warning: This node and a differ in private-kinds")
+    );
+}

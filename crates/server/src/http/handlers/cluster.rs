@@ -9,6 +9,7 @@ use likewise_node::cluster::MemberView;
 use likewise_node::cluster::copies::CopiesView;
 use likewise_node::cluster::shards::ShardView;
 use likewise_node::cluster::verdict::{SyncState, Verdict};
+use likewise_node::cluster::visitor_settings;
 use likewise_replica::cluster::health::Health;
 use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::request::majority::ReplyStatus;
@@ -95,6 +96,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     let shards = api.cluster.shards();
     let verdict = Verdict::of(&members, &shards);
     let copies = CopiesView::of(api.node.copy_status(), &members, &shards);
+    let warnings = visitor_settings::warnings(&members);
     let members: Vec<_> = members.into_iter().map(member_answer).collect();
     let quorum = api.node.quorum();
     let is_of_other = |it: &MemberAnswer<'_>| it.shard.is_some() && it.shard != members[0].shard;
@@ -111,6 +113,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
         members,
         shards: shards.into_iter().map(shard_answer).collect(),
         copies: copies_answer(copies),
+        warnings,
         majority: quorum.as_ref().map(|quorum| quorum.majority),
         standing: quorum.as_ref().and_then(|quorum| quorum.status).map(VoterStatus::as_str),
         voters: quorum.into_iter().flat_map(|it| it.voters).map(voter_answer).collect(),
