@@ -1,7 +1,7 @@
 //! `likewise backup` and `likewise restore`.
 //!
 //! A single backup is a file, which [`keep`] writes atomically, or an object in `s3`. `take` and `restore` are the
-//! commands, and `anew` undoes a deletion. The format is in `likewise_backup`.
+//! commands, and `anew` undoes a deletion, whose time `undeletion` finds. The format is in `likewise_backup`.
 //!
 //! A continuous backup is a `target` with `series` of `piece`s. `follow` writes them, and a restore reads a `selection`.
 //! The `catalog` tells both which cluster a series is from.
@@ -20,4 +20,5 @@ mod series;
 mod members;
 mod catalog;
 mod selection;
+mod undeletion;
 mod follow;

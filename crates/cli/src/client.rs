@@ -1,27 +1,27 @@
 //! The HTTP client of the command line. Errors contain the reason that the node gives.
 //!
-//! [`trust`] defines which TLS certificates it accepts.
+//! [`failover`] chooses the node for a request, and [`trust`] defines which TLS certificates the client accepts.
 
 use std::io;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use jiff::Timestamp;
 use likewise_api::problem::ProblemDocument;
 use likewise_api::writes::BulkAnswer;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use ureq::http::{HeaderMap, Response, StatusCode};
+use ureq::http::{Response, StatusCode};
 use ureq::typestate::WithoutBody;
 use ureq::{Agent, Body, BodyReader, RequestBuilder};
 
 use crate::args::NodeArgs;
 use crate::client::answer::Answer;
+use crate::client::failover::Nodes;
 use crate::client::token::Token;
 use crate::client::trust::Trust;
 use crate::error::{ClientError, excerpt};
 
 pub mod answer;
-pub(crate) mod current;
+pub mod downloads;
 pub mod failover;
 pub mod metrics_text;
 mod redirects;
@@ -43,11 +43,9 @@ const STREAM_TIMEOUT: Duration = Duration::from_secs(300);
 /// MiB.
 const ANSWER_BYTES_MAX: u64 = 16 << 20;
 
-/// How often a request is sent to each node while the nodes answer that they are busy.
-const ATTEMPTS_MAX: u32 = 30;
-
-/// The longest time between these attempts, whatever the answer asks for.
-const RETRY_AFTER_MAX: Duration = Duration::from_secs(5);
+/// A request to the voters is not repeated after this problem. The node has already waited for them, and the user needs
+/// to see its answer.
+const NO_MAJORITY: &str = "/problems/no-majority";
 
 /// All characters but those that RFC 3986 calls unreserved.
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
@@ -55,10 +53,7 @@ const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'
 /// A client of one node, or of several. It stays at a node, and keeps its connection open, until a request fails there.
 pub struct Client {
     agent: Agent,
-    /// The URLs of the nodes. There is at least one.
-    bases: Vec<String>,
-    /// The requests that have failed so far. Each failure selects the next URL.
-    failures: AtomicUsize,
+    nodes: Nodes,
     token: Option<Token>,
 }
 
@@ -101,13 +96,13 @@ impl Client {
             config = config.middleware(token);
         }
         let agent = config.build().into();
-        Ok(Self { agent, bases, failures: AtomicUsize::new(0), token })
+        Ok(Self { agent, nodes: Nodes::new(bases), token })
     }
 
     /// The URL of the node that gets the next request.
     #[must_use]
     pub fn url(&self) -> &str {
-        &self.bases[self.failures.load(Ordering::Relaxed) % self.bases.len()]
+        self.nodes.in_use()
     }
 
     /// The header line with the token, if there is one, for code that writes raw requests.
@@ -120,7 +115,7 @@ impl Client {
     /// # Errors
     /// If the node can't be reached or refuses the request.
     pub fn get(&self, path: &str) -> Result<Answer, ClientError> {
-        self.json(|| self.reading(path).call())
+        self.json(|url| self.reading(url, path).call())
     }
 
     /// PUT without a body, answered by JSON.
@@ -128,7 +123,7 @@ impl Client {
     /// # Errors
     /// If the node can't be reached or refuses the request.
     pub fn put(&self, path: &str) -> Result<Answer, ClientError> {
-        self.json(|| self.agent.put(self.at(path)).send_empty())
+        self.json(|url| self.agent.put(format!("{url}{path}")).send_empty())
     }
 
     /// DELETE, answered by JSON.
@@ -136,7 +131,7 @@ impl Client {
     /// # Errors
     /// If the node can't be reached or refuses the request.
     pub fn delete(&self, path: &str) -> Result<Answer, ClientError> {
-        self.json(|| self.agent.delete(self.at(path)).call())
+        self.json(|url| self.agent.delete(format!("{url}{path}")).call())
     }
 
     /// POST of JSON or lines of JSON, answered by JSON.
@@ -144,7 +139,7 @@ impl Client {
     /// # Errors
     /// If the node can't be reached or refuses the request.
     pub fn post(&self, path: &str, media_type: &str, body: &[u8]) -> Result<Answer, ClientError> {
-        self.json(|| self.agent.post(self.at(path)).header("content-type", media_type).send(body))
+        self.json(|url| self.agent.post(format!("{url}{path}")).content_type(media_type).send(body))
     }
 
     /// POST of many likes, one JSON object a line. The answer counts the rejected ones, also if that is all of them.
@@ -152,15 +147,18 @@ impl Client {
     /// # Errors
     /// If the node can't be reached or refuses the whole request.
     pub(crate) fn write_lines(&self, path: &str, lines: &[u8]) -> Result<BulkAnswer, ClientError> {
-        let post = || self.agent.post(self.at(path)).header("content-type", "application/x-ndjson");
-        let mut response = self.with_retries(|| post().send(lines))?;
-        let text = self.text(&mut response)?;
-        let status = response.status();
-        match serde_json::from_str(&text) {
-            Ok(answer) if !status.is_redirection() => Ok(answer),
-            _ if !status.is_success() => Err(refused(status, response.headers(), &text)),
-            _ => Err(ClientError::Answer { url: self.url().to_owned(), answer: text }),
-        }
+        self.ask_patiently(NO_MAJORITY, |url| {
+            let request = self.agent.post(format!("{url}{path}"));
+            let sent = request.content_type("application/x-ndjson").send(lines);
+            let mut response = sent.map_err(unreachable(url))?;
+            let text = text(url, &mut response)?;
+            let status = response.status();
+            match serde_json::from_str(&text) {
+                Ok(answer) if !status.is_redirection() => Ok(answer),
+                _ if !status.is_success() => Err(refused(url, &response, &text)),
+                _ => Err(ClientError::Answer { url: url.to_owned(), answer: text }),
+            }
+        })
     }
 
     /// GET of a stream of events, after the one with this id. It ends after a few minutes, because a client can't
@@ -169,144 +167,74 @@ impl Client {
     /// # Errors
     /// If the node can't be reached or refuses the request.
     pub fn events(&self, path: &str, id: Option<&str>) -> Result<BodyReader<'static>, ClientError> {
-        let response = self.with_retries(|| {
-            let request = self.reading(path);
-            let request = request.config().timeout_recv_body(Some(STREAM_TIMEOUT)).build();
-            match id {
-                Some(id) => request.header("last-event-id", id).call(),
-                None => request.call(),
+        self.ask_patiently(NO_MAJORITY, |url| {
+            let request = self.reading(url, path);
+            let mut request = request.config().timeout_recv_body(Some(STREAM_TIMEOUT)).build();
+            if let Some(id) = id {
+                request = request.header("last-event-id", id);
             }
-        })?;
-        Ok(self.accepted(response)?.into_body().into_reader())
+            Ok(accepted(url, request.call())?.into_body().into_reader())
+        })
     }
 
-    /// GET of a text, without retries: the caller wants the current answer, also if that is 503.
+    /// GET of a text, without waiting for a busy node: the caller wants the current answer, also if that is 503.
     ///
     /// # Errors
     /// If the node can't be reached or refuses the request.
     pub fn once(&self, path: &str) -> Result<String, ClientError> {
-        self.whole(self.reading(path).call())
+        self.ask_in_turn(|url| text(url, &mut accepted(url, self.reading(url, path).call())?))
     }
 
-    /// Like [`Self::once`], with a timeout for the whole answer.
+    /// Like [`Self::once`], with a timeout for the whole answer of each node.
     ///
     /// # Errors
     /// If the node does not answer in time, or refuses the request.
     pub fn within(&self, timeout: Duration, path: &str) -> Result<String, ClientError> {
-        let request = self.reading(path).config().timeout_global(Some(timeout)).build();
-        self.whole(request.call())
-    }
-
-    fn whole(&self, sent: Result<Response<Body>, ureq::Error>) -> Result<String, ClientError> {
-        let response = sent.map_err(|source| self.unreachable(source))?;
-        self.text(&mut self.accepted(response)?)
-    }
-
-    /// Passes on a successful response, and turns any other into the node's refusal.
-    fn accepted(&self, mut response: Response<Body>) -> Result<Response<Body>, ClientError> {
-        if response.status().is_success() {
-            return Ok(response);
-        }
-        let text = self.text(&mut response)?;
-        Err(refused(response.status(), response.headers(), &text))
+        self.ask_in_turn(|url| {
+            let request = self.reading(url, path).config().timeout_global(Some(timeout)).build();
+            text(url, &mut accepted(url, request.call())?)
+        })
     }
 
     /// Begins a GET, which is the only request that [follows redirects](redirects).
-    fn reading(&self, path: &str) -> RequestBuilder<WithoutBody> {
-        self.agent.get(self.at(path)).config().max_redirects(redirects::REDIRECTS_MAX).build()
+    fn reading(&self, url: &str, path: &str) -> RequestBuilder<WithoutBody> {
+        let request = self.agent.get(format!("{url}{path}"));
+        request.config().max_redirects(redirects::REDIRECTS_MAX).build()
     }
 
-    fn at(&self, path: &str) -> String {
-        format!("{}{path}", self.url())
-    }
-
-    fn json(
-        &self,
-        send: impl Fn() -> Result<Response<Body>, ureq::Error>,
-    ) -> Result<Answer, ClientError> {
-        let text = self.whole(Ok(self.with_retries(send)?))?;
-        Answer::parse(self.url(), text)
-    }
-
-    /// Sends a request, and again while the node answers 503 or 429 with a time to wait. All requests of this program
-    /// are safe to repeat. It does not retry if the voters have no majority: the node has already waited for them, and
-    /// the user needs to see its answer.
-    ///
-    /// With several nodes, it asks each of them before it waits, and skips those that are down.
-    fn with_retries(
-        &self,
-        send: impl Fn() -> Result<Response<Body>, ureq::Error>,
-    ) -> Result<Response<Body>, ClientError> {
-        self.retry_unless("/problems/no-majority", send)
-    }
-
-    fn retry_unless(
-        &self,
-        problem: &str,
-        send: impl Fn() -> Result<Response<Body>, ureq::Error>,
-    ) -> Result<Response<Body>, ClientError> {
-        let mut attempts = 0;
-        loop {
-            attempts += 1;
-            let mut wait = None;
-            for untried in (0..self.bases.len()).rev() {
-                let failures = self.failures.load(Ordering::Relaxed);
-                match send() {
-                    Ok(mut response) => match self.time_to_retry(&mut response, problem)? {
-                        Some(time) if attempts < ATTEMPTS_MAX => wait = Some(time),
-                        _ => return Ok(response),
-                    },
-                    Err(source) if untried == 0 && wait.is_none() => {
-                        return Err(self.unreachable(source));
-                    }
-                    Err(_) => {}
-                }
-                // Requests of several threads that fail at the same node count once, so that no node is skipped.
-                self.failures.fetch_max(failures + 1, Ordering::Relaxed);
-            }
-            std::thread::sleep(wait.unwrap_or_default().min(RETRY_AFTER_MAX));
-        }
-    }
-
-    /// How long the node asks to wait before a retry. `None` if the response is final, or reports this `problem`.
-    fn time_to_retry(
-        &self,
-        response: &mut Response<Body>,
-        problem: &str,
-    ) -> Result<Option<Duration>, ClientError> {
-        let header = response.headers().get("retry-after");
-        let wait =
-            header.and_then(|text| retry_after::parse(text.to_str().ok()?, Timestamp::now()));
-        let is_temporary = matches!(
-            response.status(),
-            StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS
-        );
-        let may_retry = wait.is_some() && is_temporary && self.problem_type(response)? != problem;
-        Ok(wait.filter(|_| may_retry))
-    }
-
-    /// The type of the problem that the node reports.
-    fn problem_type(&self, response: &mut Response<Body>) -> Result<String, ClientError> {
-        let text = self.text(response)?;
-        let problem = serde_json::from_str::<ProblemDocument>(&text);
-        *response.body_mut() = Body::builder().data(text);
-        Ok(problem.map(|problem| problem.r#type).unwrap_or_default())
-    }
-
-    fn text(&self, response: &mut Response<Body>) -> Result<String, ClientError> {
-        let body = response.body_mut().with_config().limit(ANSWER_BYTES_MAX);
-        let bytes = body.read_to_vec().map_err(|source| self.unreachable(source))?;
-        Ok(String::from_utf8_lossy(&bytes).into_owned())
+    fn json(&self, send: impl Fn(&str) -> Sent) -> Result<Answer, ClientError> {
+        self.ask_patiently(NO_MAJORITY, |url| {
+            Answer::parse(url, text(url, &mut accepted(url, send(url))?)?)
+        })
     }
 
     /// The error for an answer that ends too early.
     pub(crate) fn disconnected(&self, source: io::Error) -> ClientError {
-        self.unreachable(ureq::Error::Io(source))
+        unreachable(self.url())(ureq::Error::Io(source))
     }
+}
 
-    fn unreachable(&self, source: ureq::Error) -> ClientError {
-        ClientError::Unreachable { url: self.url().to_owned(), source }
+/// What has become of a request.
+type Sent = Result<Response<Body>, ureq::Error>;
+
+/// Passes on a successful response of the node at `url`, and turns anything else into an error.
+fn accepted(url: &str, sent: Sent) -> Result<Response<Body>, ClientError> {
+    let mut response = sent.map_err(unreachable(url))?;
+    if response.status().is_success() {
+        return Ok(response);
     }
+    let text = text(url, &mut response)?;
+    Err(refused(url, &response, &text))
+}
+
+fn text(url: &str, response: &mut Response<Body>) -> Result<String, ClientError> {
+    let body = response.body_mut().with_config().limit(ANSWER_BYTES_MAX);
+    let bytes = body.read_to_vec().map_err(unreachable(url))?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+fn unreachable(url: &str) -> impl FnOnce(ureq::Error) -> ClientError {
+    move |source| ClientError::Unreachable { url: url.to_owned(), source }
 }
 
 /// A URL without its last slash.
@@ -340,14 +268,34 @@ pub fn encoded(id: &str) -> String {
     utf8_percent_encode(id, ENCODED).to_string()
 }
 
-/// The error for a refusal, with the detail of its problem document, or else the text of the answer.
-fn refused(status: StatusCode, headers: &HeaderMap, text: &str) -> ClientError {
-    if status.is_redirection() {
-        return ClientError::Refused { status, detail: redirects::explanation(headers) };
+/// The error for a refusal whose body is `text`.
+fn refused(url: &str, response: &Response<Body>, text: &str) -> ClientError {
+    let (status, headers) = (response.status(), response.headers());
+    let (problem, detail) = match serde_json::from_str::<ProblemDocument>(text) {
+        _ if status.is_redirection() => (String::new(), redirects::explanation(headers)),
+        Ok(document) => (document.r#type, document.detail),
+        Err(_) => (String::new(), detail_of_page(url, status, text)),
+    };
+    let is_busy = matches!(status, StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS);
+    let header = headers.get("retry-after").filter(|_| is_busy).and_then(|it| it.to_str().ok());
+    let retry_after = header.and_then(|text| retry_after::parse(text, Timestamp::now()));
+    ClientError::Refused { status, detail, problem, retry_after }
+}
+
+/// Explains a refusal that is no problem document. A probe of a node answers in plain text. A page of HTML, or nothing at
+/// all, comes from a proxy.
+fn detail_of_page(url: &str, status: StatusCode, text: &str) -> String {
+    let text = excerpt(text);
+    if !text.is_empty() && !text.starts_with('<') {
+        return text;
     }
-    let document = serde_json::from_str::<ProblemDocument>(text);
-    let detail = document.map_or_else(|_| excerpt(text), |document| document.detail);
-    ClientError::Refused { status, detail }
+    let remedy = match status {
+        StatusCode::PAYLOAD_TOO_LARGE => "let the proxy take request bodies of 1 MiB",
+        _ if status.is_server_error() => "check that the node behind the proxy is running",
+        _ => "check --url, and the settings of the proxy",
+    };
+    let reason = status.canonical_reason().unwrap_or("an error");
+    format!("a proxy or another server at {url} has answered \"{reason}\"; {remedy}")
 }
 
 #[cfg(test)]

@@ -1,17 +1,18 @@
 //! The client commands, one function each.
 
-use likewise_api::wording::counted;
-use likewise_api::writes::{ClearedAnswer, DeletedAnswer, WrittenAnswer};
+use likewise_api::wording::{counted, sanitized};
+use likewise_api::writes::WrittenAnswer;
 
-use crate::args::{Command, ConsistencyArgs, DeleteArgs, NodeArgs, WriteArgs};
+use crate::args::{Command, ConsistencyArgs, NodeArgs, WriteArgs};
 use crate::client::answer::Answer;
 use crate::client::trust::{Trust, is_loopback};
 use crate::client::{Client, check_one_node, encoded};
 use crate::error::ClientError;
-use crate::output::print;
+use crate::output::{note, print};
 use crate::{backup, consumers, import, load, top, transfer};
 
 pub(crate) mod reads;
+mod delete;
 mod erase;
 mod watch;
 pub(crate) mod members;
@@ -31,7 +32,7 @@ pub fn run(command: &Command) -> Result<(), ClientError> {
         Command::Received(args) => reads::received(args),
         Command::Total(args) => reads::total(args),
         Command::History(args) => reads::history(args),
-        Command::Delete(args) => delete(args),
+        Command::Delete(args) => delete::run(args),
         Command::Erase(args) => erase::run(args),
         Command::Top(args) if top::is_live(args) => top::run(args),
         Command::Top(args) => reads::top(args),
@@ -61,13 +62,21 @@ fn write(args: &WriteArgs, like: bool) -> Result<(), ClientError> {
     if args.json {
         return print(format!("{answer}\n"));
     }
-    let WrittenAnswer { post, user, liked, version, changed, likes, .. } = answer.read()?;
+    let written: WrittenAnswer<'_> = answer.read()?;
+    let WrittenAnswer { post, user, liked, version, changed, likes, .. } = written;
     // With an old `seen` the write has no effect if the like has changed since.
     let does = if liked { "likes" } else { "does not like" };
     let unchanged = if changed == Some(false) { " (unchanged)" } else { "" };
     // A write on a majority of the voters returns no count.
     let count = likes.map(|likes| counted(likes, "like") + ", ").unwrap_or_default();
-    print(format!("{user} {does} {post}{unchanged}: {count}version {version}\n"))
+    print(format!("{user} {does} {post}{unchanged}: {count}version {version}\n"))?;
+    let reason = match &written.choice {
+        _ if written.void => "--seen is from before a clear or a deletion".to_owned(),
+        Some(choice) => format!("the user's choice {} is not older than --seen", sanitized(choice)),
+        None => return Ok(()),
+    };
+    note(&format!("nothing was changed, because {reason}; to overrule that, use --seen {version}"));
+    Ok(())
 }
 
 /// The query parameters for consistency. The node validates them.
@@ -95,25 +104,6 @@ fn remove(
         (_, true) => client.put(&format!("{path}{query}")),
         _ => client.delete(&format!("{path}{query}")),
     }
-}
-
-fn delete(args: &DeleteArgs) -> Result<(), ClientError> {
-    let client = Client::of(&args.node)?;
-    let path = format!("/v1/posts/{}", encoded(&args.post));
-    let mut parameters = consistency(&args.consistency);
-    if let Some(kind) = &args.kind {
-        parameters += &format!("&kind={}", encoded(kind));
-    }
-    let answer = remove(&client, &path, &parameters, args.likes, args.reopen)?;
-    if args.json {
-        return print(format!("{answer}\n"));
-    }
-    if args.likes {
-        let ClearedAnswer { post, removed, .. } = answer.read()?;
-        return print(format!("{post}: removed {}\n", counted(removed, "like")));
-    }
-    let DeletedAnswer { post, deleted, .. } = answer.read()?;
-    print(format!("{post} {}\n", if deleted { "is deleted" } else { "takes likes" }))
 }
 
 fn health(node: &NodeArgs) -> Result<(), ClientError> {

@@ -2,6 +2,7 @@
 
 use std::io;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use likewise_api::wording::counted;
 use likewise_backup::error::BackupError;
@@ -38,6 +39,10 @@ pub enum ClientError {
         status: StatusCode,
         /// The reason that the node gave.
         detail: String,
+        /// The type of the problem. It is empty if the answer was no problem document.
+        problem: String,
+        /// How long to wait before the next attempt, if the node is only busy.
+        retry_after: Option<Duration>,
     },
     /// The answer is not one that a node gives.
     #[error(
@@ -96,7 +101,7 @@ pub enum ClientError {
     )]
     MemberSilent(String),
     /// Some lines of an import were rejected.
-    #[error("rejected {}; any others are imported, so remove the cause and import the file again", counted(*lines, "line"))]
+    #[error("rejected {}, and imported all others; nothing is left to do for a post or a user that was deleted on purpose; otherwise remove the cause, and import the file again", counted(*lines, "line"))]
     Rejected {
         /// How many.
         lines: u64,
@@ -166,6 +171,18 @@ impl ClientError {
         }
     }
 
+    /// Whether the same request can succeed later, or at another node.
+    #[must_use]
+    pub fn is_transient(&self) -> bool {
+        match self {
+            Self::Unreachable { .. } => true,
+            Self::Refused { status, .. } => {
+                status.is_server_error() || *status == StatusCode::TOO_MANY_REQUESTS
+            }
+            _ => false,
+        }
+    }
+
     /// The error for a URL that can't be that of a node.
     pub(crate) fn url(url: &str, remedy: &str) -> Self {
         Self::Usage(format!("invalid URL {url:?}: {remedy}"))
@@ -178,7 +195,9 @@ impl ClientError {
 }
 
 fn connection_remedy(url: &str, error: &ureq::Error) -> &'static str {
-    if url.starts_with("https://") {
+    if matches!(error, ureq::Error::Io(error) if error.kind() == io::ErrorKind::UnexpectedEof) {
+        "check that the node and its shards are running, and try again"
+    } else if url.starts_with("https://") {
         "check --url, which must begin with http:// if the node has no TLS; add --ca-file if the node has a \
          certificate of a private CA"
     } else if matches!(error, ureq::Error::Protocol(_)) {

@@ -28,7 +28,17 @@ pub trait Talk: Send + 'static {
     /// # Errors
     /// If the answer reports a failure, with its text.
     fn answer(&mut self, received: &[u8]) -> Result<Option<usize>, String>;
+
+    /// Whether the server has said that the last answer is its last one on this connection.
+    fn is_closing(&self) -> bool {
+        false
+    }
 }
+
+/// A byte stream to the server.
+pub trait Connection: AsyncRead + AsyncWrite + Unpin + Send + 'static {}
+
+impl<S: AsyncRead + AsyncWrite + Unpin + Send + 'static> Connection for S {}
 
 /// The result of a measurement.
 #[derive(Clone, Debug)]
@@ -70,25 +80,44 @@ pub async fn run<T: Talk>(
     talks: Vec<T>,
     time: Duration,
 ) -> io::Result<Measured> {
+    run_over(move || connect(address), talks, time).await
+}
+
+/// Like [`run`], over the connections that `open` makes. The first connections are opened before the measurement begins.
+/// A proxy closes a connection after some requests, and `open` then makes the next one.
+async fn run_over<S: Connection, F: Future<Output = io::Result<S>> + Send + 'static, T: Talk>(
+    open: impl Fn() -> F + Clone + Send + 'static,
+    talks: Vec<T>,
+    time: Duration,
+) -> io::Result<Measured> {
     let mut connected = Vec::with_capacity(talks.len());
     for talk in talks {
-        connected.push((connect(address).await?, talk));
+        connected.push((open().await?, talk));
     }
-    drive(connected, time).await
+    measure(connected, open, time).await
 }
 
 /// Like [`run`], over open connections, which may have been used before.
 ///
 /// # Errors
-/// If a connection breaks, a request fails or an answer takes too long.
-pub async fn drive<S: AsyncRead + AsyncWrite + Unpin + Send + 'static, T: Talk>(
+/// If a connection ends, a request fails or an answer takes too long.
+pub async fn drive<S: Connection, T: Talk>(
     connected: Vec<(S, T)>,
+    time: Duration,
+) -> io::Result<Measured> {
+    let reopen = || async { Err(io::Error::other("the server has closed the connection")) };
+    measure(connected, reopen, time).await
+}
+
+async fn measure<S: Connection, F: Future<Output = io::Result<S>> + Send + 'static, T: Talk>(
+    connected: Vec<(S, T)>,
+    reopen: impl Fn() -> F + Clone + Send + 'static,
     time: Duration,
 ) -> io::Result<Measured> {
     let started = Instant::now();
     let mut connections = JoinSet::new();
     for (stream, talk) in connected {
-        connections.spawn(converse(stream, talk, started + time));
+        connections.spawn(converse(stream, reopen.clone(), talk, started + time));
     }
     let mut all = histogram();
     while let Some(joined) = connections.join_next().await {
@@ -98,8 +127,9 @@ pub async fn drive<S: AsyncRead + AsyncWrite + Unpin + Send + 'static, T: Talk>(
     Ok(Measured { requests: all.len(), elapsed: started.elapsed(), microseconds: all })
 }
 
-async fn converse(
-    mut stream: impl AsyncRead + AsyncWrite + Unpin,
+async fn converse<S: Connection, F: Future<Output = io::Result<S>>>(
+    mut stream: S,
+    reopen: impl Fn() -> F,
     mut talk: impl Talk,
     end: Instant,
 ) -> io::Result<Histogram<u64>> {
@@ -111,6 +141,9 @@ async fn converse(
         tokio::time::timeout(ANSWER_TIMEOUT, answered).await??;
         times.saturating_record(began.elapsed().as_micros() as u64);
         request.clear();
+        if talk.is_closing() {
+            stream = reopen().await?;
+        }
     }
     Ok(times)
 }

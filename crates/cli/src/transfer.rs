@@ -25,7 +25,7 @@ pub(crate) const BLOCK_BYTES: usize = 256 << 10;
 /// If the node can't be reached, the connection is lost, or the file can't be written.
 pub(crate) fn export(args: &ExportArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
-    let mut input = client.stream("/v1/export")?;
+    let mut input = client.export()?;
     let bar = progress(None);
     if is_dash(&args.file) {
         copy(&client, &mut input, &bar, |block| print(block))?;

@@ -40,8 +40,9 @@ pub fn run(url: &str, arguments: &[&str]) -> Ended {
 /// Runs a command that must succeed without errors, and returns its output.
 pub fn output(url: &str, arguments: &[&str]) -> String {
     let ended = run(url, arguments);
-    // An import prints its plan there.
-    let errors = if arguments.first() == Some(&"import") { "" } else { &ended.stderr };
-    assert_eq!((ended.code, errors), (Some(0), ""), "{arguments:?}: {ended:?}");
+    // An import prints its plan there, and a deletion says how to undo it. Any command may have to wait for a node.
+    let always_comments = matches!(arguments.first(), Some(&("import" | "delete" | "erase")));
+    let is_quiet = ended.stderr.lines().all(|line| line.starts_with("waiting, "));
+    assert!(ended.code == Some(0) && (always_comments || is_quiet), "{arguments:?}: {ended:?}");
     ended.stdout
 }

@@ -10,6 +10,7 @@ use jiff::Timestamp;
 use likewise_api::users::UserAnswer;
 use likewise_api::wording::counted;
 use likewise_import::batch::REQUEST_BYTES_MAX;
+use likewise_import::like::LINE_BYTES_MAX;
 use likewise_state::digest::DigestKey;
 use likewise_state::entry::Entry;
 use likewise_state::id::Like;
@@ -26,8 +27,8 @@ use crate::error::ClientError;
 use crate::output::print;
 
 /// The likes of the named posts and users in a backup.
-struct Chosen<'a> {
-    posts: BTreeSet<&'a str>,
+pub(super) struct Chosen<'a> {
+    pub(super) posts: BTreeSet<&'a str>,
     users: BTreeSet<&'a str>,
     state: State,
 }
@@ -41,20 +42,13 @@ struct Report {
     rejected: u64,
 }
 
-/// `read` passes each entry of the backup to its argument.
+/// Gives the chosen likes again.
 pub(super) fn run(
     args: &RestoreArgs,
     client: &Client,
-    read: impl FnOnce(&dyn Fn(Entry<'_>, Value)) -> Result<(), ClientError>,
+    chosen: &Chosen<'_>,
 ) -> Result<(), ClientError> {
     let name = args.file.display().to_string();
-    let chosen = Chosen::new(args);
-    read(&|entry, value| {
-        if entry.like().is_none_or(|like| chosen.overruled(like).is_some()) {
-            chosen.state.merge_entry(entry, value, |_, _, _| {});
-        }
-    })?;
-    chosen.state.settle();
     chosen.check(&name, client)?;
     let mut report = Report::default();
     chosen.give(client, &mut report).map_err(|cause| ClientError::Interrupted {
@@ -65,7 +59,7 @@ pub(super) fn run(
 }
 
 impl<'a> Chosen<'a> {
-    fn new(args: &'a RestoreArgs) -> Self {
+    pub(super) fn new(args: &'a RestoreArgs) -> Self {
         // The state serves no client, so its keys need not be secret.
         let keys =
             Keys { digest: DigestKey::new([0; 16]), table: TableKey::new([0; 16]), instance: 0 };
@@ -73,6 +67,13 @@ impl<'a> Chosen<'a> {
             posts: args.post.iter().map(String::as_str).collect(),
             users: args.user.iter().map(String::as_str).collect(),
             state: State::new(keys),
+        }
+    }
+
+    /// Takes an entry of the backup, unless it is a like that is not chosen.
+    pub(super) fn merge(&self, entry: Entry<'_>, value: Value) {
+        if entry.like().is_none_or(|like| self.overruled(like).is_some()) {
+            self.state.merge_entry(entry, value, |_, _, _| {});
         }
     }
 
@@ -97,7 +98,7 @@ impl<'a> Chosen<'a> {
         })?;
         if let Some(id) = posts.first().or_else(|| users.first()) {
             return Err(ClientError::NotRestored(format!(
-                "{name} has no likes of {id:?}; check the id, or use a backup or an --until from before the deletion"
+                "{name} has no likes of {id:?}; check the id, or use a backup or an --until from before the likes were removed"
             )));
         }
         for user in &self.users {
@@ -122,7 +123,7 @@ impl<'a> Chosen<'a> {
                     let seen = if anew == "all" { 1 } else { value.length().value() };
                     lines.extend(line(like, seen, value).into_bytes());
                 }
-                if lines.len() < REQUEST_BYTES_MAX {
+                if lines.len() + LINE_BYTES_MAX <= REQUEST_BYTES_MAX {
                     Ok(())
                 } else {
                     report.send(client, anew, &mut lines)
@@ -133,10 +134,12 @@ impl<'a> Chosen<'a> {
         Ok(())
     }
 
-    fn for_each_like(
+    pub(super) fn for_each_like(
         &self,
         mut visit: impl FnMut(Like<'_>, Value) -> Result<(), ClientError>,
     ) -> Result<(), ClientError> {
+        // The likes of erased users go first.
+        self.state.settle();
         let flow = (0..SLOTS).try_for_each(|slot| {
             self.state.try_for_each_entry(slot, |entry, value| match entry.like() {
                 Some(like) if value.liked() => {

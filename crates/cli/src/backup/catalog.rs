@@ -95,7 +95,7 @@ impl<'a> Catalog<'a> {
     /// no follower appends to a series that only the names point to.
     pub(super) fn previous(&self, members: &Members) -> Option<&Series<'a>> {
         let is_named = |it: &&Cluster<'_>| {
-            it.nodes.is_empty() && members.names.iter().any(|name| it.names.contains(name))
+            it.is_of_older_release() && members.names.iter().any(|name| it.names.contains(name))
         };
         let named = self.clusters.iter().filter(is_named);
         self.own(members).into_iter().chain(named).find_map(Cluster::latest).map(|(_, it)| it)
@@ -170,9 +170,10 @@ impl<'a> Catalog<'a> {
             let choices = choices(rivals.into_iter().chain([cluster]));
             return Err(TargetError::WhichCluster { target, problem, choices });
         }
-        if states.len() > 1 {
-            // An idle cluster looks like one that has ended, until its follower writes the next piece.
-            let others = states.iter().map(|&(it, _)| it).filter(|it| it.id != cluster.id);
+        // An idle cluster looks like one that has ended, until its follower writes the next piece.
+        let others = states.iter().map(|&(it, _)| it);
+        let others = others.filter(|other| other.id != cluster.id && !other.is_of_older_release());
+        if others.clone().next().is_some() {
             note(&format!(
                 "warning: {target} has series of several clusters; using the latest cluster, with the node names {:?}; \
                  if it has not replaced the others, choose one of them:{}",
@@ -185,6 +186,11 @@ impl<'a> Catalog<'a> {
 }
 
 impl<'a> Cluster<'a> {
+    /// Whether release 0.3.0 has written these series, which don't say which cluster they are from.
+    pub(super) fn is_of_older_release(&self) -> bool {
+        self.nodes.is_empty()
+    }
+
     fn has_any(&self, ids: &[u64]) -> bool {
         ids.iter().any(|id| self.nodes.contains(id))
     }

@@ -21,13 +21,15 @@ use crate::backup::catalog::{Catalog, Cluster};
 use crate::backup::members::Members;
 use crate::backup::s3;
 use crate::backup::target::Target;
-use crate::client::failover::{Backoff, Failover};
+use crate::client::Client;
+use crate::client::failover::Backoff;
 use crate::error::ClientError;
 use crate::signals;
 use crate::transfer::is_dash;
 
 mod appender;
 mod full;
+mod others;
 mod sample;
 mod metrics;
 
@@ -70,7 +72,7 @@ pub(super) fn run(args: &BackupArgs) -> Result<(), ClientError> {
             "--follow can't write to standard output; name a folder or s3://bucket/prefix";
         return Err(ClientError::Usage(problem.to_owned()));
     }
-    let mut nodes = Failover::of(&args.node)?;
+    let nodes = Client::of(&args.node)?;
     let target = Target::create(&args.file, RETRY_TIMEOUT)?;
     let follower = Arc::new(Follower {
         metrics: Arc::new(Metrics::new(&target.to_string())),
@@ -98,18 +100,18 @@ pub(super) fn run(args: &BackupArgs) -> Result<(), ClientError> {
         signal.await;
         stop.send(Ok(())).is_ok()
     });
-    let Some(members) = follower.wait_for_members(&mut nodes, &ended)? else { return Ok(()) };
+    let Some(members) = follower.wait_for_members(&nodes, &ended)? else { return Ok(()) };
     let full = follower.resume(&catalog, &members)?;
     drop(catalog);
     std::thread::spawn(move || end.send(Err(full.run())).is_ok());
-    follower.follow(&mut nodes, &ended)
+    follower.follow(&nodes, &ended)
 }
 
 impl Follower {
     /// `None` if a signal comes before a node answers.
     fn wait_for_members(
         &self,
-        nodes: &mut Failover,
+        nodes: &Client,
         ended: &Receiver<Result<(), ClientError>>,
     ) -> Result<Option<Members>, ClientError> {
         let mut failures = Failures::default();
@@ -131,13 +133,7 @@ impl Follower {
         members: &Members,
     ) -> Result<FullBackups, ClientError> {
         let own = catalog.own(members);
-        if catalog.clusters.iter().any(|other| own.is_none_or(|own| own.is_rival(other))) {
-            log(format!(
-                "warning: {} has series of another cluster; unless this cluster has replaced that one, give each a \
-                 target of its own",
-                self.target
-            ));
-        }
+        others::report(self, catalog, members);
         let latest = own.and_then(Cluster::latest);
         self.metrics.resume(catalog.previous(members));
         if let (Some(own), Some((era, series))) = (own, latest) {
@@ -149,7 +145,7 @@ impl Follower {
     /// Appends changes until a signal or the other thread ends it.
     fn follow(
         &self,
-        nodes: &mut Failover,
+        nodes: &Client,
         ended: &Receiver<Result<(), ClientError>>,
     ) -> Result<(), ClientError> {
         let mut failures = Failures::default();
@@ -169,7 +165,7 @@ impl Follower {
     }
 
     /// Appends a piece to the current series, and returns when the next one is due.
-    fn append(&self, nodes: &mut Failover) -> Result<Duration, ClientError> {
+    fn append(&self, nodes: &Client) -> Result<Duration, ClientError> {
         let mut current = self.current.lock();
         let Some(appender) = current.as_mut() else { return Ok(self.settings.interval) };
         let Some(draft) = appender.fetch(nodes, &self.settings)? else {

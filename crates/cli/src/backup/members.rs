@@ -5,7 +5,7 @@ use jiff::fmt::rfc2822;
 use likewise_api::cluster::ClusterAnswer;
 use ureq::http::header::DATE;
 
-use crate::client::failover::Failover;
+use crate::client::Client;
 use crate::error::ClientError;
 
 /// The members as one node knows them, also those that are down.
@@ -19,8 +19,8 @@ pub(super) struct Members {
 }
 
 impl Members {
-    pub(super) fn ask(nodes: &mut Failover) -> Result<Self, ClientError> {
-        let fetched = nodes.get("/v1/cluster", std::time::Duration::ZERO)?;
+    pub(super) fn ask(nodes: &Client) -> Result<Self, ClientError> {
+        let fetched = nodes.fetch("/v1/cluster", std::time::Duration::ZERO)?;
         let answer = serde_json::from_slice::<ClusterAnswer<'_>>(&fetched.body);
         let members = answer.map(|answer| answer.members).unwrap_or_default();
         let ids =

@@ -11,10 +11,11 @@ use likewise_backup::error::BackupError;
 use likewise_backup::format::{Footer, Header, MEDIA_TYPE};
 use likewise_backup::reader::{Content, Part, Reader};
 use likewise_backup::writer::Writer;
+use likewise_import::batch::REQUEST_BYTES_MAX;
 use serde_json::{Value, json};
 
 use crate::args::backup::RestoreArgs;
-use crate::backup::anew;
+use crate::backup::anew::{self, Chosen};
 use crate::backup::anonymous::Anonymous;
 use crate::backup::piece::Piece;
 use crate::backup::s3::transfer::Download;
@@ -22,15 +23,12 @@ use crate::backup::s3::{RETRY_TIMEOUT, S3};
 use crate::backup::selection::Selection;
 use crate::backup::take::{open, sentence, summary, unread};
 use crate::backup::target::Target;
+use crate::backup::undeletion;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::error::target::TargetError;
 use crate::output::{note, print};
 use crate::transfer::{BLOCK_BYTES, is_dash, progress};
-
-/// Bytes of blocks per request, or one block more. Small enough for a smooth progress bar and for
-/// slow disks, large enough to make the round trip negligible.
-const REQUEST_BYTES: usize = 1 << 20;
 
 /// Runs `likewise restore`.
 ///
@@ -80,14 +78,14 @@ fn from_file(
         ));
     }
     if let Some(client) = client.filter(|_| args.anew) {
-        return anew::run(args, client, |visit| {
-            for_each_part(&name, &mut progress(size).wrap_read(file), |part| {
-                if let Content::Block(block) = part.content {
-                    block.entries().for_each(|(entry, value)| visit(entry, value));
-                }
-                Ok(())
-            })
-        });
+        let chosen = Chosen::new(args);
+        for_each_part(&name, &mut progress(size).wrap_read(file), |part| {
+            if let Content::Block(block) = part.content {
+                block.entries().for_each(|(entry, value)| chosen.merge(entry, value));
+            }
+            Ok(())
+        })?;
+        return anew::run(args, client, &chosen);
     }
     let (header, footer) = checked(&name, &mut file, &progress(size))?;
     let (summary, sentence) = (summary(&header, &footer), sentence(&header, &footer));
@@ -120,12 +118,16 @@ fn from_target(
         selection => selection?,
     };
     if let Some(client) = client.filter(|_| args.anew) {
-        return anew::run(args, client, |visit| {
+        let chosen = Chosen::new(args);
+        if args.until.is_none() {
+            undeletion::read(&chosen, target, selection)?;
+        } else {
             selection.for_each_entry(|entry, value| {
-                visit(entry, value);
+                chosen.merge(entry, value);
                 Ok(())
-            })
-        });
+            })?;
+        }
+        return anew::run(args, client, &chosen);
     }
     let mut anonymous = Anonymous::default();
     selection.for_each_entry(|entry, _| {
@@ -261,14 +263,19 @@ impl<'a> Sent<'a> {
         selection.for_each_entry(|entry, value| {
             writer.push(entry, value).map_or(Ok(()), |block| self.block(&block))
         })?;
-        self.request.extend(writer.flush().unwrap_or_default());
+        if let Some(block) = writer.flush() {
+            self.block(&block)?;
+        }
         self.request()
     }
 
     fn block(&mut self, bytes: &[u8]) -> Result<(), ClientError> {
+        if self.head.len() + self.request.len() + bytes.len() > REQUEST_BYTES_MAX {
+            self.request()?;
+        }
         self.request.extend_from_slice(bytes);
         self.blocks += 1;
-        if self.request.len() >= REQUEST_BYTES { self.request() } else { Ok(()) }
+        Ok(())
     }
 
     /// Sends the collected blocks.

@@ -1,6 +1,6 @@
 //! The pieces of a target that a restore needs for the state at some time.
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use likewise_api::wording::counted;
 use likewise_state::entry::Entry;
 use likewise_state::floor::{Floor, is_closed};
@@ -13,6 +13,7 @@ use crate::backup::piece::Piece;
 use crate::backup::series::Series;
 use crate::backup::target::Target;
 use crate::error::ClientError;
+use crate::error::target::TargetError;
 use crate::output::note;
 use crate::transfer::progress;
 
@@ -23,6 +24,8 @@ pub(super) struct Selection<'a> {
     point: Timestamp,
     /// Pieces of the latest series, which have all later erasures.
     later: Option<Series<'a>>,
+    /// The id of the cluster, if the user has named one.
+    cluster: Option<u64>,
 }
 
 impl<'a> Selection<'a> {
@@ -35,14 +38,14 @@ impl<'a> Selection<'a> {
     ) -> Result<Self, ClientError> {
         let end = until.unwrap_or(Timestamp::MAX);
         let catalog = Catalog::read(target)?;
-        let (cluster, state) = catalog.choose(cluster, end)?;
+        let (chosen, state) = catalog.choose(cluster, end)?;
         let mut state = state.clone();
         state.check(end)?;
         state.pieces.retain(|piece| piece.time <= end);
         let point = state.point(end).expect("the latest series has a restore point");
         let mut later = None;
         if until.is_some() && repeats_erasures {
-            later = catalog.latest(Some(cluster)).cloned();
+            later = catalog.latest(Some(chosen)).cloned();
         }
         if let Some(later) = &mut later {
             later.check(Timestamp::MAX)?;
@@ -55,7 +58,7 @@ impl<'a> Selection<'a> {
                  was behind, or its last pieces are lost"
             ));
         }
-        Ok(Self { state, point, later })
+        Ok(Self { state, point, later, cluster })
     }
 
     /// Reads and checks all pieces. The later erasures come first, so that the likes of these users never appear.
@@ -63,13 +66,37 @@ impl<'a> Selection<'a> {
         &self,
         mut visit: impl FnMut(Entry<'_>, Value) -> Result<(), ClientError>,
     ) -> Result<(), ClientError> {
+        self.for_each_entry_in_time(|entry, value, _| visit(entry, value))
+    }
+
+    /// Like [`Self::for_each_entry`]. `visit` also gets the last restore point before the entry, unless the entry is part of
+    /// a full backup.
+    pub(super) fn for_each_entry_in_time(
+        &self,
+        mut visit: impl FnMut(Entry<'_>, Value, Option<Timestamp>) -> Result<(), ClientError>,
+    ) -> Result<(), ClientError> {
         if let Some(later) = &self.later {
-            read(later, |entry, value| match is_erasure(entry, value) {
-                true => visit(entry, value),
+            read(later, |entry, value, point| match is_erasure(entry, value) {
+                true => visit(entry, value, point),
                 false => Ok(()),
             })?;
         }
         read(&self.state, visit)
+    }
+
+    /// The time of the state that is selected.
+    pub(super) const fn point(&self) -> Timestamp {
+        self.point
+    }
+
+    /// The last state of the series before this one, if the target still has such a series.
+    pub(super) fn earlier(&self, target: &'a Target) -> Result<Option<Self>, ClientError> {
+        let first_point = self.state.points().next().unwrap_or(self.point);
+        let until = first_point - SignedDuration::from_millis(1);
+        match Self::of(target, self.cluster, Some(until), false) {
+            Err(ClientError::Target(TargetError::TooEarly { .. })) => Ok(None),
+            selection => selection.map(Some),
+        }
     }
 
     fn entries(&self) -> u64 {
@@ -102,15 +129,20 @@ const fn is_erasure(entry: Entry<'_>, value: Value) -> bool {
 
 fn read(
     series: &Series<'_>,
-    mut visit: impl FnMut(Entry<'_>, Value) -> Result<(), ClientError>,
+    mut visit: impl FnMut(Entry<'_>, Value, Option<Timestamp>) -> Result<(), ClientError>,
 ) -> Result<(), ClientError> {
     let bar = progress(None);
     let fetch = |piece: &Piece| series.read(piece);
     let mut fetched = series.pieces.iter().zip(parallel::map(&series.pieces, &fetch));
+    let mut last_point = None;
     let read = fetched.try_for_each(|(piece, bytes)| {
         let bytes = bytes?;
         bar.inc(bytes.len() as u64);
-        series.for_each_entry(piece, &bytes, &mut visit)
+        series.for_each_entry(piece, &bytes, |entry, value| visit(entry, value, last_point))?;
+        if piece.is_point {
+            last_point = Some(piece.time);
+        }
+        Ok(())
     });
     bar.finish_and_clear();
     read

@@ -49,7 +49,7 @@ pub(crate) fn run(args: &BackupArgs) -> Result<(), ClientError> {
 fn to_file(client: &Client, args: &BackupArgs) -> Result<(Header, Footer), ClientError> {
     // Fail early, before the download.
     let mut pending = PendingFile::begin(&args.file, args.force)?;
-    let mut input = client.stream("/v1/backup")?;
+    let mut input = client.backup()?;
     let bar = progress(None);
     copy(client, &mut input, &bar, |piece| pending.write(piece))?;
     bar.finish_and_clear();
@@ -92,7 +92,7 @@ fn download(
     client: &Client,
     write: impl FnMut(&[u8]) -> Result<(), ClientError>,
 ) -> Result<(Header, Footer), ClientError> {
-    let mut input = client.stream("/v1/backup")?;
+    let mut input = client.backup()?;
     let (bar, mut reader, mut header) = (progress(None), Reader::default(), Header::default());
     let (mut wrong, mut spool, mut anonymous) = (None, Spool::new(write), Anonymous::default());
     copy(client, &mut input, &bar, |piece| {

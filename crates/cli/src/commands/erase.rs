@@ -32,6 +32,11 @@ pub(super) fn run(args: &EraseArgs) -> Result<(), ClientError> {
         (_, _, true) => format!("{user}: removed {removed}\n"),
         _ => format!("{user} is erased, with {removed}\n"),
     })?;
+    if args.reopen {
+        note(
+            "the user's earlier likes stay removed; `likewise restore BACKUP --anew --user USER` brings them back",
+        );
+    }
     if args.wait { wait(&client, &args.node, &path) } else { Ok(()) }
 }
 
@@ -46,7 +51,7 @@ fn wait(client: &Client, node: &NodeArgs, path: &str) -> Result<(), ClientError>
             Ok(left) if left.is_empty() => break,
             Ok(left) => left.join(", "),
             // The wait can take a day, in which the node may restart.
-            Err(error) if is_temporary(&error) => format!("the node ({error})"),
+            Err(error) if error.is_transient() => format!("the node ({error})"),
             Err(error) => return Err(error),
         };
         if left != waiting_for {
@@ -61,11 +66,6 @@ fn wait(client: &Client, node: &NodeArgs, path: &str) -> Result<(), ClientError>
     let names: BTreeSet<&str> = erasure.members.values().map(Member::name).collect();
     note(&format!("confirmed by {}", Vec::from_iter(names).join(", ")));
     Ok(())
-}
-
-fn is_temporary(error: &ClientError) -> bool {
-    matches!(error, ClientError::Unreachable { .. })
-        || matches!(error, ClientError::Refused { status, .. } if status.is_server_error())
 }
 
 /// An erasure that the members have to confirm.

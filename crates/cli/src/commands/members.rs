@@ -26,22 +26,25 @@ pub(super) fn show(args: &MembersArgs) -> Result<(), ClientError> {
             + gap
             + &listing(&cluster.members)
             + &voters(&cluster)
-            + &copies(&cluster.copies),
+            + &copies(&cluster.copies)
+            + &warnings(&cluster.warnings),
     )
 }
 
 /// The copies of writes in one line if the node waits for any, and a line for each warning.
 fn copies(copies: &CopiesAnswer) -> String {
-    let CopiesAnswer { min, zones, spare_zones, warnings, .. } = copies;
+    let CopiesAnswer { min, zones, spare_zones, .. } = copies;
     let mut lines = String::new();
     if *min > 1 {
         lines +=
             &format!("min-copies: {min}; reachable zones: {zones}; spare zones: {spare_zones}\n");
     }
-    for warning in warnings {
-        lines += &format!("warning: {}\n", sanitized(warning));
-    }
+    lines += &warnings(&copies.warnings);
     if lines.is_empty() { lines } else { format!("\n{lines}") }
+}
+
+fn warnings(sentences: &[String]) -> String {
+    sentences.iter().map(|warning| format!("warning: {}\n", sanitized(warning))).collect()
 }
 
 /// The voters in one line, if there are any.

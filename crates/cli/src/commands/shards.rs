@@ -106,7 +106,7 @@ fn wait(client: &Client, mut shards: ShardsAnswer) -> Result<ShardsAnswer, Clien
         }
         sleep((start.elapsed() / 10).clamp(LOOK_INTERVAL_MIN, LOOK_INTERVAL_MAX));
         match client.get(PATH) {
-            Err(ClientError::Unreachable { .. }) if answered.elapsed() < PATIENCE => {}
+            Err(error) if error.is_transient() && answered.elapsed() < PATIENCE => {}
             answer => (shards, answered) = (answer?.read()?, Instant::now()),
         }
     }

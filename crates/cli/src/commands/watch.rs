@@ -44,7 +44,7 @@ fn path(args: &WatchArgs) -> String {
     path
 }
 
-/// Reconnects to a node, for as long as it takes. A refusal is an error, because retries would not help.
+/// Reconnects to a node, for as long as it takes. Only a refusal that retries would not change is an error.
 fn reconnect(
     client: &Client,
     path: &str,
@@ -53,9 +53,9 @@ fn reconnect(
     let mut backoff = Backoff::default();
     loop {
         match client.events(path, id) {
-            Err(ClientError::Unreachable { source, .. }) => {
-                let (url, wait) = (client.url(), backoff.next_wait());
-                note(&format!("can't reach {url} ({source}); retrying in {wait:?}"));
+            Err(error) if error.is_transient() => {
+                let wait = backoff.next_wait();
+                note(&format!("{error}; retrying in {wait:?}"));
                 std::thread::sleep(wait);
             }
             result => return result,

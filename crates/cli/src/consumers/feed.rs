@@ -7,9 +7,8 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use crate::args::consumers::FeedArgs;
-use crate::client::current::stale_warning;
-use crate::client::encoded;
-use crate::client::failover::{Failover, Fetched};
+use crate::client::downloads::{Fetched, stale_warning};
+use crate::client::{Client, encoded};
 use crate::consumers::retries::{RETRY_TIME_MAX, Retries};
 use crate::error::ClientError;
 use crate::error::consumer::ConsumerError;
@@ -26,7 +25,7 @@ const UNAVAILABLE_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A reader of the feed.
 pub(super) struct Feed {
-    nodes: Failover,
+    nodes: Client,
     /// The parameters that all requests have.
     parameters: String,
     follows: bool,
@@ -73,7 +72,7 @@ impl Feed {
         let only = if only_counts { "&only=counts" } else { "" };
         let patience = args.patience;
         Ok(Self {
-            nodes: Failover::of(&args.nodes)?,
+            nodes: Client::of(&args.nodes)?,
             parameters: format!("limit={PAGE_ENTRIES}&patience={}ms{only}", patience.as_millis()),
             follows,
             patience,
@@ -109,7 +108,7 @@ impl Feed {
 
     fn fetch_with_retries(&mut self, path: &str) -> Result<Fetched, ClientError> {
         loop {
-            match self.nodes.get(path, WAIT) {
+            match self.nodes.fetch(path, WAIT) {
                 Ok(fetched) => {
                     self.retries.succeed();
                     return Ok(fetched);

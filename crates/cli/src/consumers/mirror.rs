@@ -67,7 +67,9 @@ pub(crate) fn run(args: &MirrorArgs) -> Result<(), ClientError> {
         let problem = "--url names the nodes; give the address of the database without a flag";
         return Err(ConsumerError::Settings(problem.to_owned()).into());
     }
-    let settings = Settings::read(args.database.as_deref(), |name| std::env::var(name).ok());
+    let variable = |name: &str| std::env::var(name).ok();
+    settings::warnings(variable).iter().for_each(|warning| note(warning));
+    let settings = Settings::read(args.database.as_deref(), variable);
     let mut mirror = Mirror {
         args,
         database: settings.and_then(Database::of).map_err(ConsumerError::Settings)?,

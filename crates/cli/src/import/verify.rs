@@ -84,7 +84,7 @@ pub(super) fn run(
 
 /// Adds the export of the cluster. Returns how many of its likes can't be from this file.
 fn add_cluster(client: &Client, look: &Look, parts: &mut Parts) -> Result<u64, ClientError> {
-    let mut export = BufReader::with_capacity(BLOCK_BYTES, client.stream("/v1/export")?);
+    let mut export = BufReader::with_capacity(BLOCK_BYTES, client.export()?);
     let (mut bytes, mut apart) = (Vec::new(), 0);
     loop {
         bytes.clear();

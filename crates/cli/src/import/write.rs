@@ -111,7 +111,8 @@ impl Imported {
     fn report(&mut self, unit: &str, as_json: bool) -> Result<(), ClientError> {
         if self.void > 0 {
             note(&format!(
-                "{} had no effect, because the post or the user was cleared or deleted; --anew gives such likes again\n",
+                "{} had no effect, because the post or the user was cleared or deleted; if that was meant, nothing is \
+                 left to do; otherwise --anew gives such likes again\n",
                 counted(self.void, "line")
             ));
         }

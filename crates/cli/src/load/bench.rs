@@ -10,7 +10,7 @@ use rustls::pki_types::ServerName;
 use tokio_rustls::TlsConnector;
 
 use super::http::{Http, request_with};
-use super::{Measured, connect, drive, run as run_load};
+use super::{Measured, connect, run as run_load, run_over};
 use crate::args::BenchArgs;
 use crate::client::Client;
 use crate::client::trust::{Trust, host};
@@ -117,13 +117,13 @@ async fn measure(
     };
     let talks: Vec<_> = (0..connections).map(talk).collect();
     let time = Duration::from_secs(seconds.into());
-    let Some((tls, name)) = &node.tls else { return run_load(node.address, talks, time).await };
-    // All connections are opened first, so that the handshakes are not measured.
-    let mut connected = Vec::new();
-    for talk in talks {
-        connected.push((tls.connect(name.clone(), connect(node.address).await?).await?, talk));
-    }
-    drive(connected, time).await
+    let address = node.address;
+    let Some((tls, name)) = node.tls.clone() else { return run_load(address, talks, time).await };
+    let open = move || {
+        let (tls, name) = (tls.clone(), name.clone());
+        async move { tls.connect(name, connect(address).await?).await }
+    };
+    run_over(open, talks, time).await
 }
 
 /// The TLS connector and the server name, if the URL starts with https.

@@ -9,22 +9,26 @@ const BODY_BYTES_MAX: usize = 16 << 20;
 const EXCERPT_BYTES_MAX: usize = 300;
 
 /// An HTTP connection that takes its requests from a function.
-pub struct Http<F>(F);
+pub struct Http<F> {
+    ask: F,
+    is_closing: bool,
+}
 
 impl<F: FnMut(&mut Vec<u8>) -> bool + Send + 'static> Http<F> {
     /// `ask` appends the next request with [`request`], or returns `false` to end the connection.
     pub const fn new(ask: F) -> Self {
-        Self(ask)
+        Self { ask, is_closing: false }
     }
 }
 
 impl<F: FnMut(&mut Vec<u8>) -> bool + Send + 'static> Talk for Http<F> {
     fn ask(&mut self, request: &mut Vec<u8>) -> bool {
-        (self.0)(request)
+        (self.ask)(request)
     }
 
     fn answer(&mut self, received: &[u8]) -> Result<Option<usize>, String> {
         let Some((head, body)) = head_and_body(received) else { return Ok(None) };
+        self.is_closing = says_close(&received[..head]);
         if body > BODY_BYTES_MAX {
             return Err(format!("the answer has {body} bytes, more than a node sends"));
         }
@@ -37,6 +41,10 @@ impl<F: FnMut(&mut Vec<u8>) -> bool + Send + 'static> Talk for Http<F> {
         }
         let excerpt = &received[..bytes.min(EXCERPT_BYTES_MAX)];
         Err(format!("the node answered {}", String::from_utf8_lossy(excerpt)))
+    }
+
+    fn is_closing(&self) -> bool {
+        self.is_closing
     }
 }
 
@@ -53,6 +61,11 @@ pub fn request_with(lines: &str, to: &mut Vec<u8>, method: &str, path: &str, bod
     );
     to.extend_from_slice(head.as_bytes());
     to.extend_from_slice(body);
+}
+
+/// Whether the head of an answer announces the end of the connection.
+fn says_close(head: &[u8]) -> bool {
+    head.split(|&byte| byte == b'\n').any(|line| line.eq_ignore_ascii_case(b"connection: close\r"))
 }
 
 /// The lengths of head and body, once the head is complete.
@@ -92,6 +105,16 @@ mod tests {
             assert_eq!(answer(&whole[..cut]), Ok(None), "{cut} bytes");
         }
         assert_eq!(answer("HTTP/1.1 204 No Content\r\n\r\n"), Ok(Some(27)));
+    }
+
+    #[test]
+    fn an_answer_can_be_the_last_one_of_its_connection() {
+        let mut http = Http::new(|_: &mut Vec<u8>| true);
+        for (header, is_closing) in [("Connection: close", true), ("connection: keep-alive", false)]
+        {
+            http.answer(format!("HTTP/1.1 200 OK\r\n{header}\r\n\r\n").as_bytes()).unwrap();
+            assert_eq!(http.is_closing(), is_closing);
+        }
     }
 
     #[test]

@@ -1,7 +1,9 @@
 //! Imports and restores after a clear or a deletion.
 
+use likewise_harness::binary;
 use likewise_harness::client::agent;
 use likewise_harness::command::{output, run, run_with_input};
+use likewise_harness::follower::Follower;
 use likewise_harness::node::Node;
 use likewise_harness::wait::TIMEOUT;
 use serde_json::Value;
@@ -106,4 +108,64 @@ fn a_backup_brings_back_kinds_that_are_no_longer_listed() {
     let restored = run_with_input(&node.url, &["restore", backup, "--anew", "--post", "p"], "");
     assert_eq!(restored.code, Some(0), "{restored:?}");
     assert_eq!(output(&node.url, &["users", "p", "--kind", "old"]), "ann\n");
+}
+
+#[test]
+fn a_continuous_backup_undoes_deletions_without_their_times() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Node::start(&folder.path().join("data"), &[]);
+    let (url, target) = (&node.url, folder.path().join("target"));
+    let target = target.to_str().unwrap();
+    let follow = |flags: &[&str]| {
+        Follower::start(binary::command(), target, url, &[&["--interval=50ms"], flags].concat())
+    };
+    let posts = ["old", "new", "reopened", "reused"];
+    let follower = follow(&[]);
+    for (post, user) in
+        posts.into_iter().flat_map(|post| ["ann", "bob", "eve"].map(|user| (post, user)))
+    {
+        output(url, &["like", post, user]);
+    }
+    output(url, &["unlike", "new", "bob"]);
+    follower.wait_until_saved(url);
+    output(url, &["delete", "old"]);
+    follower.stop();
+    // The latest full backup no longer has the likes of the first post.
+    let follower = follow(&["--full-every=1ms"]);
+    follower.wait_for_log("is complete", 2);
+    follower.stop();
+    let follower = follow(&[]);
+    follower.wait_until_saved(url);
+    let later = ["delete new", "delete reopened", "delete reused", "delete reopened --undo"];
+    for command in later.into_iter().chain(["delete reused --undo", "like reused zoe", "erase eve"])
+    {
+        output(url, &Vec::from_iter(command.split(' ')));
+    }
+    follower.wait_until_saved(url);
+    follower.stop();
+    let named = posts.into_iter().flat_map(|post| ["--post", post]);
+    let ended = run(url, &Vec::from_iter(["restore", target, "--anew"].into_iter().chain(named)));
+    assert_eq!(ended.code, Some(0), "{ended:?}");
+    let users = posts.map(|post| output(url, &["users", post]));
+    assert_eq!(users, ["ann\nbob\n", "ann\n", "ann\nbob\n", "zoe\n"], "{ended:?}");
+    assert_eq!(ended.stderr.matches("was deleted after 20").count(), 3, "{ended:?}");
+    assert!(ended.stderr.contains("for the earlier ones, add --until 20"), "{ended:?}");
+    let typo = run(url, &["restore", target, "--anew", "--post", "typo"]);
+    assert!(typo.code == Some(1) && typo.stderr.contains("check the id"), "{typo:?}");
+}
+
+#[test]
+fn a_follower_says_when_it_will_delete_the_backups_of_another_cluster() {
+    let folder = tempfile::tempdir().unwrap();
+    let target = folder.path().to_str().unwrap();
+    let [of_first, of_second] = [(); 2].map(|()| {
+        let node = Node::start("unused".as_ref(), &["--in-memory"]);
+        let follower = Follower::start(binary::command(), target, &node.url, &[]);
+        follower.wait_for_log("is complete", 1);
+        let deletion = follower.metric("other_cluster_deletion_timestamp_seconds");
+        (follower.count_logs("will DELETE them from 20"), deletion)
+    });
+    assert_eq!(of_first, (0, 0.0));
+    let in_days = (of_second.1 - likewise_harness::jwt::now() as f64) / 86_400.0;
+    assert!(of_second.0 == 1 && (6.9..7.1).contains(&in_days), "{of_second:?}");
 }

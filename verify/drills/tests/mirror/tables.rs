@@ -191,3 +191,18 @@ fn a_page_that_fails_leaves_no_trace_and_is_applied_later() {
     assert!(!site.catch_up(&["--rows"]).contains("replaying"));
     site.compare().unwrap();
 }
+
+#[test]
+fn a_replay_that_empties_the_tables_gets_a_warning() {
+    let mut site = Site::start();
+    site.put("posts/p/likes/ann");
+    assert!(!site.catch_up(&[]).contains("warning"));
+    site.node.wipe();
+    site.node.restart();
+    let log = site.catch_up(&["--patience", "1ms"]);
+    assert!(
+        log.contains("has removed all of its 1 row") && log.contains("likewise restore"),
+        "{log}"
+    );
+    assert!(site.counts().is_empty());
+}

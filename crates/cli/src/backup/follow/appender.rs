@@ -16,9 +16,8 @@ use crate::backup::members::Members;
 use crate::backup::piece::{Piece, id_of, is_future, millisecond};
 use crate::backup::restore::for_each_part;
 use crate::backup::series::{Series, SeriesName};
-use crate::client::current::stale_warning;
-use crate::client::encoded;
-use crate::client::failover::{Failover, Fetched};
+use crate::client::downloads::{Fetched, stale_warning};
+use crate::client::{Client, encoded};
 use crate::error::ClientError;
 use crate::error::target::TargetError;
 
@@ -126,7 +125,7 @@ impl Appender {
     /// not accept the cursor, which ends the series.
     pub(super) fn fetch(
         &mut self,
-        nodes: &mut Failover,
+        nodes: &Client,
         settings: &FollowArgs,
     ) -> Result<Option<Draft>, ClientError> {
         let started = Instant::now();
@@ -136,7 +135,7 @@ impl Appender {
             let (after, patience) = (encoded(&draft.cursor), settings.patience.as_millis());
             let path =
                 format!("/v1/backup?after={after}&limit={PAGE_ENTRIES}&patience={patience}ms");
-            let page = nodes.get(&path, Duration::ZERO).and_then(|page| {
+            let page = nodes.fetch(&path, Duration::ZERO).and_then(|page| {
                 if page.url != checked {
                     self.check_cluster(Members::ask(nodes)?)?;
                     checked.clone_from(&page.url);

@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 use jiff::{SignedDuration, Timestamp};
 
 use super::appender::Appender;
-use super::{Failures, Follower, log, sample};
+use super::{Failures, Follower, log, others, sample};
 use crate::backup::catalog::{Catalog, Cluster};
 use crate::backup::members::Members;
 use crate::backup::piece::is_future;
 use crate::backup::series::{Series, SeriesName};
-use crate::client::failover::Failover;
+use crate::client::Client;
 use crate::error::ClientError;
 use crate::error::target::TargetError;
 
@@ -30,7 +30,7 @@ const SILENCE_MIN: Duration = Duration::from_secs(300);
 
 pub(super) struct FullBackups {
     follower: Arc<Follower>,
-    nodes: Failover,
+    nodes: Client,
     /// The latest series of this cluster whose full backup is complete.
     complete: Option<SeriesName>,
     /// Whether it has lost pieces.
@@ -58,7 +58,7 @@ impl FullBackups {
             next = Appender::resume(newest, own.origin(*era, members))?;
         }
         Ok(Self {
-            nodes: Failover::of(&follower.node)?,
+            nodes: Client::of(&follower.node)?,
             follower,
             complete,
             is_broken: false,
@@ -105,16 +105,16 @@ impl FullBackups {
         let next = match &mut self.next {
             Some(next) => next,
             None => {
-                let members = Members::ask(&mut self.nodes)?;
+                let members = Members::ask(&self.nodes)?;
                 let catalog = Catalog::read(&follower.target)?;
                 self.reference = reference(&catalog, &members);
-                sample::compare(follower, &mut self.nodes, self.reference)?;
+                sample::compare(follower, &self.nodes, self.reference)?;
                 let next = self.next.insert(Appender::begin(catalog.next_origin(&members)));
                 log(format!("beginning the full backup {}/{}", follower.target, next.series));
                 next
             }
         };
-        let draft = match next.fetch(&mut self.nodes, &follower.settings) {
+        let draft = match next.fetch(&self.nodes, &follower.settings) {
             Ok(Some(draft)) => draft,
             Err(error) if !next.is_foreign => return Err(error),
             ended => {
@@ -126,7 +126,7 @@ impl FullBackups {
             return next.store(draft, follower);
         }
         // Again, because the cluster may have been replaced during the replay.
-        sample::compare(follower, &mut self.nodes, self.reference)?;
+        sample::compare(follower, &self.nodes, self.reference)?;
         next.store(draft, follower)?;
         let series = next.series;
         *follower.current.lock() = self.next.take();
@@ -146,6 +146,10 @@ impl FullBackups {
     /// Deletes the series that ended more than `--keep` ago, but only if a later one is complete and has all its pieces.
     fn expire(&mut self) -> Result<(), ClientError> {
         let target = &self.follower.target;
+        if self.follower.metrics.will_delete_other_cluster() {
+            // Its series may be gone by now, or its follower may be running again.
+            others::measure(&self.follower, &Catalog::read(target)?, &Members::ask(&self.nodes)?);
+        }
         let Some(complete) = self.complete else { return Ok(()) };
         let complete = Series::list(target, complete)?;
         let point =
@@ -171,7 +175,7 @@ impl FullBackups {
             return Ok(());
         }
         // The clock of a node must agree, because a follower whose clock is ahead would delete all older series.
-        let clock = Members::ask(&mut self.nodes)?.clock;
+        let clock = Members::ask(&self.nodes)?.clock;
         let clock = clock.and_then(|it| it.checked_add(SignedDuration::from_secs(1)).ok());
         let limit =
             clock.map_or(limit, |it| limit.min(it.checked_sub(keep).unwrap_or(Timestamp::MIN)));

@@ -41,6 +41,7 @@ struct Values {
     point: Timestamp,
     full: Timestamp,
     is_lacking: bool,
+    deletion_of_other_cluster: Option<Timestamp>,
     failures: u64,
     bytes: u64,
 }
@@ -76,6 +77,14 @@ impl Metrics {
 
     pub(super) fn set_lacking(&self, is_lacking: bool) {
         self.values.lock().is_lacking = is_lacking;
+    }
+
+    pub(super) fn set_deletion_of_other_cluster(&self, time: Option<Timestamp>) {
+        self.values.lock().deletion_of_other_cluster = time;
+    }
+
+    pub(super) fn will_delete_other_cluster(&self) -> bool {
+        self.values.lock().deletion_of_other_cluster.is_some()
     }
 
     pub(super) fn count_failure(&self) {
@@ -125,7 +134,8 @@ impl Metrics {
     }
 
     fn text(&self) -> String {
-        let Values { point, full, is_lacking, failures, bytes } = *self.values.lock();
+        let Values { point, full, is_lacking, deletion_of_other_cluster, failures, bytes } =
+            *self.values.lock();
         let seconds = |time: Timestamp| time.as_duration().as_secs_f64();
         let metrics = [
             (
@@ -142,6 +152,11 @@ impl Metrics {
                 "cluster_lacks_likes",
                 f64::from(is_lacking),
                 "Whether the cluster lacks likes of the backup",
+            ),
+            (
+                "other_cluster_deletion_timestamp_seconds",
+                seconds(deletion_of_other_cluster.unwrap_or_default()),
+                "When the follower will begin to delete the backups of another cluster, or 0",
             ),
             ("failures_total", failures as f64, "Attempts that failed and are retried"),
             ("written_bytes_total", bytes as f64, "Bytes of the pieces written"),

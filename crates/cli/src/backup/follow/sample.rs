@@ -14,7 +14,6 @@ use super::Follower;
 use crate::args::NodeArgs;
 use crate::backup::series::{Series, SeriesName};
 use crate::client::Client;
-use crate::client::failover::Failover;
 use crate::error::ClientError;
 use crate::error::target::TargetError;
 
@@ -27,11 +26,11 @@ const LIKES_PER_PIECE_MAX: u64 = 8;
 /// Fails if the cluster lacks a like of a sample from the series.
 pub(super) fn compare(
     follower: &Follower,
-    nodes: &mut Failover,
+    nodes: &Client,
     series: Option<SeriesName>,
 ) -> Result<(), ClientError> {
     let Some(series) = series else { return Ok(()) };
-    let url = nodes.get("/readyz/reads", Duration::ZERO)?.url;
+    let url = nodes.fetch("/readyz/reads", Duration::ZERO)?.url;
     let client = Client::of(&NodeArgs { url, ..follower.node.clone() })?;
     let mut series = Series::list(&follower.target, series)?;
     series.pieces.retain(|piece| piece.entries > 0);

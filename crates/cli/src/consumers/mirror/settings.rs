@@ -63,6 +63,18 @@ const IGNORED: [&str; 8] = [
     "gssdelegation",
 ];
 
+/// The variables with which libpq makes a connection safer, but which the mirror does not read. Each comes with the values
+/// that demand nothing.
+const UNREAD_DEMANDS: [(&str, &[&str]); 7] = [
+    ("PGSSLCRL", &[]),
+    ("PGSSLCRLDIR", &[]),
+    ("PGREQUIREPEER", &[]),
+    ("PGREQUIREAUTH", &[]),
+    ("PGREQUIRESSL", &["0"]),
+    ("PGSSLCERTMODE", &["allow"]),
+    ("PGGSSENCMODE", &["disable", "prefer"]),
+];
+
 /// The defaults that differ from those of the driver. They notice a vanished server within 30 s.
 const DEFAULTS: [(&str, &str); 7] = [
     ("port", PORT),
@@ -90,6 +102,21 @@ const SOCKET_FOLDER: &str = "/var/run/postgresql";
 /// Values by the name of their setting. It has no `Debug`, so that nothing can print the password.
 #[derive(Clone, Default)]
 pub(super) struct Settings(BTreeMap<&'static str, String>);
+
+/// A warning for each variable that demands a check which the mirror does not make. The variable may be meant for other
+/// programs, so the mirror still connects.
+pub(super) fn warnings(variable: impl Fn(&str) -> Option<String>) -> Vec<String> {
+    let is_demanding = |(name, harmless): &(&str, &[&str])| {
+        variable(name).is_some_and(|value| !value.is_empty() && !harmless.contains(&value.as_str()))
+    };
+    let warning = |(name, _)| {
+        format!(
+            "warning: the mirror ignores {name}, and connects without the check that it demands; if you need that \
+             check, connect through a local pooler such as PgBouncer; otherwise unset the variable"
+        )
+    };
+    UNREAD_DEMANDS.into_iter().filter(is_demanding).map(warning).collect()
+}
 
 impl Settings {
     /// Reads the settings. The address overrides the service, that overrides the variables, and those override the defaults.
@@ -275,6 +302,19 @@ mod tests {
     use tokio_postgres::Config;
 
     use super::*;
+
+    #[test]
+    fn each_ignored_demand_for_security_gets_a_warning() {
+        let variables = BTreeMap::from([
+            ("PGSSLCRL", "revoked.pem"),
+            ("PGSSLCRLDIR", ""),
+            ("PGGSSENCMODE", "prefer"),
+            ("PGSSLCERTMODE", "require"),
+        ]);
+        let warnings = warnings(|name| variables.get(name).map(|&value| value.to_owned()));
+        assert_eq!(warnings.len(), 2, "{warnings:?}");
+        assert!(warnings[0].contains("PGSSLCRL,") && warnings[1].contains("PGSSLCERTMODE"));
+    }
 
     fn read(address: Option<&str>, variables: &[(&str, &str)]) -> Result<Settings, String> {
         let variables = BTreeMap::from_iter(variables.iter().copied());

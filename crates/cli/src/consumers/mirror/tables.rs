@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use likewise_api::wording::counted;
 use tokio_postgres::Error;
 use tokio_postgres::types::{ToSql, Type};
 
@@ -242,10 +243,10 @@ impl Tables {
             apply_likes(&transaction, &self.likes, batch).await?;
         }
         apply_counts(&transaction, &self.counts, batch).await?;
+        let mut emptied = Vec::new();
         if let Some(keep) = &batch.sweep {
             for table in &self.lease.mirrored {
-                let sweep = format!("DELETE FROM {table} WHERE source <> ALL ($1)");
-                transaction.execute(&sweep, &[(keep, Type::TEXT_ARRAY)]).await?;
+                emptied.extend(sweep(&transaction, table, keep).await?);
             }
         }
         if checks_policies {
@@ -253,8 +254,30 @@ impl Tables {
         }
         transaction.commit().await?;
         self.cursor = Some(page.next.clone());
+        emptied.iter().for_each(|warning| note(warning));
         Ok(())
     }
+}
+
+/// Deletes the rows that a replay has not repeated. Returns a warning if those were all rows of the table.
+///
+/// The sweep must run even then, because it removes the rows of erased users.
+async fn sweep(
+    transaction: &Transaction<'_>,
+    table: &str,
+    keep: &[String],
+) -> Result<Option<String>, Error> {
+    let sweep = format!("DELETE FROM {table} WHERE source <> ALL ($1)");
+    let removed = transaction.execute(&sweep, &[(&keep, Type::TEXT_ARRAY)]).await?;
+    let has_rows = format!("SELECT EXISTS (SELECT FROM {table})");
+    if removed == 0 || transaction.row(&has_rows, &[]).await?.get(0) {
+        return Ok(None);
+    }
+    Ok(Some(format!(
+        "warning: the cluster has none of the likes in {table}, so the replay has removed all of its {}; if the cluster \
+         has lost its data, run `likewise restore`, and the mirror fills the table again; otherwise check --url",
+        counted(removed, "row")
+    )))
 }
 
 async fn find(

@@ -1,0 +1,182 @@
+//! Answers that carry many likes: backups, exports and pages of the change feed. They come from a current node if the
+//! client has one.
+
+use std::io::{self, BufRead, BufReader, Read};
+use std::time::Duration;
+
+use likewise_api::export::{END_MARK, WITH_END_MARK};
+use likewise_api::headers::STALE;
+use ureq::http::header::{ACCEPT, CONTENT_TYPE};
+use ureq::http::{HeaderMap, Response};
+use ureq::{Body, BodyReader};
+
+use super::{ANSWER_TIMEOUT, Client, accepted, unreachable};
+use crate::error::ClientError;
+use crate::output::note;
+
+/// How long a further node may take to start a long answer. The answer of the first node waits meanwhile.
+const OTHER_NODE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long a node may take for a whole page, beyond the time that the request lets it wait. Then the next node is asked.
+const PAGE_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// The largest page in bytes. A page of 10,000 changes with the longest ids, all of them escaped, has half as many.
+const PAGE_BYTES_MAX: u64 = 128 << 20;
+
+/// The buffer for an export, in bytes.
+const BUFFER_BYTES: usize = 256 << 10;
+
+/// A successful response.
+pub struct Fetched {
+    /// The URL of the node that has answered.
+    pub url: String,
+    /// The headers.
+    pub headers: HeaderMap,
+    /// The body.
+    pub body: Vec<u8>,
+}
+
+impl Fetched {
+    /// Whether the node has said that its answer may be old.
+    pub(crate) fn is_stale(&self) -> bool {
+        self.headers.contains_key(STALE)
+    }
+}
+
+impl Client {
+    /// GET for a command that runs for a long time, and has its own retries. `wait` is how long the request lets the node
+    /// wait.
+    ///
+    /// # Errors
+    /// If no node can be reached, or all refuse the request.
+    pub fn fetch(&self, path: &str, wait: Duration) -> Result<Fetched, ClientError> {
+        let ask = |url: &str| {
+            let request = self.reading(url, path).config();
+            let sent = request.timeout_global(Some(wait + PAGE_TIMEOUT)).build().call();
+            let (head, body) = accepted(url, sent)?.into_parts();
+            let body = body.into_with_config().limit(PAGE_BYTES_MAX).read_to_vec();
+            let body = body.map_err(unreachable(url))?;
+            Ok(Fetched { url: url.to_owned(), headers: head.headers, body })
+        };
+        Ok(self.prefer_current(self.ask_in_turn(ask)?, |fetched| &fetched.headers, ask))
+    }
+
+    /// Begins to download a backup. Its footer shows whether the backup is complete.
+    ///
+    /// # Errors
+    /// If no node can be reached, or all refuse the request.
+    pub fn backup(&self) -> Result<BodyReader<'static>, ClientError> {
+        Ok(self.download("/v1/backup", "*/*")?.into_body().into_reader())
+    }
+
+    /// Begins to download an export. Reading fails if the export is cut off.
+    ///
+    /// # Errors
+    /// If no node can be reached, or all refuse the request.
+    pub fn export(&self) -> Result<impl Read + use<>, ClientError> {
+        let response = self.download("/v1/export", WITH_END_MARK)?;
+        let media_type = response.headers().get(CONTENT_TYPE).and_then(|it| it.to_str().ok());
+        // Nodes before release 0.5.0 send no mark. A proxy may add a charset.
+        let awaits_mark = media_type.is_some_and(|text| text.starts_with(WITH_END_MARK));
+        Ok(Export::new(response.into_body().into_reader(), awaits_mark))
+    }
+
+    /// GET of a long answer, which is read as it arrives. It does not wait for a node that is not ready: such a node may give
+    /// up on its peers, and would then answer without their likes.
+    fn download(&self, path: &str, media_type: &str) -> Result<Response<Body>, ClientError> {
+        let ask = |url: &str, timeout| {
+            let request = self.reading(url, path).header(ACCEPT, media_type).config();
+            accepted(url, request.timeout_recv_response(Some(timeout)).build().call())
+        };
+        let first = self.ask_patiently("/problems/not-ready", |url| ask(url, ANSWER_TIMEOUT))?;
+        let response =
+            self.prefer_current(first, Response::headers, |url| ask(url, OTHER_NODE_TIMEOUT));
+        if response.headers().contains_key(STALE) {
+            note(&stale_warning(self.url()));
+        }
+        Ok(response)
+    }
+}
+
+/// The warning of a command that goes on with the answers of a node although they may be old.
+pub(crate) fn stale_warning(url: &str) -> String {
+    format!(
+        "warning: recent likes may be missing, because the answers of {url} may be old; `likewise members` says why, \
+         and --url takes further nodes, separated by commas"
+    )
+}
+
+/// The lines of an export without the [end mark](likewise_api::export). It passes on only whole lines.
+struct Export<R> {
+    response: BufReader<R>,
+    /// Whether the node has promised the mark, and the mark has not arrived yet.
+    awaits_mark: bool,
+    /// The line that is being passed on.
+    line: io::Cursor<Vec<u8>>,
+}
+
+impl<R: Read> Export<R> {
+    fn new(response: R, awaits_mark: bool) -> Self {
+        let response = BufReader::with_capacity(BUFFER_BYTES, response);
+        Self { response, awaits_mark, line: io::Cursor::default() }
+    }
+
+    /// Reads the next line of a like. The line is empty at the end of a complete export.
+    fn read_line(&mut self) -> io::Result<()> {
+        self.line.set_position(0);
+        let line = self.line.get_mut();
+        line.clear();
+        self.response.by_ref().take(BUFFER_BYTES as u64).read_until(b'\n', line)?;
+        if line == END_MARK.as_bytes() {
+            self.awaits_mark = false;
+            line.clear();
+        }
+        let is_cut_off = if line.is_empty() { self.awaits_mark } else { !line.ends_with(b"\n") };
+        if is_cut_off {
+            return Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the export was cut off"));
+        }
+        Ok(())
+    }
+}
+
+impl<R: Read> Read for Export<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let mut filled = self.line.read(buffer)?;
+        // Lines that have arrived are passed on together, and without waiting for further ones.
+        while filled < buffer.len() && (filled == 0 || self.response.buffer().contains(&b'\n')) {
+            self.read_line()?;
+            match self.line.read(&mut buffer[filled..])? {
+                0 => break,
+                bytes => filled += bytes,
+            }
+        }
+        Ok(filled)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LINES: &str = "{\"post\":\"a\"}\n{\"post\":\"b\"}\n";
+
+    fn read(response: &str, awaits_mark: bool) -> Option<String> {
+        io::read_to_string(Export::new(response.as_bytes(), awaits_mark)).ok()
+    }
+
+    #[test]
+    fn an_export_is_complete_only_with_its_mark() {
+        let whole = format!("{LINES}{END_MARK}");
+        assert_eq!(read(&whole, true).as_deref(), Some(LINES));
+        assert_eq!(read(END_MARK, true).as_deref(), Some(""));
+        for cut in 0..whole.len() {
+            assert_eq!(read(&whole[..cut], true), None, "{cut} bytes");
+        }
+    }
+
+    #[test]
+    fn an_export_of_an_older_node_needs_only_whole_lines() {
+        assert_eq!(read(LINES, false).as_deref(), Some(LINES));
+        assert_eq!(read(&LINES[..LINES.len() - 1], false), None);
+    }
+}

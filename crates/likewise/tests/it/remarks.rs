@@ -1,0 +1,144 @@
+//! What responses and commands say when a request succeeds without the effect that the user may expect.
+
+use std::process::Stdio;
+
+use likewise_harness::binary;
+use likewise_harness::command::{output, run, run_with_input};
+use likewise_harness::log::Log;
+use likewise_harness::node::{Node, Setup};
+use likewise_harness::process::Process;
+use likewise_harness::wait::TIMEOUT;
+use serde_json::Value;
+
+use crate::api::client::Served;
+use crate::copies;
+
+fn in_memory() -> Node {
+    Node::start("unused".as_ref(), &["--in-memory"])
+}
+
+/// Runs a command that must succeed, and returns its standard error.
+#[track_caller]
+fn remark(node: &Node, command: &str) -> String {
+    let ended = run(&node.url, &Vec::from_iter(command.split(' ')));
+    assert_eq!(ended.code, Some(0), "{ended:?}");
+    ended.stderr
+}
+
+#[test]
+fn a_like_that_loses_names_the_choice_and_the_version_that_switch_it() {
+    let served = Served::start();
+    let vote = |query: &str| served.client().put(&format!("/v1/posts/p/likes/ann?{query}")).json();
+    assert_eq!(vote("kind=vote:up&seen=0")["choice"], Value::Null);
+    let lost = vote("kind=vote:down&seen=1");
+    assert_eq!((&lost["liked"], &lost["choice"]), (&false.into(), &"vote:up".into()));
+    let switched = vote(&format!("kind=vote:down&seen={}", lost["version"]));
+    assert_eq!((&switched["liked"], &switched["choice"]), (&true.into(), &Value::Null));
+    // In the other direction, the version of the previous choice is enough, and the new choice has a time.
+    let back = vote(&format!("kind=vote:up&seen={}", switched["version"]));
+    assert!(back["replaced"] == "vote:down" && back["at"].is_string(), "{back}");
+}
+
+#[test]
+fn a_click_from_before_a_clear_is_called_void_and_a_late_click_is_not() {
+    let served = Served::start();
+    let mut client = served.client();
+    let path = |seen: &Value| format!("/v1/posts/p/likes/ann?seen={seen}");
+    client.delete("/v1/posts/p");
+    client.put("/v1/posts/p");
+    // After a reopening, versions count time in large steps, so these clears come at the same moment.
+    for _ in 0..3 {
+        let seen = client.get("/v1/posts/p/likes/ann").json()["version"].clone();
+        client.delete("/v1/posts/p/likes");
+        let void = client.put(&path(&seen)).json();
+        assert_eq!((&void["liked"], &void["void"]), (&false.into(), &true.into()));
+        let liked = client.put(&path(&void["version"])).json();
+        assert_eq!((&liked["liked"], &liked["void"]), (&true.into(), &Value::Null));
+        assert_eq!(client.delete(&path(&seen)).json()["void"], true);
+        client.delete(&path(&liked["version"]));
+        assert_eq!(client.put(&path(&void["version"])).json()["void"], Value::Null);
+    }
+}
+
+#[test]
+fn a_click_without_effect_says_why() {
+    let node = in_memory();
+    assert_eq!(remark(&node, "like p ann --kind vote:up --seen 0"), "");
+    let lost = remark(&node, "like p ann --kind vote:down --seen 1");
+    assert!(lost.contains("choice vote:up") && lost.contains("use --seen 2"), "{lost}");
+    remark(&node, "delete p --likes");
+    assert!(remark(&node, "like p bob --seen 0").contains("before a clear"));
+}
+
+#[test]
+fn a_deletion_says_what_it_has_removed_and_how_to_undo_it() {
+    let node = in_memory();
+    output(&node.url, &["like", "p", "ann"]);
+    output(&node.url, &["like", "p", "ann", "--kind", "heart"]);
+    assert!(remark(&node, "delete typo").contains("had no likes"));
+    let deleted = remark(&node, "delete p");
+    assert!(
+        deleted.starts_with("removed 2 likes at 20") && deleted.contains("--anew"),
+        "{deleted}"
+    );
+    assert!(remark(&node, "delete p").contains("deleted already"));
+    assert!(remark(&node, "delete p --undo").contains("restore BACKUP --anew"));
+    assert!(remark(&node, "delete p --undo").contains("was not deleted"));
+}
+
+#[test]
+fn a_command_says_why_it_waits() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = copies::setup("a1", folder.path()).start();
+    let (mut command, log) = (binary::command(), Log::default());
+    command.args(["like", "p", "ann", "--url", &node.url]).stderr(Stdio::piped());
+    let mut process = Process::start(&mut command, &log).unwrap();
+    let line = log.wait_for(0, TIMEOUT, |lines| lines.first().cloned()).unwrap();
+    assert!(line.starts_with("waiting") && line.contains("min-copies is 2"), "{line}");
+    assert_eq!(process.exit_status(), None);
+}
+
+#[test]
+fn a_node_of_a_cluster_says_that_it_waits_for_no_copy() {
+    let folder = tempfile::tempdir().unwrap();
+    let names_flag = |mut node: Node| {
+        node.wait_for_log("ready in");
+        node.find_log(|line| line.contains("--min-copies 2 makes it wait")).is_some()
+    };
+    assert!(names_flag(Setup::new("default", folder.path()).start()));
+    assert!(!names_flag(copies::setup("a1", folder.path()).start()));
+    assert!(!names_flag(Setup::single(&folder.path().join("single")).start()));
+}
+
+#[test]
+fn an_import_says_what_it_does_to_existing_likes_and_to_rows_without_a_time() {
+    let node = in_memory();
+    let table = "post,user,liked\np,ann,false\np,bob,true\n";
+    let import = |flags: &[&str]| {
+        output(&node.url, &["like", "p", "ann"]);
+        let ended = run_with_input(&node.url, &[&["import", "-"], flags].concat(), table);
+        assert_eq!(ended.code, Some(0), "{ended:?}");
+        (ended.stderr, output(&node.url, &["users", "p"]))
+    };
+    let (said, users) = import(&[]);
+    assert!(said.contains("they REMOVE likes") && said.contains("add --liked liked"), "{said}");
+    assert!(said.contains("no row has a time") && said.contains("--at '=2020-01-01'"), "{said}");
+    assert_eq!(users, "bob\n");
+    let (said, users) = import(&["--liked", "liked", "--at", "=2020-01-01"]);
+    assert!(said.contains("remove no other like") && !said.contains("warning"), "{said}");
+    assert_eq!(users, "ann\nbob\n");
+}
+
+#[test]
+fn an_import_proposes_a_command_only_if_one_meaning_is_very_likely() {
+    let node = in_memory();
+    for (table, proposes) in [
+        ("post,user,score\n1,7,1\n1,8,-1\n", true),
+        ("post,user,created_at\n1,7,03/04/2024\n", false),
+        ("post,user,ip\n1,0,192.0.2.1\n1,0,192.0.2.2\n", false),
+    ] {
+        let ended = run_with_input(&node.url, &["import", "-"], table);
+        assert!(ended.code == Some(1) && ended.stderr.contains("nothing was written"), "{ended:?}");
+        assert_eq!(ended.stderr.contains("likewise import -"), proposes, "{ended:?}");
+    }
+}
