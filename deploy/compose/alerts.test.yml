@@ -371,6 +371,17 @@ tests:
                 It has lost data, or is another cluster. Until you restore the target into it or follow into another
                 target, no new full backup replaces the last one, and erased ids stay in that.
 
+  - name: a follower that will delete the backups of another cluster is reported
+    interval: 1m
+    input_series:
+      - {series: 'likewise_backup_other_cluster_deletion_timestamp_seconds{target="shared"}', values: "604800x5"}
+      - {series: 'likewise_backup_other_cluster_deletion_timestamp_seconds{target="own"}', values: "0x5"}
+    promql_expr_test:
+      - expr: count by (alertname, target) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="LikewiseBackupOfOtherCluster", target="shared"}', value: 1}
+
   - name: a move that stays stuck is reported once with its reason, and one that waits for a restart is not
     interval: 1m
     input_series:

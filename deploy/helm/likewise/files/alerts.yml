@@ -448,6 +448,15 @@ groups:
           summary: "the backup at {{ $labels.instance }} is not running"
           description: Its last log line has the reason, usually the token or the credentials for the bucket.
 
+      - alert: LikewiseBackupOfOtherCluster
+        expr: likewise_backup_other_cluster_deletion_timestamp_seconds > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "the backups of another cluster in {{ $labels.target }} will be deleted from {{ $value | humanizeTimestamp }} on"
+          description: >-
+            If this cluster has replaced the other one, that is right, and the alert ends with the last deletion.
+            Otherwise stop the follower, and give it a target of its own.
+
       - alert: LikewiseClusterLacksLikes
         expr: likewise_backup_cluster_lacks_likes == 1
         for: 10m
