@@ -140,7 +140,7 @@ fn effect_of_unlikes(look: &Look) -> Option<String> {
         // The versions of an export decide which likes it removes.
         _ if look.plan.seen.is_some() => None,
         true => Some(format!(
-            "they REMOVE likes that the cluster has already; to keep those likes, add --liked {name}"
+            "they can REMOVE likes and votes that the cluster has already; to keep those, add --liked {name}"
         )),
         false => Some("they cancel earlier rows of this file, and remove no other like".to_owned()),
     }

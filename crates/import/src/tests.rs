@@ -32,11 +32,11 @@ fn look_at(file: &[u8], flags: &str) -> Result<(Source, Look), String> {
     Ok((source, look))
 }
 
-/// The warnings about a file that is not refused.
+/// The warnings about a file that is not refused, apart from the last one about a file without times.
 #[track_caller]
 fn warnings(file: &str, flags: &str) -> String {
     let (_, look) = look_at(file.as_bytes(), flags).unwrap_or_else(|it| panic!("{file}\n{it}"));
-    look.warnings()
+    look.warnings().split("warning: no row has a time").next().unwrap().to_owned()
 }
 
 /// Checks that a file gets a warning with this cause, and returns the likes that the first remedy gives.
@@ -95,5 +95,14 @@ fn refused(file: impl AsRef<[u8]>, flags: &str, cause: &str) -> String {
 fn as_advised(file: &str, flags: &str, cause: &str) -> Vec<String> {
     let message = refused(file, flags, cause);
     let (_, flags) = message.rsplit_once("\n  import").unwrap_or_else(|| panic!("{message}"));
+    likes(file, &flags.replace('\'', ""))
+}
+
+/// Checks that a file is refused with this cause and without a command, and returns the likes that the first choice gives.
+#[track_caller]
+fn as_chosen(file: &str, cause: &str) -> Vec<String> {
+    let message = refused(file, "", cause);
+    assert!(!message.contains("\n  import"), "{message}");
+    let (_, flags) = message.lines().nth(1).unwrap().split_once(": ").unwrap();
     likes(file, &flags.replace('\'', ""))
 }

@@ -34,7 +34,9 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
         faults.extend(fault);
         let candidates = match by_number {
             true => Vec::from_iter(numbered(dialect, &rows)),
-            false => rows.iter().map(|(row, end)| Table::with_header(dialect, row, *end)).collect(),
+            false => possible_headers(&rows)
+                .map(|(row, end)| Table::with_header(dialect, row, *end))
+                .collect(),
         };
         for table in candidates {
             match Names::new(&table.names).find_ids(reading, &|_| false) {
@@ -75,11 +77,29 @@ fn first_rows(source: &Source, dialect: Dialect) -> Result<(Vec<Located>, Option
     Ok((rows, None))
 }
 
+/// Leaves out the rows that are data, although values such as `Post` and `User` make them look like a header. A row is data
+/// if it has digits, and stands below a full row of its width. A title has fewer cells, or empty ones.
+fn possible_headers(rows: &[Located]) -> impl Iterator<Item = &Located> {
+    let is_data = |index: usize, row: &Row| {
+        let is_full = |(above, _): &Located| {
+            above.len() == row.len() && above.cells().all(|cell| cell.value().is_some())
+        };
+        row.cells().any(has_digit) && rows[..index].iter().any(is_full)
+    };
+    rows.iter()
+        .enumerate()
+        .filter(move |&(index, (row, _))| !is_data(index, row))
+        .map(|(_, row)| row)
+}
+
+fn has_digit(cell: Cell<'_>) -> bool {
+    cell.text.bytes().any(|byte| byte.is_ascii_digit())
+}
+
 /// The table for a user who gives columns by number. It may still have a header.
 fn numbered(dialect: Dialect, rows: &[Located]) -> Option<Table> {
     let (first, end) = rows.first()?;
     let second = rows.get(1).map(|(row, _)| row);
-    let has_digit = |cell: Cell<'_>| cell.text.bytes().any(|byte| byte.is_ascii_digit());
     let is_name = |cell: Cell<'_>| cell.form != Form::Null && !has_digit(cell);
     let is_above_numbers = |second: &Row| second.cells().any(|cell| is_digits(cell.text));
     // pandas names columns that have no name 0, 1, 2 and so on.

@@ -106,7 +106,12 @@ fn a_doubt_prints_the_command_that_settles_it() {
         ("updated_at", "2019-05-01", &["p<1 2019-05-01"]),
     ] {
         let (table, cause) = (table(column, values), format!("column {column} has"));
-        assert_eq!(as_advised(&table, "", &cause), expected, "{column}");
+        // Harmless tables have such columns too, so the user has to choose.
+        let is_open =
+            matches!((column, values), ("dislike_count" | "zeit", _) | ("comment_id", "5 6"));
+        let found =
+            if is_open { as_chosen(&table, &cause) } else { as_advised(&table, "", &cause) };
+        assert_eq!(found, expected, "{column}");
         assert_eq!(likes(&table, &format!("--ignore {column}")).len(), values.split(' ').count());
     }
 }
@@ -121,7 +126,7 @@ fn several_doubts_have_one_command() {
         ["Post/1<User/7 vote:up 2024-03-01", "Comment/1<Admin/7 vote:down 2024-03-02"]
     );
     let all = "post,user,viewed_at,liked_at\np,1,2024-03-01,2024-03-02\np,2,2024-03-01,\n";
-    assert_eq!(as_advised(all, "", "column liked_at is empty"), ["p<1 2024-03-02"]);
+    assert_eq!(as_chosen(all, "column liked_at is empty"), ["p<1 2024-03-02"]);
     let django = "content_type_id,object_id,user_id\n7,1,1\n8,1,1\n";
     assert_eq!(as_advised(django, "--post object_id", "content_type_id"), ["7/1<1", "8/1<1"]);
 }

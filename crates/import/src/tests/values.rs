@@ -25,12 +25,15 @@ fn rows_of_one_like_that_differ_in_an_ignored_column_get_a_warning() {
         let cause = format!(
             "line 4: it would repeat the like of post \"p\" by user \"7\", although it differs in {column}"
         );
-        assert_eq!(as_warned(&table, "", &cause), ["5/p<7", "5/q<7", "6/p<7"]);
+        assert_eq!(as_warned(&table, "", &cause), ["p<7", "q<7", "p<7"]);
+        let apart = format!("{{{column}}}/{{post}}");
+        assert!(warnings(&table, "").contains(&format!("different posts: --post '{apart}'")));
+        assert_eq!(likes(&table, &format!("--post {apart}")), ["5/p<7", "5/q<7", "6/p<7"]);
         assert_eq!(likes(&table, NAMED), ["p<7", "q<7", "p<7"]);
         assert_eq!(warnings(&table, &format!("--ignore {column}")), "");
     }
     let guests = "id,post,user\n1,p,7\n2,p,0\n3,p,0\n";
-    assert_eq!(as_advised(guests, "", "by user \"0\", although it differs in id"), ["p<7"]);
+    assert_eq!(as_chosen(guests, "by user \"0\", although it differs in id"), ["p<7"]);
 }
 
 #[test]
@@ -131,7 +134,7 @@ fn a_custom_emoji_does_not_displace_another() {
     for group in ["mxc://chat.example/", "party:11111111111111111"] {
         let table = format!("post,user,emoji\np,7,{group}1\np,7,{group}2\n");
         let expected = [1, 2].map(|last| format!("p<7 emoji/{group}{last}"));
-        assert_eq!(as_advised(&table, "", "line 3: it would displace a reaction"), expected);
+        assert_eq!(as_chosen(&table, "line 3: it would displace a reaction"), expected);
     }
 }
 

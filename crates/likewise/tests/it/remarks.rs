@@ -65,7 +65,7 @@ fn a_click_without_effect_says_why() {
     let node = in_memory();
     assert_eq!(remark(&node, "like p ann --kind vote:up --seen 0"), "");
     let lost = remark(&node, "like p ann --kind vote:down --seen 1");
-    assert!(lost.contains("choice vote:up") && lost.contains("use --seen 2"), "{lost}");
+    assert!(lost.contains("choice is vote:up") && lost.ends_with("with seen=2\n"), "{lost}");
     remark(&node, "delete p --likes");
     assert!(remark(&node, "like p bob --seen 0").contains("before a clear"));
 }
@@ -121,7 +121,7 @@ fn an_import_says_what_it_does_to_existing_likes_and_to_rows_without_a_time() {
         (ended.stderr, output(&node.url, &["users", "p"]))
     };
     let (said, users) = import(&[]);
-    assert!(said.contains("they REMOVE likes") && said.contains("add --liked liked"), "{said}");
+    assert!(said.contains("they can REMOVE likes") && said.contains("add --liked liked"), "{said}");
     assert!(said.contains("no row has a time") && said.contains("--at '=2020-01-01'"), "{said}");
     assert_eq!(users, "bob\n");
     let (said, users) = import(&["--liked", "liked", "--at", "=2020-01-01"]);
@@ -141,4 +141,13 @@ fn an_import_proposes_a_command_only_if_one_meaning_is_very_likely() {
         assert!(ended.code == Some(1) && ended.stderr.contains("nothing was written"), "{ended:?}");
         assert_eq!(ended.stderr.contains("likewise import -"), proposes, "{ended:?}");
     }
+}
+
+#[test]
+fn an_import_takes_no_row_with_the_types_of_post_and_user_for_the_header() {
+    let node = in_memory();
+    let table =
+        "id,likeable_type,likeable_id,liker_type,liker_id\n1,Post,2,User,11\n2,Post,3,User,12\n";
+    let ended = run_with_input(&node.url, &["import", "-"], table);
+    assert!(ended.code == Some(1) && ended.stderr.contains("likeable_id"), "{ended:?}");
 }
