@@ -30,6 +30,9 @@ class Writes(Case):
         for first, second in [("vote:up", "vote:down"), ("vote:down", "vote:up")]:
             seen = self.likes.like(first, "ann", kind=first, seen=0)["version"]
             self.assertEqual(self.likes.like(first, "ann", kind=second, seen=seen).get("replaced"), first)
+        # A duplicate of the switch to the upvote comes after the next switch.
+        self.likes.like("vote:down", "ann", kind="vote:down", seen=1)
+        self.assertEqual(self.likes.like("vote:down", "ann", kind="vote:up", seen=1).get("choice"), "vote:down")
         seen = self.likes.like("p", "ann", kind="vote:up", seen=0)["version"]
         self.assertEqual(self.likes.like("p", "ann", kind="vote:down", seen=seen, replay=True).get("choice"), "vote:up")
         # A later click of the user stands.

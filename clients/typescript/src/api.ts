@@ -48,6 +48,8 @@ export interface Written extends Like {
   replaced?: string;
   /** True if the write had no effect, because its `seen` is from before a clear or a deletion. */
   void?: boolean;
+  /** With `choice` or `void`: why the write had no effect. For people, not for programs. */
+  detail?: string;
 }
 
 export interface Count {

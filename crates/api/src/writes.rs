@@ -19,7 +19,7 @@ pub struct WrittenAnswer<'a> {
     /// Whether the user likes the post. With consistency `quorum` or `linearizable`, as of this write.
     pub liked: bool,
     /// How often the like has changed: odd means liked, even means not liked. Send it as `seen`
-    /// with the next write. With consistency `quorum` or `linearizable`, this is the version that
+    /// with the next write. To switch to another choice of a group, first round it up to an even number. With consistency `quorum` or `linearizable`, this is the version that
     /// this write produced; later writes may have changed it since.
     #[schema(maximum = 9_007_199_254_740_991i64)]
     pub version: u64,
@@ -39,15 +39,18 @@ pub struct WrittenAnswer<'a> {
     /// another choice, or by an unlike of the whole group. Absent with consistency `quorum` or `linearizable`, like `changed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replaced: Option<String>,
-    /// The user's choice in the group of `kind`, if this like has lost against that choice. To switch anyway, send the
-    /// like again with `version` as `seen`.
+    /// The user's choice in the group of `kind`, if this like has lost against that choice. If the user has just
+    /// clicked, send the like again with `version` as `seen`. Don't do that for a request that may be old.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub choice: Option<String>,
     /// True if the write had no effect, because its `seen` is from before a clear or a deletion. Absent otherwise. If the
-    /// user still wants the write, send it again with `version` as `seen`.
+    /// user has just clicked, send it again with `version` as `seen`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     pub void: bool,
+    /// Why the write had no effect, and what to do. Only with `choice` or `void`. For people, not for programs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub detail: Option<String>,
 }
 
 /// The result of a bulk write.

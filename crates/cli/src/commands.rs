@@ -70,12 +70,7 @@ fn write(args: &WriteArgs, like: bool) -> Result<(), ClientError> {
     // A write on a majority of the voters returns no count.
     let count = likes.map(|likes| counted(likes, "like") + ", ").unwrap_or_default();
     print(format!("{user} {does} {post}{unchanged}: {count}version {version}\n"))?;
-    let reason = match &written.choice {
-        _ if written.void => "--seen is from before a clear or a deletion".to_owned(),
-        Some(choice) => format!("the user's choice {} is not older than --seen", sanitized(choice)),
-        None => return Ok(()),
-    };
-    note(&format!("nothing was changed, because {reason}; to overrule that, use --seen {version}"));
+    note(&sanitized(&written.detail.unwrap_or_default()));
     Ok(())
 }
 

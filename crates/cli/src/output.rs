@@ -22,7 +22,7 @@ pub fn print_and_go_on(text: impl AsRef<[u8]>) -> Result<(), ClientError> {
 }
 
 /// Writes lines to standard error. If that is closed, the command goes on.
-pub(crate) fn note(text: &str) {
+pub fn note(text: &str) {
     let lines: String = text.split_terminator('\n').flat_map(|line| [line, "\n"]).collect();
     let _ = io::stderr().write_all(lines.as_bytes());
 }

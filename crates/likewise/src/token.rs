@@ -8,7 +8,7 @@ use std::path::Path;
 use likewise_access::text::as_utf8;
 use likewise_access::tokens::{Tokens, check_name, make};
 use likewise_cli::error::ClientError;
-use likewise_cli::output::print;
+use likewise_cli::output::{note, print};
 
 use crate::args::TokenArgs;
 
@@ -27,16 +27,28 @@ pub fn run(args: &TokenArgs) -> Result<(), ClientError> {
         .map_err(|error| ClientError::file("get random numbers")(io::Error::other(error)))?;
     // Write the line first, because the token is useless without it.
     match &args.add_to {
-        Some(path) => add(path, &made.line)
-            .map_err(ClientError::file(format!("add the token to {}", path.display())))?,
+        Some(path) => {
+            let file = path.display();
+            let had_lines = add(path, &made.line)
+                .map_err(ClientError::file(format!("add the token to {file}")))?;
+            // The difference shows a mistyped name.
+            note(&match had_lines {
+                true => format!(
+                    "added the token to {file}; nodes that read this file accept the token within a few seconds"
+                ),
+                false => format!(
+                    "created the NEW file {file} with this token; a node reads it if --tokens-file names it"
+                ),
+            });
+        }
         None => writeln!(io::stderr(), "{}", made.line)
             .map_err(ClientError::file("write to standard error"))?,
     }
     print(format!("{}\n", made.token))
 }
 
-/// Appends a line to a tokens file, unless a node would then refuse the file.
-fn add(path: &Path, line: &str) -> io::Result<()> {
+/// Appends a line to a tokens file, unless a node would then refuse the file. Returns whether the file had any text.
+fn add(path: &Path, line: &str) -> io::Result<bool> {
     let mut file = OpenOptions::new().read(true).append(true).create(true).open(path)?;
     // Commands that run at the same time take turns.
     file.lock()?;
@@ -55,7 +67,8 @@ fn add(path: &Path, line: &str) -> io::Result<()> {
         return Err(io::Error::other("the file is in UTF-16; save it as UTF-8"));
     }
     file.write_all(added.as_bytes())?;
-    file.sync_all()
+    file.sync_all()?;
+    Ok(!stored.is_empty())
 }
 
 fn is_standard_output(file: &File) -> bool {

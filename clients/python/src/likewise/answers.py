@@ -27,6 +27,8 @@ class Written(Like):
     """The user's previous choice in the group, if this write has removed it. Only known with consistency `local`."""
     void: NotRequired[bool]
     """True if the write had no effect, because its `seen` is from before a clear or a deletion."""
+    detail: NotRequired[str]
+    """With `choice` or `void`: why the write had no effect. For people, not for programs."""
 
 
 class Count(TypedDict):

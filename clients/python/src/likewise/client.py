@@ -48,8 +48,8 @@ class Likewise:
     `urls` is a node or a load balancer, or several. `token` may be a function, which is called for each request.
     An attempt fails after `timeout` seconds of silence, 5 by default. Each URL is tried, and tried again for
     `retry_for` seconds. With `deadline`, a call raises `Unavailable` after that many seconds at the latest, retries
-    included. With several URLs and no `timeout`, the first attempt gets half of that time. Each page of a
-    list counts as one call. `events`, `changes` and `export` are meant to run for long, so they have no deadline.
+    included. With several URLs and no `timeout`, the first attempt gets half of that time, except in `write`.
+    Each page of a list counts as one call. `events`, `changes` and `export` are meant to run for long, so they have no deadline.
     `tls` is for private authorities: `ssl.create_default_context(cafile=…)`.
 
     The id of a post or a user is a string, an integer or a UUID. Another object with a text of its own, such as an
@@ -115,8 +115,9 @@ class Likewise:
         """Likes a post. A kind such as "vote:up" replaces the user's other choice in its group.
 
         Without `seen`, this is a new click, which wins over all earlier changes. With the version that the user saw as
-        `seen`, it loses against the user's later clicks, so a form can be submitted twice. It still wins over a clear,
-        and over the choice that has this version, unless `replay` says that the request may be older than those.
+        `seen`, it loses against the user's later clicks, so a form can be submitted twice. If it has lost against a
+        clear, or against the choice that has this version, it is sent again. `replay` prevents that, for a request
+        that may be old.
         """
         return self._click(self._begin_call(), post, user, kind, True, seen, replay, consistency)
 
@@ -186,9 +187,7 @@ class Likewise:
             self._versions.get().note(*key, like["version"])
             was_cleared = like["version"] > base + CLICKS_AHEAD_MAX
             is_still_wanted = seen is None or (was_cleared and not replay)
-            # `seen` was the version of the user's previous choice, which only a later round is sure to beat.
-            is_switch = "choice" in like and seen is not None and like["version"] == seen + 1 and seen % 2 == 1
-            if like["liked"] == liked or not (is_still_wanted or (is_switch and not replay)):
+            if like["liked"] == liked or not (is_still_wanted or (_is_switch(like, base) and not replay)):
                 break
             base = like["version"]
         return like
@@ -405,6 +404,16 @@ class Likewise:
     def reopen_user(self, user: Id, *, consistency: Consistency = None) -> None:
         """Lets an erased user like posts again."""
         self.request("PUT", "users", user, consistency=consistency)
+
+
+def _is_switch(lost: answers.Written, seen: int) -> bool:
+    """Whether a like has lost only because `seen` is the version of the choice that it is meant to replace.
+
+    Of two choices with the same version, the one with the greater name wins. A like that has lost against a smaller
+    name has therefore lost against a later click.
+    """
+    has_same_version = seen % 2 == 1 and lost["version"] == seen + 1
+    return has_same_version and lost.get("choice", "") > lost.get("kind", "like")
 
 
 def _level(consistency: Consistency, *, is_local: bool) -> Consistency:

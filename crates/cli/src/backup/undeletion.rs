@@ -31,13 +31,18 @@ pub(super) fn read<'a>(
     latest: Selection<'a>,
 ) -> Result<(), ClientError> {
     let mut deletions = read_without_deletions(chosen, &latest, None)?;
+    let end = latest.point();
+    for post in &chosen.posts {
+        deletions.entry((*post).to_owned()).or_default();
+    }
     let mut selection = latest;
     loop {
         let versions = version_of_each_post(chosen)?;
         let mut missing = BTreeSet::new();
         for (post, deletions) in deletions {
             match versions.get(&post) {
-                Some(&version) => report(&post, version, &deletions, selection.point()),
+                Some(&version) => note(&report(&post, version, &deletions, end)),
+                None if deletions.is_empty() => {}
                 None => missing.extend([post]),
             }
         }
@@ -48,7 +53,7 @@ pub(super) fn read<'a>(
         deletions = read_without_deletions(chosen, &earlier, Some(&missing))?;
         for post in missing {
             // The later series has shown that the post was deleted after the end of this one, at the latest.
-            let after_all = Deletion { floor: CausalLength::MAX, point: None };
+            let after_all = Deletion { floor: CausalLength::MAX, point: Some(earlier.point()) };
             deletions.entry(post).or_default().push(after_all);
         }
         selection = earlier;
@@ -100,22 +105,24 @@ fn version_of_each_post(
     Ok(versions)
 }
 
-/// Says which likes a post gets. `version` is that of one of the likes, and `end` is the last point of their series.
-fn report(post: &str, version: CausalLength, deletions: &[Deletion], end: Timestamp) {
+/// Says which likes a post gets. `version` is that of one of the likes, and `end` is the last point of the backup.
+fn report(post: &str, version: CausalLength, deletions: &[Deletion], end: Timestamp) -> String {
     let removes_likes = |deletion: &&Deletion| {
         !Floors { post: deletion.floor, ..Floors::default() }.counts(version)
     };
     if let Some(deletion) = deletions.iter().find(removes_likes) {
         let point = deletion.point.unwrap_or(end);
-        note(&format!("{post:?} was deleted after {point:.3}; using the likes that it had then"));
-        return;
+        return format!(
+            "{post:?} was deleted after {point:.3}; using the likes that it had then, so later clicks may be missing; \
+             the backup ends at {end:.3}"
+        );
     }
-    let until = match deletions.iter().find_map(|deletion| deletion.point) {
-        Some(point) => format!("--until {point:.3}"),
-        None => "an --until from before the deletion".to_owned(),
+    let earlier_likes = match deletions.iter().find_map(|deletion| deletion.point) {
+        Some(point) => format!("from before it was reopened, add --until {point:.3}"),
+        None => "from before a clear or a reopening, add --until".to_owned(),
     };
-    note(&format!(
-        "warning: {post:?} was deleted, reopened and liked again, so these are only its later likes; for the earlier \
-         ones, add {until}"
-    ));
+    format!(
+        "warning: {post:?} is not deleted when the backup ends, at {end:.3}; using the likes that it had then; for its \
+         likes {earlier_likes}"
+    )
 }

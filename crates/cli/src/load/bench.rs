@@ -44,14 +44,14 @@ enum Work {
 /// If the node can't be reached or refuses a request.
 pub fn run(args: &BenchArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
-    client.once("/livez")?;
-    let node = Node { address: resolve(&client)?, tls: secured(&client, &Trust::of(&args.node))? };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(ClientError::file("start the load generator"))?;
     let milliseconds = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
     let post = format!("bench-{milliseconds}");
     // Write once through the client, because its error messages are better than those of the load generator.
     client.put(&format!("/v1/posts/{post}-0/likes/user-0"))?;
+    // That write has also chosen the node.
+    let node = Node { address: resolve(&client)?, tls: secured(&client, &Trust::of(&args.node))? };
     let run = Run { post: post.clone(), lines: client.header_lines() };
     print(format!(
         "{}: {} connections, {} s per row; writes likes to posts named {post}-…\n\n\

@@ -63,8 +63,8 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_KEEP_CHANGES", value_name = "TIME")]
     pub keep_changes: Option<String>,
 
-    /// Memory limit, such as 4GiB. The node refuses new likes when it uses 75% of the limit. The default is 90% of the
-    /// memory of the machine, the container or `ulimit -d`, whichever is lowest
+    /// Memory limit, such as 4GiB. The node refuses new likes when it uses 75% of the limit, or as little as 50% of a
+    /// limit below 256MiB. The default is 90% of the memory of the machine, the container or `ulimit -d`, whichever is lowest
     #[arg(long, env = "LIKEWISE_MEMORY_MAX", value_name = "SIZE")]
     pub memory_max: Option<String>,
 
@@ -188,7 +188,8 @@ pub struct Settings {
     pub public: Option<String>,
 
     /// Let readers like posts without an account. A browser gets a user id and a token from POST /v1/visitors. This
-    /// setting turns access control on, so your back end then needs a token too
+    /// setting turns access control on, so your back end then needs a token too. If a single node grows into a cluster,
+    /// copy the file anonymous.key from its data folder into those of the new nodes
     #[arg(
         long,
         env = "LIKEWISE_ANONYMOUS",

@@ -3,7 +3,7 @@
 use likewise_harness::binary;
 use likewise_harness::client::agent;
 use likewise_harness::command::{output, run, run_with_input};
-use likewise_harness::follower::Follower;
+use likewise_harness::follower::{Follower, TICKS};
 use likewise_harness::node::Node;
 use likewise_harness::wait::TIMEOUT;
 use serde_json::Value;
@@ -149,7 +149,11 @@ fn a_continuous_backup_undoes_deletions_without_their_times() {
     let users = posts.map(|post| output(url, &["users", post]));
     assert_eq!(users, ["ann\nbob\n", "ann\n", "ann\nbob\n", "zoe\n"], "{ended:?}");
     assert_eq!(ended.stderr.matches("was deleted after 20").count(), 3, "{ended:?}");
-    assert!(ended.stderr.contains("for the earlier ones, add --until 20"), "{ended:?}");
+    assert!(ended.stderr.contains("before it was reopened, add --until 20"), "{ended:?}");
+    // The follower has not seen this deletion.
+    output(url, &["delete", TICKS]);
+    let unseen = run(url, &["restore", target, "--anew", "--post", TICKS]);
+    assert!(unseen.stderr.contains("is not deleted when the backup ends, at 20"), "{unseen:?}");
     let typo = run(url, &["restore", target, "--anew", "--post", "typo"]);
     assert!(typo.code == Some(1) && typo.stderr.contains("check the id"), "{typo:?}");
 }

@@ -17,10 +17,11 @@ fn each_added_token_is_accepted() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("tokens");
     let first = add("like", &file);
-    assert_eq!(first.stderr, b"");
+    assert!(first.stderr.starts_with(b"created the NEW file"), "{first:?}");
     // An editor may add a byte order mark, and drop the last line break.
     fs::write(&file, format!("\u{feff}{}", fs::read_to_string(&file).unwrap().trim_end())).unwrap();
     let second = add("admin", &file);
+    assert!(second.stderr.starts_with(b"added the token"), "{second:?}");
     let node =
         Node::start("unused".as_ref(), &["--in-memory", "--tokens-file", file.to_str().unwrap()]);
     for made in [first, second] {

@@ -67,7 +67,8 @@ pub enum Refusal {
     ShardReadOnly,
     /// The write needs memory, and the node that holds the post is near its limit.
     #[error(
-        "the node that holds the post is out of memory, and reads go on; retry after the operator has raised memory-max"
+        "the node that holds the post is out of memory, and reads go on; retry after the operator has raised \
+         memory-max or deleted posts"
     )]
     MemoryFull,
 }

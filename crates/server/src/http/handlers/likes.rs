@@ -108,7 +108,23 @@ async fn write(
     if action == Action::Like && !written.liked && like.kind.is_choice() {
         written.choice = Box::pin(standing_choice(api, like, voters)).await;
     }
+    written.detail = explanation(&written);
     Ok(json(&written))
+}
+
+/// Says why a write with the status 200 has not done what a user who has just clicked expects.
+fn explanation(written: &WrittenAnswer<'_>) -> Option<String> {
+    let reason = match &written.choice {
+        _ if written.void => "seen is from before a clear or a deletion".to_owned(),
+        Some(choice) => {
+            format!("the user's choice is {choice}, and seen does not show that this like is newer")
+        }
+        None => return None,
+    };
+    let version = written.version;
+    Some(format!(
+        "nothing was changed, because {reason}; if the user has just clicked, repeat the request with seen={version}"
+    ))
 }
 
 /// Gives the present time to a switch whose `seen` was the version of the previous choice.
@@ -248,6 +264,7 @@ async fn commit<'a>(
         replaced: replaced.map(String::from),
         choice: None,
         void,
+        detail: None,
     })
 }
 

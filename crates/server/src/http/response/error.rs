@@ -108,7 +108,7 @@ pub(crate) enum ApiError {
     #[error("invalid backup: {0}; send the header of a backup, then its blocks, unchanged")]
     Backup(BackupError),
     #[error(
-        "{cause}; {accepted} {what} were accepted before the error, and retrying the whole request is safe"
+        "{cause}; {accepted} {what} were accepted before the error in this request, and retrying the whole request is safe"
     )]
     Partial { cause: Box<Self>, what: &'static str, accepted: u64 },
     #[error(
