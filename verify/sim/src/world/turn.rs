@@ -78,9 +78,12 @@ impl World {
         for input in taken {
             self.handle_input(machine, input, local);
         }
-        // The replica may review the health of other nodes here, and then choose another one to ask.
-        let (asked, may_change) =
-            (self.asked_nodes(machine), self.may_change_choice(machine, &Input::Tick, local));
+        // The replica may review the health of other nodes here, and then choose another one to ask. A frame that is merged
+        // here can cause such a review too, in which a node that marks its answers leaves the node that may be old.
+        let node = self.machines[machine].node.as_ref();
+        let marks_answers = node.is_some_and(|node| node.replica.health_report().is_stale);
+        let may_change = marks_answers || self.may_change_choice(machine, &Input::Tick, local);
+        let asked = self.asked_nodes(machine);
         while let Some(output) = self.poll(machine) {
             self.execute(machine, output);
         }
