@@ -120,7 +120,7 @@ fn from_target(
     if let Some(client) = client.filter(|_| args.anew) {
         let chosen = Chosen::new(args);
         if args.until.is_none() {
-            undeletion::read(&chosen, target, selection)?;
+            undeletion::read(&chosen, target, selection, client)?;
         } else {
             selection.for_each_entry(|entry, value| {
                 chosen.merge(entry, value);

@@ -7,12 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use likewise_state::entry::Entry;
-use likewise_state::floor::{Floor, Floors, is_deletion_or_reopening};
+use likewise_state::floor::{Floor, Floors, is_closed, is_deletion_or_reopening};
 use likewise_state::length::CausalLength;
+use serde::Deserialize;
 
 use crate::backup::anew::Chosen;
 use crate::backup::selection::Selection;
 use crate::backup::target::Target;
+use crate::client::{Client, encoded};
 use crate::error::ClientError;
 use crate::output::note;
 
@@ -29,11 +31,19 @@ pub(super) fn read<'a>(
     chosen: &Chosen<'_>,
     target: &'a Target,
     latest: Selection<'a>,
+    client: &Client,
 ) -> Result<(), ClientError> {
     let mut deletions = read_without_deletions(chosen, &latest, None)?;
     let end = latest.point();
     for post in &chosen.posts {
-        deletions.entry((*post).to_owned()).or_default();
+        let known = deletions.entry((*post).to_owned()).or_default();
+        if let Some(last) = known.last()
+            && is_deleted_again(client, post, last.floor)?
+        {
+            note(&format!(
+                "warning: the backup lacks the latest deletion of {post:?}, and has only an earlier one"
+            ));
+        }
     }
     let mut selection = latest;
     loop {
@@ -58,6 +68,18 @@ pub(super) fn read<'a>(
         }
         selection = earlier;
     }
+}
+
+/// Whether the cluster has a later deletion of a post than this floor.
+fn is_deleted_again(client: &Client, post: &str, floor: CausalLength) -> Result<bool, ClientError> {
+    #[derive(Deserialize)]
+    struct Like {
+        version: u64,
+    }
+    // A user without a like has the floor of the post as the version.
+    let path = format!("/v1/posts/{}/likes/likewise-restore?consistency=local", encoded(post));
+    let Like { version } = client.get(&path)?.read()?;
+    Ok(CausalLength::new(version).is_some_and(|present| present > floor && is_closed(present)))
 }
 
 /// Merges the entries of a selection into `chosen`, or those of `only` these posts. Returns the deletions that it has

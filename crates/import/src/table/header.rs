@@ -77,19 +77,25 @@ fn first_rows(source: &Source, dialect: Dialect) -> Result<(Vec<Located>, Option
     Ok((rows, None))
 }
 
-/// Leaves out the rows that are data, although values such as `Post` and `User` make them look like a header. A row is data
-/// if it has digits, and stands below a full row of its width. A title has fewer cells, or empty ones.
+/// Leaves out the rows that are data, although values such as `Post` and `User` make them look like a header.
 fn possible_headers(rows: &[Located]) -> impl Iterator<Item = &Located> {
-    let is_data = |index: usize, row: &Row| {
-        let is_full = |(above, _): &Located| {
-            above.len() == row.len() && above.cells().all(|cell| cell.value().is_some())
+    let is_data = |index: usize| {
+        let (above, row, below) = (&rows[..index], &rows[index].0, &rows[index + 1..]);
+        // A title above the header has fewer cells, or empty ones.
+        let is_full = |(other, _): &Located| {
+            other.len() == row.len() && other.cells().all(|cell| cell.value().is_some())
         };
-        row.cells().any(has_digit) && rows[..index].iter().any(is_full)
+        (row.cells().any(has_digit) && above.iter().any(is_full))
+            || below.iter().any(|(other, _)| shares_names(row, other))
     };
-    rows.iter()
-        .enumerate()
-        .filter(move |&(index, (row, _))| !is_data(index, row))
-        .map(|(_, row)| row)
+    (0..rows.len()).filter(move |&index| !is_data(index)).map(|index| &rows[index])
+}
+
+/// Whether two different rows have the same two names of columns as values. Equal rows may be a repeated header.
+fn shares_names(row: &Row, other: &Row) -> bool {
+    let pairs = || row.cells().zip(other.cells()).map(|(cell, other)| (cell.text, other.text));
+    let shared = pairs().filter(|(text, other)| text == other && names::is_known(text));
+    row.len() == other.len() && shared.count() >= 2 && pairs().any(|(text, other)| text != other)
 }
 
 fn has_digit(cell: Cell<'_>) -> bool {

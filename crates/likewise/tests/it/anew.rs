@@ -154,6 +154,10 @@ fn a_continuous_backup_undoes_deletions_without_their_times() {
     output(url, &["delete", TICKS]);
     let unseen = run(url, &["restore", target, "--anew", "--post", TICKS]);
     assert!(unseen.stderr.contains("is not deleted when the backup ends, at 20"), "{unseen:?}");
+    assert!(!ended.stderr.contains("lacks the latest deletion"), "{ended:?}");
+    output(url, &["delete", "new"]);
+    let again = run(url, &["restore", target, "--anew", "--post", "new"]);
+    assert!(again.stderr.contains("lacks the latest deletion"), "{again:?}");
     let typo = run(url, &["restore", target, "--anew", "--post", "typo"]);
     assert!(typo.code == Some(1) && typo.stderr.contains("check the id"), "{typo:?}");
 }

@@ -146,8 +146,13 @@ fn an_import_proposes_a_command_only_if_one_meaning_is_very_likely() {
 #[test]
 fn an_import_takes_no_row_with_the_types_of_post_and_user_for_the_header() {
     let node = in_memory();
-    let table =
-        "id,likeable_type,likeable_id,liker_type,liker_id\n1,Post,2,User,11\n2,Post,3,User,12\n";
-    let ended = run_with_input(&node.url, &["import", "-"], table);
-    assert!(ended.code == Some(1) && ended.stderr.contains("likeable_id"), "{ended:?}");
+    for table in [
+        "id,likeable_type,likeable_id,liker_type,liker_id\n1,Post,2,User,11\n2,Comment,3,User,12\n",
+        "likeable_type,likeable_id,liker_type,liker_id\nPost,a,User,ann\nPost,b,User,bob\n",
+        "1,Post,2,User,11\n2,Post,3,User,12\n",
+    ] {
+        let ended = run_with_input(&node.url, &["import", "-"], table);
+        assert_eq!(ended.code, Some(1), "{ended:?}");
+        assert_eq!(output(&node.url, &["export", "-"]), "");
+    }
 }
