@@ -95,7 +95,7 @@ pub enum StartError {
     #[error("the system can't provide random numbers: {0}")]
     Random(#[source] getrandom::Error),
     /// The data folder can't be read or written.
-    #[error(transparent)]
+    #[error("{0}{remedy}", remedy = read_only_remedy(.0))]
     Journal(JournalError),
     /// The voter file in the data folder is damaged.
     #[error(
@@ -144,5 +144,31 @@ fn bind_remedy(setting: &str, error: &std::io::Error) -> String {
         ErrorKind::AddrNotAvailable => format!("set --{setting} to an IP address of this machine"),
         ErrorKind::PermissionDenied => format!("choose a port above 1023 with --{setting}"),
         _ => format!("choose another address with --{setting}"),
+    }
+}
+
+/// The unit of the Debian package makes all folders read-only, apart from the default data folder.
+fn read_only_remedy(error: &JournalError) -> &'static str {
+    match error {
+        JournalError::Io { source, .. } if source.kind() == ErrorKind::ReadOnlyFilesystem => {
+            "; under systemd, also add the folder to ReadWritePaths= with `systemctl edit likewise`"
+        }
+        _ => "",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_read_only_data_folder_gets_the_remedy_for_systemd() {
+        let message = |kind: ErrorKind| {
+            let source = std::io::Error::from(kind).into();
+            let error = JournalError::Io { action: "create", file: "lock".to_owned(), source };
+            StartError::Journal(error).to_string()
+        };
+        assert!(message(ErrorKind::ReadOnlyFilesystem).contains("ReadWritePaths="));
+        assert!(!message(ErrorKind::PermissionDenied).contains("ReadWritePaths="));
     }
 }
