@@ -157,10 +157,10 @@ fn a_deleted_post_comes_back_as_it_was() {
     follower.wait_for_log("is complete", 1);
     let before =
         site.save(&follower, &["unlike p bob", "like p dora", "like p ann --kind vote:down"]);
-    site.save(&follower, &["like p late", "unlike q ann", "erase carl", "delete p"]);
+    let after = site.save(&follower, &["like p late", "unlike q ann", "erase carl", "delete p"]);
 
     let anew = ["restore", &site.target, "--anew", "--post", "p"];
-    let too_late = run(&site.node.url, &anew);
+    let too_late = run(&site.node.url, &[&anew[..], &["--until", &after]].concat());
     assert!(too_late.code == Some(1) && too_late.stderr.contains("--until"), "{too_late:?}");
     output(&site.node.url, &[&anew[..], &["--until", &before]].concat());
     assert_eq!(users(&site.node, "p", "like"), ["ann", "dora"]);
