@@ -15,6 +15,9 @@ const LIKES_PER_USER: u64 = 20;
 const LINES: u64 = 10_000;
 const WRITERS: u64 = 2;
 
+/// How often a bulk write is sent. On a busy machine, the second copy of so many likes can take longer than a node waits.
+const ATTEMPTS_MAX: u32 = 5;
+
 /// How long a bulk write or an export may take.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(1800);
 
@@ -77,9 +80,15 @@ impl Stock {
                     let (post, user) = (it % self.posts(), self.user(it));
                     format!("{{\"post\":\"post-{post}\",\"user\":\"user-{user}\",\"seen\":0}}\n")
                 }));
-                let mut response = agent.post(format!("{url}/v1/likes")).send(lines).unwrap();
-                let answer = response.body_mut().read_to_string().unwrap();
-                assert!(response.status() == 200 && answer.contains("\"rejected\":0"), "{answer}");
+                for attempt in 1..=ATTEMPTS_MAX {
+                    let mut response = agent.post(format!("{url}/v1/likes")).send(&lines).unwrap();
+                    let answer = response.body_mut().read_to_string().unwrap();
+                    if response.status() == 200 && answer.contains("\"rejected\":0") {
+                        break;
+                    }
+                    let may_retry = answer.contains("/problems/outcome-unknown");
+                    assert!(may_retry && attempt < ATTEMPTS_MAX, "{answer}");
+                }
             }
         };
         std::thread::scope(|scope| {
