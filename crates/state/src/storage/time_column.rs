@@ -130,7 +130,8 @@ impl Block {
 
 /// The number of users in a block before this one.
 fn rank(users: &RoaringBitmap, block: &Block, user: u32) -> usize {
-    users.range_cardinality(block.first..user) as usize
+    // This reads only the range. `range_cardinality` would count twice from the start of a bitmap of 8 KiB.
+    users.range(block.first..user).count()
 }
 
 #[cfg(test)]
