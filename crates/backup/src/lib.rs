@@ -10,5 +10,6 @@
 pub mod format;
 pub mod origin;
 pub mod error;
+mod sha256;
 pub mod writer;
 pub mod reader;

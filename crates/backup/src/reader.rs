@@ -3,7 +3,6 @@
 use likewise_state::codec;
 use likewise_state::delta::Delta;
 use miniz_oxide::inflate::decompress_to_vec_with_limit;
-use sha2::{Digest, Sha256};
 
 use crate::error::{BackupError, Cause};
 use crate::format::{
@@ -11,6 +10,7 @@ use crate::format::{
     PREAMBLE_BYTES, STORED_BYTES_MAX, VERSION, checksum,
 };
 use crate::origin::Origin;
+use crate::sha256::Sha256;
 
 /// An incremental reader: [`Self::push`] each piece, then call [`Self::next_part`] until it returns
 /// `None`. Call [`Self::finish`] at the end. Holds one frame and the last piece in memory.
@@ -24,6 +24,7 @@ pub struct Reader {
     stage: Stage,
     hash: Sha256,
     totals: Footer,
+    skips_entries: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -78,6 +79,13 @@ impl Part {
 }
 
 impl Reader {
+    /// A reader for a backup that was checked before, and whose bytes are only passed on. Its blocks have no entries, so
+    /// it is several times as fast. It still compares all checksums, and so notices if the backup has changed.
+    #[must_use]
+    pub fn without_entries() -> Self {
+        Self { skips_entries: true, ..Self::default() }
+    }
+
     /// Adds the next piece.
     pub fn push(&mut self, bytes: &[u8]) {
         self.bytes.drain(..self.consumed);
@@ -211,19 +219,22 @@ impl Reader {
                 self.stage = Stage::Blocks;
                 Ok(Content::Header(header))
             }
+            FrameKind::Block if self.skips_entries => Ok(Content::Block(Delta::default())),
             FrameKind::Block => {
                 let unpacked = decompress_to_vec_with_limit(payload, plain as usize)
                     .ok()
                     .filter(|bytes| bytes.len() == plain as usize)
                     .ok_or_else(|| self.error(Cause::Unpacked { plain }))?;
-                let delta = Delta::decode(unpacked).map_err(invalid)?;
+                let mut likes = 0;
+                let delta =
+                    Delta::decode_with(unpacked, |length| likes += u64::from(length.liked()))
+                        .map_err(invalid)?;
                 if delta.len() > BLOCK_ENTRIES_MAX {
                     return Err(self.error(Cause::TooManyEntries(delta.len())));
                 }
-                let likes = delta.entries().filter(|(_, value)| value.liked()).count();
                 self.totals.blocks += 1;
                 self.totals.entries += delta.len() as u64;
-                self.totals.likes += likes as u64;
+                self.totals.likes += likes;
                 Ok(Content::Block(delta))
             }
             FrameKind::Footer => {
@@ -244,12 +255,11 @@ impl Reader {
             ("entries", totals.entries, footer.entries),
             ("likes", totals.likes, footer.likes),
         ] {
-            if found != declared {
+            if found != declared && !self.skips_entries {
                 return Err(self.error(Cause::Count { what, found, declared }));
             }
         }
-        let sum: [u8; 32] = self.hash.clone().finalize().into();
-        if sum == footer.sum { Ok(()) } else { Err(self.error(Cause::Sum)) }
+        if self.hash.sum() == footer.sum { Ok(()) } else { Err(self.error(Cause::Sum)) }
     }
 }
 

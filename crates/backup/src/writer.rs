@@ -5,12 +5,12 @@ use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use likewise_state::value::Value;
 use miniz_oxide::deflate::compress_to_vec;
-use sha2::{Digest, Sha256};
 
 use crate::format::{
     BLOCK_ENTRIES_MAX, BLOCK_PLAIN_BYTES, Footer, FrameKind, Header, frame, preamble,
 };
 use crate::origin::Origin;
+use crate::sha256::Sha256;
 
 /// The compression level. Higher levels take ten times as long and save at most a fifth.
 pub(crate) const LEVEL: u8 = 1;
@@ -28,7 +28,7 @@ impl Writer {
     #[must_use]
     pub fn begin(header: &Header) -> (Self, Vec<u8>) {
         let mut writer =
-            Self { block: Delta::default(), hash: Sha256::new(), footer: Footer::default() };
+            Self { block: Delta::default(), hash: Sha256::default(), footer: Footer::default() };
         let payload = header.encode();
         let mut bytes = preamble().to_vec();
         bytes.extend_from_slice(&frame(FrameKind::Header, payload.len(), &payload));
@@ -79,7 +79,7 @@ impl Writer {
     fn finish_with(mut self, now: u64, appended: &[u8]) -> Vec<u8> {
         let mut bytes = self.flush().unwrap_or_default();
         self.footer.ended = now;
-        self.footer.sum = self.hash.finalize().into();
+        self.footer.sum = self.hash.sum();
         let mut payload = self.footer.encode();
         payload.extend_from_slice(appended);
         bytes.extend_from_slice(&frame(FrameKind::Footer, payload.len(), &payload));

@@ -3,6 +3,7 @@
 use likewise_access::anonymous::USER_PREFIX;
 use likewise_backup::reader::Content;
 use likewise_state::entry::Entry;
+use memchr::memmem;
 
 use crate::output::note;
 
@@ -21,7 +22,10 @@ impl Anonymous {
     }
 
     pub(super) fn look_into(&mut self, content: &Content) {
-        if let (false, Content::Block(block)) = (self.0, content) {
+        // Searching the bytes is much faster than decoding the entries.
+        if let (false, Content::Block(block)) = (self.0, content)
+            && memmem::find(block.as_bytes(), USER_PREFIX.as_bytes()).is_some()
+        {
             block.entries().for_each(|(entry, _)| self.look_at(entry));
         }
     }

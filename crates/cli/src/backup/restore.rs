@@ -92,9 +92,9 @@ fn from_file(
     let Some(client) = client else { return report_check(args, &summary, &sentence) };
     file.rewind().map_err(unread(&name))?;
     let mut sent = Sent::new(client, progress(size));
-    // The file is not locked, so it is checked again on the way.
-    let result =
-        for_each_part(&name, &mut file, |part| sent.part(part)).and_then(|()| sent.request());
+    // The file is not locked, so its checksums are compared again on the way.
+    let result = read_parts(Reader::without_entries(), &name, &mut file, |part| sent.part(part))
+        .and_then(|()| sent.request());
     sent.bar.finish_and_clear();
     result.map_err(|cause| ClientError::Interrupted {
         after: format!("{} of {} blocks of {name} were restored", sent.answered, footer.blocks),
@@ -177,9 +177,17 @@ fn report_check(args: &RestoreArgs, summary: &Value, sentence: &str) -> Result<(
 pub(super) fn for_each_part(
     name: &str,
     file: &mut impl Read,
+    visit: impl FnMut(Part) -> Result<(), ClientError>,
+) -> Result<(), ClientError> {
+    read_parts(Reader::default(), name, file, visit)
+}
+
+fn read_parts(
+    mut reader: Reader,
+    name: &str,
+    file: &mut impl Read,
     mut visit: impl FnMut(Part) -> Result<(), ClientError>,
 ) -> Result<(), ClientError> {
-    let mut reader = Reader::default();
     let mut piece = vec![0; BLOCK_BYTES];
     loop {
         let bytes = match file.read(&mut piece) {

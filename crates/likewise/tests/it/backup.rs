@@ -116,6 +116,22 @@ fn a_backup_can_be_read_in_pieces_of_any_size() {
 }
 
 #[test]
+fn a_reader_without_entries_notices_a_missing_block() {
+    let pieces = pieces(&likes(10_000));
+    let pass_on = |pieces: &[Vec<u8>]| {
+        let (mut reader, mut bytes) = (Reader::without_entries(), Vec::new());
+        reader.push(&pieces.concat());
+        while let Some(part) = reader.next_part()? {
+            bytes.extend(part.bytes);
+        }
+        reader.finish().map(|_| bytes)
+    };
+    assert_eq!(pass_on(&pieces), Ok(pieces.concat()));
+    let without_first_block = [&pieces[..1], &pieces[2..]].concat();
+    assert_eq!(pass_on(&without_first_block).unwrap_err().cause, Cause::Sum);
+}
+
+#[test]
 fn long_ids_do_not_exceed_the_size_of_a_block() {
     let state = State::new(Keys::for_tests());
     for n in 0..2_000 {

@@ -65,10 +65,21 @@ impl Delta {
     /// # Errors
     /// The first invalid entry and its offset.
     pub fn decode(bytes: Vec<u8>) -> Result<Self, DecodeError> {
+        Self::decode_with(bytes, |_| {})
+    }
+
+    /// Like [`Self::decode`], and calls `on_length` for each entry, before any conversion. That saves a second pass.
+    ///
+    /// # Errors
+    /// The first invalid entry and its offset.
+    pub fn decode_with(
+        bytes: Vec<u8>,
+        mut on_length: impl FnMut(CausalLength),
+    ) -> Result<Self, DecodeError> {
         let mut has_large_lengths = false;
         let is_length = |number| {
             has_large_lengths |= number > LIMIT;
-            number >= 1 && number <= CausalLength::MAX.value()
+            number >= 1 && CausalLength::new(number).map(&mut on_length).is_some()
         };
         let mut delta = Self(Packed::decode(bytes, is_length)?);
         let format = delta.0.format();
