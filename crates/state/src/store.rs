@@ -22,6 +22,7 @@ use crate::indexes::totals::SlotTotals;
 use crate::storage::ids::Ids;
 use crate::storage::kinds::{Selected, own_floors};
 use crate::storage::likers::Likers;
+use crate::storage::names::NamesByNumber;
 use crate::storage::posts::{Found, Posts};
 use crate::storage::prefetch::GROUP_LEN;
 use crate::storage::slot::{PostRef, SLOTS, SharedSlots};
@@ -146,17 +147,6 @@ impl Store {
         PostHasher::new(&self.digest_key, post, kind)
     }
 
-    /// The digests of a user's entry, or `None` if the user was removed.
-    #[inline]
-    pub(crate) fn entry_digests(
-        &self,
-        hasher: &PostHasher,
-        user: u32,
-        value: Value,
-    ) -> Option<Digests> {
-        self.ids.with_user(user, |id| hasher.digests(id, value))
-    }
-
     /// The digests of the entries of a post, without its floors. O(1).
     pub(crate) fn digests(&self, hasher: &PostHasher, likers: Likers<'_>) -> Digests {
         likers.digests().unwrap_or_else(|| self.digests_of_all(hasher, &likers.entries()))
@@ -167,7 +157,7 @@ impl Store {
         self.ids.users.prefetch(entries.iter().take(GROUP_LEN).map(|&(user, _)| user));
         let mut digests = Digests::default();
         for &(user, value) in entries {
-            digests += self.entry_digests(hasher, user, value).unwrap_or_default();
+            digests += self.ids.with_user(user, |id| hasher.digests(id, value)).unwrap_or_default();
         }
         digests
     }

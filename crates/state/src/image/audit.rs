@@ -66,9 +66,9 @@ impl Audit {
                 self.add_link(link_hash(FOLDERS, folder, PostRef::new(number, post).to_link()));
             }
         }
-        let mut last_post = (u32::MAX, false);
+        let (users, mut last_post) = (store.ids.users.lock_all(), (u32::MAX, false));
         while scan.read(posts, BLOCK_ENTRIES, &mut block) {
-            store.for_each_digest(posts, &block, |entry, digests| {
+            store.for_each_digest(&users, posts, &block, |entry, digests| {
                 is_whole &= digests.is_some();
                 let digests = digests.unwrap_or_default();
                 of_slot += digests;

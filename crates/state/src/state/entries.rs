@@ -115,7 +115,7 @@ impl State {
         let (posts, mut post_id, mut user_id) = (self.store.copy(slot), Vec::new(), Vec::new());
         let (mut scan, mut block) = (Scan { post: from.post, after: from.after }, Vec::new());
         while scan.read(&posts, BLOCK_ENTRIES, &mut block) {
-            let mut entries = with_prefetched_users(ids, &block);
+            let mut entries = with_prefetched_users(&ids.users, &block);
             for of_post in block.chunk_by(|one, next| one.post == next.post) {
                 // A post or a user that was removed since the copy has no id any more.
                 let post_ids = posts.ids(ids, of_post[0].post, &mut post_id);

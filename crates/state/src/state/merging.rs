@@ -10,7 +10,7 @@ use crate::mistake;
 use crate::state::entry_ref::EntryRef;
 use crate::state::{OnChange, Raised, State};
 use crate::storage::gaps::UserEntry;
-use crate::storage::names::Named;
+use crate::storage::names::{Named, NamesByNumber};
 use crate::storage::posts::Found;
 use crate::storage::prefetch::GROUP_LEN;
 use crate::store::writer::{self, Change};

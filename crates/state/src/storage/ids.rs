@@ -5,7 +5,7 @@
 use crate::algebra::id::UserId;
 use crate::storage::holds::Holds;
 use crate::storage::listed::OpenLists;
-use crate::storage::names::{Named, Names};
+use crate::storage::names::{Named, Names, NamesByNumber};
 use crate::storage::short_id::{Prefixes, ShortId, TextBuffer};
 use crate::storage::table::Key;
 use crate::storage::table_key::TableKey;

@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use parking_lot::RwLock;
+use parking_lot::{RwLock, RwLockReadGuard};
 
 use crate::storage::bag::{self, Bag, Varint};
 use crate::storage::prefetch::GROUP_LEN;
@@ -62,6 +62,46 @@ impl GroupBuilder {
     }
 }
 
+/// Finds names by their numbers.
+pub(crate) trait NamesByNumber {
+    /// Calls `read` with a name, unless the name was removed. `read` must not use these names. O(1).
+    #[inline]
+    fn with_name<T>(&self, number: u32, read: impl FnOnce(&[u8]) -> T) -> Option<T> {
+        let (group, position) = place_of(number);
+        self.with_table(group, |table| table.records.get(position).map(|record| read(record.name)))
+    }
+
+    /// Prefetches the names with these numbers.
+    fn prefetch(&self, numbers: impl Iterator<Item = u32> + Clone) {
+        for (group, at) in numbers.clone().map(place_of) {
+            self.with_table(group, |table| table.records.prefetch_offset(at));
+        }
+        for (group, at) in numbers.map(place_of) {
+            self.with_table(group, |table| table.records.prefetch_record(at));
+        }
+    }
+
+    /// Calls `read` with the table of a group.
+    fn with_table<T>(&self, group: usize, read: impl FnOnce(&Table) -> T) -> T;
+}
+
+impl NamesByNumber for Names {
+    #[inline]
+    fn with_table<T>(&self, group: usize, read: impl FnOnce(&Table) -> T) -> T {
+        read(&self.groups[group].read().table)
+    }
+}
+
+/// All names, locked for reading. Threads that lock a group anew for each name would slow each other down.
+pub(crate) struct LockedNames<'a>(Vec<RwLockReadGuard<'a, Group>>);
+
+impl NamesByNumber for LockedNames<'_> {
+    #[inline]
+    fn with_table<T>(&self, group: usize, read: impl FnOnce(&Table) -> T) -> T {
+        read(&self.0[group].table)
+    }
+}
+
 /// A name that exists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Named {
@@ -102,6 +142,11 @@ impl Names {
             group.table.records.compact();
             group.bags.values_mut().for_each(Bag::compact);
         }
+    }
+
+    /// Locks all groups, which stops every write. Only for a state that is not in use yet.
+    pub(crate) fn lock_all(&self) -> LockedNames<'_> {
+        LockedNames(self.groups.iter().map(RwLock::read).collect())
     }
 
     /// One more than the highest position in a group.
@@ -184,13 +229,6 @@ impl Names {
         links
     }
 
-    /// Calls `read` with a name, unless it was removed. It must not use these names. O(1).
-    #[inline]
-    pub(crate) fn with_name<T>(&self, number: u32, read: impl FnOnce(&[u8]) -> T) -> Option<T> {
-        let (group, position) = place_of(number);
-        self.groups[group].read().table.records.get(position).map(|record| read(record.name))
-    }
-
     /// Removes a name if it has no links, unless numbers are [short](Table::is_short_of_numbers). Returns whether it did.
     pub(crate) fn remove_unused(&self, number: u32) -> bool {
         self.remove_if(number, |is_short| !is_short)
@@ -250,22 +288,6 @@ impl Names {
         records.expect(0, || 0);
         *self.groups[group].write() =
             Group { table: Table::of(records, &self.key), bags, changes: None };
-    }
-
-    /// Calls `read` with the table of a group, to prefetch from it.
-    #[inline]
-    pub(crate) fn with_table<T>(&self, group: usize, read: impl FnOnce(&Table) -> T) -> T {
-        read(&self.groups[group].read().table)
-    }
-
-    /// Prefetches the names with these numbers.
-    pub(crate) fn prefetch(&self, numbers: impl Iterator<Item = u32> + Clone) {
-        for (group, at) in numbers.clone().map(place_of) {
-            self.with_table(group, |table| table.records.prefetch_offset(at));
-        }
-        for (group, at) in numbers.map(place_of) {
-            self.with_table(group, |table| table.records.prefetch_record(at));
-        }
     }
 
     /// Prefetches the names with these hashes, of which there are at most [`GROUP_LEN`].

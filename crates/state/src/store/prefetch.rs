@@ -11,6 +11,7 @@ use std::array;
 
 use crate::algebra::entry::Entry;
 use crate::algebra::id::{Kind, Like, PostId};
+use crate::storage::names::NamesByNumber;
 use crate::storage::posts::{Found, Name, Posts, SplitPost};
 use crate::storage::prefetch::{GROUP_LEN, prefetch};
 use crate::storage::slot::PostRef;

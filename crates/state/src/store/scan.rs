@@ -7,8 +7,9 @@ use std::ops::ControlFlow;
 
 use crate::algebra::value::Value;
 use crate::encoding::digest::Digests;
-use crate::storage::ids::Ids;
+use crate::storage::names::NamesByNumber;
 use crate::storage::posts::Posts;
+use crate::storage::short_id::TextBuffer;
 use crate::store::{KIND_FLOOR, Store, floor_entries, floor_of};
 
 /// How many users are prefetched together.
@@ -86,11 +87,11 @@ impl Scan {
 
 /// Yields the entries of a block, and prefetches the ids of their users.
 pub(crate) fn with_prefetched_users<'a>(
-    ids: &'a Ids,
+    users: &'a impl NamesByNumber,
     block: &'a [Numbered],
 ) -> impl Iterator<Item = &'a Numbered> {
     block.chunks(PREFETCHED_USERS).flat_map(|group| {
-        ids.users.prefetch(group.iter().filter(|entry| !entry.is_floor()).map(|entry| entry.user));
+        users.prefetch(group.iter().filter(|entry| !entry.is_floor()).map(|entry| entry.user));
         group
     })
 }
@@ -99,11 +100,13 @@ impl Store {
     /// Computes the digests of each entry in a block of `posts`. They are `None` if the post or the user was removed.
     pub(crate) fn for_each_digest(
         &self,
+        users: &impl NamesByNumber,
         posts: &Posts,
         block: &[Numbered],
         mut visit: impl FnMut(&Numbered, Option<Digests>),
     ) {
-        let (mut entries, mut post_id) = (with_prefetched_users(&self.ids, block), Vec::new());
+        let (mut entries, mut post_id) = (with_prefetched_users(users, block), Vec::new());
+        let mut user_id = TextBuffer::default();
         for of_post in block.chunk_by(|one, next| one.post == next.post) {
             let ids = posts.ids(&self.ids, of_post[0].post, &mut post_id);
             let hasher = ids.map(|(post, kind)| (post, kind, self.hasher(post, kind)));
@@ -116,7 +119,10 @@ impl Store {
                                 entry.value.length(),
                             ))
                         } else {
-                            self.entry_digests(hasher, entry.user, entry.value)
+                            users.with_name(entry.user, |name| {
+                                let id = self.ids.prefixes.decode(name, &mut user_id)?;
+                                Some(hasher.digests(id, entry.value))
+                            })?
                         }
                     });
                 visit(entry, digests);

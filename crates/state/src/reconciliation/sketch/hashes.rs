@@ -72,7 +72,8 @@ impl UserHashes {
                 self.missing_indexes.push(index);
             }
         }
-        for (entry, &index) in with_prefetched_users(ids, &self.missing).zip(&self.missing_indexes)
+        for (entry, &index) in
+            with_prefetched_users(&ids.users, &self.missing).zip(&self.missing_indexes)
         {
             hashes[index] =
                 ids.with_user(entry.user, |id| state.keys.digest.of_id(id)).unwrap_or(0);

@@ -35,7 +35,7 @@ struct Rateless {
 impl Code for Rateless {
     fn hash(&self, block: Block<'_>, _: &mut UserHashes, hashes: &mut Vec<u64>) {
         let Block { state, posts, entries } = block;
-        state.store.for_each_digest(posts, entries, |_, digests| {
+        state.store.for_each_digest(&state.store.ids.users, posts, entries, |_, digests| {
             hashes.push(digests.unwrap_or_default().values.low());
         });
     }
