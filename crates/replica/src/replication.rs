@@ -368,7 +368,7 @@ impl Replication {
     }
 
     /// Merges entries of another node. The node that took them from a client sends them to all peers, so this node passes
-    /// them on only to the takers of slots that move.
+    /// them on only to the destinations of slots that move.
     pub(crate) fn merge(&mut self, entries: &Delta) {
         let state = self.state.clone();
         for (entry, value) in state.prefetch(entries.entries()) {

@@ -38,11 +38,11 @@ fn record_cluster(release: &Version, scratch: &Path) {
     write_round(node, 1);
     run_at(node, &["shard", "open", "c", "--wait"]);
     // A node that has dropped slots writes a snapshot.
-    for giver in &nodes[..2] {
+    for source in &nodes[..2] {
         wait_until("the node has a snapshot", TIMEOUT, || {
-            let mut files = std::fs::read_dir(&giver.setup.data).unwrap();
+            let mut files = std::fs::read_dir(&source.setup.data).unwrap();
             let found = files.any(|file| file.unwrap().path().extension() == Some("snap".as_ref()));
-            check(found, || format!("{} has none", giver.setup.name))
+            check(found, || format!("{} has none", source.setup.name))
         });
     }
 

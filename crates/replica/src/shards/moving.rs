@@ -13,34 +13,34 @@
 //! | no | yes | outgoing | the nodes of the owner serve the slot, and this node hands it over: orphaned |
 //! | no | no | orphaned, if there are entries | enough nodes of the owner have confirmed their copy: dropped |
 //!
-//! One conversation, a *gift*, both fills the nodes that lack a slot and relieves the nodes that should not have it. The
-//! *giver* has entries of a slot that the shard of the *taker* owns:
+//! One conversation, a *migration*, both fills the nodes that lack a slot and relieves the nodes that should not have it. The
+//! *source* has entries of a slot that the shard of the *destination* owns:
 //!
 //! ```text
-//! giver <── Holding ─────────────> taker    on every link, after each change: my map, and the slots that I serve
-//! giver ── Offer {digests} ──────> taker    from now on the giver relays each change of these slots to the taker
-//! giver <── Equal {slots} ──────── taker    the taker has these slots already
-//! giver ── CoverSlots, entries ──> taker    a repair of the other slots, in one direction: a *cover*
-//! giver ── Covered {served} ─────> taker    the taker has all offered slots, by a cover or because they were equal
-//! giver <── Confirm ────────────── taker    the entries are synced, and so is the map
+//! source <── Holding ─────────────> destination   on every link, after each change: my map, and the slots that I serve
+//! source ── Offer {digests} ──────> destination   from now on the source relays each change of these slots
+//! source <── Equal {slots} ──────── destination   the destination has these slots already
+//! source ── CoverSlots, entries ──> destination   a repair of the other slots, in one direction: a *cover*
+//! source ── Covered {served} ─────> destination   the destination has all offered slots, repaired or already equal
+//! source <── Confirm ────────────── destination   the entries are synced, and so is the map
 //! ```
 //!
-//! **Every old node has a gift for every new node**, and hands over and drops by itself. A taker accepts the entries
-//! from one giver at a time, so later givers usually find the slots equal. For a while, nodes of both shards serve a
-//! slot, take writes for it, and replicate those writes to each other. At one giver, a slot goes through these steps:
+//! **Every old node has a migration for every new node**, and hands over and drops by itself. A destination accepts the entries
+//! from one source at a time, so later sources usually find the slots equal. For a while, nodes of both shards serve a
+//! slot, take writes for it, and replicate those writes to each other. At one source, a slot goes through these steps:
 //!
-//! 1. The giver sends the slot to each taker. `Covered` lets a taker begin to serve it, if it does not serve it yet.
-//! 2. When the `Holding` of every taker names the slot, the giver hands it over. Requests for the slot wait meanwhile.
-//! 3. The slot is now an orphan, so its content is final, and the giver sends `Covered` again. Only the `Confirm` for an
-//!    orphan counts towards dropping. If a late entry changes the orphan, the giver needs new confirmations.
-//! 4. With enough replies of `Confirm`, the giver drops the slot.
+//! 1. The source sends the slot to each destination. `Covered` lets a destination begin to serve it, if it does not serve it yet.
+//! 2. When the `Holding` of every destination names the slot, the source hands it over. Requests for the slot wait meanwhile.
+//! 3. The slot is now an orphan, so its content is final, and the source sends `Covered` again. Only the `Confirm` for an
+//!    orphan counts towards dropping. If a late entry changes the orphan, the source needs new confirmations.
+//! 4. With enough replies of `Confirm`, the source drops the slot.
 //!
 //! | module | what it does |
 //! |---|---|
 //! | [`placement`] | the map and the served slots, in memory and on disk |
-//! | `giving`, `taking` | the two sides of a gift |
-//! | `handover` | the giver stops serving; requests wait for a moment |
-//! | `dropping` | the giver forgets a slot |
+//! | `source`, `destination` | the two sides of a migration |
+//! | `handover` | the source stops serving; requests wait for a moment |
+//! | `dropping` | the source forgets a slot |
 //! | `starting` | a node that was away or is new finds out what it may serve |
 //! | [`status`] | what operators see |
 //!
@@ -66,19 +66,19 @@ use crate::replication::peers::Peers;
 use crate::replication::peers::spreading::Wanted;
 
 pub mod placement;
-mod giving;
-mod taking;
+mod source;
+mod destination;
 mod handover;
 mod dropping;
 mod starting;
 pub mod status;
 
+use destination::{Destination, Offer};
 use dropping::Dropping;
-use giving::Gift;
 use handover::Handover;
 use placement::{Placement, Saved};
+use source::Migration;
 use starting::Starting;
-use taking::{Offer, Taking};
 
 /// Why a link is closed if the peer can't be told which slots this node serves.
 pub const CANNOT_MOVE: &str = "the peer has voters, so it can't be in a cluster whose shards change; restart it without --voters";
@@ -95,16 +95,16 @@ pub(crate) struct Moving {
     /// The hash of the map and the slots that this node has told its peers last. `None` in a cluster that has never
     /// had a move: there, the settings of each node tell what it holds, and this state machine is idle.
     told: Option<(u64, Held)>,
-    /// The conversations in which this node is the giver, by their takers.
-    gifts: BTreeMap<NodeId, Gift>,
-    /// How many requests the gifts have made. Each request has its own number.
+    /// The conversations in which this node is the source, by their destinations.
+    migrations: BTreeMap<NodeId, Migration>,
+    /// How many requests the migrations have made. Each request has its own number.
     requests: u64,
-    taking: Taking,
+    as_destination: Destination,
     handover: Handover,
     dropping: Dropping,
     /// `None` once the node has started.
     starting: Option<Starting>,
-    /// When to look for new work: gifts to begin, slots to hand over, and orphans to drop.
+    /// When to look for new work: migrations to begin, slots to hand over, and orphans to drop.
     next_look: Duration,
     /// Set when the map or a node's slots change, until the routes are updated.
     has_changed: bool,
@@ -122,9 +122,9 @@ struct Heard {
     is_told: bool,
 }
 
-/// A request of a giver: its number, and the hash of the map under which the giver has made it.
+/// A request of a source: its number, and the hash of the map under which the source has made it.
 #[derive(Clone, Copy)]
-struct GiftRequest {
+struct MigrationRequest {
     number: u64,
     map: u64,
 }
@@ -137,9 +137,9 @@ impl Moving {
             told: placement.needs_telling().then(Default::default),
             placement,
             heard: BTreeMap::new(),
-            gifts: BTreeMap::new(),
+            migrations: BTreeMap::new(),
             requests: 0,
-            taking: Taking::default(),
+            as_destination: Destination::default(),
             handover: Handover::default(),
             dropping: Dropping::default(),
             next_look: Duration::ZERO,
@@ -180,7 +180,7 @@ impl Moving {
             self.placement.changes += 1;
         });
         self.heard.remove(&link);
-        self.taking.link_closed(link);
+        self.as_destination.link_closed(link);
         self.changed();
     }
 
@@ -198,9 +198,9 @@ impl Moving {
         self.placement.merge(map);
         self.told.get_or_insert_default();
         // All that was agreed under the old map is void, and a slot that is being dropped may belong here again.
-        self.taking.covered.clear();
+        self.as_destination.covered.clear();
         if !mistake!("a confirmation counts under another map") {
-            self.gifts.clear();
+            self.migrations.clear();
         }
         self.dropping.remainder = None;
         self.changed();
@@ -219,12 +219,21 @@ impl Moving {
             (_, MoveMessage::Holding { map, held }) => self.holding(link, &map, held, replication),
             (Direction::Incoming, MoveMessage::Offer { number, map, slots, digests, floors }) => {
                 let offer = Offer { slots, digests, floors };
-                let reply =
-                    self.offered(link, GiftRequest { number, map }, &offer, &replication.peers);
+                let reply = self.offered(
+                    link,
+                    MigrationRequest { number, map },
+                    &offer,
+                    &replication.peers,
+                );
                 send(&mut replication.peers, link, reply);
             }
             (Direction::Incoming, MoveMessage::Covered { number, map, served }) => {
-                self.covered(link, GiftRequest { number, map }, served, &mut replication.peers);
+                self.covered(
+                    link,
+                    MigrationRequest { number, map },
+                    served,
+                    &mut replication.peers,
+                );
             }
             (Direction::Outgoing, reply) => self.replied(link, &reply, &mut replication.peers),
             (Direction::Incoming, reply) => {
@@ -242,9 +251,9 @@ impl Moving {
         let Some(heard) = self.heard.get_mut(&link) else { return };
         heard.map = Some(map.hash());
         if !heard.held.serving.includes(&held.serving)
-            && let Some(gift) = self.gifts.get_mut(&heard.node)
+            && let Some(migration) = self.migrations.get_mut(&heard.node)
         {
-            gift.end_rest();
+            migration.end_rest();
         }
         heard.held = held;
         self.told.get_or_insert_default();
@@ -257,7 +266,7 @@ impl Moving {
 
     /// What to write to the file with this batch.
     pub(crate) fn save(&mut self, batch: BatchId, state: &State) -> Save {
-        self.taking.saving();
+        self.as_destination.saving();
         self.placement.save(batch, state)
     }
 
@@ -299,14 +308,14 @@ impl Moving {
         let now = replication.now();
         let is_looking = now >= self.next_look;
         self.start(&mut replication.peers);
-        self.end_lapsed_gifts(&replication.peers);
+        self.end_broken_migrations(&replication.peers);
         if is_looking {
-            self.begin_gifts(&mut replication.peers);
+            self.begin_migrations(&mut replication.peers);
             self.adopt_abandoned(&replication.peers);
-            let is_busy = !self.gifts.is_empty();
+            let is_busy = !self.migrations.is_empty();
             self.next_look = now + if is_busy { MOVE_STEP_INTERVAL } else { MOVE_RETRY_INTERVAL };
         }
-        self.advance_gifts(is_looking, replication);
+        self.advance_migrations(is_looking, replication);
         self.advance_handover(is_looking, replication);
         self.advance_dropping(is_looking, &replication.peers);
     }
@@ -371,10 +380,11 @@ impl Moving {
             own |= self.placement.owners.slots(&heard.shard);
         }
         mistake!("replication follows the map only" => own = self.placement.owners.slots(&heard.shard));
-        let relayed = self.gifts.get(&heard.node).map_or(Slots::NONE, |gift| gift.slots);
+        let relayed =
+            self.migrations.get(&heard.node).map_or(Slots::NONE, |migration| migration.slots);
         let is_apart = heard.shard != self.placement.shard && !ours.intersects(&theirs);
         // The floor of a user reaches a shard that is apart as a part of the client's request. But a peer that serves
-        // nothing gets no such part, and a taker must get the floors together with the likes that they cover.
+        // nothing gets no such part, and a destination must get the floors together with the likes that they cover.
         let user_floors = !is_apart || theirs.is_empty() || !relayed.is_empty();
         peers.set_wanted(heard.node, Wanted { own, relayed, user_floors, is_apart });
     }

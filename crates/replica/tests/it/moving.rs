@@ -442,7 +442,7 @@ fn slots_are_copied_at_the_pace_of_the_slower_side() {
 }
 
 #[test]
-fn a_slow_taker_delays_neither_another_taker_nor_the_frames_of_other_links() {
+fn a_slow_destination_delays_neither_another_destination_nor_the_frames_of_other_links() {
     let mut cluster = timed_move([FAST, FAST, FAST, SLOW]);
     cluster.run_until("copied", |cluster| serves(cluster, 2));
     cluster.run_for(Duration::from_millis(10));
@@ -457,7 +457,7 @@ fn a_slow_taker_delays_neither_another_taker_nor_the_frames_of_other_links() {
 }
 
 #[test]
-fn a_giver_that_was_refused_goes_on_when_the_takers_serve_the_slots() {
+fn a_source_that_was_refused_goes_on_when_the_destinations_serve_the_slots() {
     let mut cluster = timed_move([FAST, FAST, SLOW, SLOW]);
     cluster.run_until("copied", |cluster| serves(cluster, 2) && serves(cluster, 3));
     let time = cluster.run_until("handed over", |cluster| {

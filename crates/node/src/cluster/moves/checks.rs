@@ -1,4 +1,4 @@
-//! Whether a move could end: each slot with a new owner needs a node to give it, and enough nodes that can keep it.
+//! Whether a move could end: each slot with a new owner needs a node to send it, and enough nodes that can keep it.
 
 use likewise_replica::cluster::copies::{Storage, count_zones};
 use likewise_replica::cluster::shard::{Shard, Shards};
@@ -8,7 +8,7 @@ use super::estimate::{Estimate, Forecast};
 use super::{ChangeError, Survey, Surveyed, served};
 
 impl Survey {
-    /// Checks the nodes that give and take the slots that had other owners `before`.
+    /// Checks the sources and the destinations of the slots that had other owners `before`.
     pub(super) fn check_nodes(&self, before: &Shards) -> Result<(), ChangeError> {
         let mut moved = Slots::NONE;
         for (shard, slots) in self.owners.iter() {
@@ -16,7 +16,7 @@ impl Survey {
             // A shard that still serves the slots gets nothing, so a change can be undone with few nodes.
             let has_them = self.reports_of(shard).any(|it| served(it).includes(&gained));
             if !gained.is_empty() && !has_them {
-                self.check_takers(shard, &gained)?;
+                self.check_destinations(shard, &gained)?;
             }
             moved |= gained;
         }
@@ -27,25 +27,25 @@ impl Survey {
         }
     }
 
-    /// Checks that a shard has the nodes that the givers of the `gained` slots will wait for.
-    fn check_takers(&self, shard: &Shard, gained: &Slots) -> Result<(), ChangeError> {
+    /// Checks that a shard has the nodes that the sources of the `gained` slots will wait for.
+    fn check_destinations(&self, shard: &Shard, gained: &Slots) -> Result<(), ChangeError> {
         let (members, others): (Vec<&Surveyed>, Vec<&Surveyed>) =
             self.nodes.iter().partition(|it| it.shard.as_ref() == Some(shard));
-        let takers = Vec::from_iter(members.into_iter().filter(|it| it.is_ready()));
-        let givers = Vec::from_iter(others.into_iter().filter(|it| it.serves_any(gained)));
-        let (ready, copies, shard) = (takers.len(), self.map.copies(shard), shard.clone());
+        let destinations = Vec::from_iter(members.into_iter().filter(|it| it.is_ready()));
+        let sources = Vec::from_iter(others.into_iter().filter(|it| it.serves_any(gained)));
+        let (ready, copies, shard) = (destinations.len(), self.map.copies(shard), shard.clone());
         if ready < copies {
             return Err(ChangeError::TooFewNodes { shard, ready, copies });
         }
         let has_disk = |node: &Surveyed| node.copies.storage != Storage::Memory;
-        let disks = takers.iter().filter(|it| has_disk(it)).count();
-        if disks < copies && givers.iter().any(|it| has_disk(it)) {
+        let disks = destinations.iter().filter(|it| has_disk(it)).count();
+        if disks < copies && sources.iter().any(|it| has_disk(it)) {
             return Err(ChangeError::TooFewDisks { shard, disks, copies });
         }
         // The first node of a survey is this one.
-        let deciding = self.nodes.first().into_iter().chain(givers);
+        let deciding = self.nodes.first().into_iter().chain(sources);
         let min_copies = deciding.map(|it| it.copies.min_copies).max().unwrap_or(1);
-        let zones = count_zones(takers.iter().map(|it| &it.copies));
+        let zones = count_zones(destinations.iter().map(|it| &it.copies));
         if min_copies > 1 && zones < min_copies {
             return Err(ChangeError::TooFewZones { shard, zones, min_copies });
         }

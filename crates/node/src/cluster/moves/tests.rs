@@ -74,7 +74,7 @@ fn used_after(survey: &Survey, index: usize) -> u64 {
 }
 
 #[test]
-fn a_close_whose_takers_are_down_is_refused_and_can_be_undone() {
+fn a_close_whose_destinations_are_down_is_refused_and_can_be_undone() {
     // Shard b still serves its first slots, and no node of shard 0 answers.
     let nodes = vec![node(&both_open(2), "b", 2, &[]); 2];
     let refused = close_b(&survey(both_open(2), nodes.clone()));
@@ -141,7 +141,7 @@ fn a_node_that_is_not_ready_does_not_count() {
 }
 
 #[test]
-fn a_node_in_memory_counts_only_if_the_givers_are_in_memory_too() {
+fn a_node_in_memory_counts_only_if_the_sources_are_in_memory_too() {
     let refused = open_b(|nodes| nodes[2].copies.storage = Storage::Memory);
     assert!(matches!(refused, Err(ChangeError::TooFewDisks { disks: 1, .. })), "{refused:?}");
     open_b(|nodes| nodes.iter_mut().for_each(|it| it.copies.storage = Storage::Memory)).unwrap();

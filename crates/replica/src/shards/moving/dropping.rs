@@ -36,18 +36,18 @@ impl Moving {
     /// Whether an orphan with this digest may be dropped. There is no time-out, and no way to force it.
     fn may_drop(&self, slot: usize, digest: Digest, peers: &Peers) -> bool {
         let placement = &self.placement;
-        // A confirmation is about the slot as it was. If a late entry has arrived since, the takers may lack that entry.
+        // A confirmation is about the slot as it was. If a late entry has arrived since, the destinations may lack that entry.
         let is_same = |it: &Digest| {
             *it == digest || mistake!("a confirmation counts although something came since")
         };
         let confirmed =
-            self.gifts.iter().filter(|(_, it)| it.confirmed.get(&slot).is_some_and(is_same));
-        let takers = Vec::from_iter(confirmed.map(|(&node, _)| node));
+            self.migrations.iter().filter(|(_, it)| it.confirmed.get(&slot).is_some_and(is_same));
+        let destinations = Vec::from_iter(confirmed.map(|(&node, _)| node));
         let has_copies =
-            self.are_enough(placement.owners.holder(slot), takers.iter().copied(), peers);
-        mistake!("one confirmation is enough" => let has_copies = !takers.is_empty());
+            self.are_enough(placement.owners.holder(slot), destinations.iter().copied(), peers);
+        mistake!("one confirmation is enough" => let has_copies = !destinations.is_empty());
         mistake!("a confirmation outlives its link" =>
-            let has_copies = takers.len() >= placement.map().copies(placement.owners.holder(slot)));
+            let has_copies = destinations.len() >= placement.map().copies(placement.owners.holder(slot)));
         // After a crash, this node would serve a slot that the file still names, with some of its likes missing.
         let is_served = placement.served_on_disk().contains(slot)
             && !mistake!("the file still names a dropped slot");
@@ -99,8 +99,8 @@ impl Moving {
         let mut orphans =
             self.placement.orphans(state).iter().map(|slot| (slot, state.posts_digest(slot)));
         let (slot, digest) = orphans.find(|&(slot, digest)| self.may_drop(slot, digest, peers))?;
-        for gift in self.gifts.values_mut() {
-            gift.forget(slot);
+        for migration in self.migrations.values_mut() {
+            migration.forget(slot);
         }
         self.dropping.entries += (state.entries_in(slot) - state.user_floors_in(slot)) as u64;
         self.dropping.slots += 1;

@@ -1,10 +1,10 @@
 //! The handover: a node stops serving slots that the nodes of their owner serve too.
 //!
 //! 1. This node *pauses* the slots: requests for them wait, here and at the nodes that forward them.
-//! 2. This node marks the outbox of each taker, and waits until each taker has acknowledged its mark.
-//! 3. This node stops serving the slots. The waiting requests go on, at the takers.
+//! 2. This node marks the outbox of each destination, and waits until each destination has acknowledged its mark.
+//! 3. This node stops serving the slots. The waiting requests go on, at the destinations.
 //!
-//! So a request that goes to any taker finds all that was written or read here. Otherwise a count could go back, and an
+//! So a request that goes to any destination finds all that was written or read here. Otherwise a count could go back, and an
 //! unlike without `seen` could miss its like. If step 2 takes too long, this node ends the pause and tries again later.
 
 use std::collections::BTreeMap;
@@ -27,7 +27,7 @@ use crate::replication::peers::Peers;
 pub(super) struct Handover {
     /// The owner of the paused slots, and when the pause ends at the latest.
     pause: Option<(Shard, Duration)>,
-    /// The marks in the outboxes of the owner's nodes. A mark can't outlive its outbox: the pause ends with any gift.
+    /// The marks in the outboxes of the owner's nodes. A mark can't outlive its outbox: the pause ends with any migration.
     marks: BTreeMap<NodeId, Mark>,
     /// No pause begins before this time.
     next: Duration,
@@ -35,7 +35,7 @@ pub(super) struct Handover {
 
 impl Moving {
     /// The nodes of a shard that have room for its slots.
-    pub(super) fn takers<'a>(&'a self, shard: &Shard, peers: &'a Peers) -> Vec<&'a Heard> {
+    pub(super) fn destinations<'a>(&'a self, shard: &Shard, peers: &'a Peers) -> Vec<&'a Heard> {
         let heard = self.receivers(peers).map(|(_, heard)| heard);
         heard.filter(|it| it.shard == *shard && !it.held.is_stalled).collect()
     }
@@ -73,19 +73,21 @@ impl Moving {
         ]
     }
 
-    /// The slots that can be handed over to a shard: this node serves them, and each taker serves them too and was sent
+    /// The slots that can be handed over to a shard: this node serves them, and each destination serves them too and was sent
     /// all of them.
     fn ready_for(&self, owner: &Shard, peers: &Peers) -> Slots {
-        let takers = self.takers(owner, peers);
+        let destinations = self.destinations(owner, peers);
         if *owner == self.placement.shard
-            || !self.are_enough(owner, takers.iter().map(|it| it.node), peers)
+            || !self.are_enough(owner, destinations.iter().map(|it| it.node), peers)
         {
             return Slots::NONE;
         }
         let mut ready = self.placement.serving;
-        for taker in takers {
-            match self.gifts.get(&taker.node) {
-                Some(gift) if taker.held.is_ready => ready &= taker.held.serving & gift.sent(),
+        for destination in destinations {
+            match self.migrations.get(&destination.node) {
+                Some(migration) if destination.held.is_ready => {
+                    ready &= destination.held.serving & migration.sent()
+                }
                 _ => return Slots::NONE,
             }
         }
@@ -104,15 +106,15 @@ impl Moving {
         replication.send_merged();
         let (peers, paused) = (&mut replication.peers, self.placement.paused);
         if peers.now >= until || !self.ready_for(&owner, peers).includes(&paused) {
-            // A taker is too slow, or is gone. This node answers the waiting requests itself.
+            // A destination is too slow, or is gone. This node answers the waiting requests itself.
             self.handover =
                 Handover { next: peers.now + MOVE_RETRY_INTERVAL, ..Handover::default() };
             self.placement.paused = Slots::NONE;
             return self.changed();
         }
         let mut is_delivered = true;
-        for node in Vec::from_iter(self.takers(&owner, peers).iter().map(|it| it.node)) {
-            let new_mark = || peers.mark(node).expect("a taker has an outbox");
+        for node in Vec::from_iter(self.destinations(&owner, peers).iter().map(|it| it.node)) {
+            let new_mark = || peers.mark(node).expect("a destination has an outbox");
             let mark = *self.handover.marks.entry(node).or_insert_with(new_mark);
             is_delivered &= peers.has_delivered(node, mark);
         }
@@ -133,8 +135,8 @@ impl Moving {
 
     fn next_handover(&self, peers: &Peers) -> Option<(Shard, Slots)> {
         // Clients wait during the pause, so it begins only if every outbox is likely to be acknowledged soon.
-        let is_slow = |taker: &&Heard| {
-            let outbox = &peers.receivers[&taker.node].outbox;
+        let is_slow = |destination: &&Heard| {
+            let outbox = &peers.receivers[&destination.node].outbox;
             outbox.is_transferring() || outbox.lag(peers.now) > HANDOVER_TIME_MAX / 2
         };
         for (owner, owned) in self.placement.owners.iter() {
@@ -142,7 +144,7 @@ impl Moving {
                 continue;
             }
             let slots = self.ready_for(owner, peers);
-            if !slots.is_empty() && !self.takers(owner, peers).iter().any(is_slow) {
+            if !slots.is_empty() && !self.destinations(owner, peers).iter().any(is_slow) {
                 return Some((owner.clone(), slots));
             }
         }

@@ -1,8 +1,8 @@
 //! The start of a node in a cluster whose map has changed. The slots that it remembers may have moved on without it.
 //!
 //! The node keeps serving such a slot unless a node of another shard serves the slot too. In that case the node stops
-//! serving it. The entries stay, and a gift either completes them or takes them away. A node without data serves nothing
-//! until a gift has come.
+//! serving it. The entries stay, and a migration either completes them or takes them away. A node without data serves nothing
+//! until a migration has come.
 
 use std::time::Duration;
 

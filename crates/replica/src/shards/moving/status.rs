@@ -126,7 +126,8 @@ impl Moving {
         if linked < copies {
             return Some(Obstacle::TooFewNodes { shard, linked, copies });
         }
-        if !self.are_enough(owner, self.takers(owner, peers).iter().map(|it| it.node), peers) {
+        if !self.are_enough(owner, self.destinations(owner, peers).iter().map(|it| it.node), peers)
+        {
             let &(link, _) = nodes.iter().find(|(_, it)| it.held.is_stalled)?;
             return Some(Obstacle::NoRoom { shard, node: name(link) });
         }

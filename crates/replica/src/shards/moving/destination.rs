@@ -1,4 +1,4 @@
-//! The taker's side of a gift. The taker's shard owns the slots that a peer offers.
+//! The destination's side of a migration. The destination's shard owns the slots that a peer offers.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,33 +8,33 @@ use likewise_state::mistake;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
-use super::{GiftRequest, Moving, send};
+use super::{MigrationRequest, Moving, send};
 use crate::cluster::member::LinkId;
 use crate::limits::HEARING_TIME;
 use crate::message::moving::MoveMessage;
 use crate::replication::peers::Peers;
 
-/// What this node takes.
+/// The state of this node as the destination of migrations.
 #[derive(Default)]
-pub(super) struct Taking {
+pub(super) struct Destination {
     /// The requests that are confirmed after the next save, by link.
-    unsaved: BTreeMap<LinkId, GiftRequest>,
+    unsaved: BTreeMap<LinkId, MigrationRequest>,
     /// The requests that are confirmed after the save that is on its way.
-    saving: BTreeMap<LinkId, GiftRequest>,
-    /// The orphans that the giver on each link had when it last sent `Covered`. This node has all their entries.
+    saving: BTreeMap<LinkId, MigrationRequest>,
+    /// The orphans that the source on each link had when it last sent `Covered`. This node has all their entries.
     pub(super) covered: BTreeMap<LinkId, Slots>,
     /// Slots that no node has served since this time.
     abandoned: Option<(Slots, Duration)>,
 }
 
-/// The slots that a giver offers, with the digest of each, and the digest of the floors of users.
+/// The slots that a source offers, with the digest of each, and the digest of the floors of users.
 pub(super) struct Offer {
     pub(super) slots: Slots,
     pub(super) digests: Vec<Digest>,
     pub(super) floors: Digest,
 }
 
-impl Taking {
+impl Destination {
     pub(super) fn link_closed(&mut self, link: LinkId) {
         self.unsaved.remove(&link);
         self.saving.remove(&link);
@@ -51,13 +51,13 @@ impl Moving {
     pub(super) fn offered(
         &self,
         link: LinkId,
-        GiftRequest { number, map }: GiftRequest,
+        MigrationRequest { number, map }: MigrationRequest,
         offer: &Offer,
         peers: &Peers,
     ) -> MoveMessage {
-        // Until the transfer of one giver has ended, a second giver would send the same entries.
-        let giver = peers.links[&link].peer.node;
-        let is_busy = peers.readiness.is_stalled() || peers.has_other_transfer(giver);
+        // Until the transfer of one source has ended, a second source would send the same entries.
+        let source = peers.links[&link].peer.node;
+        let is_busy = peers.readiness.is_stalled() || peers.has_other_transfer(source);
         if is_busy || self.placement.saved_hash() != Some(map) {
             return MoveMessage::Refusal { number };
         }
@@ -71,11 +71,11 @@ impl Moving {
         MoveMessage::Equal { number, slots: equal, floors }
     }
 
-    /// This node has all that a giver has of the offered slots. It begins to serve the slots that the giver has `served`.
+    /// This node has all that a source has of the offered slots. It begins to serve the slots that the source has `served`.
     pub(super) fn covered(
         &mut self,
         link: LinkId,
-        request: GiftRequest,
+        request: MigrationRequest,
         served: Slots,
         peers: &mut Peers,
     ) {
@@ -85,17 +85,19 @@ impl Moving {
             return send(peers, link, MoveMessage::Refusal { number: request.number });
         }
         peers.end_transfer_from(peers.links[&link].peer.node);
-        self.taking.covered.insert(link, self.held_on(link).orphans);
-        // This causes a save even if no slot is new. A save syncs the journal, whatever `--durability` says, and the giver
+        self.as_destination.covered.insert(link, self.held_on(link).orphans);
+        // This causes a save even if no slot is new. A save syncs the journal, whatever `--durability` says, and the source
         // drops its copy on the strength of that sync.
         self.placement.begin_serving(served & self.placement.owned(), &peers.state);
         mistake!("a confirmation is given before the sync" => return send(peers, link, MoveMessage::Confirm { number: request.number }));
-        self.taking.unsaved.insert(link, request);
+        self.as_destination.unsaved.insert(link, request);
     }
 
     /// The placement is saved, and all entries before it are synced.
     pub(super) fn confirm(&mut self, peers: &mut Peers) {
-        for (link, GiftRequest { number, map }) in std::mem::take(&mut self.taking.saving) {
+        for (link, MigrationRequest { number, map }) in
+            std::mem::take(&mut self.as_destination.saving)
+        {
             if self.placement.saved_hash() == Some(map) {
                 send(peers, link, MoveMessage::Confirm { number });
             } else {
@@ -126,23 +128,26 @@ impl Moving {
         let mut slots = self.unserved();
         // A peer may still have some entries of such a slot. The slot waits until the peer has sent them.
         for (_, heard) in self.receivers(peers) {
-            let from_peer =
-                self.taking.covered.iter().filter(|(link, _)| self.heard[link].node == heard.node);
+            let from_peer = self
+                .as_destination
+                .covered
+                .iter()
+                .filter(|(link, _)| self.heard[link].node == heard.node);
             let received: Slots = from_peer.map(|(_, &slots)| slots).collect();
             slots -= heard.held.orphans - received;
         }
         if slots.is_empty() || !self.has_heard_whole_cluster(peers) {
-            self.taking.abandoned = None;
+            self.as_destination.abandoned = None;
             return;
         }
         // What the peers have told may be a moment old, so the same slots must stay abandoned for a while.
-        match self.taking.abandoned {
+        match self.as_destination.abandoned {
             Some((known, since)) if known == slots => {
                 if peers.now >= since + HEARING_TIME {
                     self.placement.begin_serving(slots, &peers.state);
                 }
             }
-            _ => self.taking.abandoned = Some((slots, peers.now)),
+            _ => self.as_destination.abandoned = Some((slots, peers.now)),
         }
     }
 

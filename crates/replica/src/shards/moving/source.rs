@@ -1,8 +1,8 @@
-//! The giver's side of a gift. The giver has slots that a peer's shard owns, and makes sure that the peer has all of them.
+//! The source's side of a migration. The source has slots that a peer's shard owns, and makes sure that the peer has all of them.
 //!
-//! While a gift lasts, the giver relays each change of its slots to the taker. So a slot that was *sent* once stays sent:
-//! the taker has all of the slot, or will have when it has acknowledged the outbox. A gift ends when that could become
-//! false: when the link closes, the map changes, or an entry misses the outbox. A new gift then starts over.
+//! While a migration lasts, the source relays each change of its slots to the destination. So a slot that was *sent* once stays sent:
+//! the destination has all of the slot, or will have when it has acknowledged the outbox. A migration ends when that could become
+//! false: when the link closes, the map changes, or an entry misses the outbox. A new migration then starts over.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use likewise_state::slot::Slots;
 use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
 
-use super::{GiftRequest, Heard, Moving, send};
+use super::{Heard, MigrationRequest, Moving, send};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{MOVE_RETRY_INTERVAL, OFFERS_MAX, REFUSED_INTERVAL_MAX};
 use crate::message::moving::MoveMessage;
@@ -22,14 +22,14 @@ use crate::replication::outbox::Mark;
 use crate::replication::peers::Peers;
 use crate::replication::repair::cover::Cover;
 
-/// What this node gives to one peer.
-pub(super) struct Gift {
+/// The slots that this node sends to one peer, and how far that has come.
+pub(super) struct Migration {
     link: LinkId,
-    /// How often the taker's outbox had missed entries when the gift began.
+    /// How often the destination's outbox had missed entries when the migration began.
     lapses: u64,
-    /// The slots of the gift, whose changes are relayed.
+    /// The slots of the migration, whose changes are relayed.
     pub(super) slots: Slots,
-    /// The slots that the taker will have completely, once `unsent` is in the outbox and the outbox is acknowledged.
+    /// The slots that the destination will have completely, once `unsent` is in the outbox and the outbox is acknowledged.
     sent: Slots,
     /// The slots that one sketch was made of. A sketch can miss an entry, so one sketch does not make a slot sent.
     sketched: Slots,
@@ -39,32 +39,32 @@ pub(super) struct Gift {
     has_floors: bool,
     /// The offers since the last cover.
     offers: u32,
-    /// How long the gift rests after the next refusal.
+    /// How long the migration rests after the next refusal.
     rest: Duration,
-    /// The orphans that the taker has confirmed, each with the digest that it had here.
+    /// The orphans that the destination has confirmed, each with the digest that it had here.
     pub(super) confirmed: BTreeMap<usize, Digest>,
     stage: Stage,
     /// The number of the last request.
     request: u64,
 }
 
-/// What a gift waits for. It goes through the first four stages until all slots are sent, and then through the last two.
+/// What a migration waits for. It goes through the first four stages until all slots are sent, and then through the last two.
 enum Stage {
     /// The next request may be made at this time.
     Resting(Duration),
-    /// These slots are offered, and the taker has not replied yet.
+    /// These slots are offered, and the destination has not replied yet.
     Offered(Slots),
     /// These slots differ. They wait until repair is free to cover them.
     Differing(Slots),
-    /// Repair is finding what the taker lacks.
+    /// Repair is finding what the destination lacks.
     Covering,
-    /// When the taker has acknowledged the mark, it has all sent slots, and the orphans among them with these digests.
+    /// When the destination has acknowledged the mark, it has all sent slots, and the orphans among them with these digests.
     Delivering(Mark, BTreeMap<usize, Digest>),
-    /// The taker was told so, and has not confirmed it yet.
+    /// The destination was told so, and has not confirmed it yet.
     Covered(BTreeMap<usize, Digest>),
 }
 
-impl Gift {
+impl Migration {
     const fn new(link: LinkId, lapses: u64) -> Self {
         Self {
             link,
@@ -98,7 +98,7 @@ impl Gift {
         }
     }
 
-    /// The taker has got slots from another giver, so its reason for a refusal is probably gone.
+    /// The destination has got slots from another source, so its reason for a refusal is probably gone.
     pub(super) const fn end_rest(&mut self) {
         self.rest = MOVE_RETRY_INTERVAL;
         if let Stage::Resting(until) = &mut self.stage {
@@ -106,7 +106,7 @@ impl Gift {
         }
     }
 
-    /// Whether the gift rests after a refusal, and has achieved nothing that relaying would have to keep true.
+    /// Whether the migration rests after a refusal, and has achieved nothing that relaying would have to keep true.
     fn is_put_off(&self, now: Duration) -> bool {
         matches!(self.stage, Stage::Resting(until) if now < until)
             && (self.sent | self.sketched).is_empty()
@@ -122,7 +122,7 @@ impl Gift {
         }
     }
 
-    /// The taker has replied to an offer: it has the `equal` slots, and perhaps the same floors of users.
+    /// The destination has replied to an offer: it has the `equal` slots, and perhaps the same floors of users.
     fn compared(&mut self, offered: Slots, equal: Slots, has_equal_floors: bool, state: &State) {
         // Most slots differ only by changes that are on their way. So the offer is repeated a few times, which is cheap,
         // before the slots that still differ are covered.
@@ -136,7 +136,7 @@ impl Gift {
             self.unsent = state.user_floor_refs();
             self.has_floors = true;
         }
-        // Without the floors, a taker could serve likes of an erased user. So no slot counts as sent before them.
+        // Without the floors, a destination could serve likes of an erased user. So no slot counts as sent before them.
         let offered = offered & self.slots;
         if self.has_floors {
             self.sent |= equal & offered;
@@ -147,10 +147,10 @@ impl Gift {
         }
     }
 
-    /// Repair has ended a cover. It has put whole slots into the outbox itself, and has left single entries to this gift.
+    /// Repair has ended a cover. It has put whole slots into the outbox itself, and has left single entries to this migration.
     fn cover_ended(&mut self, cover: Cover, now: Duration) {
         let (whole, sketched) = (cover.whole & self.slots, cover.sketched & self.slots);
-        // A sketched slot counts as sent if a later offer finds it equal. If the taker has more than this node, that never
+        // A sketched slot counts as sent if a later offer finds it equal. If the destination has more than this node, that never
         // happens. Then a second sketch, with another salt, settles it: both sketches won't miss the same entry.
         self.sent |= whole | (sketched & self.sketched);
         self.sketched |= sketched;
@@ -162,7 +162,7 @@ impl Gift {
 }
 
 impl Moving {
-    /// The slots that this node has to give to a peer.
+    /// The slots that this node has to send to a peer.
     fn due_to(&self, heard: &Heard, peers: &Peers) -> Slots {
         let placement = &self.placement;
         // Both nodes must agree on the owners, and this node must know what it serves.
@@ -170,11 +170,11 @@ impl Moving {
         if !is_same_map || self.starting.is_some() {
             return Slots::NONE;
         }
-        // Every served slot needs a gift, unless it stays with this shard and the peer serves it already. So a slot that
-        // is leaving keeps its gift when the peer serves it: the handover relies on the relaying.
+        // Every served slot needs a migration, unless it stays with this shard and the peer serves it already. So a slot that
+        // is leaving keeps its migration when the peer serves it: the handover relies on the relaying.
         let settled = placement.owned() & heard.held.serving;
         let served = placement.serving - settled;
-        // A slot that is not served needs a gift too, because its entries may exist nowhere else.
+        // A slot that is not served needs a migration too, because its entries may exist nowhere else.
         let mut stranded = self.stranded(&peers.state);
         if let Some(half_dropped) = self.dropping.remainder {
             stranded -= Slots::one(half_dropped.slot);
@@ -182,105 +182,107 @@ impl Moving {
         (served | stranded) & placement.owners.slots(&heard.shard)
     }
 
-    /// Ends the gifts whose link is gone, or whose outbox has missed an entry.
-    pub(super) fn end_lapsed_gifts(&mut self, peers: &Peers) {
-        self.gifts.retain(|node, gift| {
+    /// Ends the migrations whose link is gone, or whose outbox has missed an entry.
+    pub(super) fn end_broken_migrations(&mut self, peers: &Peers) {
+        self.migrations.retain(|node, migration| {
             let receiver = peers.receivers.get(node);
             mistake!("a confirmation outlives its link" => if receiver.is_none() { return true });
-            receiver.is_some_and(|it| it.link == gift.link && it.lapses == gift.lapses)
+            receiver.is_some_and(|it| it.link == migration.link && it.lapses == migration.lapses)
         });
     }
 
-    /// Begins and ends gifts, so that each peer has one for what is due to it.
-    pub(super) fn begin_gifts(&mut self, peers: &mut Peers) {
+    /// Begins and ends migrations, so that each peer has one for what is due to it.
+    pub(super) fn begin_migrations(&mut self, peers: &mut Peers) {
         let due = self.receivers(peers).map(|(link, it)| (link, it.node, self.due_to(it, peers)));
         for (link, node, slots) in Vec::from_iter(due) {
             let is_kept = mistake!("a confirmation counts under another map")
-                && self.gifts.contains_key(&node);
+                && self.migrations.contains_key(&node);
             if slots.is_empty() && !is_kept {
-                self.gifts.remove(&node);
+                self.migrations.remove(&node);
             } else {
                 let lapses = peers.receivers[&node].lapses;
-                let gift = self.gifts.entry(node).or_insert_with(|| Gift::new(link, lapses));
-                // A taker that refuses may have no room, so nothing is relayed to it until the next offer.
-                gift.relay(if gift.is_put_off(peers.now) { Slots::NONE } else { slots });
+                let migration =
+                    self.migrations.entry(node).or_insert_with(|| Migration::new(link, lapses));
+                // A destination that refuses may have no room, so nothing is relayed to it until the next offer.
+                migration.relay(if migration.is_put_off(peers.now) { Slots::NONE } else { slots });
             }
             self.adapt_outbox(&self.heard[&link], peers);
         }
     }
 
-    /// Takes the next step of each gift. A gift that rests goes on only if the node `is_looking` for work.
-    pub(super) fn advance_gifts(&mut self, is_looking: bool, replication: &mut Replication) {
+    /// Takes the next step of each migration. A migration that rests goes on only if the node `is_looking` for work.
+    pub(super) fn advance_migrations(&mut self, is_looking: bool, replication: &mut Replication) {
         if let Some(cover) = replication.repair.take_cover() {
-            let mut gifts = self.gifts.values_mut();
-            if let Some(gift) =
-                gifts.find(|it| it.link == cover.link && matches!(it.stage, Stage::Covering))
+            let mut migrations = self.migrations.values_mut();
+            if let Some(migration) =
+                migrations.find(|it| it.link == cover.link && matches!(it.stage, Stage::Covering))
             {
-                gift.cover_ended(cover, replication.now());
+                migration.cover_ended(cover, replication.now());
             }
         }
         // A request names its map, and a map may be named only once it is saved.
         let Some(map) = self.placement.saved_hash() else { return };
-        // The gifts are taken out for the loop, because a step reads the rest of `self`.
-        for (node, mut gift) in std::mem::take(&mut self.gifts) {
-            let request = GiftRequest { number: self.requests + 1, map };
-            if let Some(stage) = self.next_stage(node, &mut gift, request, is_looking, replication)
+        // The migrations are taken out for the loop, because a step reads the rest of `self`.
+        for (node, mut migration) in std::mem::take(&mut self.migrations) {
+            let request = MigrationRequest { number: self.requests + 1, map };
+            if let Some(stage) =
+                self.next_stage(node, &mut migration, request, is_looking, replication)
             {
-                gift.stage = stage;
-                gift.request = request.number;
+                migration.stage = stage;
+                migration.request = request.number;
                 self.requests = request.number;
             }
             assert!(
-                gift.slots.includes(&(gift.sent | gift.sketched)),
+                migration.slots.includes(&(migration.sent | migration.sketched)),
                 "a slot counts as sent, but is not relayed"
             );
-            self.gifts.insert(node, gift);
+            self.migrations.insert(node, migration);
         }
     }
 
-    /// Takes a step of one gift, if it can. Returns the stage after the step.
+    /// Takes a step of one migration, if it can. Returns the stage after the step.
     fn next_stage(
         &self,
         node: NodeId,
-        gift: &mut Gift,
-        request: GiftRequest,
+        migration: &mut Migration,
+        request: MigrationRequest,
         is_looking: bool,
         replication: &mut Replication,
     ) -> Option<Stage> {
         let peers = &mut replication.peers;
-        peers.send_some(node, &mut gift.unsent);
-        if !gift.unsent.is_empty() {
+        peers.send_some(node, &mut migration.unsent);
+        if !migration.unsent.is_empty() {
             return None;
         }
-        let GiftRequest { number, map } = request;
-        match &mut gift.stage {
+        let MigrationRequest { number, map } = request;
+        match &mut migration.stage {
             &mut Stage::Resting(until) if is_looking && until <= peers.now => {
-                self.next_request(node, gift, request, replication)
+                self.next_request(node, migration, request, replication)
             }
             Stage::Differing(slots) => {
                 let has_begun =
-                    replication.repair.begin_cover((node, gift.link), slots, number, peers);
+                    replication.repair.begin_cover((node, migration.link), slots, number, peers);
                 has_begun.then_some(Stage::Covering)
             }
             Stage::Delivering(mark, digests)
                 if peers.has_delivered(node, *mark)
                     || mistake!("a slot is served after its first chunk") =>
             {
-                // An orphan may be incomplete, so the taker may begin to serve only what this node serves.
-                let served = gift.sent & self.placement.serving;
-                send(peers, gift.link, MoveMessage::Covered { number, map, served });
+                // An orphan may be incomplete, so the destination may begin to serve only what this node serves.
+                let served = migration.sent & self.placement.serving;
+                send(peers, migration.link, MoveMessage::Covered { number, map, served });
                 Some(Stage::Covered(std::mem::take(digests)))
             }
             _ => None,
         }
     }
 
-    /// Goes on with a gift that has rested. `None` if there is nothing to do.
+    /// Goes on with a migration that has rested. `None` if there is nothing to do.
     fn next_request(
         &self,
         node: NodeId,
-        gift: &Gift,
-        GiftRequest { number, map }: GiftRequest,
+        migration: &Migration,
+        MigrationRequest { number, map }: MigrationRequest,
         replication: &mut Replication,
     ) -> Option<Stage> {
         // The digests and the mark below must include what clients have merged on their own threads.
@@ -288,32 +290,33 @@ impl Moving {
         let peers = &mut replication.peers;
 
         // 1. Offer the slots that are not sent yet.
-        let slots = gift.slots - gift.sent;
+        let slots = migration.slots - migration.sent;
         if !slots.is_empty() {
             let digests = slots.iter().map(|slot| peers.state.posts_digest(slot)).collect();
             let floors = peers.state.user_floors_digest();
-            send(peers, gift.link, MoveMessage::Offer { number, map, slots, digests, floors });
+            send(peers, migration.link, MoveMessage::Offer { number, map, slots, digests, floors });
             return Some(Stage::Offered(slots));
         }
 
-        // 2. All slots are sent. The taker must hear so if it does not serve a slot that this node serves, or if it has
+        // 2. All slots are sent. The destination must hear so if it does not serve a slot that this node serves, or if it has
         //    not confirmed an orphan as the orphan is now.
-        let orphans = gift.sent - self.placement.serving;
+        let orphans = migration.sent - self.placement.serving;
         let mut unconfirmed = BTreeMap::new();
         for slot in orphans.iter() {
             let digest = peers.state.posts_digest(slot);
-            if gift.confirmed.get(&slot) != Some(&digest) {
+            if migration.confirmed.get(&slot) != Some(&digest) {
                 unconfirmed.insert(slot, digest);
             }
         }
-        let taker_serves_all = self.held_on(gift.link).serving.includes(&(gift.sent - orphans));
-        if taker_serves_all && unconfirmed.is_empty() {
+        let destination_serves_all =
+            self.held_on(migration.link).serving.includes(&(migration.sent - orphans));
+        if destination_serves_all && unconfirmed.is_empty() {
             return None;
         }
         Some(Stage::Delivering(peers.mark(node)?, unconfirmed))
     }
 
-    /// A taker has replied. A reply to a gift that has ended means nothing.
+    /// A destination has replied. A reply to a migration that has ended means nothing.
     pub(super) fn replied(&mut self, link: LinkId, reply: &MoveMessage, peers: &mut Peers) {
         let (&MoveMessage::Equal { number, .. }
         | &MoveMessage::Confirm { number }
@@ -321,23 +324,23 @@ impl Moving {
         else {
             return peers.close(link, format!("{} in the wrong direction", reply.name()));
         };
-        let mut gifts = self.gifts.values_mut();
-        let Some(gift) = gifts.find(|it| it.link == link && it.request == number) else {
+        let mut migrations = self.migrations.values_mut();
+        let Some(migration) = migrations.find(|it| it.link == link && it.request == number) else {
             return;
         };
-        match (std::mem::replace(&mut gift.stage, Stage::Resting(peers.now)), reply) {
+        match (std::mem::replace(&mut migration.stage, Stage::Resting(peers.now)), reply) {
             (Stage::Offered(offered), &MoveMessage::Equal { slots, floors, .. }) => {
-                gift.compared(offered, slots, floors, &peers.state);
+                migration.compared(offered, slots, floors, &peers.state);
             }
             (Stage::Covered(digests), MoveMessage::Confirm { .. }) => {
-                gift.confirmed.extend(digests);
+                migration.confirmed.extend(digests);
                 // An orphan may have all its confirmations now.
                 self.next_look = Duration::ZERO;
             }
-            // The taker has refused. It may go on refusing for long, so the gift rests longer each time.
+            // The destination has refused. It may go on refusing for long, so the migration rests longer each time.
             _ => {
-                gift.stage = Stage::Resting(peers.now + gift.rest);
-                gift.rest = (2 * gift.rest).min(REFUSED_INTERVAL_MAX);
+                migration.stage = Stage::Resting(peers.now + migration.rest);
+                migration.rest = (2 * migration.rest).min(REFUSED_INTERVAL_MAX);
             }
         }
     }
