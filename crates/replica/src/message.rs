@@ -221,7 +221,7 @@ pub enum Message {
         replies: Numbered,
     },
     /// Like [`Self::SketchSlots`], for slots that move to the receiver. It sends nothing back.
-    CoverSlots {
+    PushSlots {
         /// New for each round.
         salt: u64,
         /// The slots, in ascending order.
@@ -264,7 +264,7 @@ impl Message {
             Self::Moving(message) if cfg!(feature = "shards") => message.put(&mut bytes),
             Self::Moving(_) => unreachable!("only shards move"),
             Self::SketchSlots { salt, slots, entries }
-            | Self::CoverSlots { salt, slots, entries } => {
+            | Self::PushSlots { salt, slots, entries } => {
                 bytes.extend_from_slice(&salt.to_le_bytes());
                 put_varint(&mut bytes, *entries);
                 put_ascending(&mut bytes, slots);
@@ -343,7 +343,7 @@ impl Message {
             Self::Contexts { .. } => (19, "Contexts"),
             Self::Forward { .. } => (20, "Forward"),
             Self::Forwarded { .. } => (21, "Forwarded"),
-            Self::CoverSlots { .. } => (22, "CoverSlots"),
+            Self::PushSlots { .. } => (22, "PushSlots"),
             Self::Moving(message) => (23, message.name()),
             Self::CatchUp(_) => (24, "CatchUp"),
         }

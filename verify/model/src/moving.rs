@@ -5,7 +5,7 @@
 //! ```text
 //! X ── Offer {map} ───────────> O    O refuses unless its saved map is the same
 //! X ── what O lacks ──────────> O    O is fed: from now on X also relays each change
-//! X ── Covered {map, served} ─> O    O has acknowledged the outbox up to a mark
+//! X ── Delivered {map, served} ─> O  O has acknowledged the outbox up to a mark
 //! X <─ Confirm {map} ────────── O    O has synced and saved, and serves if X did
 //! ```
 //!

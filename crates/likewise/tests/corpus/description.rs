@@ -48,7 +48,7 @@ impl Side {
             }
             Message::Moving(message) => format!("{message:?}"),
             Message::SketchSlots { salt, slots, entries }
-            | Message::CoverSlots { salt, slots, entries } => {
+            | Message::PushSlots { salt, slots, entries } => {
                 let slots = list(slots.iter().map(u16::to_string));
                 format!("salt {salt:016x}, entries {entries}, slots {slots}")
             }

@@ -20,7 +20,7 @@ pub enum MoveMessage {
     /// These slots are equal here, and perhaps the floors of users.
     Equal { number: u64, slots: Slots, floors: bool },
     /// The receiver has acknowledged all that the sender has of the offered slots. It can serve those that the sender does.
-    Covered { number: u64, map: u64, served: Slots },
+    Delivered { number: u64, map: u64, served: Slots },
     /// All of that is on the sender's disk, and so is the map.
     Confirm { number: u64 },
     /// The sender has another map, or no room, or gets slots from another node.
@@ -55,7 +55,7 @@ impl MoveMessage {
             Self::Holding { .. } => "Holding",
             Self::Offer { .. } => "Offer",
             Self::Equal { .. } => "EqualSlots",
-            Self::Covered { .. } => "Covered",
+            Self::Delivered { .. } => "Delivered",
             Self::Confirm { .. } => "Confirm",
             Self::Refusal { .. } => "Refusal",
         }

@@ -64,15 +64,12 @@ pub(super) fn slots(reader: &mut Reader<'_>) -> Result<Message, DecodeError> {
     Ok(Message::Slots { bootstrapped, groups })
 }
 
-pub(super) fn sketch_slots(
-    reader: &mut Reader<'_>,
-    is_cover: bool,
-) -> Result<Message, DecodeError> {
+pub(super) fn sketch_slots(reader: &mut Reader<'_>, is_push: bool) -> Result<Message, DecodeError> {
     let salt = u64::from_le_bytes(reader.array()?);
     let entries = reader.varint()?;
     let slots = ascending(reader)?;
-    Ok(match is_cover {
-        true => Message::CoverSlots { salt, slots, entries },
+    Ok(match is_push {
+        true => Message::PushSlots { salt, slots, entries },
         false => Message::SketchSlots { salt, slots, entries },
     })
 }

@@ -12,7 +12,7 @@
 //! 3. **Send** the missing entries through the outboxes of both sides, where they are acknowledged like every other
 //!    change. If too much differs for a sketch, both sides send the slots as a whole (*bulk transfer*).
 //!
-//! This file is the side that begins a repair, and [`responder`] the other side. Both use [`sketch`]. [`cover`] is a round
+//! This file is the side that begins a repair, and [`responder`] the other side. Both use [`sketch`]. [`push`] is a round
 //! for slots that move.
 //!
 //! | stage           | waits for       | then                                                                  |
@@ -45,11 +45,11 @@ use crate::replication::peers::schedule::Turn;
 use crate::replication::peers::view::View;
 use crate::replication::peers::{Peers, RepairMetrics};
 
-pub(crate) mod cover;
+pub(crate) mod push;
 mod responder;
 mod sketch;
 
-use cover::{Cover, view_of};
+use push::{PushRepair, view_of};
 use responder::{Request, Response, compare};
 use sketch::SlotSketch;
 
@@ -65,7 +65,7 @@ pub(crate) struct Repair {
     user_hashes: UserHashes,
     user_hashes_until: Option<Duration>,
     /// The result of the last round for slots that move, until it is taken.
-    covered: Option<Cover>,
+    finished_push: Option<PushRepair>,
     /// How the rounds have ended. [`Peers`] counts the traffic.
     metrics: RepairMetrics,
 }
@@ -102,7 +102,7 @@ struct Round {
     /// When this node sent the request that was answered last.
     asked_at: Duration,
     /// Set in a round for slots that move.
-    cover: Option<Cover>,
+    push_repair: Option<PushRepair>,
 }
 
 enum Stage {
@@ -135,7 +135,7 @@ impl Round {
             view: peers.view(link),
             last_heard: peers.now,
             asked_at: peers.now,
-            cover: None,
+            push_repair: None,
         }
     }
 
@@ -177,8 +177,8 @@ impl Round {
 
     /// Sends the slots of a sketch as a whole. The other side does too, if it has entries that may be `missing` here.
     fn transfer(&mut self, sketch: &SlotSketch, missing: u64, peers: &mut Peers) {
-        self.cover.iter_mut().for_each(|it| it.whole |= sketch.set());
-        let view = view_of(peers, self.link, self.cover.is_some());
+        self.push_repair.iter_mut().for_each(|it| it.whole |= sketch.set());
+        let view = view_of(peers, self.link, self.push_repair.is_some());
         if sketch.slots().iter().any(|&slot| view.entries_in(&peers.state, slot) > 0) {
             peers.transfer_slots(self.node, &view, sketch.slots());
         }
@@ -251,10 +251,10 @@ impl Repair {
             reply if known.direction == Direction::Outgoing => self.replied(link, reply, peers),
             Message::Compare { salt, root, marks } => compare(link, salt, root, &marks, peers),
             Message::SketchSlots { salt, slots, entries } => {
-                self.begin_response(link, Request { salt, slots, entries, is_cover: false }, peers);
+                self.begin_response(link, Request { salt, slots, entries, is_push: false }, peers);
             }
-            Message::CoverSlots { salt, slots, entries } => {
-                self.begin_response(link, Request { salt, slots, entries, is_cover: true }, peers);
+            Message::PushSlots { salt, slots, entries } => {
+                self.begin_response(link, Request { salt, slots, entries, is_push: true }, peers);
             }
             Message::Sketch { first, symbols } => self.add_symbols(link, first, symbols, peers),
             reply => peers.close(link, format!("{} without a request", reply.name())),
@@ -336,7 +336,9 @@ impl Repair {
         let stage = std::mem::replace(&mut round.stage, Stage::Comparing);
         round.is_accepted |= matches!(stage, Stage::Sketching(..) | Stage::Sent(_));
         match (stage, reply) {
-            (_, Message::Busy) if round.cover.is_some() => self.covered = round.cover,
+            (_, Message::Busy) if round.push_repair.is_some() => {
+                self.finished_push = round.push_repair
+            }
             (_, Message::Busy) => {
                 self.metrics.busy += 1;
                 peers.found_busy(round.node);
@@ -366,8 +368,8 @@ impl Repair {
                     round.found.saturating_add(elements.len() as u64).saturating_add(missing);
                 round.entries_done += batch.len();
                 let found = batch.sketch.find(elements).into_iter().map(|(_, entry)| entry);
-                match &mut round.cover {
-                    Some(cover) => cover.add(batch.set(), found),
+                match &mut round.push_repair {
+                    Some(push_repair) => push_repair.add(batch.set(), found),
                     None => peers.send_missing(round.node, found.collect()),
                 }
                 round.missing = round.missing.saturating_add(missing);
@@ -432,15 +434,15 @@ impl Repair {
 
     fn next_batch(&mut self, mut round: Round, peers: &mut Peers) {
         let Some(slots) = round.batches.pop_front() else {
-            if round.cover.is_some() {
-                self.covered = round.cover;
+            if round.push_repair.is_some() {
+                self.finished_push = round.push_repair;
                 return;
             }
             self.metrics.repaired += 1;
             return round.end(peers);
         };
         // Slots may have grown since they were divided, and the other side refuses too many entries at once.
-        let view = view_of(peers, round.link, round.cover.is_some());
+        let view = view_of(peers, round.link, round.push_repair.is_some());
         let mut parts = batches(peers, view, slots);
         let slots = parts.pop_front().expect("no batch is empty");
         parts.into_iter().rev().for_each(|part| round.batches.push_front(part));
@@ -450,12 +452,12 @@ impl Repair {
         let entries = view.entries_in_all(&peers.state, &slots);
         let differences = round.differences_in(slots.len(), entries);
         let (salt, entries) = (round.salt, entries as u64);
-        let request = match (round.cover.is_some(), slots.clone()) {
-            (true, slots) => Message::CoverSlots { salt, entries, slots },
+        let request = match (round.push_repair.is_some(), slots.clone()) {
+            (true, slots) => Message::PushSlots { salt, entries, slots },
             (false, slots) => Message::SketchSlots { salt, entries, slots },
         };
         peers.send(round.link, &request);
-        let batch = SlotSketch::new(slots, salt, round.cover.is_some(), round.link, peers);
+        let batch = SlotSketch::new(slots, salt, round.push_repair.is_some(), round.link, peers);
         let size = batch.sketch.size_for(differences).min(SYMBOLS_MAX);
         round.stage = Stage::Sketching(batch, size);
         self.round = Some(round);

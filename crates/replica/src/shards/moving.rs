@@ -20,8 +20,8 @@
 //! source <── Holding ─────────────> destination   on every link, after each change: my map, and the slots that I serve
 //! source ── Offer {digests} ──────> destination   from now on the source relays each change of these slots
 //! source <── Equal {slots} ──────── destination   the destination has these slots already
-//! source ── CoverSlots, entries ──> destination   a repair of the other slots, in one direction: a *cover*
-//! source ── Covered {served} ─────> destination   the destination has all offered slots, repaired or already equal
+//! source ── PushSlots, entries ───> destination   a repair of the other slots, in one direction: a *push repair*
+//! source ── Delivered {served} ───> destination   the destination has all offered slots, repaired or already equal
 //! source <── Confirm ────────────── destination   the entries are synced, and so is the map
 //! ```
 //!
@@ -29,9 +29,9 @@
 //! from one source at a time, so later sources usually find the slots equal. For a while, nodes of both shards serve a
 //! slot, take writes for it, and replicate those writes to each other. At one source, a slot goes through these steps:
 //!
-//! 1. The source sends the slot to each destination. `Covered` lets a destination begin to serve it, if it does not serve it yet.
+//! 1. The source sends the slot to each destination. `Delivered` lets a destination begin to serve it, if it does not serve it yet.
 //! 2. When the `Holding` of every destination names the slot, the source hands it over. Requests for the slot wait meanwhile.
-//! 3. The slot is now an orphan, so its content is final, and the source sends `Covered` again. Only the `Confirm` for an
+//! 3. The slot is now an orphan, so its content is final, and the source sends `Delivered` again. Only the `Confirm` for an
 //!    orphan counts towards dropping. If a late entry changes the orphan, the source needs new confirmations.
 //! 4. With enough replies of `Confirm`, the source drops the slot.
 //!
@@ -198,7 +198,7 @@ impl Moving {
         self.placement.merge(map);
         self.told.get_or_insert_default();
         // All that was agreed under the old map is void, and a slot that is being dropped may belong here again.
-        self.as_destination.covered.clear();
+        self.as_destination.delivered.clear();
         if !mistake!("a confirmation counts under another map") {
             self.migrations.clear();
         }
@@ -227,8 +227,8 @@ impl Moving {
                 );
                 send(&mut replication.peers, link, reply);
             }
-            (Direction::Incoming, MoveMessage::Covered { number, map, served }) => {
-                self.covered(
+            (Direction::Incoming, MoveMessage::Delivered { number, map, served }) => {
+                self.delivered(
                     link,
                     MigrationRequest { number, map },
                     served,

@@ -107,7 +107,7 @@ fn every_shard_message() -> Vec<Message> {
 fn moving_messages() -> Vec<Message> {
     let holding = MoveMessage::Holding { map: Default::default(), held: Default::default() };
     vec![
-        Message::CoverSlots { salt: 7, slots: vec![0, 1_023], entries: 300 },
+        Message::PushSlots { salt: 7, slots: vec![0, 1_023], entries: 300 },
         Message::Moving(Box::new(holding)),
     ]
 }

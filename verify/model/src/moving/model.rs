@@ -30,9 +30,9 @@ pub enum Action {
     Repair { from: usize, to: usize },
     /// An offer is accepted, and the sender fills its outbox.
     Offer { from: usize, to: usize },
-    /// The sender sets a mark and sends `Covered`.
-    Cover { from: usize, to: usize },
-    /// `Covered` arrives, and the receiver confirms or refuses.
+    /// The sender sets a mark and sends `Delivered`.
+    SendDelivered { from: usize, to: usize },
+    /// `Delivered` arrives, and the receiver confirms or refuses.
     Confirm { from: usize, to: usize },
     /// A node lets requests wait.
     Pause { node: usize },
@@ -93,7 +93,7 @@ impl Model for MovingModel {
             Action::Deliver { from, to, part } => self.deliver(state, from, to, part),
             Action::Repair { from, to } => self.repair(state, from, to),
             Action::Offer { from, to } => self.offer(state, from, to),
-            Action::Cover { from, to } => Self::cover(state, from, to),
+            Action::SendDelivered { from, to } => Self::send_delivered(state, from, to),
             Action::Confirm { from, to } => self.confirm(state, from, to),
             Action::Pause { node } => state.nodes[node].is_paused = true,
             Action::HandOver { node } => self.hand_over(state, node),

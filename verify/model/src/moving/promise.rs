@@ -159,7 +159,7 @@ impl MovingModel {
             .links
             .iter()
             .flatten()
-            .any(|link| link.outbox != Value::EMPTY || link.covered.is_some())
+            .any(|link| link.outbox != Value::EMPTY || link.delivered.is_some())
         {
             return false;
         }

@@ -62,14 +62,14 @@ pub struct Link {
     /// Whether the sender believes that the receiver serves under the sender's map.
     pub is_serving: bool,
     /// A message in transit.
-    pub covered: Option<Covered>,
+    pub delivered: Option<Delivered>,
     /// The digest that the receiver has confirmed under the sender's map.
     pub confirmed: Option<Slot>,
 }
 
 /// Tells the receiver that it has all that the sender had at a mark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Covered {
+pub struct Delivered {
     /// The sender's role.
     pub role: Role,
     /// The sender's digest at the mark, which the sender remembers for the reply.

@@ -1,14 +1,14 @@
-//! The conversation that moves the slot: offer, covered, confirm, handover and drop.
+//! The conversation that moves the slot: offer, delivered, confirm, handover and drop.
 
 use crate::moving::mistake::Mistake;
 use crate::moving::model::{Action, MovingModel};
 use crate::moving::scenario::{Map, Shard};
-use crate::moving::state::{Covered, State};
+use crate::moving::state::{Delivered, State};
 use crate::moving::value::{Part, Value};
 
 impl MovingModel {
     pub(crate) fn transfer_actions(&self, state: &State, from: usize, actions: &mut Vec<Action>) {
-        for to in self.nodes().filter(|to| state.links[from][*to].covered.is_some()) {
+        for to in self.nodes().filter(|to| state.links[from][*to].delivered.is_some()) {
             actions.push(Action::Confirm { from, to });
         }
         let node = &state.nodes[from];
@@ -24,8 +24,8 @@ impl MovingModel {
             if !link.is_fed && self.accepts(state, to, node.role.map) {
                 actions.push(Action::Offer { from, to });
             }
-            if link.is_fed && is_acknowledged && link.covered.is_none() && needs_reply {
-                actions.push(Action::Cover { from, to });
+            if link.is_fed && is_acknowledged && link.delivered.is_none() && needs_reply {
+                actions.push(Action::SendDelivered { from, to });
             }
             is_flushed &= is_acknowledged || !(link.is_fed && link.is_serving);
         }
@@ -67,17 +67,18 @@ impl MovingModel {
         state.links[from][to].is_fed = true;
     }
 
-    pub(crate) const fn cover(state: &mut State, from: usize, to: usize) {
+    pub(crate) const fn send_delivered(state: &mut State, from: usize, to: usize) {
         let node = &state.nodes[from];
-        state.links[from][to].covered = Some(Covered { role: node.role, digest: node.memory.slot });
+        state.links[from][to].delivered =
+            Some(Delivered { role: node.role, digest: node.memory.slot });
     }
 
     pub(crate) fn confirm(&self, state: &mut State, from: usize, to: usize) {
-        let covered = state.links[from][to].covered.take().expect("the action needs a message");
-        if !self.accepts(state, to, covered.role.map) {
+        let delivered = state.links[from][to].delivered.take().expect("the action needs a message");
+        if !self.accepts(state, to, delivered.role.map) {
             return;
         }
-        if covered.role.is_serving {
+        if delivered.role.is_serving {
             Self::begin_serving(state, to);
         }
         let receiver = &mut state.nodes[to];
@@ -89,10 +90,10 @@ impl MovingModel {
         }
         let is_serving = receiver.role.is_serving;
         let sender = &state.nodes[from];
-        let is_current = sender.role.map == covered.role.map;
+        let is_current = sender.role.map == delivered.role.map;
         let link = &mut state.links[from][to];
         if is_current || self.has(Mistake::ConfirmationOfAnyMap) {
-            link.confirmed = Some(covered.digest);
+            link.confirmed = Some(delivered.digest);
         }
         link.is_serving = is_current && is_serving && sender.role.is_serving;
     }

@@ -1,6 +1,6 @@
 //! Trouble at the worst moments of a move. A handover takes milliseconds, so events at random times would hardly ever meet one.
 //!
-//! When a node covers, confirms or pauses slots, clients write and read back, links lag or break, and the operator acts again.
+//! When a node delivers, confirms or pauses slots, clients write and read back, links lag or break, and the operator acts again.
 
 use std::time::Duration;
 
@@ -59,7 +59,7 @@ impl World {
         let chance = match &**message {
             _ if self.is_recovering => return,
             MoveMessage::Holding { held, .. } if !held.paused.is_empty() => 1.0 / machines as f64,
-            MoveMessage::Covered { .. } | MoveMessage::Confirm { .. } => 0.5,
+            MoveMessage::Delivered { .. } | MoveMessage::Confirm { .. } => 0.5,
             _ => return,
         };
         let (rng, mut events) = (&mut it.rng, Vec::new());

@@ -50,7 +50,11 @@ const FOUND: &[(Scenario, u64, &str)] = &[
         "a node asked another one while the first could still do a write, having got the slot back",
     ),
     (Moving, 2314, "the simulator expected an answer while the link to the new owner was silent"),
-    (Moving, 10_033, "the simulator expected likes at a node that had been covered before them"),
+    (
+        Moving,
+        10_033,
+        "the simulator expected likes at a node that had been sent its slots before them",
+    ),
     (Moving, 27_676, "a node read its own copy of a slot that was handed over to a third shard"),
     (Moving, 16_208, "the simulator expected a like at a lagging peer after its slot was dropped"),
     (Copies, 658, "the simulator expected new likes in a slot that a full disk had saved late"),

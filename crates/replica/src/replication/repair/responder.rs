@@ -6,7 +6,7 @@ use likewise_state::digest::Digest;
 use likewise_state::mistake;
 use likewise_state::state::entry_ref::EntryRef;
 
-use super::cover::view_of;
+use super::push::view_of;
 use super::sketch::SlotSketch;
 use super::{Repair, Stage, group_digest, mark};
 use crate::cluster::member::{LinkId, NodeId};
@@ -19,8 +19,8 @@ pub(super) struct Request {
     pub(super) salt: u64,
     pub(super) slots: Vec<u16>,
     pub(super) entries: u64,
-    /// Whether it wants nothing back: see [`super::cover`].
-    pub(super) is_cover: bool,
+    /// Whether it wants nothing back: see [`super::push`].
+    pub(super) is_push: bool,
 }
 
 /// A batch of slots that is being compared. There is one at a time, because it takes memory for each entry.
@@ -29,7 +29,7 @@ pub(super) struct Response {
     batch: SlotSketch,
     /// How many entries the other side has in these slots.
     theirs: u64,
-    is_cover: bool,
+    is_push: bool,
     /// Symbols of the other side that have not been looked at.
     received: Option<Vec<u64>>,
     last_heard: Duration,
@@ -86,19 +86,19 @@ fn exchange_slots(link: LinkId, slots: &[u16], ours: u64, peers: &mut Peers) {
 impl Repair {
     /// A peer wants some slots compared, and makes its sketch of them. This node makes its own meanwhile.
     pub(super) fn begin_response(&mut self, link: LinkId, request: Request, peers: &mut Peers) {
-        let Request { salt, slots, entries: theirs, is_cover } = request;
+        let Request { salt, slots, entries: theirs, is_push } = request;
         let is_taken = self.response.as_ref().is_some_and(|response| {
             response.link != link && peers.now < response.last_heard + REPAIR_TIMEOUT
         });
         let node = peers.links[&link].peer.node;
-        let is_busy = match is_cover {
+        let is_busy = match is_push {
             // What this node still sends must not matter: the peer may have no room for it until it has dropped the slots.
             true => !peers.can_take_from(node),
             // A backlog refuses only sketches. By comparing, the peer learns soonest that nothing else is missing.
             false => peers.has_backlog_for(node) || peers.is_busy_for(link),
         };
         let is_new_round = self.answered_round != Some((link, salt));
-        if is_taken || is_busy || !is_cover && is_new_round && self.sketches_for_both(node, peers) {
+        if is_taken || is_busy || !is_push && is_new_round && self.sketches_for_both(node, peers) {
             return peers.send(link, &Message::Busy);
         }
         self.response = None;
@@ -107,14 +107,14 @@ impl Repair {
         if let Some(&first) = slots.first().filter(|_| !is_new_round) {
             peers.reached_slot(link, first.into(), false);
         }
-        let ours = view_of(peers, link, is_cover).entries_in_all(&peers.state, &slots) as u64;
+        let ours = view_of(peers, link, is_push).entries_in_all(&peers.state, &slots) as u64;
         // The sets differ at least by their sizes, and a sketch takes about four symbols for three differences.
         if is_transfer_cheaper(ours, theirs, (ours.abs_diff(theirs) / 3).saturating_mul(4) as usize)
         {
             if theirs > 0 {
                 peers.transfer_from(node);
             }
-            return exchange_slots(link, &slots, if is_cover { 0 } else { ours }, peers);
+            return exchange_slots(link, &slots, if is_push { 0 } else { ours }, peers);
         }
         // The peer has chosen slots in which it has few enough entries, and there are not many times more here.
         if slots.len() > 1 && ours > 4 * peers.bounds.sketch_entries as u64 {
@@ -123,9 +123,9 @@ impl Repair {
         }
         self.response = Some(Response {
             link,
-            batch: SlotSketch::new(slots, salt, is_cover, link, peers),
+            batch: SlotSketch::new(slots, salt, is_push, link, peers),
             theirs,
-            is_cover,
+            is_push,
             received: None,
             last_heard: peers.now,
         });
@@ -137,7 +137,7 @@ impl Repair {
         self.round.as_ref().is_some_and(|round| {
             let is_sketching = matches!(round.stage, Stage::Sketching(..) | Stage::Sent(_));
             let goes_first = round.is_accepted || peers.me() < node;
-            round.node == node && round.cover.is_none() && is_sketching && goes_first
+            round.node == node && round.push_repair.is_none() && is_sketching && goes_first
         })
     }
 
@@ -182,7 +182,7 @@ impl Repair {
             Err(next) => {
                 let size = next.max(sketch.size_for(ours.abs_diff(response.theirs) as f64));
                 if is_transfer_cheaper(ours, response.theirs, size) {
-                    let sent = if response.is_cover { 0 } else { ours };
+                    let sent = if response.is_push { 0 } else { ours };
                     return exchange_slots(link, response.batch.slots(), sent, peers);
                 }
                 self.response = Some(response);
@@ -195,7 +195,7 @@ impl Repair {
         ours.sort_unstable();
         let theirs = found.iter().filter(|element| ours.binary_search(element).is_err());
         let elements = theirs.map(|&element| element as u32).collect();
-        let entries = if response.is_cover { Vec::new() } else { entries };
+        let entries = if response.is_push { Vec::new() } else { entries };
         let missing = entries.len() as u64;
         peers.send_missing(peers.links[&link].peer.node, entries);
         peers.send(link, &Message::Want { elements, missing });

@@ -6,7 +6,7 @@ use likewise_state::sketch::{Sketch, SlotReader, UserHashes};
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
-use super::cover::{sketch_step, view_of};
+use super::push::{sketch_step, view_of};
 use crate::cluster::member::LinkId;
 use crate::replication::peers::Peers;
 use crate::replication::peers::view::View;
@@ -29,15 +29,15 @@ impl SlotSketch {
     pub(crate) fn new(
         slots: Vec<u16>,
         salt: u64,
-        is_cover: bool,
+        is_push: bool,
         link: LinkId,
         peers: &Peers,
     ) -> Self {
         let is_older = peers.links.get(&link).is_some_and(|link| link.peer.speaks_version_3());
         let mut sketch = if is_older { Sketch::of_version_3(salt) } else { Sketch::new(salt) };
-        let view = view_of(peers, link, is_cover);
+        let view = view_of(peers, link, is_push);
         sketch.reserve(view.entries_in_all(&peers.state, &slots));
-        Self { view, step: sketch_step(peers, is_cover), slots, read: 0, reader: None, sketch }
+        Self { view, step: sketch_step(peers, is_push), slots, read: 0, reader: None, sketch }
     }
 
     pub(crate) fn slots(&self) -> &[u16] {

@@ -237,11 +237,12 @@ fn what_moving_needs_keeps_its_bytes() {
             floors: digest,
         },
         MoveMessage::Equal { number, slots, floors: true },
-        MoveMessage::Covered { number, map: 7, served: slots },
+        MoveMessage::Delivered { number, map: 7, served: slots },
         MoveMessage::Confirm { number },
         MoveMessage::Refusal { number },
     ] {
-        let name = message.name();
+        // The golden file has the earlier name of this message.
+        let name = message.name().replace("Delivered", "Covered");
         check(&format!("moving-{name} {}", hex(&Message::Moving(Box::new(message)).encode())));
     }
 }

@@ -21,8 +21,8 @@ pub(super) struct Destination {
     unsaved: BTreeMap<LinkId, MigrationRequest>,
     /// The requests that are confirmed after the save that is on its way.
     saving: BTreeMap<LinkId, MigrationRequest>,
-    /// The orphans that the source on each link had when it last sent `Covered`. This node has all their entries.
-    pub(super) covered: BTreeMap<LinkId, Slots>,
+    /// The orphans that the source on each link had when it last sent `Delivered`. This node has all their entries.
+    pub(super) delivered: BTreeMap<LinkId, Slots>,
     /// Slots that no node has served since this time.
     abandoned: Option<(Slots, Duration)>,
 }
@@ -38,7 +38,7 @@ impl Destination {
     pub(super) fn link_closed(&mut self, link: LinkId) {
         self.unsaved.remove(&link);
         self.saving.remove(&link);
-        self.covered.remove(&link);
+        self.delivered.remove(&link);
     }
 
     pub(super) fn saving(&mut self) {
@@ -72,7 +72,7 @@ impl Moving {
     }
 
     /// This node has all that a source has of the offered slots. It begins to serve the slots that the source has `served`.
-    pub(super) fn covered(
+    pub(super) fn delivered(
         &mut self,
         link: LinkId,
         request: MigrationRequest,
@@ -85,7 +85,7 @@ impl Moving {
             return send(peers, link, MoveMessage::Refusal { number: request.number });
         }
         peers.end_transfer_from(peers.links[&link].peer.node);
-        self.as_destination.covered.insert(link, self.held_on(link).orphans);
+        self.as_destination.delivered.insert(link, self.held_on(link).orphans);
         // This causes a save even if no slot is new. A save syncs the journal, whatever `--durability` says, and the source
         // drops its copy on the strength of that sync.
         self.placement.begin_serving(served & self.placement.owned(), &peers.state);
@@ -130,7 +130,7 @@ impl Moving {
         for (_, heard) in self.receivers(peers) {
             let from_peer = self
                 .as_destination
-                .covered
+                .delivered
                 .iter()
                 .filter(|(link, _)| self.heard[link].node == heard.node);
             let received: Slots = from_peer.map(|(_, &slots)| slots).collect();

@@ -20,7 +20,7 @@ use crate::message::moving::MoveMessage;
 use crate::replication::Replication;
 use crate::replication::outbox::Mark;
 use crate::replication::peers::Peers;
-use crate::replication::repair::cover::Cover;
+use crate::replication::repair::push::PushRepair;
 
 /// The slots that this node sends to one peer, and how far that has come.
 pub(super) struct Migration {
@@ -37,7 +37,7 @@ pub(super) struct Migration {
     unsent: Vec<EntryRef>,
     /// Whether the floors of users are sent.
     has_floors: bool,
-    /// The offers since the last cover.
+    /// The offers since the last push repair.
     offers: u32,
     /// How long the migration rests after the next refusal.
     rest: Duration,
@@ -54,14 +54,14 @@ enum Stage {
     Resting(Duration),
     /// These slots are offered, and the destination has not replied yet.
     Offered(Slots),
-    /// These slots differ. They wait until repair is free to cover them.
+    /// These slots differ. They wait until repair is free to push them.
     Differing(Slots),
     /// Repair is finding what the destination lacks.
-    Covering,
+    Pushing,
     /// When the destination has acknowledged the mark, it has all sent slots, and the orphans among them with these digests.
     Delivering(Mark, BTreeMap<usize, Digest>),
     /// The destination was told so, and has not confirmed it yet.
-    Covered(BTreeMap<usize, Digest>),
+    Delivered(BTreeMap<usize, Digest>),
 }
 
 impl Migration {
@@ -93,7 +93,7 @@ impl Migration {
         self.sketched -= Slots::one(slot);
         self.slots -= Slots::one(slot);
         self.confirmed.remove(&slot);
-        if let Stage::Delivering(_, digests) | Stage::Covered(digests) = &mut self.stage {
+        if let Stage::Delivering(_, digests) | Stage::Delivered(digests) = &mut self.stage {
             digests.remove(&slot);
         }
     }
@@ -125,7 +125,7 @@ impl Migration {
     /// The destination has replied to an offer: it has the `equal` slots, and perhaps the same floors of users.
     fn compared(&mut self, offered: Slots, equal: Slots, has_equal_floors: bool, state: &State) {
         // Most slots differ only by changes that are on their way. So the offer is repeated a few times, which is cheap,
-        // before the slots that still differ are covered.
+        // before the slots that still differ get a push repair.
         self.offers += 1;
         let is_last_offer = self.offers >= OFFERS_MAX;
         // The floors of users belong to no slot, but they decide which likes of a slot count. They get the same number of
@@ -147,14 +147,14 @@ impl Migration {
         }
     }
 
-    /// Repair has ended a cover. It has put whole slots into the outbox itself, and has left single entries to this migration.
-    fn cover_ended(&mut self, cover: Cover, now: Duration) {
-        let (whole, sketched) = (cover.whole & self.slots, cover.sketched & self.slots);
+    /// A push repair has ended. It has put whole slots into the outbox itself, and has left single entries to this migration.
+    fn push_repair_ended(&mut self, push_repair: PushRepair, now: Duration) {
+        let (whole, sketched) = (push_repair.whole & self.slots, push_repair.sketched & self.slots);
         // A sketched slot counts as sent if a later offer finds it equal. If the destination has more than this node, that never
         // happens. Then a second sketch, with another salt, settles it: both sketches won't miss the same entry.
         self.sent |= whole | (sketched & self.sketched);
         self.sketched |= sketched;
-        self.unsent.extend(cover.missing);
+        self.unsent.extend(push_repair.missing);
         self.offers = 0;
         let was_refused = (whole | sketched).is_empty();
         self.stage = Stage::Resting(if was_refused { now + MOVE_RETRY_INTERVAL } else { now });
@@ -212,12 +212,12 @@ impl Moving {
 
     /// Takes the next step of each migration. A migration that rests goes on only if the node `is_looking` for work.
     pub(super) fn advance_migrations(&mut self, is_looking: bool, replication: &mut Replication) {
-        if let Some(cover) = replication.repair.take_cover() {
+        if let Some(push_repair) = replication.repair.take_finished_push() {
             let mut migrations = self.migrations.values_mut();
-            if let Some(migration) =
-                migrations.find(|it| it.link == cover.link && matches!(it.stage, Stage::Covering))
+            if let Some(migration) = migrations
+                .find(|it| it.link == push_repair.link && matches!(it.stage, Stage::Pushing))
             {
-                migration.cover_ended(cover, replication.now());
+                migration.push_repair_ended(push_repair, replication.now());
             }
         }
         // A request names its map, and a map may be named only once it is saved.
@@ -260,9 +260,13 @@ impl Moving {
                 self.next_request(node, migration, request, replication)
             }
             Stage::Differing(slots) => {
-                let has_begun =
-                    replication.repair.begin_cover((node, migration.link), slots, number, peers);
-                has_begun.then_some(Stage::Covering)
+                let has_begun = replication.repair.begin_push_repair(
+                    (node, migration.link),
+                    slots,
+                    number,
+                    peers,
+                );
+                has_begun.then_some(Stage::Pushing)
             }
             Stage::Delivering(mark, digests)
                 if peers.has_delivered(node, *mark)
@@ -270,8 +274,8 @@ impl Moving {
             {
                 // An orphan may be incomplete, so the destination may begin to serve only what this node serves.
                 let served = migration.sent & self.placement.serving;
-                send(peers, migration.link, MoveMessage::Covered { number, map, served });
-                Some(Stage::Covered(std::mem::take(digests)))
+                send(peers, migration.link, MoveMessage::Delivered { number, map, served });
+                Some(Stage::Delivered(std::mem::take(digests)))
             }
             _ => None,
         }
@@ -332,7 +336,7 @@ impl Moving {
             (Stage::Offered(offered), &MoveMessage::Equal { slots, floors, .. }) => {
                 migration.compared(offered, slots, floors, &peers.state);
             }
-            (Stage::Covered(digests), MoveMessage::Confirm { .. }) => {
+            (Stage::Delivered(digests), MoveMessage::Confirm { .. }) => {
                 migration.confirmed.extend(digests);
                 // An orphan may have all its confirmations now.
                 self.next_look = Duration::ZERO;

@@ -1,4 +1,5 @@
-//! A round for slots that [move](crate::shards::moving): it finds what the peer lacks of them, and asks for nothing.
+//! Push repair: a round of repair in one direction, for slots that [move](crate::shards::moving). It finds what the peer
+//! lacks of these slots, and asks for nothing back.
 //!
 //! It begins with the sketches, because an offer has found the slots that differ.
 
@@ -12,8 +13,8 @@ use crate::limits::MOVED_SKETCH_STEP;
 use crate::replication::peers::Peers;
 use crate::replication::peers::view::View;
 
-/// The result of such a round. Slots that are in neither set were refused.
-pub(crate) struct Cover {
+/// The result of a push repair. Slots that are in neither set were refused.
+pub(crate) struct PushRepair {
     pub(crate) link: LinkId,
     /// These slots are in the outbox as a whole.
     pub(crate) whole: Slots,
@@ -23,7 +24,7 @@ pub(crate) struct Cover {
     pub(crate) missing: Vec<EntryRef>,
 }
 
-impl Cover {
+impl PushRepair {
     pub(super) fn add(&mut self, sketched: Slots, missing: impl Iterator<Item = EntryRef>) {
         self.sketched |= sketched;
         self.missing.extend(missing);
@@ -31,30 +32,34 @@ impl Cover {
 }
 
 /// The view of a round. The peer need not serve a slot that moves.
-pub(super) fn view_of(peers: &Peers, link: LinkId, is_cover: bool) -> View {
-    if is_cover { View::ALL } else { peers.view(link) }
+pub(super) fn view_of(peers: &Peers, link: LinkId, is_push: bool) -> View {
+    if is_push { View::ALL } else { peers.view(link) }
 }
 
 /// The entries of one step of a sketch. A move is not urgent, so its steps are short.
-pub(super) fn sketch_step(peers: &Peers, is_cover: bool) -> usize {
-    peers.bounds.sketch_step.min(if is_cover { MOVED_SKETCH_STEP } else { usize::MAX })
+pub(super) fn sketch_step(peers: &Peers, is_push: bool) -> usize {
+    peers.bounds.sketch_step.min(if is_push { MOVED_SKETCH_STEP } else { usize::MAX })
 }
 
 impl Repair {
     /// Begins a round with a salt from this number. False if another round is not over.
-    pub(crate) fn begin_cover(
+    pub(crate) fn begin_push_repair(
         &mut self,
         (node, link): (NodeId, LinkId),
         slots: &Slots,
         number: u64,
         peers: &mut Peers,
     ) -> bool {
-        if self.round.is_some() || self.covered.is_some() {
+        if self.round.is_some() || self.finished_push.is_some() {
             return false;
         }
         let mut round = Round::new(node, link, salted(number, peers.now.as_nanos() as u64), peers);
-        round.cover =
-            Some(Cover { link, whole: Slots::NONE, sketched: Slots::NONE, missing: Vec::new() });
+        round.push_repair = Some(PushRepair {
+            link,
+            whole: Slots::NONE,
+            sketched: Slots::NONE,
+            missing: Vec::new(),
+        });
         round.differences_per_slot = 1.0;
         let slots = slots.iter().map(|slot| slot as u16).collect();
         round.batches = batches(peers, view_of(peers, link, true), slots);
@@ -63,7 +68,7 @@ impl Repair {
     }
 
     /// The result of the round, once it is over.
-    pub(crate) const fn take_cover(&mut self) -> Option<Cover> {
-        self.covered.take()
+    pub(crate) const fn take_finished_push(&mut self) -> Option<PushRepair> {
+        self.finished_push.take()
     }
 }
