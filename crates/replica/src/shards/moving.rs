@@ -90,8 +90,8 @@ const OTHER_CLUSTER: &str =
 /// One node's part in moving slots.
 pub(crate) struct Moving {
     pub(crate) placement: Placement,
-    /// The peer on each link.
-    heard: BTreeMap<LinkId, Heard>,
+    /// What the peer on each link holds.
+    peer_placements: BTreeMap<LinkId, PeerPlacement>,
     /// The hash of the map and the slots that this node has told its peers last. `None` in a cluster that has never
     /// had a move: there, the settings of each node tell what it holds, and this state machine is idle.
     told: Option<(u64, Held)>,
@@ -111,7 +111,7 @@ pub(crate) struct Moving {
 }
 
 /// What this node knows of the peer on a link.
-struct Heard {
+struct PeerPlacement {
     node: NodeId,
     shard: Shard,
     /// The hash of the peer's map, once the peer has told it.
@@ -136,7 +136,7 @@ impl Moving {
             starting: placement.needs_telling().then(|| Starting::new(placement.serving)),
             told: placement.needs_telling().then(Default::default),
             placement,
-            heard: BTreeMap::new(),
+            peer_placements: BTreeMap::new(),
             migrations: BTreeMap::new(),
             requests: 0,
             as_destination: Destination::default(),
@@ -149,12 +149,18 @@ impl Moving {
 
     /// What the peer on a link holds.
     pub(crate) fn held_on(&self, link: LinkId) -> Held {
-        self.heard.get(&link).map(|heard| heard.held).unwrap_or_default()
+        self.peer_placements.get(&link).map(|peer| peer.held).unwrap_or_default()
     }
 
     /// The peers on the links that this node has opened.
-    fn receivers<'a>(&'a self, peers: &'a Peers) -> impl Iterator<Item = (LinkId, &'a Heard)> {
-        peers.receivers.values().filter_map(|it| Some((it.link, self.heard.get(&it.link)?)))
+    fn receivers<'a>(
+        &'a self,
+        peers: &'a Peers,
+    ) -> impl Iterator<Item = (LinkId, &'a PeerPlacement)> {
+        peers
+            .receivers
+            .values()
+            .filter_map(|it| Some((it.link, self.peer_placements.get(&it.link)?)))
     }
 
     /// The map has changed, or what a node holds.
@@ -170,16 +176,17 @@ impl Moving {
             true => Held::default(),
             false => Held::of_ready(self.placement.owners.slots(&shard)),
         };
-        self.heard.insert(link, Heard { node, shard, map: None, held, is_told: false });
+        self.peer_placements
+            .insert(link, PeerPlacement { node, shard, map: None, held, is_told: false });
         self.changed();
     }
 
     pub(crate) fn link_closed(&mut self, link: LinkId) {
-        mistake!("the assignment looks at who is alive" => if let Some(gone) = self.heard.get(&link) {
+        mistake!("the assignment looks at who is alive" => if let Some(gone) = self.peer_placements.get(&link) {
             self.placement.owners = self.placement.map().clone().closed(&gone.shard).owners();
             self.placement.changes += 1;
         });
-        self.heard.remove(&link);
+        self.peer_placements.remove(&link);
         self.as_destination.link_closed(link);
         self.changed();
     }
@@ -248,14 +255,14 @@ impl Moving {
             return replication.peers.close(link, OTHER_CLUSTER.to_owned());
         }
         self.merge(map, replication);
-        let Some(heard) = self.heard.get_mut(&link) else { return };
-        heard.map = Some(map.hash());
-        if !heard.held.serving.includes(&held.serving)
-            && let Some(migration) = self.migrations.get_mut(&heard.node)
+        let Some(peer) = self.peer_placements.get_mut(&link) else { return };
+        peer.map = Some(map.hash());
+        if !peer.held.serving.includes(&held.serving)
+            && let Some(migration) = self.migrations.get_mut(&peer.node)
         {
             migration.end_rest();
         }
-        heard.held = held;
+        peer.held = held;
         self.told.get_or_insert_default();
         self.changed();
     }
@@ -342,14 +349,14 @@ impl Moving {
             return;
         }
         let tells_all = self.placement.needs_telling();
-        for (&link, heard) in &mut self.heard {
+        for (&link, peer) in &mut self.peer_placements {
             // While the settings tell what this node holds, only a peer that has told its own slots gets this message.
-            let wants_it = tells_all || heard.map.is_some();
-            let knows_it = heard.is_told && !is_news;
+            let wants_it = tells_all || peer.map.is_some();
+            let knows_it = peer.is_told && !is_news;
             if !wants_it || knows_it {
                 continue;
             }
-            heard.is_told = true;
+            peer.is_told = true;
             if peers.links.get(&link).is_some_and(|it| it.peer.can_move) {
                 send(peers, link, MoveMessage::Holding { map: map.clone(), held });
             } else {
@@ -362,31 +369,31 @@ impl Moving {
     fn adapt_replication(&self, peers: &mut Peers) {
         let placement = &self.placement;
         peers.set_serving(placement.serving, placement.owned(), self.has_started());
-        for (&link, heard) in &self.heard {
-            peers.set_slots(link, placement.serving, heard.held.serving, placement.owned());
+        for (&link, peer) in &self.peer_placements {
+            peers.set_slots(link, placement.serving, peer.held.serving, placement.owned());
             if peers.is_sending_on(link) {
-                self.adapt_outbox(heard, peers);
+                self.adapt_outbox(peer, peers);
             }
         }
     }
 
     /// Sets which changes go to one peer.
-    fn adapt_outbox(&self, heard: &Heard, peers: &mut Peers) {
-        let (ours, theirs) = (self.placement.serving, heard.held.serving);
+    fn adapt_outbox(&self, peer: &PeerPlacement, peers: &mut Peers) {
+        let (ours, theirs) = (self.placement.serving, peer.held.serving);
         // The peer gets the changes of the slots that it serves, whatever the map says. It also gets those of the slots
         // that it owns, but only once this node has saved the map.
         let mut own = theirs;
         if self.placement.saved_hash().is_some() {
-            own |= self.placement.owners.slots(&heard.shard);
+            own |= self.placement.owners.slots(&peer.shard);
         }
-        mistake!("replication follows the map only" => own = self.placement.owners.slots(&heard.shard));
+        mistake!("replication follows the map only" => own = self.placement.owners.slots(&peer.shard));
         let relayed =
-            self.migrations.get(&heard.node).map_or(Slots::NONE, |migration| migration.slots);
-        let is_apart = heard.shard != self.placement.shard && !ours.intersects(&theirs);
+            self.migrations.get(&peer.node).map_or(Slots::NONE, |migration| migration.slots);
+        let is_apart = peer.shard != self.placement.shard && !ours.intersects(&theirs);
         // The floor of a user reaches a shard that is apart as a part of the client's request. But a peer that serves
         // nothing gets no such part, and a destination must get the floors together with the likes that they cover.
         let user_floors = !is_apart || theirs.is_empty() || !relayed.is_empty();
-        peers.set_wanted(heard.node, Wanted { own, relayed, user_floors, is_apart });
+        peers.set_wanted(peer.node, Wanted { own, relayed, user_floors, is_apart });
     }
 
     /// When [`Self::advance`] has something to do, if nothing else happens before.

@@ -108,7 +108,8 @@ impl Moving {
 
     /// The slots that this node owns, and that neither this node nor any linked node serves.
     pub(super) fn unserved(&self) -> Slots {
-        let served_by_peers: Slots = self.heard.values().map(|it| it.held.serving).collect();
+        let served_by_peers: Slots =
+            self.peer_placements.values().map(|it| it.held.serving).collect();
         self.placement.awaited() - served_by_peers
     }
 
@@ -127,14 +128,14 @@ impl Moving {
     pub(super) fn adopt_abandoned(&mut self, peers: &Peers) {
         let mut slots = self.unserved();
         // A peer may still have some entries of such a slot. The slot waits until the peer has sent them.
-        for (_, heard) in self.receivers(peers) {
+        for (_, peer) in self.receivers(peers) {
             let from_peer = self
                 .as_destination
                 .delivered
                 .iter()
-                .filter(|(link, _)| self.heard[link].node == heard.node);
+                .filter(|(link, _)| self.peer_placements[link].node == peer.node);
             let received: Slots = from_peer.map(|(_, &slots)| slots).collect();
-            slots -= heard.held.orphans - received;
+            slots -= peer.held.orphans - received;
         }
         if slots.is_empty() || !self.has_heard_whole_cluster(peers) {
             self.as_destination.abandoned = None;
@@ -155,13 +156,14 @@ impl Moving {
     /// may have slots. A node that is missing may have an abandoned slot, and this node would answer with false zeros.
     fn has_heard_whole_cluster(&self, peers: &Peers) -> bool {
         let placement = &self.placement;
-        let heard = Vec::from_iter(self.receivers(peers).map(|(_, heard)| heard));
+        let linked = Vec::from_iter(self.receivers(peers).map(|(_, peer)| peer));
         let mut shards = placement.owners.iter().map(|(shard, _)| shard).chain(placement.sources());
         self.starting.is_none()
             && placement.saved_hash().is_some()
-            && heard.iter().all(|it| it.map == placement.saved_hash())
-            && peers.members.iter().all(|&node| heard.iter().any(|it| it.node == node))
-            && shards
-                .all(|shard| *shard == placement.shard || heard.iter().any(|it| it.shard == *shard))
+            && linked.iter().all(|it| it.map == placement.saved_hash())
+            && peers.members.iter().all(|&node| linked.iter().any(|it| it.node == node))
+            && shards.all(|shard| {
+                *shard == placement.shard || linked.iter().any(|it| it.shard == *shard)
+            })
     }
 }

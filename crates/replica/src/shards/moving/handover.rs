@@ -13,7 +13,7 @@ use std::time::Duration;
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
-use super::{Heard, Moving};
+use super::{Moving, PeerPlacement};
 use crate::cluster::copies::{CopySettings, count_zones};
 use crate::cluster::member::NodeId;
 use crate::cluster::shard::Shard;
@@ -35,9 +35,13 @@ pub(super) struct Handover {
 
 impl Moving {
     /// The nodes of a shard that have room for its slots.
-    pub(super) fn destinations<'a>(&'a self, shard: &Shard, peers: &'a Peers) -> Vec<&'a Heard> {
-        let heard = self.receivers(peers).map(|(_, heard)| heard);
-        heard.filter(|it| it.shard == *shard && !it.held.is_stalled).collect()
+    pub(super) fn destinations<'a>(
+        &'a self,
+        shard: &Shard,
+        peers: &'a Peers,
+    ) -> Vec<&'a PeerPlacement> {
+        let linked = self.receivers(peers).map(|(_, peer)| peer);
+        linked.filter(|it| it.shard == *shard && !it.held.is_stalled).collect()
     }
 
     /// Whether these linked nodes of a shard are enough to take over slots of this node.
@@ -135,7 +139,7 @@ impl Moving {
 
     fn next_handover(&self, peers: &Peers) -> Option<(Shard, Slots)> {
         // Clients wait during the pause, so it begins only if every outbox is likely to be acknowledged soon.
-        let is_slow = |destination: &&Heard| {
+        let is_slow = |destination: &&PeerPlacement| {
             let outbox = &peers.receivers[&destination.node].outbox;
             outbox.is_transferring() || outbox.lag(peers.now) > HANDOVER_TIME_MAX / 2
         };

@@ -13,7 +13,7 @@ use likewise_state::slot::Slots;
 use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
 
-use super::{Heard, MigrationRequest, Moving, send};
+use super::{MigrationRequest, Moving, PeerPlacement, send};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{MOVE_RETRY_INTERVAL, OFFERS_MAX, REFUSED_INTERVAL_MAX};
 use crate::message::moving::MoveMessage;
@@ -163,23 +163,23 @@ impl Migration {
 
 impl Moving {
     /// The slots that this node has to send to a peer.
-    fn due_to(&self, heard: &Heard, peers: &Peers) -> Slots {
+    fn due_to(&self, peer: &PeerPlacement, peers: &Peers) -> Slots {
         let placement = &self.placement;
         // Both nodes must agree on the owners, and this node must know what it serves.
-        let is_same_map = heard.map.is_some() && heard.map == placement.saved_hash();
+        let is_same_map = peer.map.is_some() && peer.map == placement.saved_hash();
         if !is_same_map || self.starting.is_some() {
             return Slots::NONE;
         }
         // Every served slot needs a migration, unless it stays with this shard and the peer serves it already. So a slot that
         // is leaving keeps its migration when the peer serves it: the handover relies on the relaying.
-        let settled = placement.owned() & heard.held.serving;
+        let settled = placement.owned() & peer.held.serving;
         let served = placement.serving - settled;
         // A slot that is not served needs a migration too, because its entries may exist nowhere else.
         let mut stranded = self.stranded(&peers.state);
         if let Some(half_dropped) = self.dropping.remainder {
             stranded -= Slots::one(half_dropped.slot);
         }
-        (served | stranded) & placement.owners.slots(&heard.shard)
+        (served | stranded) & placement.owners.slots(&peer.shard)
     }
 
     /// Ends the migrations whose link is gone, or whose outbox has missed an entry.
@@ -206,7 +206,7 @@ impl Moving {
                 // A destination that refuses may have no room, so nothing is relayed to it until the next offer.
                 migration.relay(if migration.is_put_off(peers.now) { Slots::NONE } else { slots });
             }
-            self.adapt_outbox(&self.heard[&link], peers);
+            self.adapt_outbox(&self.peer_placements[&link], peers);
         }
     }
 

@@ -48,12 +48,13 @@ impl Moving {
 
         // 1. Collect what the peers that are ready serve, in this shard and in the others.
         let (mut nearby, mut elsewhere, mut has_heard) = (Slots::NONE, Slots::NONE, false);
-        for heard in self.heard.values().filter(|it| it.map.is_some() && it.held.is_ready) {
+        for peer in self.peer_placements.values().filter(|it| it.map.is_some() && it.held.is_ready)
+        {
             has_heard = true;
-            if heard.shard == self.placement.shard {
-                nearby |= heard.held.serving;
+            if peer.shard == self.placement.shard {
+                nearby |= peer.held.serving;
             } else {
-                elsewhere |= heard.held.serving;
+                elsewhere |= peer.held.serving;
             }
         }
 
@@ -95,8 +96,9 @@ impl Moving {
     /// this node gives away must also have told what they hold.
     fn has_heard_all(&self, served: Slots) -> bool {
         let placement = &self.placement;
-        let has_told =
-            |shard: &Shard| self.heard.values().any(|it| it.shard == *shard && it.map.is_some());
+        let has_told = |shard: &Shard| {
+            self.peer_placements.values().any(|it| it.shard == *shard && it.map.is_some())
+        };
         let mut owners = placement.owners.iter().filter(|it| it.1.intersects(&placement.serving));
         (served | placement.serving) == Slots::ALL
             && owners.all(|(shard, _)| *shard == placement.shard || has_told(shard))
