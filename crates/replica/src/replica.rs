@@ -105,7 +105,7 @@ impl Replica {
     #[must_use]
     pub fn with_copies(mut self, settings: CopySettings) -> Self {
         if settings.min_copies > 1 {
-            // A proof is read from the state right after its writes. No other thread may write in between.
+            // A write set is read from the state right after its writes. No other thread may write in between.
             self.replication.commit.shared = None;
         }
         self.replication.peers.set_copy_settings(settings);
@@ -394,7 +394,7 @@ impl Replica {
                 Waiter::Client(origin, outcomes) => {
                     self.replication.answer(origin, Answer::written(outcomes));
                 }
-                Waiter::Proof => {}
+                Waiter::Copies => {}
                 Waiter::Join => self.replication.peers.readiness.copies_saved(),
                 Waiter::Peer(link, frame) => self.replication.peers.acknowledge(link, frame),
                 Waiter::Coordinator(link, reply) => {

@@ -14,7 +14,7 @@
 //! | [`shared_batch`] | clients merge their writes on their own threads |
 //! | `group_commit` | all changes that arrive during one sync share the next sync |
 //! | [`peers`], `outbox`, `backlogs` | the links, and the changes that wait for each peer |
-//! | `proofs` | with `min_copies` above 1, clients also wait for the disks of other zones |
+//! | `pending_copies` | with `min_copies` above 1, clients also wait for the disks of other zones |
 //! | `repair` | anti-entropy |
 //! | `pace` | how fast slots move |
 //! | `sweeping`, `old_deletions` | the work that deletions leave |
@@ -47,7 +47,7 @@ use crate::output::{BatchId, Output};
 use crate::replication::group_commit::{GroupCommit, Journal, Waiter};
 use crate::replication::old_deletions::OldDeletions;
 use crate::replication::peers::Peers;
-use crate::replication::proofs::{Proofs, Request};
+use crate::replication::pending_copies::{PendingCopies, Request};
 use crate::replication::recent::RecentChanges;
 use crate::replication::repair::Repair;
 use crate::replication::shared_batch::{Merged, SharedBatch};
@@ -66,7 +66,7 @@ pub mod shared_batch;
 pub mod peers;
 pub(crate) mod outbox;
 mod backlogs;
-pub(crate) mod proofs;
+pub(crate) mod pending_copies;
 pub(crate) mod repair;
 pub(crate) mod pace;
 mod sweeping;
@@ -79,7 +79,7 @@ pub(crate) struct Replication {
     pub(crate) state: Arc<State>,
     pub(crate) commit: GroupCommit,
     pub(crate) peers: Peers,
-    pub(crate) proofs: Proofs,
+    pub(crate) pending_copies: PendingCopies,
     pub(crate) repair: Repair,
     /// Frames of peers that have not been merged yet, in order: at most [`Bounds::frames_in_flight`] a link.
     frames: VecDeque<(LinkId, Frame)>,
@@ -118,7 +118,7 @@ impl Replication {
         let shared = SharedBatch::new(state.clone(), bounds, directory);
         Self {
             peers: Peers::new(me, state.clone(), bounds),
-            proofs: Proofs::default(),
+            pending_copies: PendingCopies::default(),
             repair: Repair::default(),
             state,
             commit: GroupCommit::new(shared),
@@ -225,8 +225,10 @@ impl Replication {
         state.begin_search(SWEEP_STEP);
         let needs_copies =
             self.peers.copy_settings.min_copies > 1 && !mistake!("one disk is enough");
-        let proof = needs_copies.then(|| Box::new(proofs::prove(writes, &outcomes, &state)));
-        let merged = Merged { outcomes, trace, batch: self.commit.next(), proof, division: None };
+        let write_set =
+            needs_copies.then(|| Box::new(pending_copies::write_set_of(writes, &outcomes, &state)));
+        let merged =
+            Merged { outcomes, trace, batch: self.commit.next(), write_set, division: None };
         if state.is_erasing()
             && let Some(Write::Floor(Floor::User(user), ..)) = writes.iter().last()
             && state.is_erasing_user(user)
@@ -248,7 +250,7 @@ impl Replication {
             if let Some(shortage) = self.peers.copy_status.shortage() {
                 return Err(RequestError::TooFewCopies(shortage));
             }
-            if self.proofs.is_full(bounds) {
+            if self.pending_copies.is_full(bounds) {
                 return Err(RequestError::Overloaded);
             }
         }
@@ -277,7 +279,7 @@ impl Replication {
 
     /// Answers a client when its writes are durable.
     fn wait_for_disk(&mut self, origin: Origin, merged: Merged) {
-        let Merged { outcomes, trace, batch, proof, .. } = merged;
+        let Merged { outcomes, trace, batch, write_set, .. } = merged;
         if outcomes.contains(&Err(Refusal::Behind)) {
             // The client has seen a deletion that this node has missed. Repair fetches it before the client retries.
             self.peers.look_for_deletions();
@@ -287,15 +289,15 @@ impl Replication {
             self.send_merged();
             self.peers.trace(context);
         }
-        // An empty proof means that the answer rests on no entry, as with an unlike of a like that never existed.
-        if let Some(proof) = proof
-            && !proof.is_empty()
+        // An empty write set means that the answer rests on no entry, as with an unlike of a like that never existed.
+        if let Some(write_set) = write_set
+            && !write_set.is_empty()
         {
             if !self.commit.is_durable(batch) {
-                self.commit.add_client(batch, Waiter::Proof);
+                self.commit.add_client(batch, Waiter::Copies);
             }
             let request = Request::new(origin, outcomes, batch, self.now());
-            return self.proofs.push(request, *proof, self.peers.bounds.frame_entries);
+            return self.pending_copies.push(request, *write_set, self.peers.bounds.frame_entries);
         }
         if self.commit.is_durable(batch) {
             // The client has merged on its own thread, and the disk was faster than the news of that.
@@ -308,7 +310,7 @@ impl Replication {
     /// Answers the clients whose writes have their copies, and those who have waited too long for them.
     #[inline]
     pub(crate) fn answer_copied(&mut self) {
-        while let Some(first) = self.proofs.first() {
+        while let Some(first) = self.pending_copies.first() {
             let is_durable = self.commit.is_durable(first.batch)
                 || mistake!("the own disk counts before its sync");
             let has_copies = is_durable && self.peers.has_enough_copies(first.end);
@@ -317,7 +319,7 @@ impl Replication {
                 return;
             }
             let Request { origin, outcomes, .. } =
-                self.proofs.pop().expect("the queue has a first request");
+                self.pending_copies.pop().expect("the queue has a first request");
             mistake!("a write without copies is acknowledged at its deadline" => let has_copies = is_durable);
             let answer = match (has_copies, is_writable) {
                 (true, _) => Answer::written(outcomes),
@@ -558,9 +560,9 @@ impl Replication {
             return self.peers.poll();
         }
         self.peers.poll().or_else(|| {
-            // Proofs go first, because clients wait for them.
-            if self.proofs.len() > 0 {
-                self.peers.send_proofs(&self.proofs);
+            // Write sets go first, because clients wait for them.
+            if self.pending_copies.len() > 0 {
+                self.peers.send_write_sets(&self.pending_copies);
             }
             self.peers.advance();
             self.repair.advance(&mut self.peers);
@@ -578,9 +580,9 @@ impl Replication {
         let pause = self.pauses.next_deadline();
         let repair = self.repair.next_deadline(&self.peers);
         let sweep = self.sweeping.next_deadline(&self.state);
-        let copies = self.proofs.first().map(|first| {
+        let copies = self.pending_copies.first().map(|first| {
             self.peers
-                .next_proofs_at(&self.proofs)
+                .next_write_sets_at(&self.pending_copies)
                 .map_or(first.deadline, |at| at.min(first.deadline))
         });
         let timers = [

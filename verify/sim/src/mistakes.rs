@@ -446,9 +446,13 @@ pub const MISTAKES: &[Mistake] = &[
         run: (Copies, 6),
         found_by: &[CLICK],
     },
-    Mistake { name: "a proof lacks the floors", run: (Copies, 1), found_by: &[CLICK] },
-    Mistake { name: "a proof counts when it is sent", run: (Copies, 0), found_by: &[CLICK] },
-    Mistake { name: "a proof counts one piece too early", run: (Copies, 0), found_by: &[CLICK] },
+    Mistake { name: "a write set lacks the floors", run: (Copies, 1), found_by: &[CLICK] },
+    Mistake { name: "a write set counts when it is sent", run: (Copies, 0), found_by: &[CLICK] },
+    Mistake {
+        name: "a write set counts one piece too early",
+        run: (Copies, 0),
+        found_by: &[CLICK],
+    },
     Mistake {
         name: "the own disk counts before its sync",
         run: (Copies, 0),

@@ -139,7 +139,7 @@ impl Replica {
             links: peers.links.len(),
             batch_bytes: commit.bytes(),
             waiting: commit.waiting(),
-            proofs: self.replication.proofs.len(),
+            pending_copies: self.replication.pending_copies.len(),
             frames: self.replication.frames(),
             outbox: outboxes.clone().map(Outbox::waiting).max().unwrap_or(0),
             in_flight: outboxes.map(Outbox::in_flight).max().unwrap_or(0),
@@ -165,7 +165,7 @@ pub struct Backlog {
     /// Requests and frames that wait for the next batch.
     pub waiting: usize,
     /// Requests that wait for copies.
-    pub proofs: usize,
+    pub pending_copies: usize,
     /// Frames of peers that have not been merged.
     pub frames: usize,
     /// Entries in the fullest outbox.

@@ -57,8 +57,8 @@ pub(crate) struct GroupCommit {
 pub(crate) enum Waiter {
     /// A client, with the outcomes of its writes.
     Client(Origin, Vec<Outcome>),
-    /// A client who also waits for copies. Its outcomes are with its [proof](crate::replication::proofs).
-    Proof,
+    /// A client who also waits for copies. Its outcomes are with its [write set](crate::replication::pending_copies).
+    Copies,
     /// This node, which is new and is ready only when the likes that it has copied are on its disk.
     Join,
     /// The peer on this link, with the number of its frame.
@@ -291,7 +291,7 @@ impl GroupCommit {
     pub(crate) fn link_closed(&mut self, closed: LinkId) {
         self.retain_waiters(|waiter| match waiter {
             Waiter::Peer(link, _) | Waiter::Coordinator(Some(link), _) => *link != closed,
-            Waiter::Client(..) | Waiter::Proof | Waiter::Join | Waiter::Coordinator(None, _) => {
+            Waiter::Client(..) | Waiter::Copies | Waiter::Join | Waiter::Coordinator(None, _) => {
                 true
             }
         });

@@ -66,7 +66,7 @@ pub struct Merged {
     /// The batch that makes all of them durable, and all that they have found.
     pub(crate) batch: BatchId,
     /// What peers must confirm before the client is answered, if anything.
-    pub(crate) proof: Option<Box<Delta>>,
+    pub(crate) write_set: Option<Box<Delta>>,
     /// The rest of the request, if other shards hold some of its posts.
     pub(crate) division: Option<Box<Divided>>,
 }
@@ -150,7 +150,7 @@ impl SharedBatch {
         let (outcomes, trace) = writes.merge(&self.state, Memory::Available, on_change);
         // All that was changed or found is in this batch at the latest.
         let batch = BatchId(self.next.load(Ordering::Relaxed));
-        Some(Merged { outcomes, trace, batch, proof: None, division: None })
+        Some(Merged { outcomes, trace, batch, write_set: None, division: None })
     }
 
     fn push(&self, displaced: Option<Delta>, entry: Entry<'_>, value: Value, at: EntryRef) {

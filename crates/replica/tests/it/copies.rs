@@ -85,7 +85,7 @@ fn a_retry_that_changes_nothing_waits_for_the_copies_of_the_first_attempt() {
 }
 
 #[test]
-fn a_new_link_sends_the_waiting_proofs_again() {
+fn a_new_link_sends_the_waiting_write_sets_again() {
     let mut cluster = in_zones(&["x", "y"]);
     let request = cluster.write_all(0, like_of("ann"));
     cluster.disconnect(0, 1);
@@ -123,7 +123,7 @@ fn a_full_peer_does_not_count_and_the_error_names_the_remedy() {
 }
 
 #[test]
-fn a_slow_third_peer_holds_nothing_up_and_a_proof_may_be_larger_than_a_frame_and_an_outbox() {
+fn a_slow_third_peer_holds_nothing_up_and_a_write_set_may_be_larger_than_a_frame_and_an_outbox() {
     let bounds = Bounds {
         batch_requests: 4,
         frame_entries: 3,

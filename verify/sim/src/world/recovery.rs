@@ -257,7 +257,7 @@ impl World {
             ("timers", node.membership.timers(), TIMERS_MAX + known * TIMERS_OF_ONE_MAX),
             ("bytes in the batch", backlog.batch_bytes, batch_bytes),
             ("requests waiting", backlog.waiting, bounds.batch_requests + frames + node.merged.1),
-            ("requests waiting for copies", backlog.proofs, 2 * requests),
+            ("requests waiting for copies", backlog.pending_copies, 2 * requests),
             ("frames parked", backlog.frames, frames),
             ("questions to shards", forwarded, bounds.forwarded * self.options.shards),
             ("questions of shards", served, (bounds.forwarded + 1) * backlog.links),

@@ -1,8 +1,8 @@
 //! Which peers make [copies](crate::cluster::copies) for this node, and how far each has come with the
-//! [proofs](crate::replication::proofs).
+//! [write sets](crate::replication::pending_copies).
 //!
-//! A peer gets proofs only while its status says that it is fit. A stalled peer would not merge them. A peer that has not
-//! caught up counts the entries that it awaits from repair, and proofs would overtake those and be counted in their place.
+//! A peer gets write sets only while its status says that it is fit. A stalled peer would not merge them. A peer that has not
+//! caught up counts the entries that it awaits from repair, and write sets would overtake those and be counted in their place.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -15,9 +15,9 @@ use super::{Peers, Receiver};
 use crate::cluster::copies::{CopySettings, CopyStatus, count_zones};
 use crate::cluster::member::NodeId;
 use crate::limits::TICK_MIN;
-use crate::replication::proofs::Proofs;
+use crate::replication::pending_copies::PendingCopies;
 
-/// The proofs on one link to a peer of this shard. A new link begins at the head of the queue, because the peer may have
+/// The write sets on one link to a peer of this shard. A new link begins at the head of the queue, because the peer may have
 /// lost its disk since the last link.
 #[derive(Default)]
 pub(super) struct Copying {
@@ -41,12 +41,17 @@ impl Copying {
 }
 
 impl Receiver {
-    /// When the next frame of proofs may leave. `None` if the peer gets none at present.
+    /// When the next frame of write sets may leave. `None` if the peer gets none at present.
     ///
-    /// A frame leaves at once if the peer has acknowledged the last one. Otherwise the proofs of a tick share a frame.
-    fn proofs_due(&self, contact: &Contact, proofs: &Proofs, now: Duration) -> Option<Duration> {
+    /// A frame leaves at once if the peer has acknowledged the last one. Otherwise the write sets of a tick share a frame.
+    fn write_sets_due(
+        &self,
+        contact: &Contact,
+        pending: &PendingCopies,
+        now: Duration,
+    ) -> Option<Duration> {
         let Copying { sent, in_flight, due, .. } = &self.copying;
-        let has_unsent = proofs.len() > 0 && *sent < proofs.end();
+        let has_unsent = pending.len() > 0 && *sent < pending.end();
         if !has_unsent || !self.is_same_shard || !contact.is_fit(now) || !self.outbox.may_send() {
             return None;
         }
@@ -65,7 +70,7 @@ impl Peers {
     pub(super) fn count_copies(&mut self) {
         let (wanted, now) = (self.copy_settings.min_copies, self.now);
         let wanted_by_peers = self.links.values().map(|link| link.peer.copies.min_copies);
-        // A write that changes nothing has no proof. If this node has missed a like, it would acknowledge the unlike of that
+        // A write that changes nothing has no write set. If this node has missed a like, it would acknowledge the unlike of that
         // like, and the like would come back. So a node that starts or returns first catches up with a peer.
         let unrelayed = self.unrelayed_slots();
         let has_caught_up = self.readiness.health().has_caught_up()
@@ -91,23 +96,23 @@ impl Peers {
 
     /// Whether enough zones have the pieces before `end`, once this node has their writes on its own disk.
     pub(crate) fn has_enough_copies(&self, end: u64) -> bool {
-        mistake!("a proof counts when it is sent" =>
+        mistake!("a write set counts when it is sent" =>
             return self.zones_with(|_, it| it.copying.sent >= end) >= self.copy_settings.min_copies);
-        mistake!("a proof counts one piece too early" => let end = end.max(2) - 1);
+        mistake!("a write set counts one piece too early" => let end = end.max(2) - 1);
         self.zones_with(|_, it| it.copying.confirmed >= end) >= self.copy_settings.min_copies
     }
 
-    /// Sends the proofs that are due.
-    pub(crate) fn send_proofs(&mut self, proofs: &Proofs) {
+    /// Sends the write sets that are due.
+    pub(crate) fn send_write_sets(&mut self, pending: &PendingCopies) {
         let mut frames = Vec::new();
         for (node, receiver) in &mut self.receivers {
-            let due = receiver.proofs_due(&self.contacts[node], proofs, self.now);
+            let due = receiver.write_sets_due(&self.contacts[node], pending, self.now);
             if due.is_none_or(|due| self.now < due) {
                 continue;
             }
             let Receiver { link, outbox, copying, .. } = receiver;
-            while copying.sent < proofs.end() && outbox.may_send() {
-                let (delta, end) = proofs.next_frame(copying.sent, self.bounds.frame_entries);
+            while copying.sent < pending.end() && outbox.may_send() {
+                let (delta, end) = pending.next_frame(copying.sent, self.bounds.frame_entries);
                 frames.push((*link, outbox.frame_of(delta, self.now)));
                 copying.in_flight.push_back((outbox.last_frame(), end));
                 copying.sent = end;
@@ -119,11 +124,11 @@ impl Peers {
         }
     }
 
-    /// When [`Self::send_proofs`] has something to do, if nothing else happens before.
-    pub(crate) fn next_proofs_at(&self, proofs: &Proofs) -> Option<Duration> {
+    /// When [`Self::send_write_sets`] has something to do, if nothing else happens before.
+    pub(crate) fn next_write_sets_at(&self, pending: &PendingCopies) -> Option<Duration> {
         let receivers = self.receivers.iter();
         receivers
-            .filter_map(|(node, it)| it.proofs_due(&self.contacts[node], proofs, self.now))
+            .filter_map(|(node, it)| it.write_sets_due(&self.contacts[node], pending, self.now))
             .min()
     }
 }

@@ -2,13 +2,13 @@
 //!
 //! ```text
 //! merge ──> next batch ──> own disk ─────────────────────────────┐
-//!   └─────> proof ──> each peer of the shard ──> its disk ──> Ack ┴─> enough zones: the client is answered
+//!   └─────> write set ──> each peer of the shard ──> its disk ──> Ack ┴─> enough zones: the client is answered
 //! ```
 //!
-//! The *proof* of a request is a delta of the entries that its answer rests on. A peer that has acknowledged the proof has
+//! The *write set* of a request is a delta of the entries that its answer rests on. A peer that has acknowledged the write set has
 //! the write on disk, or a later version of it.
 //!
-//! The changes also travel through the outboxes, but an outbox can't replace the proof. An outbox may overflow. It has
+//! The changes also travel through the outboxes, but an outbox can't replace the write set. An outbox may overflow. It has
 //! nothing for a retry that changed nothing, although the first attempt may be on one disk only. And it holds references:
 //! if a floor removes the entry first, the frame leaves without the entry, and its acknowledgement proves nothing.
 
@@ -26,9 +26,9 @@ use crate::output::BatchId;
 use crate::request::id::Origin;
 use crate::request::write::{Outcome, Write, Writes};
 
-/// Makes the proof of writes that were just merged. No other thread may have written since.
-pub(super) fn prove(writes: &Writes, outcomes: &[Outcome], state: &State) -> Delta {
-    let mut proof = Delta::default();
+/// Makes the write set of writes that were just merged. No other thread may have written since.
+pub(super) fn write_set_of(writes: &Writes, outcomes: &[Outcome], state: &State) -> Delta {
+    let mut write_set = Delta::default();
     for (write, outcome) in writes.iter().zip(outcomes) {
         // A refusal promises nothing.
         let Ok(written) = outcome else { continue };
@@ -36,42 +36,42 @@ pub(super) fn prove(writes: &Writes, outcomes: &[Outcome], state: &State) -> Del
         match write {
             // This is the usual case, and it needs no look at the state.
             Write::Like(like, _) if written.changed && like.kind.group().is_none() => {
-                proof.push(like, written.value);
+                write_set.push(like, written.value);
             }
             // A restored floor has no id by which the state could look it up.
             Write::Entry(floor @ Entry::Floor(Floor::Pseudonym(_, None)), value) => {
-                proof.push(floor, value)
+                write_set.push(floor, value)
             }
-            _ => add_found(write.entry(), state, &mut proof),
+            _ => add_found(write.entry(), state, &mut write_set),
         }
     }
-    proof
+    write_set
 }
 
 /// Adds the entries that decide the value of a like or a floor on this node.
-fn add_found(entry: Entry<'_>, state: &State, proof: &mut Delta) {
+fn add_found(entry: Entry<'_>, state: &State, write_set: &mut Delta) {
     // The floor of a user comes with the id while the node remembers it. Otherwise each peer would search all users.
-    if !mistake!("a proof lacks the floors") {
-        proof.append(&mut state.floor_entries(entry));
+    if !mistake!("a write set lacks the floors") {
+        write_set.append(&mut state.floor_entries(entry));
     }
     let Entry::Like(like) = entry else { return };
     // In a group such as `vote:`, the user has one entry, and the values of the other choices follow from it. A switch
-    // is therefore proved by its winner alone, and no peer can be left without a choice between two frames.
+    // therefore needs only its winner in the write set, and no peer can be left without a choice between two frames.
     let mut rival = state.rival_entry(like);
     if !rival.is_empty() {
-        return proof.append(&mut rival);
+        return write_set.append(&mut rival);
     }
     let value = state.value(like);
     if value.length() > state.floors_of(like).length() {
-        proof.push(like, value);
+        write_set.push(like, value);
     }
 }
 
-/// The queue of proofs. Peers acknowledge in order, and the disk does too, so requests leave in order.
+/// The queue of write sets. Peers acknowledge in order, and the disk does too, so requests leave in order.
 #[derive(Default)]
-pub(crate) struct Proofs {
+pub(crate) struct PendingCopies {
     requests: VecDeque<Request>,
-    /// The proofs of these requests, in pieces that each fit a frame. The pieces are numbered from the start of the node.
+    /// The write sets of these requests, in pieces that each fit a frame. The pieces are numbered from the start of the node.
     pieces: VecDeque<Delta>,
     first_piece: u64,
     bytes: usize,
@@ -83,7 +83,7 @@ pub(super) struct Request {
     pub(super) outcomes: Vec<Outcome>,
     /// The batch that makes the writes durable on this node.
     pub(super) batch: BatchId,
-    /// The number after that of the last piece of its proof.
+    /// The number after that of the last piece of its write set.
     pub(super) end: u64,
     pub(super) deadline: Duration,
 }
@@ -100,7 +100,7 @@ impl Request {
     }
 }
 
-impl Proofs {
+impl PendingCopies {
     /// The oldest request.
     #[inline]
     pub(super) fn first(&self) -> Option<&Request> {
@@ -122,16 +122,16 @@ impl Proofs {
         self.first_piece + self.pieces.len() as u64
     }
 
-    /// Adds a request with its proof.
-    pub(super) fn push(&mut self, request: Request, proof: Delta, frame_entries: usize) {
-        for piece in split(proof, frame_entries) {
+    /// Adds a request with its write set.
+    pub(super) fn push(&mut self, request: Request, write_set: Delta, frame_entries: usize) {
+        for piece in split(write_set, frame_entries) {
             self.bytes += piece.as_bytes().len();
             self.pieces.push_back(piece);
         }
         self.requests.push_back(Request { end: self.end(), ..request });
     }
 
-    /// Removes the oldest request. A link that has not sent its proof yet skips it, so a slow peer can't fill the queue.
+    /// Removes the oldest request. A link that has not sent its write set yet skips it, so a slow peer can't fill the queue.
     pub(super) fn pop(&mut self) -> Option<Request> {
         let request = self.requests.pop_front()?;
         for piece in self.pieces.drain(..(request.end - self.first_piece) as usize) {
@@ -157,13 +157,13 @@ impl Proofs {
     }
 }
 
-/// Divides a proof into pieces of at most so many entries.
-fn split(proof: Delta, entries_max: usize) -> Vec<Delta> {
-    if proof.len() <= entries_max {
-        return vec![proof];
+/// Divides a write set into pieces of at most so many entries.
+fn split(write_set: Delta, entries_max: usize) -> Vec<Delta> {
+    if write_set.len() <= entries_max {
+        return vec![write_set];
     }
-    let mut pieces = vec![Delta::default(); proof.len().div_ceil(entries_max)];
-    for (number, (entry, value)) in proof.entries().enumerate() {
+    let mut pieces = vec![Delta::default(); write_set.len().div_ceil(entries_max)];
+    for (number, (entry, value)) in write_set.entries().enumerate() {
         pieces[number / entries_max].push(entry, value);
     }
     pieces
