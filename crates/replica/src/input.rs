@@ -94,7 +94,7 @@ pub enum Input {
         peers: usize,
     },
     /// This node is empty, and a member of its shard that is down may have the likes.
-    MateAbsent,
+    ShardPeerAbsent,
     /// The other members in all states, after each change. A node without seeds begins with none.
     Members(BTreeSet<NodeId>),
     /// The other members of this node's shard that have not left, after each change. This node is current only while it

@@ -52,7 +52,7 @@ mod notice;
 mod timing;
 mod target;
 mod leaving;
-mod mates;
+mod shard_peers;
 mod remembered;
 mod heritage;
 
@@ -262,7 +262,7 @@ impl Membership {
     /// Everything that this node knows of the cluster, for the [`Self::handle_notice`] of a peer.
     #[must_use]
     pub fn view(&self) -> Vec<u8> {
-        Notice::Members { members: self.all_members(), mates: Vec::new() }.encode()
+        Notice::Members { members: self.all_members(), shard_peers: Vec::new() }.encode()
     }
 
     /// This node and all members that foca knows, each with whether it has left by itself.
@@ -285,25 +285,25 @@ impl Membership {
         // Only the roster knows which members have left by themselves.
         self.compared.clear();
         match notice {
-            Notice::Members { members, mates } => {
+            Notice::Members { members, shard_peers } => {
                 for (member, left) in &members {
                     let known = self.roster.find_mut(member.id().node);
                     if let Some(known) = known.filter(|_| *left) {
                         known.leaving = Some(member.id().incarnation);
                     }
                 }
-                // Members that are gone, and that this node has never met, matter only if they are its mates.
+                // Members that are gone, and that this node has never met, matter only if they are its shard peers.
                 let members = members.into_iter().map(|(member, _)| member).filter(|member| {
                     let node = member.id().node;
                     member.state() != State::Down
                         || self.roster.find(node).is_some()
-                        || mates.iter().any(|mate| mate.node == node)
+                        || shard_peers.iter().any(|shard_peer| shard_peer.node == node)
                 });
                 let members: Vec<_> = members.collect();
                 let _ = self.foca.apply_many(members.into_iter(), true, &mut self.runtime);
-                if !mates.is_empty() {
+                if !shard_peers.is_empty() {
                     self.settle();
-                    mates.into_iter().for_each(|mate| self.add_mate(mate));
+                    shard_peers.into_iter().for_each(|shard_peer| self.add_shard_peer(shard_peer));
                 }
             }
             Notice::Leaving(identity) if identity.node != self.me().node => {

@@ -188,7 +188,7 @@ impl Replica {
             Input::Tick => {}
             Input::Alone => self.replication.peers.set_caught_up(),
             Input::Joining { peers } => self.replication.peers.readiness.expect(peers),
-            Input::MateAbsent => self.replication.peers.readiness.await_mate(),
+            Input::ShardPeerAbsent => self.replication.peers.readiness.await_shard_peer(),
             Input::ShardMembers(members) => self.replication.peers.set_shard_members(&members),
             Input::Members(members) => self.replication.set_members(members),
             Input::Memory(memory) => self.replication.peers.readiness.set_memory(memory),

@@ -64,7 +64,7 @@ pub(crate) struct Gossip {
     /// When to give up on finding a peer to catch up with. `None` once that is decided.
     catch_up_timeout: Option<JoinTimeout>,
     /// The member that the log has last named as the reason for that wait.
-    awaited_mate: Option<NodeId>,
+    awaited_shard_peer: Option<NodeId>,
     /// The queue for notices of each open link.
     notices: Vec<mpsc::Sender<Vec<u8>>>,
     /// Takes the members to save for the next start. `None` without a data folder.
@@ -99,7 +99,7 @@ impl Gossip {
             seeds: Arc::new(seeds),
             resolving: Arc::default(),
             catch_up_timeout,
-            awaited_mate: None,
+            awaited_shard_peer: None,
             notices: Vec::new(),
             saved,
             rejected_log: LogLimiter::default(),
@@ -216,11 +216,12 @@ impl Gossip {
         if report.missing_peers > 0 {
             timeout.restart(self.started.elapsed());
         }
-        if let Some(mate) = self.membership.absent_mates().next()
-            && self.awaited_mate.replace(mate.identity.node) != Some(mate.identity.node)
+        if let Some(shard_peer) = self.membership.absent_shard_peers().next()
+            && self.awaited_shard_peer.replace(shard_peer.identity.node)
+                != Some(shard_peer.identity.node)
         {
-            self.shared.node.await_mate();
-            let member = mate.identity.node;
+            self.shared.node.await_shard_peer();
+            let member = shard_peer.identity.node;
             tracing::warn!(
                 %member,
                 "this node is empty, and waits for a member of its shard that is down and may have the likes; start \

@@ -155,7 +155,7 @@ impl Node {
             let scope = if self.has_shards() { " for this shard" } else { "" };
             why += &format!(", and expect-nodes is {nodes}{scope}");
         }
-        if report.awaits_mate {
+        if report.awaits_shard_peer {
             why += ", and it waits for the likes of a member of its shard that was down";
         }
         if let Some(catch_up) = report.catch_up {
@@ -229,8 +229,8 @@ impl Node {
     }
 
     /// Keeps the node from serving likes until it has caught up, because a member of its shard that is down may have them.
-    pub(crate) fn await_mate(&self) {
-        self.0.turns.events.send(Event::Input(Input::MateAbsent));
+    pub(crate) fn await_shard_peer(&self) {
+        self.0.turns.events.send(Event::Input(Input::ShardPeerAbsent));
     }
 
     /// Makes the node ready although it has found no peer to catch up with. It may be the first of its cluster.

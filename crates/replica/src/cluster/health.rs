@@ -121,7 +121,7 @@ pub struct HealthReport {
     /// How many of those it still waits for.
     pub missing_peers: usize,
     /// Whether a joining node waits for a member of its shard that is down.
-    pub awaits_mate: bool,
+    pub awaits_shard_peer: bool,
     /// How far the node is, if it is not current and is in a long repair.
     pub catch_up: Option<CatchUp>,
 }

@@ -6,7 +6,7 @@
 //! 1  members: the id, incarnation and state of each as in gossip, and whether it has left by itself
 //! 2  leaving: the sender is about to leave
 //! 3  forget:  id and incarnation of a member that will not come back
-//! 4  mates:   how many (2 bytes), the id and the name of each, and then the members as in 1
+//! 4  shard peers:   how many (2 bytes), the id and the name of each, and then the members as in 1
 //! 5  heritage: the name of the receiver, and for each member: as in 1, the seconds for which it has been gone (4 bytes),
 //!             its name and its HTTP address
 //! ```
@@ -27,8 +27,8 @@ const VERSION: u8 = 1;
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Notice {
     /// All members that the sender knows, itself included, and whether each has left by itself. Only a receiver that has
-    /// said that it started empty gets `mates`.
-    Members { members: Vec<(Member<Identity>, bool)>, mates: Vec<Mate> },
+    /// said that it started empty gets `shard_peers`.
+    Members { members: Vec<(Member<Identity>, bool)>, shard_peers: Vec<ShardPeer> },
     /// The sender is about to leave.
     Leaving(Identity),
     /// An operator has decided that this member will not come back.
@@ -39,12 +39,12 @@ pub(super) enum Notice {
 
 /// A member of the receiver's shard.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Mate {
+pub(super) struct ShardPeer {
     pub(super) node: NodeId,
     pub(super) name: String,
 }
 
-impl Mate {
+impl ShardPeer {
     fn put(&self, bytes: &mut Vec<u8>) {
         bytes.put_u64_le(self.node.0);
         put_text(bytes, &self.name);
@@ -96,14 +96,14 @@ impl Notice {
     pub(super) fn encode(&self) -> Vec<u8> {
         let mut bytes = vec![VERSION];
         match self {
-            Self::Members { members, mates } => {
-                if mates.is_empty() {
+            Self::Members { members, shard_peers } => {
+                if shard_peers.is_empty() {
                     bytes.push(1);
                 } else {
-                    let mates = &mates[..mates.len().min(MEMBERS_MAX)];
+                    let shard_peers = &shard_peers[..shard_peers.len().min(MEMBERS_MAX)];
                     bytes.push(4);
-                    bytes.put_u16_le(mates.len() as u16);
-                    mates.iter().for_each(|mate| mate.put(&mut bytes));
+                    bytes.put_u16_le(shard_peers.len() as u16);
+                    shard_peers.iter().for_each(|shard_peer| shard_peer.put(&mut bytes));
                 }
                 for (member, left) in members.iter().take(MEMBERS_MAX) {
                     put_member(&mut bytes, member);
@@ -137,13 +137,14 @@ impl Notice {
         Ok(match bytes.try_get_u8()? {
             tag @ (1 | 4) => {
                 let count = if tag == 4 { bytes.try_get_u16_le()? } else { 0 };
-                let mates = (0..count).map(|_| Mate::read(&mut bytes)).collect::<Result<_, _>>()?;
+                let shard_peers =
+                    (0..count).map(|_| ShardPeer::read(&mut bytes)).collect::<Result<_, _>>()?;
                 let mut members = Vec::new();
                 while !bytes.is_empty() && members.len() < MEMBERS_MAX {
                     let member = read_member(&mut bytes)?;
                     members.push((member, bytes.try_get_u8()? != 0));
                 }
-                Self::Members { members, mates }
+                Self::Members { members, shard_peers }
             }
             2 => Self::Leaving(*read_member(&mut bytes)?.id()),
             3 => {

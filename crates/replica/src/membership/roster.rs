@@ -65,8 +65,8 @@ pub struct Member {
     pub http: Option<String>,
     /// Its shard, once there has been a link.
     pub shard: Option<Shard>,
-    /// Its name as another member has told it, if it is a [mate](super::mates) of this node.
-    pub(super) name_as_mate: Option<String>,
+    /// Its name as another member has told it, if it is a [shard peer](super::shard_peers) of this node.
+    pub(super) name_as_shard_peer: Option<String>,
     /// The incarnation in which it has said that it leaves.
     pub(super) leaving: Option<u64>,
     /// Whether this node has ever seen it active. If not, it has only heard that the member is gone.
@@ -87,7 +87,7 @@ impl Member {
             name: None,
             http: None,
             shard: None,
-            name_as_mate: None,
+            name_as_shard_peer: None,
             leaving: None,
             was_seen,
             is_forgotten: false,
@@ -144,7 +144,7 @@ impl Roster {
     /// The members with this name, apart from `node`.
     pub(super) fn others_named(&self, name: &str, node: NodeId) -> Vec<NodeId> {
         let has_name =
-            |it: &&Member| it.name.as_deref().or(it.name_as_mate.as_deref()) == Some(name);
+            |it: &&Member| it.name.as_deref().or(it.name_as_shard_peer.as_deref()) == Some(name);
         self.0
             .values()
             .filter(has_name)

@@ -97,8 +97,8 @@ impl Membership {
 }
 
 /// The timeout of a node that was told to join a cluster. If it finds no other node in time, or only nodes that are as
-/// new as itself, there is nothing to catch up with. The timeout does not run while a [mate](Membership::absent_mates) is
-/// absent, because the mate may have all likes of the shard.
+/// new as itself, there is nothing to catch up with. The timeout does not run while a [shard peer](Membership::absent_shard_peers) is
+/// absent, because the shard peer may have all likes of the shard.
 #[derive(Clone, Debug)]
 pub struct JoinTimeout {
     since: Duration,
@@ -129,7 +129,7 @@ impl JoinTimeout {
         is_bootstrapped: impl Fn(NodeId) -> Option<bool>,
         now: Duration,
     ) -> bool {
-        let mut is_awaiting = membership.absent_mates().next().is_some();
+        let mut is_awaiting = membership.absent_shard_peers().next().is_some();
         for member in membership.members().filter(|member| member.state.is_active()) {
             let node = member.identity.node;
             let is_elsewhere = member.shard.as_ref().is_some_and(|shard| shard != own);

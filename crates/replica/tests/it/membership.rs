@@ -14,7 +14,7 @@ use super::*;
 
 mod leaving;
 mod link_limit;
-mod mates;
+mod shard_peers;
 mod remembered;
 mod renewal;
 

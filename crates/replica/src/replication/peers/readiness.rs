@@ -28,7 +28,7 @@ pub(crate) struct Readiness {
     expected_peers: usize,
     join: Join,
     /// Whether this node is new, and knows of a member of its shard that is down.
-    awaits_mate: bool,
+    awaits_shard_peer: bool,
     /// Whether this node knows which slots it serves. After a move it has to ask its peers.
     knows_slots: bool,
     /// The slots that this node still serves, although the map gives them to another shard.
@@ -68,7 +68,7 @@ impl Readiness {
             has_likes_of_a_peer: false,
             expected_peers: 0,
             join: Join::Done,
-            awaits_mate: false,
+            awaits_shard_peer: false,
             knows_slots: true,
             outgoing: Slots::NONE,
             has_missed_move: false,
@@ -96,7 +96,7 @@ impl Readiness {
             has_missed_move: self.has_missed_move,
             expected_peers: self.expected_peers,
             missing_peers: if let Join::Copying(missing) = self.join { missing } else { 0 },
-            awaits_mate: self.awaits_mate,
+            awaits_shard_peer: self.awaits_shard_peer,
             catch_up: self.catch_up,
         }
     }
@@ -116,8 +116,8 @@ impl Readiness {
         self.review_soon();
     }
 
-    pub(crate) const fn await_mate(&mut self) {
-        self.awaits_mate = true;
+    pub(crate) const fn await_shard_peer(&mut self) {
+        self.awaits_shard_peer = true;
         self.review_soon();
     }
 
@@ -242,7 +242,7 @@ impl Peers {
         self.readiness.has_missed_move = sources < in_touch.count();
         let readiness = &self.readiness;
         self.readiness.health = Health::of(Facts {
-            is_new: readiness.expected_peers > 0 || readiness.awaits_mate,
+            is_new: readiness.expected_peers > 0 || readiness.awaits_shard_peer,
             has_caught_up: readiness.has_caught_up() && readiness.knows_slots,
             has_peer_ahead: self.contacts.values().any(|contact| contact.ahead.is_some()),
             peers: counted.count(),

@@ -46,7 +46,7 @@ fn waits(world: &World, number: u64) -> bool {
 }
 
 #[test]
-fn an_empty_node_waits_until_its_mate_is_forgotten() {
+fn an_empty_node_waits_until_its_shard_peer_is_forgotten() {
     for ago in [Duration::ZERO, Duration::from_secs(20)] {
         let mut world = after_loss(ago);
         assert_eq!(world.state(4, 2), Some(MemberState::Down));
@@ -59,7 +59,7 @@ fn an_empty_node_waits_until_its_mate_is_forgotten() {
 }
 
 #[test]
-fn a_mate_that_comes_back_empty_under_its_name_ends_the_wait() {
+fn a_shard_peer_that_comes_back_empty_under_its_name_ends_the_wait() {
     let mut world = after_loss(Duration::from_secs(20));
     join(&mut world, 5, "b0");
     world.run_for(Duration::from_secs(2));

@@ -1,50 +1,51 @@
-//! A node that starts empty learns from the other shards which members belong to its own shard: its *mates*.
+//! A node that starts empty learns from the other shards which members belong to its own shard: its *shard peers*.
 //!
 //! By itself, an empty node can't tell whether its shard is new, or whether the nodes that have the likes are down. In
-//! the second case it must not serve, because its counts would be false zeros. So the node waits until each mate is back,
+//! the second case it must not serve, because its counts would be false zeros. So the node waits until each shard peer is back,
 //! is replaced by a node of the same name, or is forgotten.
 
-use super::notice::{Mate, Notice};
+use super::notice::{Notice, ShardPeer};
 use super::{Event, EventKind, Member, Membership, Output};
 use crate::cluster::member::Peer;
 use crate::cluster::shard::Shard;
 
 impl Membership {
-    /// The notice that begins a link to a peer. It has the [view](Self::view), and also the mates of the peer if the peer
+    /// The notice that begins a link to a peer. It has the [view](Self::view), and also the shard peers of the peer if the peer
     /// has started empty in another shard than `own`. In its own shard, the peer can catch up with this node.
     #[must_use]
     pub fn view_for(&self, peer: &Peer, own: &Shard) -> Vec<u8> {
-        let mut mates = Vec::new();
+        let mut shard_peers = Vec::new();
         if peer.started_empty && peer.shard != *own {
             let seen = self.members().filter(|it| it.gone_before_start.is_none());
             for member in seen.filter(|it| it.shard.as_ref() == Some(&peer.shard)) {
                 // This leaves out the peer itself, and the node that it replaces.
                 if let Some(name) = member.name.clone().filter(|name| *name != peer.name) {
-                    mates.push(Mate { node: member.identity.node, name });
+                    shard_peers.push(ShardPeer { node: member.identity.node, name });
                 }
             }
         }
-        Notice::Members { members: self.all_members(), mates }.encode()
+        Notice::Members { members: self.all_members(), shard_peers }.encode()
     }
 
-    /// The mates of this node that are down or have left.
-    pub fn absent_mates(&self) -> impl Iterator<Item = &Member> {
-        self.members().filter(|member| member.name_as_mate.is_some() && !member.state.is_active())
+    /// The shard peers of this node that are down or have left.
+    pub fn absent_shard_peers(&self) -> impl Iterator<Item = &Member> {
+        self.members()
+            .filter(|member| member.name_as_shard_peer.is_some() && !member.state.is_active())
     }
 
-    /// A peer has named a mate of this node. The roster has the mate by now, unless that has been gone for too long.
-    pub(super) fn add_mate(&mut self, Mate { node, name }: Mate) {
+    /// A peer has named a shard peer of this node. The roster has the shard peer by now, unless that has been gone for too long.
+    pub(super) fn add_shard_peer(&mut self, ShardPeer { node, name }: ShardPeer) {
         let Some(member) = self.roster.find_mut(node) else { return };
-        if member.is_forgotten || member.name_as_mate.is_some() {
+        if member.is_forgotten || member.name_as_shard_peer.is_some() {
             return;
         }
-        member.name_as_mate = Some(name.clone());
+        member.name_as_shard_peer = Some(name.clone());
         if !member.was_seen {
             member.was_seen = true;
             let member = member.clone();
             self.outputs.push_back(Output::Event(Event { kind: EventKind::Down, member }));
         }
-        // A node that replaces the mate may have introduced itself already.
+        // A node that replaces the shard peer may have introduced itself already.
         self.compare_names(node, self.roster.others_named(&name, node));
     }
 }
