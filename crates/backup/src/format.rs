@@ -25,7 +25,7 @@ pub const MAGIC: &[u8; 16] = b"LIKEWISE BACKUP\n";
 /// The media type of a backup.
 pub const MEDIA_TYPE: &str = "application/vnd.likewise.backup";
 
-/// The version of the format. Version 1 has no times, and version 2 no lives. Later versions are rejected.
+/// The version of the format. Version 1 has no times, and version 2 no generations. Later versions are rejected.
 pub const VERSION: u32 = 3;
 
 /// Bytes of magic and version.

@@ -39,7 +39,7 @@ const SNAPSHOT: FileKind = FileKind {
 /// The first version with an image.
 pub(crate) const IMAGE_VERSION: u32 = 3;
 
-/// The format of the lengths in an image. Version 4 added lives, and version 5 has other parts, which name themselves.
+/// The format of the lengths in an image. Version 4 added generations, and version 5 has other parts, which name themselves.
 pub(crate) const fn image_format(version: u32) -> Format {
     if version < 4 { Format::V2 } else { Format::V3 }
 }

@@ -3,14 +3,14 @@
 //! | modules | subject |
 //! |---|---|
 //! | [`length`], [`lattice`], [`value`] | the counter of one like, the laws that every merge obeys, and the time of a like |
-//! | [`life`], [`floor`] | how a deletion wins over everything before it |
+//! | [`generation`], [`floor`] | how a deletion wins over everything before it |
 //! | [`exclusive`] | kinds that exclude each other |
 //! | [`id`], [`entry`] | valid ids, and likes and floors as entries |
 
 pub mod length;
 pub mod lattice;
 pub mod value;
-pub mod life;
+pub mod generation;
 pub mod floor;
 pub mod exclusive;
 pub mod id;

@@ -51,7 +51,7 @@ pub mod query;
 mod reconciliation;
 pub mod image;
 
-pub use algebra::{entry, exclusive, floor, id, lattice, length, life, value};
+pub use algebra::{entry, exclusive, floor, generation, id, lattice, length, value};
 pub use encoding::{codec, delta, digest, hex, packed, removals};
 #[cfg(mistakes)]
 pub use likewise_mistakes::mistake;

@@ -167,7 +167,7 @@ pub const MISTAKES: &[Mistake] = &[
         found_by: &[DELETED, ERASED, STAYS, REMOVED],
     },
     Mistake {
-        name: "an entry does not prove its lives",
+        name: "an entry does not prove its generations",
         run: (Default, 39),
         found_by: &[DELETED, ERASED],
     },

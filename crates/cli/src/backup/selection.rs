@@ -124,7 +124,7 @@ impl<'a> Selection<'a> {
 /// Whether an entry says that a user is erased, or was erased and then reopened.
 const fn is_erasure(entry: Entry<'_>, value: Value) -> bool {
     let is_of_user = matches!(entry, Entry::Floor(Floor::User(_) | Floor::Pseudonym(..)));
-    is_of_user && (is_closed(value.length()) || value.length().needs_lives())
+    is_of_user && (is_closed(value.length()) || value.length().needs_generations())
 }
 
 fn read(

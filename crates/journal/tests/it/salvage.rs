@@ -78,7 +78,7 @@ fn history(snapshots: usize, version: u8) -> History {
     History { disk, state, records }
 }
 
-/// Changes a floor by a rule that the snapshot can hold: streams have no lives.
+/// Changes a floor by a rule that the snapshot can hold: streams have no generations.
 fn change_floor(
     state: &State,
     version: u8,
@@ -86,7 +86,7 @@ fn change_floor(
     change: FloorChange,
     now: u64,
 ) -> Raised {
-    let rule = if version < 3 { Rule::Clock } else { Rule::Lives };
+    let rule = if version < 3 { Rule::Clock } else { Rule::Generations };
     state.change_floor_with(floor, change, now, rule, |_, _, _| {})
 }
 

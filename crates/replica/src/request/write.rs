@@ -54,8 +54,8 @@ impl<'a> Write<'a> {
             Self::Floor(..)
             | Self::Entry(Entry::Floor(_), _)
             | Self::Like(_, Change::Anew { .. }) => true,
-            // A like of a later life proves that its post or user was reopened.
-            Self::Entry(Entry::Like(_), value) => value.length().needs_lives(),
+            // A like of a later generation proves that its post or user was reopened.
+            Self::Entry(Entry::Like(_), value) => value.length().needs_generations(),
             Self::Like(..) => false,
         }
     }
@@ -333,9 +333,13 @@ impl Writes {
                     Err(Refusal::MemoryFull)
                 }
                 Write::Entry(entry, value) => Ok(state.merge_entry(entry, value, &mut on_change)),
-                Write::Floor(floor, change, now) => {
-                    Ok(state.change_floor_with(floor, change, now, Rule::Lives, &mut on_change))
-                }
+                Write::Floor(floor, change, now) => Ok(state.change_floor_with(
+                    floor,
+                    change,
+                    now,
+                    Rule::Generations,
+                    &mut on_change,
+                )),
             };
             has_changed |= raised.is_ok_and(Raised::changed);
             outcomes.push(raised.map(|raised| Written {
@@ -433,9 +437,9 @@ impl Written {
 
 /// Whether `seen` is from after the deletion that has left a like at the length `held`, so that this node has missed a change.
 ///
-/// A reopening by [`Rule::Clock`] begins no life, and shows only in the greater length.
+/// A reopening by [`Rule::Clock`] begins no generation, and shows only in the greater length.
 pub(crate) fn is_past_deletion(seen: CausalLength, held: CausalLength) -> bool {
-    seen > held || seen.has_later_life_than(held)
+    seen > held || seen.has_later_generation_than(held)
 }
 
 /// The target of a like or unlike, for a like at length `held`.
@@ -447,7 +451,7 @@ pub(crate) fn target(
     let seen = seen.unwrap_or(held);
     mistake!("seen is ignored" => let seen = held);
     if seen > CausalLength::FROZEN
-        && (seen.value() > held.value() + SEEN_AHEAD_MAX || seen.has_later_life_than(held))
+        && (seen.value() > held.value() + SEEN_AHEAD_MAX || seen.has_later_generation_than(held))
     {
         return Err(Refusal::Behind);
     }

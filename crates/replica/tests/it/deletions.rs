@@ -4,8 +4,8 @@ use likewise_replica::limits::ERASED_ID_TIME;
 use likewise_replica::request::majority::{Level, Operation};
 use likewise_replica::request::write::{Anew, Refusal};
 use likewise_state::floor::{Floor, FloorChange};
+use likewise_state::generation::LAST_GENERATION;
 use likewise_state::length::Action::{self, Like, Unlike};
-use likewise_state::life::LAST_LIFE;
 use likewise_state::slot::SLOTS;
 
 use super::cluster::Cluster;
@@ -149,14 +149,14 @@ fn a_node_that_has_missed_a_reopening_says_so_at_every_level() {
     use FloorChange::{Close, Open};
     let ann = like("ann");
     let (post, user) = (Floor::Post(ann.post), Floor::User(ann.user));
-    let mut last_life = [(post, Close), (post, Open)].repeat(LAST_LIFE as usize);
-    last_life.push((post, Close));
+    let mut last_generation = [(post, Close), (post, Open)].repeat(LAST_GENERATION as usize);
+    last_generation.push((post, Close));
     // What both nodes know, what only the asked node knows, and what only the client's last node knows.
     let cases = [
         (vec![(post, Close)], vec![], vec![(post, Open)]),
         (vec![(user, Close)], vec![], vec![(user, Open)]),
-        (last_life, vec![], vec![(post, Open)]),
-        // The later life of the post makes the node's version the greater one.
+        (last_generation, vec![], vec![(post, Open)]),
+        // The later generation of the post makes the node's version the greater one.
         (vec![(user, Close)], vec![(post, Close), (post, Open)], vec![(user, Open)]),
         (vec![], vec![(post, Close), (post, Open)], vec![(user, Close), (user, Open)]),
     ];

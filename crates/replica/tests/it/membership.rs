@@ -481,8 +481,8 @@ fn a_packet_with_trailing_bytes_changes_nothing() {
     let mut world = World::formed(2);
     let membership = &mut world.nodes.get_mut(&1).unwrap().membership;
     let identity = |number: u8| {
-        let life = [u64::from(number), 1].map(u64::to_le_bytes).concat();
-        [&life[..], &[4, 10, 0, 0, number], &9_293u16.to_le_bytes()].concat()
+        let identity = [u64::from(number), 1].map(u64::to_le_bytes).concat();
+        [&identity[..], &[4, 10, 0, 0, number], &9_293u16.to_le_bytes()].concat()
     };
     let packet = [&identity(3)[..], &[0, 0], &identity(1), &[9, 0, 0]].concat();
     for (trailing, members) in [(&[0][..], 1), (&[0, 0, 0], 1), (&[0; 1_320], 1), (&[], 2)] {

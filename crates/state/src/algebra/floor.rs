@@ -5,16 +5,16 @@
 //!
 //! | change | the floor moves | modulo 4 |
 //! |---|---|---|
-//! | clear | above the clock and above all likes that the node knows, within the present [life](crate::algebra::life) | 0 |
-//! | delete | to the end of the life | 2, *closed* |
-//! | reopen | to the start of the next life | 0 |
+//! | clear | above the clock and above all likes that the node knows, within the present [generation](crate::algebra::generation) | 0 |
+//! | delete | to the end of the generation | 2, *closed* |
+//! | reopen | to the start of the next generation | 0 |
 //!
 //! So a clock only decides whether a clear covers likes that its node has not seen. A closed post or user has no entries,
 //! whatever the clocks and the order of delivery.
 
+use crate::algebra::generation::{CLOCK_MAX, END, LAST_GENERATION, LIMIT, Parts, STEP};
 use crate::algebra::id::{Kind, PostId, UserId};
 use crate::algebra::length::CausalLength;
-use crate::algebra::life::{CLOCK_MAX, END, LAST_LIFE, LIMIT, Parts, STEP};
 use crate::mistake;
 
 /// An erasure by [`Rule::Clock`] covers likes of nodes whose clocks are up to a minute ahead, in microseconds.
@@ -28,7 +28,7 @@ pub const CLICKS_AHEAD_MAX: u64 = 100;
 /// because many clears in a row then move the floor ahead of the clock.
 const CLEAR_STEP_MIN: u64 = CLICKS_AHEAD_MAX + 4;
 
-/// That step in positions, in a later life.
+/// That step in positions, in a later generation.
 pub(crate) const CLEAR_POSITIONS_MAX: u64 = CLEAR_STEP_MIN * STEP;
 
 /// Names a floor by the likes that it covers.
@@ -82,11 +82,11 @@ pub enum Deleted {
 impl Floors {
     /// Whether an entry of the like with this length counts. Every other entry is void, and is not kept.
     ///
-    /// An entry proves that its lives have begun. So it counts under several floors exactly if it counts under each alone.
+    /// An entry proves that its generations have begun. So it counts under several floors exactly if it counts under each alone.
     #[must_use]
     #[inline]
     pub fn counts(self, length: CausalLength) -> bool {
-        if !length.needs_lives() {
+        if !length.needs_generations() {
             return length > self.highest();
         }
         let parts = length.parts();
@@ -95,17 +95,23 @@ impl Floors {
         parts.position <= LIMIT && length > Self { post, user, ..self }.length()
     }
 
-    /// The length of the like while it has no entry: the lives of the post and the user, at the higher position.
+    /// The length of the like while it has no entry: the generations of the post and the user, at the higher position.
     #[must_use]
     #[inline]
     pub fn length(self) -> CausalLength {
-        if !self.highest().needs_lives() || mistake!("the floor of a like is the highest floor") {
+        if !self.highest().needs_generations()
+            || mistake!("the floor of a like is the highest floor")
+        {
             return self.highest();
         }
         let post = self.post.max(self.kind).parts();
         let user = self.user.parts();
         let position = post.position.max(user.position);
-        let combined = Parts { post_life: post.post_life, user_life: user.user_life, position };
+        let combined = Parts {
+            post_generation: post.post_generation,
+            user_generation: user.user_generation,
+            position,
+        };
         // The maximum matters only for floors that no node makes.
         combined.floor().max(self.highest())
     }
@@ -140,11 +146,11 @@ pub enum FloorChange {
 /// How deletions and reopenings move a floor.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Rule {
-    /// They end a life, and begin the next one.
+    /// They end a generation, and begin the next one.
     #[default]
-    Lives,
+    Generations,
     /// A deletion is a clear plus 2, and a reopening adds 2. A later clear on a node that has not heard of the deletion
-    /// beats it. This is the rule of release 0.2.0, and of the [last life](LAST_LIFE).
+    /// beats it. This is the rule of release 0.2.0, and of the [last generation](LAST_GENERATION).
     Clock,
 }
 
@@ -184,14 +190,20 @@ impl FloorChange {
     fn target(self, floor: Floor<'_>, known: Known, now: u64, rule: Rule) -> Option<CausalLength> {
         mistake!("a deletion is a floor at the clock" => let rule = Rule::Clock);
         let owner = known.owner.parts();
-        let (next_life, ahead) = match floor.post() {
-            Some(_) => (Parts { post_life: owner.post_life + 1, ..Parts::default() }, 0),
-            None => (Parts { user_life: owner.user_life + 1, ..Parts::default() }, CLOCKS_AHEAD),
+        let (next_generation, ahead) = match floor.post() {
+            Some(_) => {
+                (Parts { post_generation: owner.post_generation + 1, ..Parts::default() }, 0)
+            }
+            None => (
+                Parts { user_generation: owner.user_generation + 1, ..Parts::default() },
+                CLOCKS_AHEAD,
+            ),
         };
-        let has_end = rule == Rule::Lives && owner.post_life.max(owner.user_life) < LAST_LIFE;
+        let has_end = rule == Rule::Generations
+            && owner.post_generation.max(owner.user_generation) < LAST_GENERATION;
         let covered = owner.position.max(known.position);
         let clear_step =
-            if known.owner.needs_lives() { CLEAR_POSITIONS_MAX } else { CLEAR_STEP_MIN };
+            if known.owner.needs_generations() { CLEAR_POSITIONS_MAX } else { CLEAR_STEP_MIN };
         let floor_above = |now: u64, step: u64| {
             let highest = now.min(CLOCK_MAX).max(covered + step);
             Parts { position: (highest / 4 * 4 + 4).min(LIMIT), ..owner }.floor()
@@ -202,7 +214,7 @@ impl FloorChange {
             (Self::Clear, false) => Some(floor_above(now, clear_step)),
             _ if matches!(floor, Floor::Kind(..)) => None,
             (Self::Close, _) if has_end => Some(Parts { position: END, ..owner }.floor()),
-            (Self::Open, true) if has_end => Some(next_life.floor()),
+            (Self::Open, true) if has_end => Some(next_generation.floor()),
             // Deleting again removes what has beaten the first deletion.
             (Self::Close, true) if known.position <= owner.position => None,
             (Self::Close, _) => {
@@ -222,7 +234,7 @@ pub const fn is_closed(floor: CausalLength) -> bool {
 /// Whether a deletion or a reopening has made this floor of a post or a user. Otherwise a clear has made it.
 #[must_use]
 pub const fn is_deletion_or_reopening(floor: CausalLength) -> bool {
-    is_closed(floor) || (floor.needs_lives() && floor.parts().position == 0)
+    is_closed(floor) || (floor.needs_generations() && floor.parts().position == 0)
 }
 
 #[cfg(test)]
@@ -233,13 +245,16 @@ mod tests {
     fn a_clear_is_further_ahead_than_clicks_whatever_the_clock_shows() {
         let post = Floor::Post(PostId::new("p").unwrap());
         let now = 1_800_000_000_000_000;
-        for post_life in [0, 1, LAST_LIFE] {
-            let first = Parts { post_life, user_life: 0, position: now }.floor();
+        for post_generation in [0, 1, LAST_GENERATION] {
+            let first = Parts { post_generation, user_generation: 0, position: now }.floor();
             let liked = CausalLength::new(first.value() + 1).unwrap();
             let known = Known { owner: first, position: liked.parts().position };
             for clock in [now - 120_000_000, now, now + 50] {
-                let second = Clear.target(post, known, clock, Rule::Lives).unwrap();
-                assert!(second.value() > liked.value() + CLICKS_AHEAD_MAX, "{post_life} {clock}");
+                let second = Clear.target(post, known, clock, Rule::Generations).unwrap();
+                assert!(
+                    second.value() > liked.value() + CLICKS_AHEAD_MAX,
+                    "{post_generation} {clock}"
+                );
             }
         }
     }

@@ -7,9 +7,9 @@
 //! and backups.
 
 use crate::algebra::entry::Entry;
+use crate::algebra::generation::LIMIT;
 use crate::algebra::id::Like;
 use crate::algebra::length::CausalLength;
-use crate::algebra::life::LIMIT;
 use crate::algebra::value::Value;
 use crate::encoding::codec::{DecodeError, Format};
 use crate::encoding::packed::Packed;

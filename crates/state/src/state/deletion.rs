@@ -17,7 +17,7 @@ use crate::store::{KIND_FLOOR, POST_FLOOR};
 impl State {
     /// Clears, deletes or opens what a floor covers. `now` is in microseconds since 1970. O(likes that it covers).
     pub fn change_floor(&self, floor: Floor<'_>, change: FloorChange, now: u64) -> Raised {
-        let raised = self.change_floor_with(floor, change, now, Rule::Lives, |_, _, _| {});
+        let raised = self.change_floor_with(floor, change, now, Rule::Generations, |_, _, _| {});
         let erased = self.sweep(usize::MAX).into_iter().find(|it| Some(it.floor) == raised.entry);
         Raised { likes: erased.map_or(raised.likes, |erased| erased.likes), ..raised }
     }
@@ -44,9 +44,9 @@ impl State {
         Floors { user: self.user_floor(like.user), ..floors }
     }
 
-    /// Raises the floors of an entry's post and user to the start of its lives. So a like can't overtake a reopening.
+    /// Raises the floors of an entry's post and user to the start of its generations. So a like can't overtake a reopening.
     #[cold]
-    pub(crate) fn begin_lives(
+    pub(crate) fn begin_generations(
         &self,
         entry: Entry<'_>,
         length: CausalLength,

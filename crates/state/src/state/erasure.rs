@@ -13,9 +13,9 @@ use std::sync::atomic::Ordering;
 use parking_lot::RwLockReadGuard;
 
 use crate::algebra::floor::{CLEAR_POSITIONS_MAX, Floor, Known, Target, is_closed};
+use crate::algebra::generation::CLOCK_MAX;
 use crate::algebra::id::UserId;
 use crate::algebra::length::CausalLength;
-use crate::algebra::life::CLOCK_MAX;
 use crate::algebra::value::Value;
 use crate::encoding::digest::Digest;
 use crate::mistake;
@@ -143,7 +143,7 @@ impl State {
         is_settled: bool,
     ) -> Option<u32> {
         let mut floors = self.user_floors.write();
-        let ends_suspicion = to.needs_lives() && floors.is_suspected(pseudonym);
+        let ends_suspicion = to.needs_generations() && floors.is_suspected(pseudonym);
         let number = floors.raise(pseudonym, to, &self.keys.digest)?;
         if ends_suspicion {
             self.seen_floors.see_old_deletions_again();

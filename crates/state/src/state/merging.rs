@@ -32,8 +32,10 @@ impl State {
         value: Value,
         mut on_change: impl OnChange,
     ) -> Raised {
-        if value.length().needs_lives() && !mistake!("an entry does not prove its lives") {
-            self.begin_lives(entry, value.length(), &mut on_change);
+        if value.length().needs_generations()
+            && !mistake!("an entry does not prove its generations")
+        {
+            self.begin_generations(entry, value.length(), &mut on_change);
         }
         self.raise_entry(entry, value, on_change)
     }
@@ -151,7 +153,8 @@ impl State {
         let is_floor = kind == Kind::USER_FLOOR || kind == Kind::LIKE_FLOOR;
         // These entries concern more than their own record.
         let is_special = is_floor || kind.group().is_some();
-        for (user, value) in entries.extract_if(.., |it| is_special || it.1.length().needs_lives())
+        for (user, value) in
+            entries.extract_if(.., |it| is_special || it.1.length().needs_generations())
         {
             if let Some(user) = ids.user(user, &mut buffer).filter(|_| !is_floor) {
                 self.merge_entry(Entry::decode(post, kind, user), value, |it, at, _| {

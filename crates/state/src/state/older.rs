@@ -7,8 +7,8 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use crate::algebra::floor::{Floor, is_closed};
+use crate::algebra::generation::{CLOCK_MAX, END, Parts};
 use crate::algebra::length::CausalLength;
-use crate::algebra::life::{CLOCK_MAX, END, Parts};
 use crate::encoding::delta::Delta;
 use crate::state::State;
 use crate::state::erasure::USER_FLOORS_SLOT;
@@ -24,7 +24,7 @@ pub(crate) struct SeenFloors {
 impl SeenFloors {
     pub(crate) fn add(&self, floor: CausalLength) {
         self.any.store(true, Ordering::Relaxed);
-        if !floor.needs_lives() && floor.value() > CLOCK_MAX {
+        if !floor.needs_generations() && floor.value() > CLOCK_MAX {
             self.far_future.store(true, Ordering::Relaxed);
         }
         if is_old_deletion(floor) {
@@ -41,7 +41,7 @@ impl SeenFloors {
 }
 
 const fn is_old_deletion(floor: CausalLength) -> bool {
-    is_closed(floor) && !floor.needs_lives()
+    is_closed(floor) && !floor.needs_generations()
 }
 
 impl State {

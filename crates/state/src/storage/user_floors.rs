@@ -205,11 +205,11 @@ impl UserFloors {
         (0..self.floors.len() as u32).map(|number| self.get(number))
     }
 
-    /// The floors that no reopening in the first life can have followed under another key. Without the id, nothing tells
+    /// The floors that no reopening in the first generation can have followed under another key. Without the id, nothing tells
     /// whether two pseudonyms stand for the same user, so any higher open floor is suspected.
     pub(crate) fn never_reopened(&self) -> impl Iterator<Item = (Pseudonym, CausalLength)> {
         let mut highest_open = BTreeMap::new();
-        for (pseudonym, floor) in self.iter().filter(|&(_, it)| is_open_in_first_life(it)) {
+        for (pseudonym, floor) in self.iter().filter(|&(_, it)| is_open_in_first_generation(it)) {
             let highest = highest_open.entry(pseudonym.key).or_insert(floor);
             *highest = floor.max(*highest);
         }
@@ -221,7 +221,9 @@ impl UserFloors {
     /// Whether this floor can keep others out of [`Self::never_reopened`].
     pub(crate) fn is_suspected(&self, pseudonym: Pseudonym) -> bool {
         self.keys.len() > 1
-            && self.find(pseudonym).is_some_and(|number| is_open_in_first_life(self.get(number).1))
+            && self
+                .find(pseudonym)
+                .is_some_and(|number| is_open_in_first_generation(self.get(number).1))
     }
 
     /// The closed floors of users who still have a number on this node.
@@ -235,6 +237,6 @@ impl UserFloors {
     }
 }
 
-const fn is_open_in_first_life(floor: CausalLength) -> bool {
-    !is_closed(floor) && !floor.needs_lives()
+const fn is_open_in_first_generation(floor: CausalLength) -> bool {
+    !is_closed(floor) && !floor.needs_generations()
 }

@@ -47,15 +47,15 @@ pub(crate) struct Model {
     users: [u64; USERS],
 }
 
-/// The floor of a like, from the table in `life.rs`.
+/// The floor of a like, from the table in `generation.rs`.
 fn combined(post: u64, user: u64) -> u64 {
     const HALF: u64 = 1 << 52;
-    let lives = |floor: u64| floor.saturating_sub(HALF) >> 40 << 40;
+    let generations = |floor: u64| floor.saturating_sub(HALF) >> 40 << 40;
     let steps =
         |floor: u64| if floor < HALF { floor.div_ceil(1 << 14) * 4 } else { floor % (1 << 40) };
-    match lives(post) + lives(user) {
+    match generations(post) + generations(user) {
         0 => post.max(user),
-        lives => HALF + lives + steps(post).max(steps(user)).min((1 << 40) - 2),
+        generations => HALF + generations + steps(post).max(steps(user)).min((1 << 40) - 2),
     }
 }
 

@@ -73,7 +73,7 @@ fn any_step() -> impl Strategy<Value = Step> {
 fn apply(state: &mut State, step: &Step) {
     let kind = |number: usize| Kind::new(KINDS[number]).unwrap();
     let floor = |floor: Floor<'_>, change| {
-        state.change_floor_with(floor, change, 0, Rule::Lives, |_, _, _| {})
+        state.change_floor_with(floor, change, 0, Rule::Generations, |_, _, _| {})
     };
     match *step {
         Step::Write(action, posts, users, kind, at) => {

@@ -6,7 +6,7 @@ mod by_time;
 mod dropping;
 mod erasure;
 mod exclusive;
-mod lives;
+mod generations;
 mod older;
 mod floors;
 mod golden;

@@ -8,7 +8,7 @@ use likewise_state::slot::SLOTS;
 use likewise_state::state::{Keys, State};
 use likewise_state::table_key::TableKey;
 
-use crate::lives::{NOW, ann, click, state};
+use crate::generations::{NOW, ann, click, state};
 use FloorChange::{Clear, Close, Open};
 
 fn by_clock(state: &State, floor: Floor<'_>, change: FloorChange, now: u64) {
@@ -34,7 +34,7 @@ fn repeating_an_old_deletion_removes_the_likes_that_have_beaten_it() {
         assert!(repeat_old_deletions(&state) > 0);
         assert_eq!(state.totals().likes, 0);
         let floors = state.floors_of(ann());
-        assert!(floors.post.max(floors.user).needs_lives());
+        assert!(floors.post.max(floors.user).needs_generations());
         assert_eq!(repeat_old_deletions(&state), 0);
     }
 }

@@ -15,7 +15,7 @@ fn like(state: &State, post: &str, kind: &str, user: &str) -> Raised {
 }
 
 fn begin(state: &State, floor: Floor<'_>, change: FloorChange) -> Raised {
-    state.change_floor_with(floor, change, 1_000, Rule::Lives, |_, _, _| {})
+    state.change_floor_with(floor, change, 1_000, Rule::Generations, |_, _, _| {})
 }
 
 fn post(id: &str) -> PostId<'_> {

@@ -12,9 +12,9 @@ pub enum Kind {
 /// The contents of the slot. They are their own digest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Slot {
-    /// The version of each kind: the start of the post's life plus a position. Odd means liked, 0 means no entry.
+    /// The version of each kind: the start of the post's generation plus a position. Odd means liked, 0 means no entry.
     pub versions: [u8; 2],
-    /// The start of the post's life, or the end of that life if the post is deleted.
+    /// The start of the post's generation, or the end of that generation if the post is deleted.
     pub floor: u8,
 }
 
@@ -54,8 +54,8 @@ impl Value {
     pub fn join(self, other: Self) -> Self {
         let is_erased = self.is_erased || other.is_erased;
         let [down, up] = [0, 1].map(|kind| self.slot.versions[kind].max(other.slot.versions[kind]));
-        // An entry proves its life, so a like can't overtake the reopening.
-        let floor = self.slot.floor.max(other.slot.floor).max(life_start(down.max(up)));
+        // An entry proves its generation, so a like can't overtake the reopening.
+        let floor = self.slot.floor.max(other.slot.floor).max(generation_start(down.max(up)));
         let winner = if round(down) > round(up) { [down, 0] } else { [0, up] };
         let versions =
             winner.map(|version| if is_erased || version <= floor { 0 } else { version });
@@ -110,7 +110,7 @@ impl Value {
     /// The change that deletes the post.
     #[must_use]
     pub const fn deletion(self) -> Self {
-        Self::of_slot([0; 2], life_start(self.slot.floor) + LIFE_END)
+        Self::of_slot([0; 2], generation_start(self.slot.floor) + GENERATION_END)
     }
 
     /// The change that reopens the post, if it is deleted.
@@ -119,11 +119,11 @@ impl Value {
         if !self.is_deleted() {
             return Self::EMPTY;
         }
-        Self::of_slot([0; 2], life_start(self.slot.floor) + LIFE)
+        Self::of_slot([0; 2], generation_start(self.slot.floor) + GENERATION)
     }
 
     const fn is_deleted(self) -> bool {
-        self.slot.floor % LIFE == LIFE_END
+        self.slot.floor % GENERATION == GENERATION_END
     }
 
     /// The kind's last version up to the stored entry, in the order down 1, down 2, up 1, up 2, down 3.
@@ -145,10 +145,10 @@ const fn round(version: u8) -> u8 {
     version.div_ceil(2)
 }
 
-const fn life_start(version: u8) -> u8 {
-    version - version % LIFE
+const fn generation_start(version: u8) -> u8 {
+    version - version % GENERATION
 }
 
-/// The number of versions in a life. No scenario has enough clicks to reach the end.
-const LIFE: u8 = 16;
-const LIFE_END: u8 = LIFE - 2;
+/// The number of versions in a generation. No scenario has enough clicks to reach the end.
+const GENERATION: u8 = 16;
+const GENERATION_END: u8 = GENERATION - 2;

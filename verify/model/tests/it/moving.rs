@@ -84,8 +84,8 @@ fn an_erased_like_stays_erased() {
 
 #[test]
 fn a_reopened_post_has_only_its_new_like() {
-    assert_correct(one_to_two().liked().ops(LIVES).client_at(0), 80_608);
-    assert_correct(one_there_and_back().liked().ops(LIVES).restarts(1), 32_848);
+    assert_correct(one_to_two().liked().ops(GENERATIONS).client_at(0), 80_608);
+    assert_correct(one_there_and_back().liked().ops(GENERATIONS).restarts(1), 32_848);
     assert_correct(two_to_one().liked().ops(&[Delete]).client_at(0), 3_371);
 }
 
@@ -238,5 +238,5 @@ fn back_to_the_second() -> Scenario {
 const LIKE: &[Op] = &[Like(Up)];
 const CLICKS: &[Op] = &[Like(Up), Unlike(Up)];
 const ERASURE: &[Op] = &[Erase, Read];
-const LIVES: &[Op] = &[Delete, Reopen, Like(Up)];
+const GENERATIONS: &[Op] = &[Delete, Reopen, Like(Up)];
 const SWITCHES: &[Op] = &[Like(Down), Like(Up)];

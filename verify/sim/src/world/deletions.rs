@@ -191,7 +191,7 @@ impl World {
     ) {
         let is_durable = self.is_durable(machine);
         // A deletion by the rule of release 0.2.0 promises less.
-        let has_lives = !self.options.has_old_deletions();
+        let has_generations = !self.options.has_old_deletions();
         let is_intact = !self.model.has_lost_disk;
         let version = written.value.length();
         // No like that a floor covers has a lower version than the floor.
@@ -226,11 +226,11 @@ impl World {
             }
             Request::Change { change: FloorChange::Open, .. } | Request::OldChange => {}
             Request::Change { floor, change, by_majority, shown } => {
-                if !is_durable || !has_lives && !written.changed {
+                if !is_durable || !has_generations && !written.changed {
                     return;
                 }
                 shown.into_iter().for_each(|(like, it)| raise(&mut told.removed, like, it));
-                if change == FloorChange::Close && has_lives {
+                if change == FloorChange::Close && has_generations {
                     told.deleted.insert(floor);
                     if by_majority && is_for_good(floor) {
                         told.deleted_by_majority.insert(floor);

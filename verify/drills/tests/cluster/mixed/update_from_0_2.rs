@@ -1,7 +1,7 @@
 //! Updates from the real binary of 0.2.0, which `LIKEWISE_0_2_BINARY` names.
 //!
 //! A running node of 0.2.0 can't be a peer, so all nodes must be stopped first. The new nodes then convert the old
-//! deletions, which depend on clocks, into deletions that end a life.
+//! deletions, which depend on clocks, into deletions that end a generation.
 
 use std::path::PathBuf;
 
@@ -16,9 +16,9 @@ use super::reads::{assert_closed, assert_everything, assert_likes};
 use super::update::{binary_in, start_updated, stop};
 use super::world::{DAY, KINDS};
 
-/// The version of a like of a deleted post or an erased user, once the deletion has ended the first life. A deletion of
+/// The version of a like of a deleted post or an erased user, once the deletion has ended the first generation. A deletion of
 /// 0.2.0 has the time in microseconds instead, which is less than half as much.
-const END_OF_FIRST_LIFE: u64 = (1 << 52) - 2;
+const END_OF_FIRST_GENERATION: u64 = (1 << 52) - 2;
 
 /// A way to end a node: a stop or a kill.
 type End = fn(&mut Node);
@@ -95,14 +95,14 @@ fn write_history(nodes: &Nodes) -> Model {
     model
 }
 
-/// Whether the deletion of a post or the erasure of a user has ended its first life.
+/// Whether the deletion of a post or the erasure of a user has ended its first generation.
 fn is_converted(client: &Client, owner: &Scope) -> bool {
     let like = match owner {
         Scope::Post(post) => Like::new(post, "like", "probe"),
         Scope::User(user) => Like::new("probe", "like", user),
         _ => panic!("{owner:?} can't be deleted"),
     };
-    client.get(&like_path(&like))["version"] == END_OF_FIRST_LIFE
+    client.get(&like_path(&like))["version"] == END_OF_FIRST_GENERATION
 }
 
 #[test]

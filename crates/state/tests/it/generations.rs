@@ -3,9 +3,9 @@
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use likewise_state::floor::{Deleted, Floor, FloorChange, Rule};
+use likewise_state::generation::LAST_GENERATION;
 use likewise_state::id::Like;
 use likewise_state::length::Action;
-use likewise_state::life::LAST_LIFE;
 use likewise_state::state::{Keys, State};
 use likewise_state::value::Value;
 use proptest::prelude::*;
@@ -84,7 +84,7 @@ fn take(step: &Step, state: &State, turns: &mut Turns, sent: &mut Vec<(Delta, Tu
             let floor =
                 if is_of_kind { Floor::Kind(ann().post, ann().kind) } else { owners()[owner] };
             let send = |entry: Entry<'_>, value, _| sent.push((one(entry, value), proves));
-            state.change_floor_with(floor, change, clock, Rule::Lives, send);
+            state.change_floor_with(floor, change, clock, Rule::Generations, send);
             assert!(change == Open && !is_closed || !state.length(ann()).liked());
         }
         Step::Echo if !sent.is_empty() && state.value(ann()) != Value::default() => {
@@ -149,7 +149,7 @@ proptest! {
 }
 
 #[test]
-fn a_post_and_a_user_can_be_deleted_and_reopened_beyond_their_last_life() {
+fn a_post_and_a_user_can_be_deleted_and_reopened_beyond_their_last_generation() {
     let (state, peer) = (state(), state());
     let mut late = Vec::new();
     for (cycle, owner) in (0..6_000).zip(owners().into_iter().cycle()) {
@@ -173,11 +173,11 @@ fn a_post_and_a_user_can_be_deleted_and_reopened_beyond_their_last_life() {
 }
 
 #[test]
-fn in_the_last_life_deleting_again_removes_what_a_clear_has_lifted() {
+fn in_the_last_generation_deleting_again_removes_what_a_clear_has_lifted() {
     let kind = Floor::Kind(ann().post, ann().kind);
     for owner in owners() {
         let (state, peer) = (state(), state());
-        for change in (0..LAST_LIFE).flat_map(|_| [Close, Open]) {
+        for change in (0..LAST_GENERATION).flat_map(|_| [Close, Open]) {
             state.change_floor(owner, change, NOW);
         }
         peer.merge_delta(&state.floor_entries(owner));

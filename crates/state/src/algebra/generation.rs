@@ -1,0 +1,161 @@
+//! Generations: how one causal length orders the likes, clears, deletions and reopenings of a post and a user.
+//!
+//! A post or a user starts in generation 0, and each reopening begins the next generation. A length stands for both generations and a
+//! *position* in them:
+//!
+//! | length | meaning |
+//! |---|---|
+//! | below 2^52 | both generations are 0, and the length is the position |
+//! | otherwise | `2^52 + (generation of the post << 46) + (generation of the user << 40) + steps`; the position is `steps << 12` |
+//!
+//! ```text
+//! 0              a clear: the clock in microseconds         CLOCK_MAX            LIMIT       END
+//! ├─ likes ──────────────┼─ likes ──────────────────────────────┼──── reserve ─────┼──────────┤ a deletion
+//! ```
+//!
+//! Only a deletion reaches the end of a generation, so no like, clear or clock can beat it. The floor of a post has 0 as the
+//! generation of the user, and the other way around.
+
+use crate::algebra::length::CausalLength;
+
+/// The last generation. It has no end, so that it can be reopened any number of times: see [`Rule`](crate::algebra::floor::Rule).
+pub const LAST_GENERATION: u64 = 63;
+
+/// The lengths of later generations start here.
+const LATER_GENERATIONS: u64 = 1 << 52;
+
+/// The position of a deletion.
+pub(crate) const END: u64 = LATER_GENERATIONS - 2;
+
+/// The highest position of a like or a clear.
+pub(crate) const LIMIT: u64 = LATER_GENERATIONS - (1 << 20);
+
+/// The highest position that a clock or a client can ask for, in the year 2103. Positions above it are reached only one
+/// change at a time, so a wrong clock can't use up a generation.
+pub(crate) const CLOCK_MAX: u64 = LATER_GENERATIONS - (1 << 48);
+
+const POST_SHIFT: u32 = 46;
+const USER_SHIFT: u32 = 40;
+const STEPS: u64 = 1 << USER_SHIFT;
+
+/// The positions in one step.
+pub(crate) const STEP: u64 = LATER_GENERATIONS / STEPS;
+
+/// The parts of a causal length.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Parts {
+    pub(crate) post_generation: u64,
+    pub(crate) user_generation: u64,
+    pub(crate) position: u64,
+}
+
+impl Parts {
+    /// The floor at this position. After the first generations it is rounded up to four steps, because a floor modulo 4 tells
+    /// whether it is closed.
+    pub(crate) fn floor(self) -> CausalLength {
+        let generations = self.post_generation << POST_SHIFT | self.user_generation << USER_SHIFT;
+        let length = match (generations, self.position) {
+            (0, ..=LIMIT) => self.position,
+            (0, _) => END,
+            (_, ..=LIMIT) => LATER_GENERATIONS + generations + self.position.div_ceil(4 * STEP) * 4,
+            (_, _) => LATER_GENERATIONS + generations + STEPS - 2,
+        };
+        CausalLength::new(length).expect("no generation is beyond the last one")
+    }
+
+    /// The floor with which the generation of the post began.
+    pub(crate) fn start_of_post(self) -> CausalLength {
+        Self { post_generation: self.post_generation, ..Self::default() }.floor()
+    }
+
+    /// The floor with which the generation of the user began.
+    pub(crate) fn start_of_user(self) -> CausalLength {
+        Self { user_generation: self.user_generation, ..Self::default() }.floor()
+    }
+}
+
+impl CausalLength {
+    pub(crate) const fn parts(self) -> Parts {
+        let length = self.value();
+        if length < LATER_GENERATIONS + STEPS {
+            return Parts { post_generation: 0, user_generation: 0, position: length };
+        }
+        Parts {
+            post_generation: length >> POST_SHIFT & LAST_GENERATION,
+            user_generation: length >> USER_SHIFT & LAST_GENERATION,
+            position: length % STEPS * STEP,
+        }
+    }
+
+    /// Whether it is the end of a generation or in a later one. Releases before 0.3.0 would misread it.
+    #[must_use]
+    pub const fn needs_generations(self) -> bool {
+        self.value() > LIMIT
+    }
+
+    /// Whether the post or the user is in a later generation than at `other`. The order of the lengths does not tell: a later generation
+    /// of the post hides an earlier generation of the user.
+    #[must_use]
+    pub const fn has_later_generation_than(self, other: Self) -> bool {
+        let (own, other) = (self.parts(), other.parts());
+        own.post_generation > other.post_generation || own.user_generation > other.user_generation
+    }
+
+    /// Whether a client may raise a like from this length to `target`. A target in another generation would forge a reopening.
+    #[must_use]
+    #[inline]
+    pub fn allows(self, target: Self) -> bool {
+        if target.value() < CLOCK_MAX || target <= self {
+            return true;
+        }
+        let bound = if target.value() - self.value() <= 2 { LIMIT } else { CLOCK_MAX };
+        target < Parts { position: bound, ..self.parts() }.floor()
+    }
+
+    /// The length for one that a release before 0.3.0 has written. Its clock could reach the numbers that now mean generations,
+    /// if it showed the year 2112 or later. Such lengths move into the reserve, and keep their order within each period
+    /// of 4.4 years.
+    pub(crate) fn renumbered(self) -> Self {
+        if !self.needs_generations() {
+            return self;
+        }
+        let length = CLOCK_MAX + (1 << 46) + self.value() % (1 << 47);
+        Self::new(length).expect("it is in the reserve")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn plus(length: CausalLength, more: u64) -> CausalLength {
+        CausalLength::new(length.value() + more).unwrap()
+    }
+
+    #[test]
+    fn floors_have_the_documented_numbers() {
+        for (post_generation, user_generation, position, length) in [
+            (0, 0, 1_004, 1_004),
+            (0, 0, END, (1 << 52) - 2),
+            (1, 0, 0, (1 << 52) + (1 << 46)),
+            (0, 1, 1, (1 << 52) + (1 << 40) + 4),
+            (63, 63, END, (1 << 53) - 2),
+        ] {
+            let floor = Parts { post_generation, user_generation, position }.floor();
+            assert_eq!(floor.value(), length);
+            assert_eq!(floor.parts().floor(), floor);
+        }
+    }
+
+    #[test]
+    fn a_client_stays_in_its_generation_and_enters_the_reserve_only_step_by_step() {
+        for (post_generation, user_generation) in [(0, 0), (0, 1), (5, 62)] {
+            let at = |position| Parts { post_generation, user_generation, position }.floor();
+            assert!(at(0).allows(plus(at(0), 1_000)));
+            assert!(at(CLOCK_MAX).allows(plus(at(CLOCK_MAX), 1)));
+            assert!(!at(CLOCK_MAX).allows(plus(at(CLOCK_MAX), 1_000)));
+            assert!(!at(LIMIT).allows(plus(at(LIMIT), 1)));
+            assert!(!at(END).allows(plus(at(END), 2)));
+        }
+    }
+}
