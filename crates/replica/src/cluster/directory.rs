@@ -1,7 +1,7 @@
 //! What the threads of clients know of where posts are: which slots this node answers for, and which shards have the others.
 //!
-//! A slot can leave while a thread reads it. So the thread takes a [`Ticket`] first, and asks elsewhere if that is no
-//! longer valid afterwards. A thread that writes is waited for instead: see [`crate::replication::shared_batch`].
+//! A slot can leave while a thread reads it. So the thread notes the [`PlacementEpoch`] first, and asks elsewhere if the
+//! epoch has changed afterwards. A thread that writes is waited for instead: see [`crate::replication::shared_batch`].
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -18,16 +18,16 @@ use crate::cluster::shard::Shards;
 pub struct Directory {
     here: SharedSlots,
     /// Twice the number of changes of `here`, plus 1 while that has all slots.
-    ticket: AtomicU64,
+    epoch: AtomicU64,
     layout: Mutex<Arc<Layout>>,
     layouts: AtomicU64,
 }
 
 /// Stands for the slots that this node answered for at one moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Ticket(u64);
+pub struct PlacementEpoch(u64);
 
-impl Ticket {
+impl PlacementEpoch {
     /// Whether these were all slots.
     #[must_use]
     pub const fn is_for_all(self) -> bool {
@@ -64,7 +64,7 @@ impl Default for Directory {
         here.set(&Slots::ALL);
         Self {
             here,
-            ticket: AtomicU64::new(1),
+            epoch: AtomicU64::new(1),
             layout: Mutex::new(Arc::new(Layout::new(Shards::default()))),
             layouts: AtomicU64::new(0),
         }
@@ -72,11 +72,11 @@ impl Default for Directory {
 }
 
 impl Directory {
-    /// The ticket of this moment. Take it before [`Self::here`].
+    /// The present epoch. Read it before [`Self::here`].
     #[must_use]
     #[inline]
-    pub fn ticket(&self) -> Ticket {
-        Ticket(self.ticket.load(Ordering::SeqCst))
+    pub fn epoch(&self) -> PlacementEpoch {
+        PlacementEpoch(self.epoch.load(Ordering::SeqCst))
     }
 
     /// The slots that this node answers for.
@@ -111,10 +111,10 @@ impl Directory {
         }
         if here != self.here() {
             self.here.set(&here);
-            // The ticket changes after the slots do. So a thread that has seen the old slots has an old ticket.
-            let changes = self.ticket().0 / 2 + 1;
+            // The epoch changes after the slots do. So a thread that has seen the old slots has an old epoch.
+            let changes = self.epoch().0 / 2 + 1;
             let next = 2 * changes + u64::from(here == Slots::ALL);
-            self.ticket.store(next, Ordering::SeqCst);
+            self.epoch.store(next, Ordering::SeqCst);
         }
     }
 }

@@ -28,7 +28,7 @@ impl Replica {
             return self.write_by_majority(request, writes, level, timeout);
         }
         // Without shards, there is no need to compute the slots of the posts.
-        if self.directory.ticket().is_for_all() {
+        if self.directory.epoch().is_for_all() {
             return self.replication.write_or_wait(Origin::Client(request), writes);
         }
         let slots = writes.slots(&self.replication.state, &Slots::ALL);

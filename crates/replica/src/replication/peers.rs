@@ -113,7 +113,7 @@ pub(crate) struct Receiver {
     pub(crate) outbox: Outbox,
     copying: Copying,
     /// How often the peer has turned out to lack changes that are not in its outbox. A move must then start over.
-    pub(crate) lapses: u64,
+    pub(crate) outbox_gaps: u64,
     /// Until when the status waits for the backlog. `None` once the backlog has arrived.
     first_status_due: Option<Duration>,
     pub(crate) overflows: u64,
@@ -274,7 +274,7 @@ impl Peers {
             wanted: Wanted::all_if(is_same_shard),
             outbox,
             copying: Copying::default(),
-            lapses: 0,
+            outbox_gaps: 0,
             first_status_due: Some(self.now + BACKLOG_TIMEOUT),
             overflows: 0,
             // Also with a backlog: the peer may have lost entries that it had acknowledged.

@@ -112,7 +112,7 @@ impl SharedBatch {
         }
         // A handover also waits for this guard, so it must cover both the look at the directory and the merge.
         let _floors = self.state.keep_user_floors()?;
-        match self.directory.ticket().is_for_all() {
+        match self.directory.epoch().is_for_all() {
             true => self.merge_here(writes),
             false => self.merge_part(writes),
         }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use likewise_replica::cluster::directory::{Directory, Ticket};
+use likewise_replica::cluster::directory::{Directory, PlacementEpoch};
 use likewise_state::id::PostId;
 use likewise_state::query::SHORT_WORK_MAX;
 use likewise_state::state::State;
@@ -33,14 +33,14 @@ impl Default for Lanes {
 #[must_use = "the answer only counts if `finish` returns it"]
 pub(in crate::node) struct LocalRead<'a> {
     directory: &'a Directory,
-    ticket: Ticket,
+    epoch: PlacementEpoch,
 }
 
 impl LocalRead<'_> {
     /// Returns the answer, unless the slots of this node have changed since the read began.
     #[inline]
     pub(in crate::node) fn finish<T>(self, answer: T) -> Option<T> {
-        if self.directory.ticket() == self.ticket { Some(answer) } else { None }
+        if self.directory.epoch() == self.epoch { Some(answer) } else { None }
     }
 }
 
@@ -52,10 +52,10 @@ impl Node {
         mut slots: impl Iterator<Item = usize>,
     ) -> Option<LocalRead<'_>> {
         let directory = &*self.0.directory;
-        // The ticket comes first, so that it also covers a slot that leaves during the check.
-        let ticket = directory.ticket();
-        let is_here = ticket.is_for_all() || slots.all(|slot| directory.has(slot));
-        is_here.then_some(LocalRead { directory, ticket })
+        // The epoch comes first, so that it also covers a slot that leaves during the check.
+        let epoch = directory.epoch();
+        let is_here = epoch.is_for_all() || slots.all(|slot| directory.has(slot));
+        is_here.then_some(LocalRead { directory, epoch })
     }
 
     /// Reads something of these posts that can't be sent between nodes, such as a list of this process's user numbers.

@@ -94,7 +94,7 @@ impl Peers {
     pub(crate) fn needs_repair(&mut self, node: NodeId, at: Duration) {
         if let Some(receiver) = self.receivers.get_mut(&node) {
             receiver.pending_rounds = PENDING_REPAIR_ROUNDS;
-            receiver.lapses += 1;
+            receiver.outbox_gaps += 1;
             if matches!(receiver.delivery, Delivery::Sending(_)) {
                 receiver.delivery = Delivery::Repairing;
             }

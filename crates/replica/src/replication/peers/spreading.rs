@@ -84,7 +84,7 @@ impl Peers {
     /// A bulk transfer has changed these slots. Its entries are not relayed, so a peer that gets the slots now lacks some.
     pub(crate) fn changed_in_bulk(&mut self, slots: &Slots) {
         for receiver in self.receivers.values_mut() {
-            receiver.lapses += u64::from(receiver.wanted.relayed.intersects(slots));
+            receiver.outbox_gaps += u64::from(receiver.wanted.relayed.intersects(slots));
         }
     }
 

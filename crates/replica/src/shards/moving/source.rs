@@ -26,7 +26,7 @@ use crate::replication::repair::push::PushRepair;
 pub(super) struct Migration {
     link: LinkId,
     /// How often the destination's outbox had missed entries when the migration began.
-    lapses: u64,
+    outbox_gaps: u64,
     /// The slots of the migration, whose changes are relayed.
     pub(super) slots: Slots,
     /// The slots that the destination will have completely, once `unsent` is in the outbox and the outbox is acknowledged.
@@ -65,10 +65,10 @@ enum Stage {
 }
 
 impl Migration {
-    const fn new(link: LinkId, lapses: u64) -> Self {
+    const fn new(link: LinkId, outbox_gaps: u64) -> Self {
         Self {
             link,
-            lapses,
+            outbox_gaps,
             slots: Slots::NONE,
             sent: Slots::NONE,
             sketched: Slots::NONE,
@@ -187,7 +187,9 @@ impl Moving {
         self.migrations.retain(|node, migration| {
             let receiver = peers.receivers.get(node);
             mistake!("a confirmation outlives its link" => if receiver.is_none() { return true });
-            receiver.is_some_and(|it| it.link == migration.link && it.lapses == migration.lapses)
+            receiver.is_some_and(|it| {
+                it.link == migration.link && it.outbox_gaps == migration.outbox_gaps
+            })
         });
     }
 
@@ -200,9 +202,11 @@ impl Moving {
             if slots.is_empty() && !is_kept {
                 self.migrations.remove(&node);
             } else {
-                let lapses = peers.receivers[&node].lapses;
-                let migration =
-                    self.migrations.entry(node).or_insert_with(|| Migration::new(link, lapses));
+                let outbox_gaps = peers.receivers[&node].outbox_gaps;
+                let migration = self
+                    .migrations
+                    .entry(node)
+                    .or_insert_with(|| Migration::new(link, outbox_gaps));
                 // A destination that refuses may have no room, so nothing is relayed to it until the next offer.
                 migration.relay(if migration.is_put_off(peers.now) { Slots::NONE } else { slots });
             }
