@@ -6,7 +6,7 @@
 //! | `bounds` | where a slot has posts with many or recent likes | with each change |
 //! | `scopes` | the folders within a folder | with each change |
 //! | `orders`, `sorted` | the likes of a popular post or of a busy user, in order | at the first read |
-//! | `leaders` | the posts with the most likes of all times | at the first read |
+//! | `leaderboards` | the posts with the most likes of all times | at the first read |
 //! | `ladders` | where a scope has posts with many likes in a period | at the first read |
 //! | `tallies` | what the posts of a large scope add up to | at the first read |
 //! | `cache` | which ladders and tallies are kept | |
@@ -18,7 +18,7 @@ pub(crate) mod bounds;
 pub(crate) mod scopes;
 pub(crate) mod sorted;
 pub(crate) mod orders;
-pub(crate) mod leaders;
+pub(crate) mod leaderboards;
 pub(crate) mod ladders;
 pub(crate) mod tallies;
 pub(crate) mod cache;

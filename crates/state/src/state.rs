@@ -165,7 +165,7 @@ impl State {
     /// the longest are dropped.
     pub fn limit_sorted_lists(&self, bytes: usize) {
         self.store.likers.set_bytes_max(bytes / 4);
-        self.store.histories.set_bytes_max(bytes / 4);
+        self.store.liked_posts.set_bytes_max(bytes / 4);
         self.store.ladders.set_bytes_max(bytes / 4);
         self.store.tallies.set_bytes_max(bytes / 4);
     }

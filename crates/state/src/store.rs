@@ -14,7 +14,7 @@ use crate::encoding::digest::{DigestKey, Digests, PostHasher};
 use crate::indexes::bounds::Bounds;
 use crate::indexes::cache::{Cache, ScopeKey};
 use crate::indexes::ladders::Ladders;
-use crate::indexes::leaders::Leaders;
+use crate::indexes::leaderboards::Leaderboards;
 use crate::indexes::orders::{OrderKey, Orders};
 use crate::indexes::scopes::Scopes;
 use crate::indexes::tallies::Tally;
@@ -46,8 +46,8 @@ pub(crate) struct Store {
     pub(crate) scopes: Scopes,
     /// The users of posts with many likes, and the posts of users with many.
     pub(crate) likers: Orders<u32>,
-    pub(crate) histories: Orders<PostRef>,
-    pub(crate) leaders: Leaders,
+    pub(crate) liked_posts: Orders<PostRef>,
+    pub(crate) leaderboards: Leaderboards,
     /// By scope, and by the seconds of the longest period that they serve.
     pub(crate) ladders: Cache<(ScopeKey, u64), Ladders>,
     pub(crate) tallies: Cache<ScopeKey, Tally>,
@@ -103,8 +103,8 @@ impl Store {
             occupied: SharedSlots::default(),
             scopes: Scopes::new(table),
             likers: Orders::default(),
-            histories: Orders::default(),
-            leaders: Leaders::default(),
+            liked_posts: Orders::default(),
+            leaderboards: Leaderboards::default(),
             ladders: Cache::default(),
             tallies: Cache::default(),
         }

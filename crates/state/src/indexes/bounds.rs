@@ -23,7 +23,7 @@ pub(crate) struct Bound {
     pub(crate) newest: Option<Time>,
     /// The [bits](kind_bits) of their kinds.
     pub(crate) kinds: u64,
-    /// The [epoch](super::leaders::Leaders::epoch) of their last change.
+    /// The [epoch](super::leaderboards::Leaderboards::epoch) of their last change.
     pub(crate) changed: u64,
 }
 

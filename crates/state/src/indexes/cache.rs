@@ -20,7 +20,7 @@ pub(crate) type ScopeKey = (String, String, Option<Box<Slots>>);
 
 /// An index that each of its readers brings up to date. It is empty at first.
 pub(crate) trait Cached: Default {
-    /// The [epoch](super::leaders::Leaders::epoch) that the last reader began.
+    /// The [epoch](super::leaderboards::Leaderboards::epoch) that the last reader began.
     fn epoch(&self) -> u64;
 
     /// About how much memory the index takes.

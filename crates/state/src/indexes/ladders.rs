@@ -14,7 +14,7 @@ use std::collections::BinaryHeap;
 
 use crate::algebra::value::Time;
 use crate::indexes::cache::Cached;
-use crate::indexes::leaders::Best;
+use crate::indexes::leaderboards::Best;
 use crate::storage::records::reserve;
 use crate::storage::slot::PostRef;
 
@@ -211,7 +211,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::indexes::leaders::Board;
+    use crate::indexes::leaderboards::Board;
     use crate::storage::table::NUMBERS_MAX;
 
     /// The ids and the times of the likes of some posts.

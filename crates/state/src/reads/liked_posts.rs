@@ -22,7 +22,7 @@ impl State {
             return 0;
         };
         let links = self.store.ids.users.links_len(user.number);
-        self.store.histories.work(self.history_key(user.number, scope), links as u64)
+        self.store.liked_posts.work(self.liked_posts_key(user.number, scope), links as u64)
             + self.chores.cuts_len()
     }
 
@@ -60,7 +60,7 @@ impl State {
         })
     }
 
-    fn history_key(&self, user: u32, scope: Scope<'_>) -> OrderKey {
+    fn liked_posts_key(&self, user: u32, scope: Scope<'_>) -> OrderKey {
         (user.into(), scope.number(&self.store.ids.key))
     }
 
@@ -79,13 +79,13 @@ impl State {
         if !user.has_many {
             return read(&List::new(load(), id_of).with_ids(id_of));
         }
-        let key = self.history_key(user.number, scope);
-        let order = store.histories.get(key, store.ids.users.links_len(user.number));
+        let key = self.liked_posts_key(user.number, scope);
+        let order = store.liked_posts.get(key, store.ids.users.links_len(user.number));
         self.unlink_ahead(user.number);
         let contains = |post: PostRef| {
             self.is_in(scope, &store.slots[post.slot()].read().posts, post, &mut Vec::new())
         };
-        store.histories.read((key, &order), load, contains, id_of, read)
+        store.liked_posts.read((key, &order), load, contains, id_of, read)
     }
 
     /// The posts that a user likes now, in no order. One that was cleared and liked again can occur twice.

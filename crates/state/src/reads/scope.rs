@@ -190,7 +190,7 @@ impl State {
         }
         self.store.tallies.read(scope.key(), |tally| {
             let (mut least, epoch) =
-                (scope.changed_since(tally.epoch), self.store.leaders.begin_epoch());
+                (scope.changed_since(tally.epoch), self.store.leaderboards.begin_epoch());
             match self.posts_in(scope.prefix, self.work_to_reach(least) as usize / 2) {
                 Some(posts) => *tally = self.tally_of(scope, posts),
                 None => {

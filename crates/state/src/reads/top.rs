@@ -5,7 +5,7 @@
 //! | with the prefix of a few posts | those in its [scope](crate::indexes::scopes) |
 //! | with a period | those that the [ladders](crate::indexes::ladders) show to have enough likes in it: see `period` |
 //! | any other, the first time, and later pages | those that the [bounds](crate::indexes::bounds) show to have enough likes |
-//! | from then on | those on its [board](crate::indexes::leaders), and those that have changed since |
+//! | from then on | those on its [board](crate::indexes::leaderboards), and those that have changed since |
 //!
 //! Bounds know the likes of single kinds. So a search for the sum of several reads all posts that may have these kinds.
 
@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::algebra::id::Kind;
 use crate::algebra::value::Time;
 use crate::indexes::bounds::Bound;
-use crate::indexes::leaders::{Best, Board, BoardKey};
+use crate::indexes::leaderboards::{Best, Board, BoardKey};
 use crate::reads::scope::{FEW_POSTS, Scope};
 use crate::state::State;
 use crate::storage::likers::Likers;
@@ -79,7 +79,7 @@ impl State {
     /// The posts of a ranking, with their likes.
     #[must_use]
     pub fn top(&self, ranking: &Ranking<'_>) -> Vec<(String, u64)> {
-        let (leaders, limit) = (&self.store.leaders, ranking.limit);
+        let (leaderboards, limit) = (&self.store.leaderboards, ranking.limit);
         let search = |len, board: &Board| Search::new(&self.store, ranking, len, board);
         if let Some(few) = self.posts_in(ranking.scope.prefix, FEW_POSTS) {
             return search(limit, &Board::default()).in_scope(&few).finish(limit, 0).0;
@@ -92,11 +92,11 @@ impl State {
             None => search(len, &Board::default()).in_slots(&Board::default()),
         };
         let Some(key) = ranking.board_key() else { return first(limit).finish(limit, 0).0 };
-        let epoch = leaders.begin_epoch();
-        let updated = leaders.get(&key).map(|board| search(key.1, &board).in_slots(&board));
+        let epoch = leaderboards.begin_epoch();
+        let updated = leaderboards.get(&key).map(|board| search(key.1, &board).in_slots(&board));
         let best = updated.filter(|best| best.has(limit)).unwrap_or_else(|| first(key.1));
         let (top, board) = best.finish(limit, epoch);
-        leaders.put(key, board);
+        leaderboards.put(key, board);
         top
     }
 
@@ -109,7 +109,7 @@ impl State {
         if let Some(times) = &ranking.times {
             return self.work_of_period(ranking, times);
         }
-        let board = ranking.board_key().and_then(|key| self.store.leaders.get(&key));
+        let board = ranking.board_key().and_then(|key| self.store.leaderboards.get(&key));
         let board = board.unwrap_or_default();
         // Even the shortest search locks each slot.
         SLOTS as u64 + self.work_to_reach(ranking.least(board.epoch, board.likes_min()))

@@ -435,7 +435,7 @@ impl State {
             Some(false) => return,
             Some(true) => {}
         }
-        self.store.histories.remove(user.into());
+        self.store.liked_posts.remove(user.into());
         if is_closed(floor) {
             self.user_floors.write().note(user, None);
             self.forgot(&id);

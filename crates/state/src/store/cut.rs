@@ -70,7 +70,7 @@ impl Cut {
         let slot = store.slots[self.post.slot()].read();
         // The user may have liked the post again within the same second.
         if value.liked() && !slot.posts.likers(self.post.number).get(user).is_some_and(is_same) {
-            store.histories.note_all(user.into(), (value.at(), self.post), false);
+            store.liked_posts.note_all(user.into(), (value.at(), self.post), false);
         }
     }
 }

@@ -283,7 +283,7 @@ impl Writer<'_> {
         let (before, were_many) = (SlotTotals::of(likers, kind), likers.are_many());
         change(&mut slot.posts);
         let after = SlotTotals::of(slot.posts.likers(number), kind);
-        let (kinds, changed) = (kind_bits(target.kind), self.store.leaders.epoch());
+        let (kinds, changed) = (kind_bits(target.kind), self.store.leaderboards.epoch());
         slot.count(
             (number, target.default),
             before,
@@ -310,7 +310,7 @@ impl Writer<'_> {
             store.likers.note(By::Id.key(target.at), (None, user.number), is_present);
         }
         if value.liked() && user.has_many {
-            store.histories.note_all(user.number.into(), (at, target.at), is_present);
+            store.liked_posts.note_all(user.number.into(), (at, target.at), is_present);
         }
     }
 }

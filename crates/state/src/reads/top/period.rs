@@ -13,7 +13,7 @@ use crate::algebra::value::Time;
 use crate::indexes::bounds::Bound;
 use crate::indexes::cache::ScopeKey;
 use crate::indexes::ladders::{Ladders, Likes};
-use crate::indexes::leaders::{Best, Board};
+use crate::indexes::leaderboards::{Best, Board};
 use crate::state::State;
 use crate::storage::posts::Posts;
 use crate::storage::slot::{PostRef, SLOTS};
@@ -100,7 +100,7 @@ impl State {
     fn update(&self, tree: &mut Ladders, mut search: Search<'_>) {
         let (store, ranking) = (&self.store, search.ranking);
         let mut least = Bound { newest: tree.since, ..ranking.least(tree.epoch, tree.likes_min) };
-        tree.epoch = store.leaders.begin_epoch();
+        tree.epoch = store.leaderboards.begin_epoch();
         let mut likes = Likes::new();
         if let Some(scope) = self.candidates_of(ranking, || self.work_to_reach(least)) {
             return search.for_each_of(&scope, |search, posts, post| {

@@ -24,12 +24,12 @@ pub(crate) type BoardKey = (ScopeKey, usize);
 
 /// The boards.
 #[derive(Default)]
-pub(crate) struct Leaders {
+pub(crate) struct Leaderboards {
     epoch: AtomicU64,
     boards: Mutex<BTreeMap<BoardKey, Arc<Board>>>,
 }
 
-/// The leaders as they were at the start of an epoch, or later.
+/// The top posts as they were at the start of an epoch, or later.
 #[derive(Default)]
 pub(crate) struct Board {
     pub(crate) epoch: u64,
@@ -46,7 +46,7 @@ pub(crate) struct Best {
     cut: Option<Place>,
 }
 
-impl Leaders {
+impl Leaderboards {
     /// A number that each query raises. A writer reads it while the slot is locked.
     #[inline]
     pub(crate) fn epoch(&self) -> u64 {
