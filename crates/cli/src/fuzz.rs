@@ -1,8 +1,8 @@
 //! Entry points for the command line: files to import, and responses of servers.
 
 use likewise_api::cluster::ClusterAnswer;
+use likewise_import::analysis::Analysis;
 use likewise_import::batch::for_each_batch;
-use likewise_import::look::Look;
 use likewise_import::reading::Reading;
 use likewise_import::source::Source;
 
@@ -18,9 +18,9 @@ use crate::{commands, import};
 pub fn import_requests(file: &[u8]) -> Result<Vec<(usize, Vec<u8>)>, ClientError> {
     let source = Source::of_bytes(file, None);
     let refused = |fault| import::unusable(&source, fault);
-    let mut look = Look::at(&source, &Reading::default(), &[]).map_err(refused)?;
+    let mut analysis = Analysis::of(&source, &Reading::default(), &[]).map_err(refused)?;
     let mut requests = Vec::new();
-    let read = for_each_batch(&source, &mut look, false, 1, &mut |batch| {
+    let read = for_each_batch(&source, &mut analysis, false, 1, &mut |batch| {
         requests.push((batch.numbers.len(), batch.lines));
         true
     });

@@ -5,7 +5,7 @@
 use std::fs::File;
 use std::io::{self, BufReader, Read};
 
-use likewise_import::look::Look;
+use likewise_import::analysis::Analysis;
 use likewise_import::source::Source;
 use likewise_import::{Fault, preview};
 
@@ -30,28 +30,28 @@ pub(crate) fn run(args: &ImportArgs) -> Result<(), ClientError> {
     let refused = |fault| unusable(&source, fault);
     let command =
         Vec::from_iter(std::env::args_os().map(|word| word.to_string_lossy().into_owned()));
-    let mut look = Look::at(&source, &args.reading, &command).map_err(refused)?;
+    let mut analysis = Analysis::of(&source, &args.reading, &command).map_err(refused)?;
     let plan = match args.dry_run && args.json {
-        true => preview::json(&look, &source).map(|json| format!("{json}\n")),
-        false => preview::text(&look, &source),
+        true => preview::json(&analysis, &source).map(|json| format!("{json}\n")),
+        false => preview::text(&analysis, &source),
     };
     let plan = plan.map_err(refused)?;
     if args.dry_run {
         source.bar.finish_and_clear();
-        return end_dry_run(&plan, &look, &source);
+        return end_dry_run(&plan, &analysis, &source);
     }
-    source.bar.suspend(|| note(&(plan + &look.warnings())));
+    source.bar.suspend(|| note(&(plan + &analysis.warnings())));
     match args.verify {
-        true => verify::run(&client, &source, &mut look, args.json),
-        false => write::run(args, &client, &source, &mut look),
+        true => verify::run(&client, &source, &mut analysis, args.json),
+        false => write::run(args, &client, &source, &mut analysis),
     }
 }
 
-fn end_dry_run(plan: &str, look: &Look, source: &Source) -> Result<(), ClientError> {
+fn end_dry_run(plan: &str, analysis: &Analysis, source: &Source) -> Result<(), ClientError> {
     print_and_go_on(plan)?;
-    note(&look.warnings());
-    let rejected = look.rejected();
-    note(&rejected.text(look.unit()));
+    note(&analysis.warnings());
+    let rejected = analysis.rejected();
+    note(&rejected.text(analysis.unit()));
     match rejected.count {
         0 => Ok(()),
         count => Err(unusable(

@@ -6,8 +6,8 @@
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use crate::Fault;
+use crate::analysis::Analysis;
 use crate::like::{LINE_BYTES_MAX, Line};
-use crate::look::Look;
 use crate::source::Source;
 
 /// The most bytes in one request of any command. It is what nginx takes with its default settings.
@@ -31,7 +31,7 @@ pub struct Batch {
 /// If the file can't be read to its end.
 pub fn for_each_batch(
     source: &Source,
-    look: &mut Look,
+    analysis: &mut Analysis,
     again: bool,
     lanes: usize,
     send: &mut dyn FnMut(Batch) -> bool,
@@ -40,7 +40,7 @@ pub fn for_each_batch(
     let mut batches = Vec::from_iter((0..lanes).map(empty));
     let bytes_max = REQUEST_BYTES_MAX - LINE_BYTES_MAX;
     // `Err(None)` means that the sender takes no more batches, and has its own error.
-    let read = look.for_each_line(source, Some, |number, mut line: Line<'_>| {
+    let read = analysis.for_each_line(source, Some, |number, mut line: Line<'_>| {
         if again {
             line.seen = None;
         }

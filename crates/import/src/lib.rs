@@ -1,7 +1,7 @@
 //! Reads likes from files, as databases and people export them. This crate knows nothing of nodes or HTTP.
 //!
 //! ```text
-//!                                 ┌─ look:  survey of the columns ──> plan, or doubts ──> repeats ──> preview
+//!                                 ┌─ analysis: survey of the columns ──> plan, or doubts ──> repeats ──> preview
 //! file ──> source ──> rows ───────┤                                     │
 //!          UTF-8      table, json └─ then:  like ──> history ──> batch
 //! ```
@@ -25,7 +25,7 @@ mod words;
 mod id;
 mod date;
 // From rows to a plan.
-pub mod look;
+pub mod analysis;
 mod survey;
 mod names;
 mod template;

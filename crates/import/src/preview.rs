@@ -5,9 +5,9 @@ use likewise_api::wording::{counted, sanitized};
 use serde_json::{Map, Value, json};
 
 use crate::Fault;
+use crate::analysis::Analysis;
 use crate::doubt::shortened;
 use crate::layout::Layout;
-use crate::look::Look;
 use crate::names::{LISTED_MAX, listed};
 use crate::plan::Test;
 use crate::source::Source;
@@ -22,18 +22,19 @@ const KINDS_SHOWN_MAX: usize = 20;
 ///
 /// # Errors
 /// If the file can't be read.
-pub fn text(look: &Look, source: &Source) -> Result<String, Fault> {
-    let summary = &look.pass.summary;
-    let mut lines = vec![(source.name.as_str(), form(look, source)?)];
-    lines.extend(columns(look));
-    let values = with_few_values(look).map(|(name, it)| shortened(name) + " has " + &it.shown());
+pub fn text(analysis: &Analysis, source: &Source) -> Result<String, Fault> {
+    let summary = &analysis.pass.summary;
+    let mut lines = vec![(source.name.as_str(), form(analysis, source)?)];
+    lines.extend(columns(analysis));
+    let values =
+        with_few_values(analysis).map(|(name, it)| shortened(name) + " has " + &it.shown());
     lines.extend(values.map(|text| ("ignored", text)));
     lines.extend(summary.examples.iter().map(|like| ("for example", example(like))));
     lines.push(("kinds", kinds(summary)));
     let span = |(first, last)| format!("{} to {}", At(first), At(last));
     lines.extend(summary.times.map(|times| ("times", span(times))));
     lines.push(("rows", rows(summary)));
-    lines.extend(effect_of_unlikes(look).map(|effect| ("unlikes", effect)));
+    lines.extend(effect_of_unlikes(analysis).map(|effect| ("unlikes", effect)));
     let bound = if summary.has_more_repeats { "at least " } else { "" };
     lines.push(("rows that repeat an earlier row", format!("{bound}{}", summary.repeated)));
     lines.push(("rows that displace an earlier row", format!("{bound}{}", summary.displaced)));
@@ -47,13 +48,14 @@ pub fn text(look: &Look, source: &Source) -> Result<String, Fault> {
 ///
 /// # Errors
 /// If the file can't be read.
-pub fn json(look: &Look, source: &Source) -> Result<Value, Fault> {
-    let summary = &look.pass.summary;
-    let columns =
-        columns(look).into_iter().map(|(label, text)| (label.replace(" columns", ""), text.into()));
-    let values = with_few_values(look).map(|(name, it)| (name.clone(), json!(it.values)));
+pub fn json(analysis: &Analysis, source: &Source) -> Result<Value, Fault> {
+    let summary = &analysis.pass.summary;
+    let columns = columns(analysis)
+        .into_iter()
+        .map(|(label, text)| (label.replace(" columns", ""), text.into()));
+    let values = with_few_values(analysis).map(|(name, it)| (name.clone(), json!(it.values)));
     Ok(json!({
-        "form": form(look, source)?,
+        "form": form(analysis, source)?,
         "columns": Map::from_iter(columns),
         "ignored_values": Map::from_iter(values),
         "examples": summary.examples,
@@ -63,7 +65,7 @@ pub fn json(look: &Look, source: &Source) -> Result<Value, Fault> {
         "likes": summary.likes,
         "undated": summary.undated,
         "unlikes": summary.unlikes,
-        "unlikes_remove_likes": look.plan.removes_likes,
+        "unlikes_remove_likes": analysis.plan.removes_likes,
         "left_out": summary.left_out,
         "repeated": summary.repeated,
         "displaced": summary.displaced,
@@ -72,13 +74,13 @@ pub fn json(look: &Look, source: &Source) -> Result<Value, Fault> {
     }))
 }
 
-fn form(look: &Look, source: &Source) -> Result<String, Fault> {
-    let layout = match &look.layout {
+fn form(analysis: &Analysis, source: &Source) -> Result<String, Fault> {
+    let layout = match &analysis.layout {
         Layout::Table(table) if table.header_lines == 0 => {
             format!("a table without a header, with {}", table.dialect)
         }
         Layout::Table(table) => format!("a table with {}", table.dialect),
-        _ if look.plan.is_export => "an export of Likewise".to_owned(),
+        _ if analysis.plan.is_export => "an export of Likewise".to_owned(),
         Layout::Lines => "lines of JSON".to_owned(),
         Layout::Values => "objects of JSON".to_owned(),
     };
@@ -91,8 +93,8 @@ fn form(look: &Look, source: &Source) -> Result<String, Fault> {
 }
 
 /// The use of each column.
-fn columns(look: &Look) -> Vec<(&'static str, String)> {
-    let Look { plan, pass, .. } = look;
+fn columns(analysis: &Analysis) -> Vec<(&'static str, String)> {
+    let Analysis { plan, pass, .. } = analysis;
     let names = |columns: &[usize]| listed(columns.iter().map(|&column| &pass.names[column]));
     let typed = |template: &Template| template.typed(|column| names(&column.0));
     let id = |template: &Template| {
@@ -127,18 +129,18 @@ fn columns(look: &Look) -> Vec<(&'static str, String)> {
 }
 
 /// The ignored columns whose values can be listed, so that the user notices one that matters.
-fn with_few_values(look: &Look) -> impl Iterator<Item = (&String, &Profile)> {
-    let column = |&it: &usize| (&look.pass.names[it], &look.pass.survey.columns[it]);
-    look.plan.ignored.iter().map(column).filter(|(_, it)| it.has_codes()).take(LISTED_MAX)
+fn with_few_values(analysis: &Analysis) -> impl Iterator<Item = (&String, &Profile)> {
+    let column = |&it: &usize| (&analysis.pass.names[it], &analysis.pass.survey.columns[it]);
+    analysis.plan.ignored.iter().map(column).filter(|(_, it)| it.has_codes()).take(LISTED_MAX)
 }
 
 /// What the rows that say "not liked" do to the likes that the cluster has already. That depends on how the column was found.
-fn effect_of_unlikes(look: &Look) -> Option<String> {
-    let column = look.plan.liked.as_ref().filter(|_| look.pass.summary.unlikes > 0)?.column;
-    let name = &look.pass.names[column];
-    match look.plan.removes_likes {
+fn effect_of_unlikes(analysis: &Analysis) -> Option<String> {
+    let column = analysis.plan.liked.as_ref().filter(|_| analysis.pass.summary.unlikes > 0)?.column;
+    let name = &analysis.pass.names[column];
+    match analysis.plan.removes_likes {
         // The versions of an export decide which likes it removes.
-        _ if look.plan.seen.is_some() => None,
+        _ if analysis.plan.seen.is_some() => None,
         true => Some(format!(
             "they can REMOVE likes and votes that the cluster has already; to keep those, add --liked {name}"
         )),

@@ -6,10 +6,10 @@
 use std::ops::ControlFlow;
 
 use crate::Fault;
+use crate::analysis::{Analysis, Pass};
 use crate::doubt::{Doubt, Strength, excerpt};
 use crate::history::COMPARED_MAX;
 use crate::like::Line;
-use crate::look::{Look, Pass};
 use crate::names::{LISTED_MAX, Names};
 use crate::pipeline::for_each_row;
 use crate::plan::Plan;
@@ -24,8 +24,9 @@ const GUEST: &str = "0";
 
 /// Counts the rows that repeat or displace an earlier one, and adds their doubts. It ends at the first doubt that stops the
 /// import.
-pub(crate) fn compare(look: &mut Look, source: &Source) -> Result<(), Fault> {
-    let Look { layout, plan, pass: Pass { names, survey, summary, history }, doubts, now } = look;
+pub(crate) fn compare(analysis: &mut Analysis, source: &Source) -> Result<(), Fault> {
+    let Analysis { layout, plan, pass: Pass { names, survey, summary, history }, doubts, now } =
+        analysis;
     let (names, mut earlier) = (Names::new(names), std::mem::take(&mut history.compared));
     if earlier.is_empty() {
         return Ok(());

@@ -4,8 +4,8 @@ use clap::Parser;
 use serde_json::Value;
 
 use crate::Fault;
+use crate::analysis::Analysis;
 use crate::batch::for_each_batch;
-use crate::look::Look;
 use crate::reading::Reading;
 use crate::source::Source;
 
@@ -23,20 +23,20 @@ struct Flags {
 }
 
 /// The first pass over a file, or why it refuses the file. Flags have no spaces.
-fn look_at(file: &[u8], flags: &str) -> Result<(Source, Look), String> {
+fn analyze(file: &[u8], flags: &str) -> Result<(Source, Analysis), String> {
     let command =
         Vec::from_iter(["import"].into_iter().chain(flags.split_whitespace()).map(str::to_owned));
     let Flags { reading } = Flags::parse_from(&command);
     let source = Source::of_bytes(file, reading.encoding);
-    let look = Look::at(&source, &reading, &command).map_err(|Fault(problem)| problem)?;
-    Ok((source, look))
+    let analysis = Analysis::of(&source, &reading, &command).map_err(|Fault(problem)| problem)?;
+    Ok((source, analysis))
 }
 
 /// The warnings about a file that is not refused, apart from the last one about a file without times.
 #[track_caller]
 fn warnings(file: &str, flags: &str) -> String {
-    let (_, look) = look_at(file.as_bytes(), flags).unwrap_or_else(|it| panic!("{file}\n{it}"));
-    look.warnings().split("warning: no row has a time").next().unwrap().to_owned()
+    let (_, analysis) = analyze(file.as_bytes(), flags).unwrap_or_else(|it| panic!("{file}\n{it}"));
+    analysis.warnings().split("warning: no row has a time").next().unwrap().to_owned()
 }
 
 /// Checks that a file gets a warning with this cause, and returns the likes that the first remedy gives.
@@ -50,14 +50,14 @@ fn as_warned(file: &str, flags: &str, cause: &str) -> Vec<String> {
 
 /// The lines that an import would send and then the rejected rows, or why it refuses the file.
 fn lines(file: &[u8], flags: &str) -> Result<Vec<String>, String> {
-    let (source, mut look) = look_at(file, flags)?;
+    let (source, mut analysis) = analyze(file, flags)?;
     let mut found = Vec::new();
-    let written = for_each_batch(&source, &mut look, false, 1, &mut |batch| {
+    let written = for_each_batch(&source, &mut analysis, false, 1, &mut |batch| {
         found.extend(String::from_utf8_lossy(&batch.lines).lines().map(str::to_owned));
         true
     });
     written.unwrap();
-    found.extend(look.pass.summary.rejected.text("line").lines().map(str::to_owned));
+    found.extend(analysis.pass.summary.rejected.text("line").lines().map(str::to_owned));
     Ok(found)
 }
 

@@ -442,7 +442,7 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
     fn start_jobs(&mut self) {
         if self.journal.has_retained() && self.expiry_due <= Instant::now() {
             self.expiry_due = Instant::now() + EXPIRY_INTERVAL;
-            // The next look tries again, and the next snapshot reports the error.
+            // The next poll tries again, and the next snapshot reports the error.
             let _ = self.journal.expire();
         }
         if self.failed.is_some() || self.stalled.is_some() {

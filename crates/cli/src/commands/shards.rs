@@ -17,9 +17,9 @@ use crate::output::{note, print};
 
 const PATH: &str = "/v1/cluster/shards";
 
-/// The time between two looks at a move: a tenth of its age, within these bounds. Each look asks all nodes.
-const LOOK_INTERVAL_MIN: Duration = Duration::from_millis(250);
-const LOOK_INTERVAL_MAX: Duration = Duration::from_secs(3);
+/// The time between two polls of a move: a tenth of its age, within these bounds. Each poll asks all nodes.
+const POLL_INTERVAL_MIN: Duration = Duration::from_millis(250);
+const POLL_INTERVAL_MAX: Duration = Duration::from_secs(3);
 
 /// How long a node that has answered before may be unreachable. It may be restarting, or busy.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -104,7 +104,7 @@ fn wait(client: &Client, mut shards: ShardsAnswer) -> Result<ShardsAnswer, Clien
         for warning in warnings(&shards).into_iter().filter(|it| told.insert(it.clone())) {
             bar.suspend(|| note(&warning));
         }
-        sleep((start.elapsed() / 10).clamp(LOOK_INTERVAL_MIN, LOOK_INTERVAL_MAX));
+        sleep((start.elapsed() / 10).clamp(POLL_INTERVAL_MIN, POLL_INTERVAL_MAX));
         match client.get(PATH) {
             Err(error) if error.is_transient() && answered.elapsed() < PATIENCE => {}
             answer => (shards, answered) = (answer?.read()?, Instant::now()),

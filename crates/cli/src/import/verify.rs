@@ -9,8 +9,8 @@ use std::io::{self, BufRead, BufReader, BufWriter, Read, Seek, Write};
 
 use likewise_api::time::At;
 use likewise_api::wording::{counted, sanitized};
+use likewise_import::analysis::Analysis;
 use likewise_import::like::{LINE_BYTES_MAX, Line};
-use likewise_import::look::Look;
 use likewise_import::source::Source;
 
 use crate::client::Client;
@@ -53,24 +53,24 @@ struct Tally {
 pub(super) fn run(
     client: &Client,
     source: &Source,
-    look: &mut Look,
+    analysis: &mut Analysis,
     as_json: bool,
 ) -> Result<(), ClientError> {
     let mut parts = Parts::new().map_err(unwritten)?;
-    look.for_each_line(
+    analysis.for_each_line(
         source,
         |fault| unusable(source, fault),
         |_, line| parts.add(Side::File, &line),
     )?;
     source.bar.finish_and_clear();
-    let apart = add_cluster(client, look, &mut parts)?;
-    let rejected = look.rejected();
+    let apart = add_cluster(client, analysis, &mut parts)?;
+    let rejected = analysis.rejected();
     let mut tally = Tally { apart, is_file_incomplete: rejected.count > 0, ..Tally::default() };
     for part in parts.0 {
         let bytes = read(part).map_err(unwritten)?;
         print_and_go_on(tally.compare(&bytes, as_json))?;
     }
-    note(&rejected.text(look.unit()));
+    note(&rejected.text(analysis.unit()));
     if as_json {
         note(&tally.text());
     } else {
@@ -83,7 +83,11 @@ pub(super) fn run(
 }
 
 /// Adds the export of the cluster. Returns how many of its likes can't be from this file.
-fn add_cluster(client: &Client, look: &Look, parts: &mut Parts) -> Result<u64, ClientError> {
+fn add_cluster(
+    client: &Client,
+    analysis: &Analysis,
+    parts: &mut Parts,
+) -> Result<u64, ClientError> {
     let mut export = BufReader::with_capacity(BLOCK_BYTES, client.export()?);
     let (mut bytes, mut apart) = (Vec::new(), 0);
     loop {
@@ -96,7 +100,7 @@ fn add_cluster(client: &Client, look: &Look, parts: &mut Parts) -> Result<u64, C
             let answer = String::from_utf8_lossy(&bytes).into();
             return Err(ClientError::Answer { url: client.url().to_owned(), answer });
         };
-        if look.may_give(&line) {
+        if analysis.may_give(&line) {
             parts.add(Side::Cluster, &line)?;
         } else {
             apart += u64::from(line.liked);

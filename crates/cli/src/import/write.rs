@@ -2,8 +2,8 @@
 
 use likewise_api::wording::counted;
 use likewise_api::writes::BulkAnswer;
+use likewise_import::analysis::Analysis;
 use likewise_import::batch::for_each_batch;
-use likewise_import::look::Look;
 use likewise_import::source::Source;
 use likewise_import::summary::Rejected;
 use serde_json::json;
@@ -37,11 +37,11 @@ pub(super) fn run(
     args: &ImportArgs,
     client: &Client,
     source: &Source,
-    look: &mut Look,
+    analysis: &mut Analysis,
 ) -> Result<(), ClientError> {
     let path = if args.anew { "/v1/likes?anew=all" } else { "/v1/likes" };
-    let mut imported = Imported { rejected: look.rejected().clone(), ..Imported::default() };
-    let count = if look.lines() >= DIVIDED_LINES_MIN { LANES } else { 1 };
+    let mut imported = Imported { rejected: analysis.rejected().clone(), ..Imported::default() };
+    let count = if analysis.lines() >= DIVIDED_LINES_MIN { LANES } else { 1 };
     let mut answers = Vec::from_iter((0..count).map(|_| Imported::default()));
     let result = lanes::run(
         &mut answers,
@@ -50,14 +50,14 @@ pub(super) fn run(
             Ok(())
         },
         |send| {
-            for_each_batch(source, look, args.again, count, send)
+            for_each_batch(source, analysis, args.again, count, send)
                 .map_err(|fault| unusable(source, fault))
         },
     );
     imported.add_lanes(answers);
     source.bar.finish_and_clear();
     if imported.lines > 0 || args.json {
-        imported.report(look.unit(), args.json)?;
+        imported.report(analysis.unit(), args.json)?;
     }
     result.map_err(|cause| match imported.lines {
         0 => cause,

@@ -180,9 +180,9 @@ fn a_row_that_is_not_data_or_would_be_misread_is_rejected() {
 fn requests_are_bounded_and_have_every_like_once() {
     let lines = "{\"post\":\"p\",\"user\":\"u\"}\n".repeat(200_000);
     let source = Source::of_bytes(lines.as_bytes(), None);
-    let mut look = Look::at(&source, &Reading::default(), &[]).unwrap();
+    let mut analysis = Analysis::of(&source, &Reading::default(), &[]).unwrap();
     let mut requests = Vec::new();
-    let read = for_each_batch(&source, &mut look, false, 1, &mut |batch| {
+    let read = for_each_batch(&source, &mut analysis, false, 1, &mut |batch| {
         requests.push((batch.numbers.len(), batch.lines));
         true
     });

@@ -14,8 +14,8 @@ fn likes_without_warning(file: &str, flags: &str) -> Vec<String> {
 
 fn plan(file: &str) -> (String, Value) {
     let source = Source::of_bytes(file.as_bytes(), None);
-    let look = Look::at(&source, &Reading::default(), &[]).unwrap();
-    (preview::text(&look, &source).unwrap(), preview::json(&look, &source).unwrap())
+    let analysis = Analysis::of(&source, &Reading::default(), &[]).unwrap();
+    (preview::text(&analysis, &source).unwrap(), preview::json(&analysis, &source).unwrap())
 }
 
 #[test]
@@ -221,7 +221,7 @@ fn an_object_is_no_id() {
         refused(format!("post,user\n1,{cell}\n"), "", "its user is an object");
     }
     for cell in ["Array", "User object (7)", "<User: 7>", "#<User:0x55d7>"] {
-        refused(format!("post,user\n1,{cell}\n"), "", "look like objects");
+        refused(format!("post,user\n1,{cell}\n"), "", "analysis like objects");
         assert_eq!(likes(format!("post,user\n1,{cell}\n1,ann\n"), "").len(), 2);
     }
     assert_eq!(likes("post,user\n1,{0A-7}\n", ""), ["1<{0A-7}"]);

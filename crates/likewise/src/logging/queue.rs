@@ -15,7 +15,7 @@ const LINES_MAX: usize = 16_384;
 /// How long an exit waits for the output to take the last lines.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The time between two looks whether the output has taken all lines.
+/// The time between two checks whether the output has taken all lines.
 const FLUSH_INTERVAL: Duration = Duration::from_millis(1);
 
 /// The end of the queue that takes lines. Each call of `write` is one line, and never waits.

@@ -189,9 +189,9 @@ fn an_interrupted_export_leaves_no_file() {
 fn a_move_is_not_over_while_a_node_is_silent_that_answered_at_its_start() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
-    let looks = [(false, &["gone"][..]), (true, &["gone", "busy"]), (true, &["gone"])];
+    let polls = [(false, &["gone"][..]), (true, &["gone", "busy"]), (true, &["gone"])];
     std::thread::spawn(move || {
-        for (settled, unreachable) in looks {
+        for (settled, unreachable) in polls {
             let (mut stream, _) = listener.accept().unwrap();
             let mut request = BufReader::new(&stream).lines();
             request.find(|line| line.as_ref().unwrap().is_empty());

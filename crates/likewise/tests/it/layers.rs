@@ -15,7 +15,7 @@ const KNOWN_CYCLES: &[&str] = &[
     "demo: front proxy",
     "import: layout source table",
     "import: like plan survey",
-    "import: look repeats",
+    "import: analysis repeats",
     "journal: disk error small_file store",
     "server: api budgets limits listener metrics permit redis",
 ];

@@ -27,9 +27,9 @@ mod checks;
 /// The nodes of a shard that must have a slot before another shard drops it, unless it has only one.
 const COPIES_DEFAULT: usize = 2;
 
-/// How often a change looks for the settings of a node that has just linked, and the time between two looks.
-const PEER_LOOKS_MAX: usize = 20;
-const PEER_LOOK_INTERVAL: Duration = Duration::from_millis(100);
+/// How often a change looks for the settings of a node that has just linked, and the time between two polls.
+const PEER_POLLS_MAX: usize = 20;
+const PEER_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The longest name of a shard that is opened.
 const NAME_BYTES_MAX: usize = 32;
@@ -219,12 +219,12 @@ impl Cluster {
     /// The linked peers. Their list lags behind the links, so this waits briefly until it has all that answered a survey.
     async fn peers_in(&self, survey: &Survey) -> Vec<Peer> {
         let peers = || Vec::from_iter(self.node().cluster().peers.into_iter().map(|it| it.peer));
-        for _ in 0..PEER_LOOKS_MAX {
+        for _ in 0..PEER_POLLS_MAX {
             let listed = BTreeSet::from_iter(peers().iter().map(|it| it.node));
             if survey.nodes[1..].iter().all(|it| it.report.is_none() || listed.contains(&it.id)) {
                 break;
             }
-            sleep(PEER_LOOK_INTERVAL).await;
+            sleep(PEER_POLL_INTERVAL).await;
         }
         peers()
     }

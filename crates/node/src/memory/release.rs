@@ -32,7 +32,7 @@ const COMPACTION_SHARE: u64 = 200;
 /// Decides when to release memory.
 #[derive(Default)]
 pub(crate) struct Releases {
-    /// The size of the state at the last look, and after the last release.
+    /// The size of the state at the last poll, and after the last release.
     size: u64,
     released_size: u64,
     /// Whether it has changed much since.
@@ -47,7 +47,7 @@ pub(crate) struct Releases {
 
 /// What a node knows of its state.
 #[derive(Clone, Copy)]
-pub(crate) struct Look {
+pub(crate) struct StateSample {
     /// Likes, posts and users together.
     pub(crate) size: u64,
     /// Whether a deletion is still freeing memory.
@@ -57,12 +57,12 @@ pub(crate) struct Look {
 
 impl Releases {
     /// Releases memory on another thread if it is time to.
-    pub(crate) fn look(&mut self, state: &Arc<State>, look: Look, now: Duration) {
+    pub(crate) fn poll(&mut self, state: &Arc<State>, sample: StateSample, now: Duration) {
         if !self.is_idle() {
             return;
         }
-        let compacts = self.take_due_compaction(look);
-        if self.take_due(look, now) || compacts {
+        let compacts = self.take_due_compaction(sample);
+        if self.take_due(sample, now) || compacts {
             self.begin(compacts.then(|| Arc::clone(state)));
         }
     }
@@ -103,13 +103,13 @@ impl Releases {
         self.thread = std::thread::Builder::new().name("release".into()).spawn(work).ok();
     }
 
-    fn take_due_compaction(&mut self, look: Look) -> bool {
-        self.size_max = self.size_max.max(look.size);
-        let has_shrunk = self.size_max - look.size > self.size_max / COMPACTION_SHARE;
-        let has_settled = look.size == self.size && !look.is_sweeping;
-        let is_due = look.is_full && has_shrunk && has_settled;
+    fn take_due_compaction(&mut self, sample: StateSample) -> bool {
+        self.size_max = self.size_max.max(sample.size);
+        let has_shrunk = self.size_max - sample.size > self.size_max / COMPACTION_SHARE;
+        let has_settled = sample.size == self.size && !sample.is_sweeping;
+        let is_due = sample.is_full && has_shrunk && has_settled;
         if is_due {
-            self.size_max = look.size;
+            self.size_max = sample.size;
         }
         is_due
     }
@@ -124,17 +124,17 @@ impl Releases {
         is_due
     }
 
-    fn take_due(&mut self, look: Look, now: Duration) -> bool {
+    fn take_due(&mut self, sample: StateSample, now: Duration) -> bool {
         // A state that grows would need the memory again at once.
-        let is_growing = look.size > std::mem::replace(&mut self.size, look.size);
+        let is_growing = sample.size > std::mem::replace(&mut self.size, sample.size);
         self.has_changed |=
-            look.size.abs_diff(self.released_size) > CHANGE_MIN.max(look.size / CHANGE_SHARE);
+            sample.size.abs_diff(self.released_size) > CHANGE_MIN.max(sample.size / CHANGE_SHARE);
         let since = now.saturating_sub(self.released_at);
         let is_due = self.has_changed && !is_growing && since >= INTERVAL
-            || look.is_full && since >= INTERVAL_WHEN_FULL;
+            || sample.is_full && since >= INTERVAL_WHEN_FULL;
         if is_due {
             self.released_at = now;
-            (self.released_size, self.has_changed) = (look.size, look.is_sweeping);
+            (self.released_size, self.has_changed) = (sample.size, sample.is_sweeping);
         }
         is_due
     }
@@ -178,9 +178,9 @@ mod tests {
         let compactions = |is_full| {
             let mut releases = Releases::default();
             [100_000, 99_900, 99_900, 95_000, 90_000, 90_000, 90_000].map(|size| {
-                let look = Look { size, is_sweeping: false, is_full };
-                let is_due = releases.take_due_compaction(look);
-                releases.take_due(look, Duration::ZERO);
+                let sample = StateSample { size, is_sweeping: false, is_full };
+                let is_due = releases.take_due_compaction(sample);
+                releases.take_due(sample, Duration::ZERO);
                 is_due
             })
         };
@@ -224,9 +224,9 @@ mod tests {
             (500_000, false, true, false),
             (500_000, false, true, true),
         ]) {
-            let look = Look { size, is_sweeping, is_full };
+            let sample = StateSample { size, is_sweeping, is_full };
             assert_eq!(
-                releases.take_due(look, Duration::from_secs(second)),
+                releases.take_due(sample, Duration::from_secs(second)),
                 is_due,
                 "at {second} s"
             );

@@ -50,7 +50,7 @@ use super::requests::Reply;
 use super::turns::{Loop, Next};
 use super::{ClusterView, Event, Node, RequestError};
 use crate::memory;
-use crate::memory::release::{Look, Releases};
+use crate::memory::release::{Releases, StateSample};
 
 /// Time between two updates of the [`ClusterView`].
 const VIEW_INTERVAL: Duration = Duration::from_millis(250);
@@ -231,8 +231,8 @@ impl EventLoop {
             let Totals { posts, likes, users } = state.totals();
             limit.adapt_reserve(state, likes);
             let (is_sweeping, is_full) = (state.sweep_due() == Due::Now, before >= Memory::Full);
-            let look = Look { size: posts + likes + users, is_sweeping, is_full };
-            self.releases.look(state, look, now);
+            let sample = StateSample { size: posts + likes + users, is_sweeping, is_full };
+            self.releases.poll(state, sample, now);
         }
         let mut usage = limit.measure();
         if before == Memory::Available

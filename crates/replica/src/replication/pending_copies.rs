@@ -34,7 +34,7 @@ pub(super) fn write_set_of(writes: &Writes, outcomes: &[Outcome], state: &State)
         let Ok(written) = outcome else { continue };
         mistake!("a write that changes nothing needs no copies" => if !written.changed { continue });
         match write {
-            // This is the usual case, and it needs no look at the state.
+            // This is the usual case, and it need not read the state.
             Write::Like(like, _) if written.changed && like.kind.group().is_none() => {
                 write_set.push(like, written.value);
             }

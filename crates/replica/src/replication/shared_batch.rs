@@ -110,7 +110,7 @@ impl SharedBatch {
         if writes.concerns_floors() || writes.consistency != Consistency::Local {
             return None;
         }
-        // A handover also waits for this guard, so it must cover both the look at the directory and the merge.
+        // A handover also waits for this guard, so it must cover both the check of the directory and the merge.
         let _floors = self.state.keep_user_floors()?;
         match self.directory.epoch().is_for_all() {
             true => self.merge_here(writes),

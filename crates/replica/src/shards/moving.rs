@@ -105,7 +105,7 @@ pub(crate) struct Moving {
     /// `None` once the node has started.
     starting: Option<Starting>,
     /// When to look for new work: migrations to begin, slots to hand over, and orphans to drop.
-    next_look: Duration,
+    next_poll: Duration,
     /// Set when the map or a node's slots change, until the routes are updated.
     has_changed: bool,
 }
@@ -142,7 +142,7 @@ impl Moving {
             as_destination: Destination::default(),
             handover: Handover::default(),
             dropping: Dropping::default(),
-            next_look: Duration::ZERO,
+            next_poll: Duration::ZERO,
             has_changed: true,
         }
     }
@@ -166,7 +166,7 @@ impl Moving {
     /// The map has changed, or what a node holds.
     const fn changed(&mut self) {
         self.has_changed = true;
-        self.next_look = Duration::ZERO;
+        self.next_poll = Duration::ZERO;
     }
 
     pub(crate) fn link_opened(&mut self, link: LinkId, replication: &mut Replication) {
@@ -313,18 +313,18 @@ impl Moving {
     /// Takes the next step of everything that is under way. A search for new work costs more, so it has a timer.
     fn work(&mut self, replication: &mut Replication) {
         let now = replication.now();
-        let is_looking = now >= self.next_look;
+        let is_polling = now >= self.next_poll;
         self.start(&mut replication.peers);
         self.end_broken_migrations(&replication.peers);
-        if is_looking {
+        if is_polling {
             self.begin_migrations(&mut replication.peers);
             self.adopt_abandoned(&replication.peers);
             let is_busy = !self.migrations.is_empty();
-            self.next_look = now + if is_busy { MOVE_STEP_INTERVAL } else { MOVE_RETRY_INTERVAL };
+            self.next_poll = now + if is_busy { MOVE_STEP_INTERVAL } else { MOVE_RETRY_INTERVAL };
         }
-        self.advance_migrations(is_looking, replication);
-        self.advance_handover(is_looking, replication);
-        self.advance_dropping(is_looking, &replication.peers);
+        self.advance_migrations(is_polling, replication);
+        self.advance_handover(is_polling, replication);
+        self.advance_dropping(is_polling, &replication.peers);
     }
 
     /// Tells the peers what this node holds, if that has changed or they have not heard it.
@@ -400,7 +400,7 @@ impl Moving {
     #[inline]
     pub(crate) fn next_deadline(&self) -> Option<Duration> {
         self.told.as_ref()?;
-        Some(self.dropping.next_step.unwrap_or(Duration::MAX).min(self.next_look))
+        Some(self.dropping.next_step.unwrap_or(Duration::MAX).min(self.next_poll))
     }
 }
 

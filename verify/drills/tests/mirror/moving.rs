@@ -186,7 +186,7 @@ impl Drill {
         write();
         let query = format!("SELECT caught_up_at > '{now}' FROM likewise_cursor");
         wait_until("the mirror catches up", 5 * self.cluster.timeout, || {
-            // Each look starts a process, and must leave the cores to the mirror.
+            // Each poll starts a process, and must leave the cores to the mirror.
             std::thread::sleep(Duration::from_micros(self.stock.likes / 10));
             let rows = self.postgres.try_query("postgres", &query)?;
             check(rows == ["t"], || "it has not".to_owned())

@@ -55,11 +55,11 @@ impl Moving {
         !is_served && placement.saved_hash().is_some() && (is_empty || has_copies)
     }
 
-    /// Does a step if one is due. While nothing is being dropped, it looks for an orphan if the node `is_looking` for work.
-    pub(super) fn advance_dropping(&mut self, is_looking: bool, peers: &Peers) {
+    /// Does a step if one is due. While nothing is being dropped, it looks for an orphan if the node `is_polling` for work.
+    pub(super) fn advance_dropping(&mut self, is_polling: bool, peers: &Peers) {
         let is_due = match self.dropping.next_step {
             Some(at) => at <= peers.now,
-            None => is_looking,
+            None => is_polling,
         };
         if !is_due {
             return;

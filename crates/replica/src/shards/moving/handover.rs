@@ -98,10 +98,10 @@ impl Moving {
         ready
     }
 
-    /// Takes the next step of a handover. A new handover begins only if the node `is_looking` for work.
-    pub(super) fn advance_handover(&mut self, is_looking: bool, replication: &mut Replication) {
+    /// Takes the next step of a handover. A new handover begins only if the node `is_polling` for work.
+    pub(super) fn advance_handover(&mut self, is_polling: bool, replication: &mut Replication) {
         let Some((owner, until)) = self.handover.pause.clone() else {
-            if is_looking && replication.now() >= self.handover.next {
+            if is_polling && replication.now() >= self.handover.next {
                 self.begin_handover(&replication.peers);
             }
             return;

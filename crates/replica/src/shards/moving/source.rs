@@ -214,8 +214,8 @@ impl Moving {
         }
     }
 
-    /// Takes the next step of each migration. A migration that rests goes on only if the node `is_looking` for work.
-    pub(super) fn advance_migrations(&mut self, is_looking: bool, replication: &mut Replication) {
+    /// Takes the next step of each migration. A migration that rests goes on only if the node `is_polling` for work.
+    pub(super) fn advance_migrations(&mut self, is_polling: bool, replication: &mut Replication) {
         if let Some(push_repair) = replication.repair.take_finished_push() {
             let mut migrations = self.migrations.values_mut();
             if let Some(migration) = migrations
@@ -230,7 +230,7 @@ impl Moving {
         for (node, mut migration) in std::mem::take(&mut self.migrations) {
             let request = MigrationRequest { number: self.requests + 1, map };
             if let Some(stage) =
-                self.next_stage(node, &mut migration, request, is_looking, replication)
+                self.next_stage(node, &mut migration, request, is_polling, replication)
             {
                 migration.stage = stage;
                 migration.request = request.number;
@@ -250,7 +250,7 @@ impl Moving {
         node: NodeId,
         migration: &mut Migration,
         request: MigrationRequest,
-        is_looking: bool,
+        is_polling: bool,
         replication: &mut Replication,
     ) -> Option<Stage> {
         let peers = &mut replication.peers;
@@ -260,7 +260,7 @@ impl Moving {
         }
         let MigrationRequest { number, map } = request;
         match &mut migration.stage {
-            &mut Stage::Resting(until) if is_looking && until <= peers.now => {
+            &mut Stage::Resting(until) if is_polling && until <= peers.now => {
                 self.next_request(node, migration, request, replication)
             }
             Stage::Differing(slots) => {
@@ -343,7 +343,7 @@ impl Moving {
             (Stage::Delivered(digests), MoveMessage::Confirm { .. }) => {
                 migration.confirmed.extend(digests);
                 // An orphan may have all its confirmations now.
-                self.next_look = Duration::ZERO;
+                self.next_poll = Duration::ZERO;
             }
             // The destination has refused. It may go on refusing for long, so the migration rests longer each time.
             _ => {

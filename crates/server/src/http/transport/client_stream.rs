@@ -78,16 +78,16 @@ impl Progress {
 
     /// Waits until the connection has been idle for too long, or the head of a request takes too long.
     ///
-    /// A timer for each request would cost more than a look now and then. No new deadline can pass between two looks.
+    /// A timer for each request would cost more than a poll now and then. No new deadline can pass between two polls.
     pub(crate) async fn until_overdue(&self, limits: &ServeLimits) {
         loop {
             let now = Instant::now();
-            let next_look = now + limits.head_time.min(limits.idle_time);
-            let deadline = self.0.lock().deadline(limits).unwrap_or(next_look);
+            let next_poll = now + limits.head_time.min(limits.idle_time);
+            let deadline = self.0.lock().deadline(limits).unwrap_or(next_poll);
             if deadline <= now {
                 return;
             }
-            sleep_until(deadline.min(next_look)).await;
+            sleep_until(deadline.min(next_poll)).await;
         }
     }
 

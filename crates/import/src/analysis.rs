@@ -27,7 +27,7 @@ use crate::{Fault, repeats};
 const FIRST_ROWS: u64 = 10_000;
 
 /// All that is known about a file before it is written.
-pub struct Look {
+pub struct Analysis {
     pub(crate) layout: Layout,
     pub(crate) plan: Plan,
     pub(crate) pass: Pass,
@@ -44,12 +44,12 @@ pub(crate) struct Pass {
     pub(crate) history: History,
 }
 
-impl Look {
+impl Analysis {
     /// Looks at a file. A refusal repeats the user's `command` with the flags that are missing.
     ///
     /// # Errors
     /// If the file can't be read, has no likes, or leaves a doubt that is more than a warning.
-    pub fn at(source: &Source, reading: &Reading, command: &[String]) -> Result<Self, Fault> {
+    pub fn of(source: &Source, reading: &Reading, command: &[String]) -> Result<Self, Fault> {
         let (layout, now) = (Layout::of(source, reading)?, Timestamp::now());
         let plan_for = |pass: &Pass| Plan::of(&layout, &pass.names, &pass.survey, reading);
         let first = Pass::over(source, &layout, None, FIRST_ROWS)?;
@@ -67,13 +67,13 @@ impl Look {
         if pass.summary.likes == 0 && !(plan.removes_likes && pass.summary.unlikes > 0) {
             return Err(pass.summary.without_likes(layout.unit()));
         }
-        let mut look = Self { layout, plan, pass, doubts, now };
-        repeats::compare(&mut look, source)?;
-        look.doubts.extend(look.lack_of_times());
-        if !look.doubts.errors.is_empty() {
-            return Err(refusal(&look.doubts.errors, command));
+        let mut analysis = Self { layout, plan, pass, doubts, now };
+        repeats::compare(&mut analysis, source)?;
+        analysis.doubts.extend(analysis.lack_of_times());
+        if !analysis.doubts.errors.is_empty() {
+            return Err(refusal(&analysis.doubts.errors, command));
         }
-        Ok(look)
+        Ok(analysis)
     }
 
     /// The warning about a file in which no like has a time. An export says by itself that its times are unknown.
