@@ -4,7 +4,7 @@
 //! | module | queries |
 //! |---|---|
 //! | [`posts`], [`by_time`], [`users`] | about one kind of a post: its count, its likes as a sorted list, and some of its users |
-//! | [`feed`] | about many posts |
+//! | [`post_batch`] | about many posts |
 //! | [`kinds`] | about any kinds of a post |
 //! | [`all`] | that each shard answers for the posts that it holds |
 //! | [`scans`] | for all users or posts, page by page |
@@ -41,7 +41,7 @@ macro_rules! post_query {
 pub mod posts;
 pub mod users;
 pub mod by_time;
-pub mod feed;
+pub mod post_batch;
 pub mod kinds;
 pub mod all;
 pub mod scans;

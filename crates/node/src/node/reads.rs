@@ -5,7 +5,7 @@
 //! | [`Node::read`] | one post, or a few posts that one node holds |
 //! | [`Node::read_at`] | some slots that one node holds |
 //! | [`Node::read_all`] | all posts: each shard answers, and the query combines the answers |
-//! | [`Node::read_feed`] | many posts: each shard gets its own posts |
+//! | [`Node::read_post_batch`] | many posts: each shard gets its own posts |
 //!
 //! Each method first tries the common case: the query is short, and this node holds its posts. The calling thread then
 //! reads the state at once. Any other query is encoded, and [`asking`] takes it to another node or to a blocking thread.
@@ -18,7 +18,7 @@ use std::task::{Context, Poll};
 use likewise_replica::cluster::shard::Shard;
 use likewise_replica::shards::forwarding::Question;
 use likewise_replica::shards::query::Tagged;
-use likewise_state::query::feed::{AMONG_POSTS_MAX, Feed};
+use likewise_state::query::post_batch::{AMONG_POSTS_MAX, PostBatch};
 use likewise_state::query::{GlobalQuery, PostQuery, Query, SHORT_WORK_MAX};
 use likewise_state::slot::{SLOTS, Slots};
 use serde::de::DeserializeOwned;
@@ -99,38 +99,38 @@ impl Node {
         Ok(query.combine(answers))
     }
 
-    /// Returns the likes of each post of a feed, in order.
+    /// Returns the likes of each post of a batch, in order.
     ///
     /// # Errors
     /// If a shard that holds some of the posts does not answer.
-    pub async fn read_feed<'a, K: Copy, Item>(
+    pub async fn read_post_batch<'a, K: Copy, Item>(
         &self,
-        feed: &Feed<'a, K>,
+        batch: &PostBatch<'a, K>,
     ) -> Result<Vec<Item>, RequestError>
     where
-        Feed<'a, K>: Tagged<Answer = Vec<Item>>,
+        PostBatch<'a, K>: Tagged<Answer = Vec<Item>>,
         Item: Clone + Default + DeserializeOwned + Send + 'static,
     {
-        if let Some(items) = self.read_at_once(feed, 0..SLOTS) {
+        if let Some(items) = self.read_at_once(batch, 0..SLOTS) {
             return Ok(items);
         }
         let layout = self.layout();
-        let slots = Vec::from_iter(feed.posts.iter().map(|&post| self.state().slot(post)));
+        let slots = Vec::from_iter(batch.posts.iter().map(|&post| self.state().slot(post)));
         let mut by_shard: BTreeMap<&Shard, Vec<usize>> = BTreeMap::new();
         for (index, &slot) in slots.iter().enumerate() {
             by_shard.entry(layout.shards.holder(slot)).or_default().push(index);
         }
         // The answer of another node must fit a frame, and the names of friends make it long.
-        let is_limited = feed.among.is_some() && !self.has_all_slots();
+        let is_limited = batch.among.is_some() && !self.has_all_slots();
         let posts_max = if is_limited { AMONG_POSTS_MAX } else { usize::MAX };
         let mut sent = Vec::new();
         for indexes in by_shard.values().flat_map(|indexes| indexes.chunks(posts_max)) {
-            let posts = indexes.iter().map(|&index| feed.posts[index]).collect();
+            let posts = indexes.iter().map(|&index| batch.posts[index]).collect();
             let part_slots = indexes.iter().map(|&index| slots[index]).collect();
-            let question = Question::read(&Feed { posts, ..feed.clone() }, part_slots);
-            sent.push((indexes, self.ask::<Feed<'a, K>>(question)));
+            let question = Question::read(&PostBatch { posts, ..batch.clone() }, part_slots);
+            sent.push((indexes, self.ask::<PostBatch<'a, K>>(question)));
         }
-        let mut items = vec![Item::default(); feed.posts.len()];
+        let mut items = vec![Item::default(); batch.posts.len()];
         for (indexes, asked) in sent {
             // After a move, several nodes answer the same question, and each knows only the posts in its own slots.
             for (answered, answer) in asked.all_answers().await? {

@@ -13,7 +13,7 @@
 
 use likewise_state::id::Kind;
 use likewise_state::query::{
-    Query, SHORT_WORK_MAX, all, answer_within, by_time, feed, kinds, posts, scans, users,
+    Query, SHORT_WORK_MAX, all, answer_within, by_time, kinds, post_batch, posts, scans, users,
     work_within,
 };
 use likewise_state::scope::Scope;
@@ -95,7 +95,7 @@ table! {
     1 => posts::Count<'_>,
     2 => posts::Summary<'_>,
     3 => posts::ValueOf<'_>,
-    8 => feed::Feed<'_, Kind<'_>>,
+    8 => post_batch::PostBatch<'_, Kind<'_>>,
     12 => posts::IsLiked<'_>,
     13 => entries::Entries,
     14 => entries::CountAll,
@@ -110,7 +110,7 @@ table! {
     28 => users::AreLiked<'_>,
     29 => posts::KindsBefore<'_>,
     32 => kinds::SummaryOfKinds<'_>,
-    33 => feed::Feed<'_, kinds::FeedKinds<'_>>,
+    33 => post_batch::PostBatch<'_, kinds::PostBatchKinds<'_>>,
     34 => kinds::PageOfPost<'_>,
     35 => kinds::Steps<'_>,
     36 => all::CountOfUser<'_>,

@@ -9,8 +9,8 @@ use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::page::{Listed, Order, Page};
 use likewise_state::query::all::{CountOfUser, PageOfScope, StepsOfScope};
-use likewise_state::query::feed::Feed;
 use likewise_state::query::kinds::{PageOfPost, Reactions, Steps};
+use likewise_state::query::post_batch::PostBatch;
 use likewise_state::query::posts::{Count, IsLiked, KindsBefore, Summary, ValueOf};
 use likewise_state::query::{GlobalQuery, Query, SHORT_WORK_MAX};
 use likewise_state::scope::Scope;
@@ -73,7 +73,10 @@ fn an_encoded_query_has_the_same_answer() {
     check(&state, &PageOfPost { post, kinds: kind.into(), page: page.clone() });
     check(&state, &Steps { post, kinds: kind.into(), starts: vec![since], end: since });
     let among = Some(vec![user, UserId::new("nobody").unwrap()]);
-    check(&state, &Feed { posts: vec![post, post], kind, user: Some(user), among, names_max: 1 });
+    check(
+        &state,
+        &PostBatch { posts: vec![post, post], kind, user: Some(user), among, names_max: 1 },
+    );
     let scope = Scope::new("post-1", kind);
     check(&state, &CountOfUser(user, scope));
     check(&state, &PageOfScope { scope, user: Some(user), page });

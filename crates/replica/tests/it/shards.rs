@@ -17,8 +17,8 @@ use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::page::{Listed, Order, Page};
-use likewise_state::query::feed::{AMONG_POSTS_MAX, Feed};
 use likewise_state::query::kinds::PageOfPost;
+use likewise_state::query::post_batch::{AMONG_POSTS_MAX, PostBatch};
 use likewise_state::query::posts::Count;
 use likewise_state::query::{PostQuery, Query};
 use likewise_state::slot::Slots;
@@ -295,11 +295,12 @@ fn a_question_without_an_answer_fails_alone() {
     }
     let posts = vec![PostId::new(&post).unwrap(); 1_000];
     let among = users.iter().map(|user| UserId::new(user).unwrap()).collect();
-    let mut feed = Feed { posts, kind: Kind::LIKE, user: None, among: Some(among), names_max: 10 };
-    let too_long = it.ask(0, &shard(1), &feed);
+    let mut batch =
+        PostBatch { posts, kind: Kind::LIKE, user: None, among: Some(among), names_max: 10 };
+    let too_long = it.ask(0, &shard(1), &batch);
     assert_eq!(it.cluster.answer(0, too_long), Answer::Query(Err(Unanswerable(OTHER.into()))));
-    feed.posts.truncate(AMONG_POSTS_MAX);
-    let longest = it.ask(0, &shard(1), &feed);
+    batch.posts.truncate(AMONG_POSTS_MAX);
+    let longest = it.ask(0, &shard(1), &batch);
     assert!(matches!(it.cluster.answer(0, longest), Answer::Query(Ok(_))));
     let status = it.cluster.nodes[0].replica.other_shards()[&shard(1)];
     assert_eq!((status.unanswerable, status.unreachable), (2, 0));

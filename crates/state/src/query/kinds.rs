@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::feed::{Feed, LOOKUPS};
+use super::post_batch::{LOOKUPS, PostBatch};
 use super::{Query, SHORT_WORK_MAX};
 use crate::algebra::id::{Kind, Kinds, PostId};
 use crate::algebra::value::Time;
@@ -13,8 +13,8 @@ use crate::reads::like_list::LikeList;
 use crate::reads::page::{Order, Page};
 use crate::state::State;
 
-/// About the most bytes in a feed of [`FeedKinds`] or a page of [`Reactions`], so that the answer fits a frame.
-pub const FEED_BYTES_MAX: usize = 3 << 20;
+/// About the most bytes in the answer to a batch of [`PostBatchKinds`], or in a page of [`Reactions`], so that the answer fits a frame.
+pub const ANSWER_BYTES_MAX: usize = 3 << 20;
 
 /// The bytes of a kind or a user in an answer, besides the name.
 pub const ITEM_BYTES: usize = 24;
@@ -76,7 +76,7 @@ impl Query for Reactions<'_> {
                 continue;
             }
             bytes += kind.len() + ITEM_BYTES;
-            if bytes > FEED_BYTES_MAX {
+            if bytes > ANSWER_BYTES_MAX {
                 page.has_more = true;
                 break;
             }
@@ -88,9 +88,9 @@ impl Query for Reactions<'_> {
 
 post_query!(Reactions<'_>, post);
 
-/// The kinds in a [`Feed`] that has an item for each.
+/// The kinds in a [`PostBatch`] that has an item for each.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct FeedKinds<'a> {
+pub struct PostBatchKinds<'a> {
     /// The kinds.
     #[serde(borrow)]
     pub kinds: Kinds<'a>,
@@ -98,8 +98,8 @@ pub struct FeedKinds<'a> {
     pub newest: usize,
 }
 
-impl Query for Feed<'_, FeedKinds<'_>> {
-    /// `None` for the posts beyond [`FEED_BYTES_MAX`].
+impl Query for PostBatch<'_, PostBatchKinds<'_>> {
+    /// `None` for the posts beyond [`ANSWER_BYTES_MAX`].
     type Answer = Vec<Option<PostKinds>>;
 
     fn work(&self, state: &State) -> u64 {
@@ -115,12 +115,12 @@ impl Query for Feed<'_, FeedKinds<'_>> {
     }
 
     fn answer(&self, state: &State) -> Self::Answer {
-        let Feed { ref posts, user, ref among, names_max, .. } = *self;
+        let PostBatch { ref posts, user, ref among, names_max, .. } = *self;
         let friends = among.as_ref().map(|among| state.friends(among.iter().copied()));
         let mut bytes = 0;
         let mut read = |post| {
             let mut item =
-                (bytes <= FEED_BYTES_MAX).then(|| state.kinds_of(post, self.kind.kinds, user))?;
+                (bytes <= ANSWER_BYTES_MAX).then(|| state.kinds_of(post, self.kind.kinds, user))?;
             for it in &mut item.kinds {
                 let kind = Kind::stored(&it.kind);
                 if self.kind.newest > 0 {
@@ -128,7 +128,7 @@ impl Query for Feed<'_, FeedKinds<'_>> {
                 }
                 it.among = friends.as_ref().map(|all| state.liked_by(post, kind, all, names_max));
                 bytes += bytes_of(it);
-                if bytes > FEED_BYTES_MAX {
+                if bytes > ANSWER_BYTES_MAX {
                     return None;
                 }
             }

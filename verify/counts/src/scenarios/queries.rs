@@ -5,8 +5,8 @@ use likewise_state::id::{Kind, Kinds, PostId};
 use likewise_state::length::CausalLength;
 use likewise_state::page::{Order, Page};
 use likewise_state::query::Query;
-use likewise_state::query::feed::Feed;
-use likewise_state::query::kinds::{FeedKinds, PageOfPost, SummaryOfKinds};
+use likewise_state::query::kinds::{PageOfPost, PostBatchKinds, SummaryOfKinds};
+use likewise_state::query::post_batch::PostBatch;
 use likewise_state::query::posts::Summary;
 use likewise_state::state::{Keys, State};
 
@@ -57,23 +57,23 @@ fn general_counts() {
     counts(|state, post| answer(&SummaryOfKinds(post, Kind::LIKE.into()), state).0.likes);
 }
 
-fn feed<K>(posts: Vec<PostId<'_>>, kind: K) -> Feed<'_, K> {
+fn post_batch<K>(posts: Vec<PostId<'_>>, kind: K) -> PostBatch<'_, K> {
     let user = likewise_state::id::UserId::new("user-1").ok();
-    Feed { posts, kind, user, among: None, names_max: 0 }
+    PostBatch { posts, kind, user, among: None, names_max: 0 }
 }
 
 fn narrow_feed() {
     with_posts(TIMES, LIKES, |state, posts| {
-        let feed = feed(posts, Kind::LIKE);
-        let items = counted(|| answer(&feed, state));
+        let batch = post_batch(posts, Kind::LIKE);
+        let items = counted(|| answer(&batch, state));
         assert_eq!(items.iter().map(|item| item.likes as usize).sum::<usize>(), TIMES * LIKES);
     });
 }
 
 fn general_feed() {
     with_posts(TIMES, LIKES, |state, posts| {
-        let feed = feed(posts, FeedKinds { kinds: Kind::LIKE.into(), newest: 0 });
-        let items = counted(|| answer(&feed, state));
+        let batch = post_batch(posts, PostBatchKinds { kinds: Kind::LIKE.into(), newest: 0 });
+        let items = counted(|| answer(&batch, state));
         let likes = items.iter().flatten().map(|item| item.likes as usize);
         assert_eq!(likes.sum::<usize>(), TIMES * LIKES);
     });

@@ -10,7 +10,7 @@ use likewise_state::length::{Action, CausalLength};
 use likewise_state::listing::Combination;
 use likewise_state::page::{self, Listed, Order};
 use likewise_state::query::by_time::{self, Page, Ranks};
-use likewise_state::query::{all, feed, kinds, posts, scans, users};
+use likewise_state::query::{all, kinds, post_batch, posts, scans, users};
 use likewise_state::scope::{Scope, Total};
 use likewise_state::slot::Slots;
 use likewise_state::state::{Keys, State, Totals};
@@ -124,9 +124,12 @@ fn queries_about_one_post_keep_their_bytes() {
 fn queries_about_many_posts_keep_their_bytes() {
     let Like { post, kind, user } = like();
     let among = Some((2, vec!["bob".into()]));
-    let items = vec![feed::FeedItem { likes: 300, length: Some(length(3)), among }];
+    let items = vec![post_batch::PostBatchItem { likes: 300, length: Some(length(3)), among }];
     let among = Some(vec![user]);
-    query(feed::Feed { posts: vec![post], kind, user: Some(user), among, names_max: 2 }, items);
+    query(
+        post_batch::PostBatch { posts: vec![post], kind, user: Some(user), among, names_max: 2 },
+        items,
+    );
     query(users::AreLiked { posts: vec![post], kind, users: vec![user], is_all: true }, vec![true]);
     for combination in [Combination::Intersection, Combination::Union, Combination::Difference] {
         let scan = scans::ScanLikers { posts: vec![post], kind, combination, cursor: 0, limit: 3 };
@@ -183,9 +186,10 @@ fn queries_about_several_kinds_keep_their_bytes() {
     let votes = PostKinds { likes: 300, length: length(302), kinds: vec![up] };
     let digest = Digest::from_bytes(*b"0123456789abcdef");
     query(kinds::SummaryOfKinds(post, kinds), (votes.clone(), digest));
-    let (kind, among) = (kinds::FeedKinds { kinds, newest: 1 }, Some(vec![user]));
-    let feed = feed::Feed { posts: vec![post], kind, user: Some(user), among, names_max: 2 };
-    query(feed, vec![Some(votes), None]);
+    let (kind, among) = (kinds::PostBatchKinds { kinds, newest: 1 }, Some(vec![user]));
+    let batch =
+        post_batch::PostBatch { posts: vec![post], kind, user: Some(user), among, names_max: 2 };
+    query(batch, vec![Some(votes), None]);
     query(kinds::Steps { post, kinds, starts: vec![time()], end: time() }, vec![300]);
     let scope = Scope::new("ann/", kinds);
     query(all::CountOfUser(user, scope), (300, true));

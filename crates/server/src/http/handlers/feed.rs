@@ -12,8 +12,8 @@ use likewise_replica::request::majority::Operation;
 use likewise_state::id::{Kinds, PostId, UserId};
 use likewise_state::kinds::{KindLikes, PostKinds};
 use likewise_state::length::CausalLength;
-use likewise_state::query::feed::{Feed, FeedItem};
-use likewise_state::query::kinds::{FEED_BYTES_MAX, FeedKinds};
+use likewise_state::query::kinds::{ANSWER_BYTES_MAX, PostBatchKinds};
+use likewise_state::query::post_batch::{PostBatch, PostBatchItem};
 use serde::Deserialize;
 use tokio::task::JoinSet;
 use utoipa::ToSchema;
@@ -95,9 +95,9 @@ pub(crate) async fn query(call: Call<'_>) -> Result<Response, ApiError> {
         requester.read(kinds, Disclosure::User(&user.0))?;
     }
     let posts = query.posts.iter().map(|post| PostId::new(&post.0));
-    let feed = Feed {
+    let batch = PostBatch {
         posts: posts.collect::<Result<_, _>>()?,
-        kind: FeedKinds { kinds, newest: query.newest },
+        kind: PostBatchKinds { kinds, newest: query.newest },
         user: query.user.as_ref().map(|user| UserId::new(&user.0)).transpose()?,
         among: query.among.as_deref().map(among).transpose()?,
         names_max: AMONG_NAMES_MAX,
@@ -105,11 +105,11 @@ pub(crate) async fn query(call: Call<'_>) -> Result<Response, ApiError> {
     let mut posts = match parameters.quorum_timeout(api.consistency)? {
         None => {
             let is_costly =
-                has_names || kinds.one().is_none() || feed.posts.len() > CHEAP_QUERY_POSTS_MAX;
-            in_turn(visitor.filter(|_| is_costly), look_up(api, &feed)).await?
+                has_names || kinds.one().is_none() || batch.posts.len() > CHEAP_QUERY_POSTS_MAX;
+            in_turn(visitor.filter(|_| is_costly), look_up(api, &batch)).await?
         }
         Some(_) if has_names => {
-            let field = if feed.among.is_some() { "among" } else { "newest" };
+            let field = if batch.among.is_some() { "among" } else { "newest" };
             let detail = format!(
                 "`{field}` is not offered with consistency linearizable; add consistency=local"
             );
@@ -120,11 +120,11 @@ pub(crate) async fn query(call: Call<'_>) -> Result<Response, ApiError> {
                 // Each post is a request to the voters.
                 visitor.take_work(REQUEST_WORK * query.posts.len() as u32).await?;
             }
-            agree_on_all(api, &feed, timeout).await?
+            agree_on_all(api, &batch, timeout).await?
         }
     };
     if has_names && !requester.sees(kinds, Disclosure::Likers) {
-        private::hide_users(&mut posts, &feed, requester)?;
+        private::hide_users(&mut posts, &batch, requester)?;
     }
     Ok(json::write(&FeedAnswer { kind: non_default(kinds), posts }).into_response())
 }
@@ -146,25 +146,25 @@ fn check_limits(query: &Query<'_>) -> Result<(), ApiError> {
 /// Asks the voters for all posts concurrently.
 async fn agree_on_all<'a>(
     api: &Api,
-    feed: &Feed<'a, FeedKinds<'_>>,
+    batch: &PostBatch<'a, PostBatchKinds<'_>>,
     timeout: Duration,
 ) -> Result<Vec<FeedPost<'a>>, ApiError> {
-    let kind = feed.kind.kinds.named().ok_or_else(|| only_local("kind=*"))?;
+    let kind = batch.kind.kinds.named().ok_or_else(|| only_local("kind=*"))?;
     let read = if kind.is_group() { Operation::group } else { Operation::count };
     let mut requests = JoinSet::new();
-    for (index, &post) in feed.posts.iter().enumerate() {
-        let (api, operation) = (api.clone(), read(post, kind, feed.user));
+    for (index, &post) in batch.posts.iter().enumerate() {
+        let (api, operation) = (api.clone(), read(post, kind, batch.user));
         requests.spawn(async move { (index, api.agree(operation, timeout).await) });
     }
-    let mut answers = Vec::from_iter(feed.posts.iter().map(|&post| counted_post(post, 0, None)));
+    let mut answers = Vec::from_iter(batch.posts.iter().map(|&post| counted_post(post, 0, None)));
     // Returning early drops the set, which cancels the other requests.
     while let Some(joined) = requests.join_next().await {
         let (index, agreed) =
             joined.expect("these tasks are never cancelled, and a panic aborts the process");
-        let (post, agreed) = (feed.posts[index], agreed?);
+        let (post, agreed) = (batch.posts[index], agreed?);
         answers[index] = match agreed.kinds {
-            Some(kinds) => post_of_kinds(post, kinds, feed),
-            None => counted_post(post, agreed.likes, feed.user.map(|_| agreed.length)),
+            Some(kinds) => post_of_kinds(post, kinds, batch),
+            None => counted_post(post, agreed.likes, batch.user.map(|_| agreed.length)),
         };
     }
     Ok(answers)
@@ -182,24 +182,31 @@ fn among<'a>(among: &'a [Id<'_>]) -> Result<Vec<UserId<'a>>, ApiError> {
 
 async fn look_up<'a>(
     api: &Api,
-    feed: &Feed<'a, FeedKinds<'a>>,
+    batch: &PostBatch<'a, PostBatchKinds<'a>>,
 ) -> Result<Vec<FeedPost<'a>>, ApiError> {
-    let Some(kind) = feed.kind.kinds.one().filter(|_| feed.kind.newest == 0) else {
-        let items = api.node.read_feed(feed).await?;
-        let post = |(&post, kinds): (_, Option<_>)| Some(post_of_kinds(post, kinds?, feed));
-        return feed.posts.iter().zip(items).map(post).collect::<Option<_>>().ok_or_else(too_large);
+    let Some(kind) = batch.kind.kinds.one().filter(|_| batch.kind.newest == 0) else {
+        let items = api.node.read_post_batch(batch).await?;
+        let post = |(&post, kinds): (_, Option<_>)| Some(post_of_kinds(post, kinds?, batch));
+        return batch
+            .posts
+            .iter()
+            .zip(items)
+            .map(post)
+            .collect::<Option<_>>()
+            .ok_or_else(too_large);
     };
-    let Feed { posts, user, among, names_max, .. } = feed.clone();
-    let feed = Feed { posts, kind, user, among, names_max };
-    let items = api.node.read_feed(&feed).await?;
-    let posts = feed.posts.iter().zip(items).map(|(&post, FeedItem { likes, length, among })| {
-        FeedPost { among: among.map(among_answer), ..counted_post(post, likes, length) }
-    });
+    let PostBatch { posts, user, among, names_max, .. } = batch.clone();
+    let batch = PostBatch { posts, kind, user, among, names_max };
+    let items = api.node.read_post_batch(&batch).await?;
+    let posts =
+        batch.posts.iter().zip(items).map(|(&post, PostBatchItem { likes, length, among })| {
+            FeedPost { among: among.map(among_answer), ..counted_post(post, likes, length) }
+        });
     Ok(posts.collect())
 }
 
 fn too_large() -> ApiError {
-    let megabytes = FEED_BYTES_MAX >> 20;
+    let megabytes = ANSWER_BYTES_MAX >> 20;
     ApiError::Body(format!(
         "the kinds and users in the answer exceed {megabytes} MiB; name fewer posts, or lower `newest`"
     ))
@@ -213,22 +220,22 @@ fn counted_post<'a>(post: PostId<'a>, likes: u64, length: Option<CausalLength>) 
 fn post_of_kinds<'a>(
     post: PostId<'a>,
     all: PostKinds,
-    feed: &Feed<'_, FeedKinds<'_>>,
+    batch: &PostBatch<'_, PostBatchKinds<'_>>,
 ) -> FeedPost<'a> {
-    let empty = counted_post(post, all.likes, feed.user.map(|_| all.length));
-    let liked = feed.user.map(|_| all.kinds.iter().any(|it| it.value.liked()));
+    let empty = counted_post(post, all.likes, batch.user.map(|_| all.length));
+    let liked = batch.user.map(|_| all.kinds.iter().any(|it| it.value.liked()));
     let mut kinds = all.kinds.into_iter().map(|KindLikes { kind, likes, value, newest, among }| {
         let like = |(user, at): (_, Option<_>)| LikeOfPost { user, kind: None, at: at.map(At) };
         let item = FeedKind {
             likes,
-            liked: feed.user.map(|_| value.liked()),
-            version: feed.user.map(|_| value.length().value()),
+            liked: batch.user.map(|_| value.liked()),
+            version: batch.user.map(|_| value.length().value()),
             among: among.map(among_answer),
-            newest: (feed.kind.newest > 0).then(|| newest.into_iter().map(like).collect()),
+            newest: (batch.kind.newest > 0).then(|| newest.into_iter().map(like).collect()),
         };
         (kind, item)
     });
-    match feed.kind.kinds.one().and_then(|_| kinds.next()) {
+    match batch.kind.kinds.one().and_then(|_| kinds.next()) {
         Some((_, FeedKind { among, newest, .. })) => FeedPost { among, newest, ..empty },
         None => FeedPost { liked, kinds: Some(kinds.collect()), ..empty },
     }

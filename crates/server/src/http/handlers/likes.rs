@@ -11,8 +11,8 @@ use likewise_replica::request::write::{Writes, Written};
 use likewise_state::id::Like;
 use likewise_state::kinds::PostKinds;
 use likewise_state::length::{Action, CausalLength};
-use likewise_state::query::feed::Feed;
-use likewise_state::query::kinds::FeedKinds;
+use likewise_state::query::kinds::PostBatchKinds;
+use likewise_state::query::post_batch::PostBatch;
 use likewise_state::query::posts::{IsLiked, ValueOf};
 use likewise_state::value::{Time, Value};
 use serde::Serialize;
@@ -314,9 +314,14 @@ async fn read_group(
     Ok(match voters {
         Some(voters) => api.agree_on_group(post, kinds, user, voters.timeout).await?.0,
         None => {
-            let kind = FeedKinds { kinds, newest: 0 };
-            let feed = Feed { posts: vec![post], kind, user, among: None, names_max: 0 };
-            api.node.read_feed(&feed).await?.pop().flatten().expect("one post without names fits")
+            let kind = PostBatchKinds { kinds, newest: 0 };
+            let batch = PostBatch { posts: vec![post], kind, user, among: None, names_max: 0 };
+            api.node
+                .read_post_batch(&batch)
+                .await?
+                .pop()
+                .flatten()
+                .expect("one post without names fits")
         }
     })
 }

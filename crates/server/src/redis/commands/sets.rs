@@ -4,7 +4,7 @@ use likewise_node::node::RequestError;
 use likewise_replica::shards::query::Tagged;
 use likewise_state::id::{Kind, PostId, UserId};
 use likewise_state::query::PostQuery;
-use likewise_state::query::feed::Feed;
+use likewise_state::query::post_batch::PostBatch;
 use likewise_state::query::posts::Count;
 use likewise_state::query::users::AreLiked;
 
@@ -57,8 +57,8 @@ impl Session {
         let mut counts = Vec::with_capacity(posts.len());
         for posts in posts.chunks(ASKED_MAX) {
             let (posts, kind) = (posts.to_vec(), Kind::LIKE);
-            let feed = Feed { posts, kind, user: None, among: None, names_max: 0 };
-            let items = self.api.node.read_feed(&feed).await.map_err(try_again)?;
+            let batch = PostBatch { posts, kind, user: None, among: None, names_max: 0 };
+            let items = self.api.node.read_post_batch(&batch).await.map_err(try_again)?;
             counts.extend(items.iter().map(|item| item.likes));
         }
         Ok(counts)

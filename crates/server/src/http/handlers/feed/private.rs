@@ -3,8 +3,8 @@
 use likewise_access::visitors::Disclosure;
 use likewise_api::feed::{FeedKind, FeedPost};
 use likewise_state::id::{ID_BYTES_MAX, Kinds};
-use likewise_state::query::feed::Feed;
-use likewise_state::query::kinds::{FEED_BYTES_MAX, FeedKinds, ITEM_BYTES};
+use likewise_state::query::kinds::{ANSWER_BYTES_MAX, ITEM_BYTES, PostBatchKinds};
+use likewise_state::query::post_batch::PostBatch;
 
 use super::too_large;
 use crate::http::request::requester::Requester;
@@ -17,10 +17,10 @@ use crate::http::response::error::ApiError;
 /// longest ids as the counts allow.
 pub(super) fn hide_users(
     posts: &mut [FeedPost<'_>],
-    feed: &Feed<'_, FeedKinds<'_>>,
+    batch: &PostBatch<'_, PostBatchKinds<'_>>,
     requester: &Requester,
 ) -> Result<(), ApiError> {
-    let among_max = feed.among.as_ref().map_or(0, |among| among.len().min(feed.names_max));
+    let among_max = batch.among.as_ref().map_or(0, |among| among.len().min(batch.names_max));
     let mut bytes = 0;
     for (name, kind) in posts.iter_mut().flat_map(|post| post.kinds.iter_mut().flatten()) {
         bytes += name.len() + ITEM_BYTES;
@@ -31,9 +31,10 @@ pub(super) fn hide_users(
         kind.newest = None;
         kind.among = None;
         let likes = usize::try_from(kind.likes).unwrap_or(usize::MAX);
-        bytes += (likes.min(feed.kind.newest) + likes.min(among_max)) * (ID_BYTES_MAX + ITEM_BYTES);
+        bytes +=
+            (likes.min(batch.kind.newest) + likes.min(among_max)) * (ID_BYTES_MAX + ITEM_BYTES);
     }
-    if bytes > FEED_BYTES_MAX { Err(too_large()) } else { Ok(()) }
+    if bytes > ANSWER_BYTES_MAX { Err(too_large()) } else { Ok(()) }
 }
 
 fn bytes_of_users(kind: &FeedKind) -> usize {

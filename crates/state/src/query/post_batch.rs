@@ -17,15 +17,15 @@ pub const AMONG_POSTS_MAX: usize = 500;
 
 /// The likes of many posts, as a feed needs them.
 ///
-/// The feed of one [`Kind`] prefetches its posts and allocates nothing for a post, unlike that of
-/// [`FeedKinds`](super::kinds::FeedKinds).
+/// A batch of one [`Kind`] prefetches its posts and allocates nothing for a post, unlike a batch of
+/// [`PostBatchKinds`](super::kinds::PostBatchKinds).
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(bound(deserialize = "K: Deserialize<'de>"))]
-pub struct Feed<'a, K = Kind<'a>> {
+pub struct PostBatch<'a, K = Kind<'a>> {
     /// The posts.
     #[serde(borrow)]
     pub posts: Vec<PostId<'a>>,
-    /// The kind of like, or [several](super::kinds::FeedKinds).
+    /// The kind of like, or [several](super::kinds::PostBatchKinds).
     pub kind: K,
     /// The user of whom to return whether they like each post.
     #[serde(borrow)]
@@ -37,9 +37,9 @@ pub struct Feed<'a, K = Kind<'a>> {
     pub names_max: usize,
 }
 
-/// The likes of one post of a [`Feed`].
+/// The likes of one post of a [`PostBatch`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FeedItem {
+pub struct PostBatchItem {
     /// How many users like it.
     pub likes: u64,
     /// The like of the user, if the query names one.
@@ -48,17 +48,17 @@ pub struct FeedItem {
     pub among: Option<(u64, Vec<String>)>,
 }
 
-impl Query for Feed<'_, Kind<'_>> {
-    type Answer = Vec<FeedItem>;
+impl Query for PostBatch<'_, Kind<'_>> {
+    type Answer = Vec<PostBatchItem>;
 
     fn work(&self, _: &State) -> u64 {
         self.among.as_ref().map_or(0, |among| (among.len() * self.posts.len()) as u64 / LOOKUPS)
     }
 
-    fn answer(&self, state: &State) -> Vec<FeedItem> {
+    fn answer(&self, state: &State) -> Vec<PostBatchItem> {
         let mut items = Vec::with_capacity(self.posts.len());
         state.for_each_count(&self.posts, self.kind, self.user, |likes, length| {
-            items.push(FeedItem { likes, length, among: None });
+            items.push(PostBatchItem { likes, length, among: None });
         });
         if let Some(among) = &self.among {
             let friends = state.friends(among.iter().copied());
