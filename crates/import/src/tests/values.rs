@@ -221,7 +221,7 @@ fn an_object_is_no_id() {
         refused(format!("post,user\n1,{cell}\n"), "", "its user is an object");
     }
     for cell in ["Array", "User object (7)", "<User: 7>", "#<User:0x55d7>"] {
-        refused(format!("post,user\n1,{cell}\n"), "", "analysis like objects");
+        refused(format!("post,user\n1,{cell}\n"), "", "look like objects");
         assert_eq!(likes(format!("post,user\n1,{cell}\n1,ann\n"), "").len(), 2);
     }
     assert_eq!(likes("post,user\n1,{0A-7}\n", ""), ["1<{0A-7}"]);
