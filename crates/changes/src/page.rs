@@ -13,7 +13,7 @@ use crate::question::{Followed, Progress, Source};
 
 /// The answer to one request of a consumer.
 #[derive(Clone, Debug)]
-pub struct Page {
+pub struct FeedPage {
     /// Where the next page begins.
     pub cursor: Cursor,
     /// Whether another page is ready.
@@ -55,7 +55,7 @@ pub enum Item<'a> {
     Sweep(&'a [Source]),
 }
 
-impl Page {
+impl FeedPage {
     /// The items, unless the consumer wants [entries](Self::entries).
     pub fn items(&self) -> impl Iterator<Item = Item<'_>> {
         self.answers.iter().flat_map(Answer::items).chain(self.sweep.as_deref().map(Item::Sweep))

@@ -14,7 +14,7 @@ use likewise_state::mistake;
 use crate::answer::Answer;
 use crate::cursor::{Cursor, Follower, Rows};
 use crate::limits::PAGE_BYTES;
-use crate::page::Page;
+use crate::page::FeedPage;
 use crate::question::{Followed, Read, Source, Start};
 
 /// One request of a consumer.
@@ -55,7 +55,7 @@ impl Request {
 
     /// The page of these answers: one for each shard, or `None` if the shard has not answered.
     #[must_use]
-    pub fn finish(self, answers: Vec<Option<Answer>>) -> Page {
+    pub fn finish(self, answers: Vec<Option<Answer>>) -> FeedPage {
         let Self { mut cursor, now, .. } = self;
         let (mut more, mut unavailable, mut answered) = (false, Vec::new(), Vec::new());
         let mut replaying = Vec::new();
@@ -86,7 +86,7 @@ impl Request {
             cursor.rows = Rows::Unswept;
         }
         let sweep = sweep(&mut cursor);
-        Page { cursor, more, unavailable, answers: answered, sweep }
+        FeedPage { cursor, more, unavailable, answers: answered, sweep }
     }
 
     fn read(&self, shard: usize, start: Start) -> Read {

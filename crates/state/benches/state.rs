@@ -12,7 +12,7 @@ use likewise_state::chunk::ChunkLoader;
 use likewise_state::delta::Delta;
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
-use likewise_state::page::{Order, Page};
+use likewise_state::page::{Order, PageRequest};
 use likewise_state::scope::Scope;
 use likewise_state::state::{Keys, State};
 use likewise_state::top::Ranking;
@@ -128,7 +128,7 @@ fn lists_among_ten_million() {
     let began = Instant::now();
     for user in 0..1_000 {
         let user = format!("user-{user}");
-        let (scope, page) = (Scope::everywhere(Kind::LIKE), Page::first(Order::Newest, 50));
+        let (scope, page) = (Scope::everywhere(Kind::LIKE), PageRequest::first(Order::Newest, 50));
         black_box(state.likes_of_user(UserId::new(&user).unwrap(), scope, &page));
     }
     println!("newest 50 of 1,000 liked posts: {:.2} ms", began.elapsed().as_secs_f64());

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use likewise_changes::cursor::Cursor;
-use likewise_changes::page::{Item, Page};
+use likewise_changes::page::{FeedPage, Item};
 use likewise_changes::question::{Source, Wanted};
 use likewise_journal::disk::memory::MemoryDisk;
 use likewise_replica::request::write::Writes;
@@ -113,7 +113,7 @@ fn key(post: PostId<'_>, kind: Kind<'_>) -> Key {
     (post.as_str().to_owned(), kind.as_str().to_owned())
 }
 
-fn assert_each_once(page: &Page) {
+fn assert_each_once(page: &FeedPage) {
     let mut seen = BTreeSet::new();
     for item in page.items() {
         let is_new = match item {

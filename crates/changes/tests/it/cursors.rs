@@ -1,7 +1,7 @@
 //! Cursors: their text, and what a request makes of shards that don't answer.
 
 use likewise_changes::cursor::{Cursor, CursorError};
-use likewise_changes::page::{Item, Page};
+use likewise_changes::page::{FeedPage, Item};
 use likewise_changes::question::Wanted;
 use likewise_changes::request::Request;
 use likewise_journal::disk::memory::MemoryDisk;
@@ -18,7 +18,7 @@ fn start(run: u64) -> Node {
 }
 
 /// The next page, from one node for each shard.
-fn page(cursor: Cursor, nodes: &mut [Node], random: u64) -> Page {
+fn page(cursor: Cursor, nodes: &mut [Node], random: u64) -> FeedPage {
     let request = request(cursor, 100, random);
     let answer = |(shard, node): (_, &mut Node)| Some(node.answer(&request.question(shard).1));
     let answers = nodes.iter_mut().enumerate().map(answer).collect();

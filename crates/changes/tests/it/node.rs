@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use likewise_changes::answer::{Answer, Draft};
 use likewise_changes::cursor::Cursor;
-use likewise_changes::page::Page;
+use likewise_changes::page::FeedPage;
 use likewise_changes::question::{Followed, Read};
 use likewise_changes::request::Request;
 use likewise_journal::disk::memory::MemoryDisk;
@@ -77,7 +77,7 @@ impl Node {
     }
 
     /// The next page of a cluster that has only this node.
-    pub(crate) fn page(&mut self, cursor: Cursor, limit: u32, random: u64) -> Page {
+    pub(crate) fn page(&mut self, cursor: Cursor, limit: u32, random: u64) -> FeedPage {
         let request = request(cursor, limit, random);
         let answer = self.answer(&request.question(0).1);
         request.finish(vec![Some(answer)])

@@ -6,7 +6,7 @@ use std::thread;
 use crate::args::consumers::{ChangesArgs, Only};
 use crate::consumers::changes::cursor_file::CursorFile;
 use crate::consumers::changes::output::Output;
-use crate::consumers::feed::{Feed, Page, Position};
+use crate::consumers::feed::{Feed, FetchedPage, Position};
 use crate::error::ClientError;
 use crate::output::note;
 
@@ -56,13 +56,13 @@ fn prefetch(
     mut feed: Feed,
     mut position: Position,
     follows: bool,
-) -> Receiver<Result<Page, ClientError>> {
+) -> Receiver<Result<FetchedPage, ClientError>> {
     let (sender, pages) = mpsc::sync_channel(0);
     thread::spawn(move || {
         loop {
             let page = feed.fetch(&position);
             let goes_on = page.as_ref().ok().filter(|page| follows || !page.has_caught_up());
-            let next = goes_on.map(Page::end);
+            let next = goes_on.map(FetchedPage::end);
             match (sender.send(page), next) {
                 (Ok(()), Some(next)) => position = next,
                 _ => return,

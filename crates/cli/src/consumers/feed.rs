@@ -47,7 +47,7 @@ pub(super) struct Position {
 
 /// A page. Its items are parsed on demand, so that the request for the next page need not wait for that.
 #[derive(Deserialize)]
-pub(super) struct Page {
+pub(super) struct FetchedPage {
     /// The node that has answered.
     #[serde(skip)]
     pub(super) url: String,
@@ -83,7 +83,7 @@ impl Feed {
     }
 
     /// Fetches the page after `position`.
-    pub(super) fn fetch(&mut self, position: &Position) -> Result<Page, ClientError> {
+    pub(super) fn fetch(&mut self, position: &Position) -> Result<FetchedPage, ClientError> {
         let mut path = format!("/v1/changes?{}", self.parameters);
         if let Some(cursor) = &position.cursor {
             path += &format!("&after={}", encoded(cursor));
@@ -94,7 +94,7 @@ impl Feed {
         let begun = Instant::now();
         let fetched = self.fetch_with_retries(&path)?;
         let is_stale = fetched.is_stale();
-        let page = Page { is_stale, ..Page::parse(fetched.url, fetched.body)? };
+        let page = FetchedPage { is_stale, ..FetchedPage::parse(fetched.url, fetched.body)? };
         if is_stale && !self.was_stale {
             note(&stale_warning(&page.url));
         }
@@ -153,7 +153,7 @@ impl Position {
     }
 }
 
-impl Page {
+impl FetchedPage {
     /// Reads the fields other than the items.
     pub(super) fn parse(url: String, body: Vec<u8>) -> Result<Self, ClientError> {
         let json = String::from_utf8(body);

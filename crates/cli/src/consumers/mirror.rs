@@ -11,7 +11,7 @@ use tokio::task::JoinHandle;
 
 use crate::args::consumers::MirrorArgs;
 use crate::client::failover::Backoff;
-use crate::consumers::feed::{Feed, Page, Position};
+use crate::consumers::feed::{Feed, FetchedPage, Position};
 use crate::consumers::mirror::batch::{Batch, Charset};
 use crate::consumers::mirror::database::Database;
 use crate::consumers::mirror::failure::Nature;
@@ -175,7 +175,7 @@ fn fetch(
     feed: &Arc<Mutex<Feed>>,
     position: Position,
     charset: Charset,
-) -> JoinHandle<Result<(Page, Batch), ClientError>> {
+) -> JoinHandle<Result<(FetchedPage, Batch), ClientError>> {
     let feed = Arc::clone(feed);
     tokio::task::spawn_blocking(move || {
         let page = feed.lock().fetch(&position)?;

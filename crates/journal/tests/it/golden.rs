@@ -10,7 +10,7 @@ use likewise_state::delta::Delta;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
-use likewise_state::page::{Order, Page};
+use likewise_state::page::{Order, PageRequest};
 use likewise_state::scope::Scope;
 use likewise_state::value::{Time, Value};
 
@@ -168,7 +168,8 @@ fn a_large_image_of_version_3_opens_whole() {
         for (like, value) in entries.likes() {
             assert_eq!(state.value(like), value, "{like:?}");
             assert_eq!(state.post(like.post, like.kind), expected.post(like.post, like.kind));
-            let (scope, page) = (Scope::everywhere(like.kind), Page::first(Order::Newest, 100));
+            let (scope, page) =
+                (Scope::everywhere(like.kind), PageRequest::first(Order::Newest, 100));
             let [posts, expected_posts] =
                 [&state, &expected].map(|it| it.likes_of_user(like.user, scope, &page));
             assert_eq!(posts, expected_posts, "{like:?}");

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use likewise_changes::answer::{Answer, Draft};
-use likewise_changes::page::Page;
+use likewise_changes::page::FeedPage;
 use likewise_changes::question::{Followed, Progress, Question, Read};
 use likewise_changes::request::Request;
 use likewise_replica::cluster::directory::Layout;
@@ -38,7 +38,12 @@ impl Node {
     }
 
     /// Asks the shards of a layout for the next page of a consumer. `is_standalone` tells that there is no other node to wait for.
-    pub async fn read_page(&self, layout: &Layout, request: Request, is_standalone: bool) -> Page {
+    pub async fn read_page(
+        &self,
+        layout: &Layout,
+        request: Request,
+        is_standalone: bool,
+    ) -> FeedPage {
         let mut asked = JoinSet::new();
         for (shard, (_, slots)) in layout.shards.iter().enumerate() {
             let (node, request) = (self.clone(), request.clone());
@@ -52,7 +57,7 @@ impl Node {
     }
 
     /// Waits until a shard may have changes after a page, for a part of this time.
-    pub async fn wait_after(&self, layout: &Layout, page: &Page, time: Duration) {
+    pub async fn wait_after(&self, layout: &Layout, page: &FeedPage, time: Duration) {
         let (mut waits, time) = (JoinSet::new(), time.min(WAIT_STEP));
         for (shard, followed, progress) in page.followed() {
             let (node, slots) = (self.clone(), layout.shards.iter().nth(shard).map(|it| it.1));

@@ -7,7 +7,7 @@ use likewise_state::by_time::Times;
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::Action;
 use likewise_state::listing::Combination;
-use likewise_state::query::by_time::{CountBetween, LikersByTime, Page, RankOf, Ranks};
+use likewise_state::query::by_time::{CountBetween, LikersByTime, PageByTime, RankOf, Ranks};
 use likewise_state::query::scans::{LikedPostsTotal, ScanLikers, ScanPosts};
 use likewise_state::query::users::{AreLiked, RandomLikers, ValuesOfUsers};
 use likewise_state::query::{GlobalQuery, Query};
@@ -77,12 +77,12 @@ fn by_time(
     is_reversed: bool,
     between: impl Fn(),
 ) -> Vec<TimedUser> {
-    let (post, kind, page) = (post("p"), KIND, Page::First(times.clone(), ranks));
+    let (post, kind, page) = (post("p"), KIND, PageByTime::First(times.clone(), ranks));
     let (mut found, mut last) = LikersByTime { post, kind, is_reversed, page }.answer(state);
     while let Some((last_user, last_at)) = &last {
         between();
         let (user, at) = found.last().unwrap();
-        let page = Page::After { user: (user, *at), last: (last_user, *last_at) };
+        let page = PageByTime::After { user: (user, *at), last: (last_user, *last_at) };
         let (users, next) = LikersByTime { post, kind, is_reversed, page }.answer(state);
         assert!(users.len() < 3_000, "a page has {} users", users.len());
         found.extend(users);
@@ -107,8 +107,8 @@ fn an_encoded_query_has_the_same_answer() {
     check(&state, &AreLiked { posts: vec![post], kind, users: users.to_vec(), is_all: true });
     check(&state, &ValuesOfUsers { post, kind, users: users.to_vec() });
     check(&state, &RandomLikers { post, kind, many: 10, is_distinct: true, seed: 1 });
-    let after = Page::After { user: (&first, Time::new(2)), last: (&other, Time::new(1)) };
-    for page in [Page::First(times, Ranks::Between(2, -1)), after] {
+    let after = PageByTime::After { user: (&first, Time::new(2)), last: (&other, Time::new(1)) };
+    for page in [PageByTime::First(times, Ranks::Between(2, -1)), after] {
         check(&state, &LikersByTime { post, kind, is_reversed: true, page });
     }
 }

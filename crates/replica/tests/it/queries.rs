@@ -7,7 +7,7 @@ use likewise_replica::shards::query::{QueryError, Tagged, answer, decode_answer,
 use likewise_state::delta::Delta;
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
-use likewise_state::page::{Listed, Order, Page};
+use likewise_state::page::{Listed, Order, PageRequest};
 use likewise_state::query::all::{CountOfUser, PageOfScope, StepsOfScope};
 use likewise_state::query::kinds::{PageOfPost, Reactions, Steps};
 use likewise_state::query::post_batch::PostBatch;
@@ -69,7 +69,7 @@ fn an_encoded_query_has_the_same_answer() {
     check(&state, &IsLiked(like));
     check(&state, &KindsBefore(Like { kind: Kind::new("new").unwrap(), ..like }));
     check(&state, &Reactions { post, kinds: Kinds::ALL, after: Some("heart") });
-    let page = Page::first(Order::Newest, 3);
+    let page = PageRequest::first(Order::Newest, 3);
     check(&state, &PageOfPost { post, kinds: kind.into(), page: page.clone() });
     check(&state, &Steps { post, kinds: kind.into(), starts: vec![since], end: since });
     let among = Some(vec![user, UserId::new("nobody").unwrap()]);
@@ -136,7 +136,7 @@ fn the_answers_of_all_shards_make_the_answer_of_one_node() {
         let like = |at| Listed { post: "post-2".to_owned(), at, ..Listed::default() };
         for limit in [1, 4, 100] {
             for after in [None, Some(like(Time::new(1_003))), Some(like(None))] {
-                let page = Page { after, ..Page::first(Order::Newest, limit) };
+                let page = PageRequest { after, ..PageRequest::first(Order::Newest, limit) };
                 check(&whole, &shards, &PageOfScope { scope, user: Some(user), page });
             }
             for since in [None, Time::new(1_004)] {

@@ -16,7 +16,7 @@ use likewise_replica::shards::query::{Tagged, decode_answer};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
-use likewise_state::page::{Listed, Order, Page};
+use likewise_state::page::{Listed, Order, PageRequest};
 use likewise_state::query::kinds::PageOfPost;
 use likewise_state::query::post_batch::{AMONG_POSTS_MAX, PostBatch};
 use likewise_state::query::posts::Count;
@@ -187,7 +187,7 @@ fn a_long_list_comes_from_another_thread() {
     }
     let id = PostId::new(&post).unwrap();
     let after = Some(Listed { user: "user-1".to_owned(), ..Listed::default() });
-    let page = Page { after, ..Page::first(Order::ById, 2) };
+    let page = PageRequest { after, ..PageRequest::first(Order::ById, 2) };
     let likes = it.read(0, &PageOfPost { post: id, kinds: Kind::LIKE.into(), page }).unwrap();
     assert_eq!(Vec::from_iter(likes.likes().map(|like| like.user)), ["user-10", "user-100"]);
 }

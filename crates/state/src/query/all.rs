@@ -9,7 +9,7 @@ use super::{GlobalQuery, Query, SHORT_WORK_MAX};
 use crate::algebra::id::UserId;
 use crate::algebra::value::Time;
 use crate::reads::like_list::LikeList;
-use crate::reads::page::Page;
+use crate::reads::page::PageRequest;
 use crate::reads::scope::{Scope, Total};
 use crate::reads::top::Ranking;
 use crate::state::State;
@@ -54,7 +54,7 @@ pub struct PageOfScope<'a> {
     #[serde(borrow)]
     pub user: Option<UserId<'a>>,
     /// The page.
-    pub page: Page,
+    pub page: PageRequest,
 }
 
 impl Query for PageOfScope<'_> {

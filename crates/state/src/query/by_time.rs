@@ -120,12 +120,12 @@ pub struct LikersByTime<'a> {
     pub is_reversed: bool,
     /// Which page.
     #[serde(borrow)]
-    pub page: Page<'a>,
+    pub page: PageByTime<'a>,
 }
 
 /// Which page of a list by time.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub enum Page<'a> {
+pub enum PageByTime<'a> {
     /// The first one of the users at these ranks among those with these times.
     First(Times, Ranks),
     /// The one after a user, in a list that ends with another one.
@@ -149,8 +149,8 @@ impl Query for LikersByTime<'_> {
     fn work(&self, state: &State) -> u64 {
         let likes = state.count(self.post, self.kind);
         let read = match self.page {
-            Page::First(_, ranks) => ranks.len_max(likes),
-            Page::After { .. } => likes,
+            PageByTime::First(_, ranks) => ranks.len_max(likes),
+            PageByTime::After { .. } => likes,
         };
         state.work_by_time(self.post, self.kind) + read
     }
@@ -164,7 +164,7 @@ impl Query for LikersByTime<'_> {
             }
         };
         match &self.page {
-            Page::First(times, ranks) => {
+            PageByTime::First(times, ranks) => {
                 let users = self.read(state, times, |len| ranks.within(len));
                 let len = users.len();
                 state.for_each_timed_user(&users, 0..len.min(PAGE_USERS_MAX), add);
@@ -175,7 +175,7 @@ impl Query for LikersByTime<'_> {
                 }
                 (page, last)
             }
-            &Page::After { user, last } => {
+            &PageByTime::After { user, last } => {
                 let mut add = |name: &str, at| {
                     if at != last.1 || !self.is_after(name, last.0) {
                         add(name, at);

@@ -10,7 +10,7 @@ use crate::encoding::digest::Digest;
 use crate::reads::history::TIMES;
 use crate::reads::kinds::{KindLikes, PostKinds};
 use crate::reads::like_list::LikeList;
-use crate::reads::page::{Order, Page};
+use crate::reads::page::{Order, PageRequest};
 use crate::state::State;
 
 /// About the most bytes in the answer to a batch of [`PostBatchKinds`], or in a page of [`Reactions`], so that the answer fits a frame.
@@ -154,7 +154,7 @@ pub struct PageOfPost<'a> {
     #[serde(borrow)]
     pub kinds: Kinds<'a>,
     /// The page.
-    pub page: Page,
+    pub page: PageRequest,
 }
 
 impl Query for PageOfPost<'_> {

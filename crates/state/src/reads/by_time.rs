@@ -9,7 +9,7 @@ use crate::algebra::id::{Kind, PostId, UserId};
 use crate::algebra::value::Time;
 use crate::indexes::sorted::{List, Sorted};
 use crate::reads::listing::Listing;
-use crate::reads::page::{Listed, Order, Page};
+use crate::reads::page::{Listed, Order, PageRequest};
 use crate::state::State;
 use crate::storage::likers::{Liker, Likers};
 use crate::storage::listed::OpenList;
@@ -160,7 +160,8 @@ impl State {
         limit: usize,
     ) -> Vec<TimedUser> {
         let after = after.map(|(at, last)| (at, move |user: &[u8]| user <= last.as_bytes()));
-        let page = |sorted: &Sorted<'_, u32>| sorted.page(true, &Page::ALL_TIMES, after, limit);
+        let page =
+            |sorted: &Sorted<'_, u32>| sorted.page(true, &PageRequest::ALL_TIMES, after, limit);
         let (page, _open) = self.sorted(post, kind, By::Time, page);
         let mut users = Vec::with_capacity(page.len());
         self.for_each_liker(&page, |id, at| users.push((id.to_owned(), at)));
@@ -178,7 +179,7 @@ impl State {
         limit: usize,
     ) -> Vec<String> {
         let after = after.map(|user| Listed { user: user.to_owned(), ..Listed::default() });
-        let page = Page { after, ..Page::first(Order::ById, limit) };
+        let page = PageRequest { after, ..PageRequest::first(Order::ById, limit) };
         let list = self.likes_of_post(post, kind.into(), &page);
         list.likes().map(|like| like.user.to_owned()).collect()
     }

@@ -11,7 +11,7 @@ use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
 use crate::reads::by_time::{TimedUser, Times};
 use crate::reads::like_list::LikeList;
-use crate::reads::page::{Listed, Merger, Order, Page};
+use crate::reads::page::{Listed, Merger, Order, PageRequest};
 use crate::state::State;
 use crate::storage::kinds::Selected;
 use crate::storage::slot::PostRef;
@@ -142,7 +142,12 @@ impl State {
     ///
     /// The list of one kind by id has no times: looking them up would cost several times as much as the list.
     #[must_use]
-    pub fn likes_of_post(&self, post: PostId<'_>, kinds: Kinds<'_>, page: &Page) -> LikeList {
+    pub fn likes_of_post(
+        &self,
+        post: PostId<'_>,
+        kinds: Kinds<'_>,
+        page: &PageRequest,
+    ) -> LikeList {
         let mut merger = Merger::new(page);
         if let Some(kind) = kinds.one() {
             // The likes of one kind are in order already.
@@ -163,7 +168,7 @@ impl State {
     pub(super) fn merge_likes(
         &self,
         merger: &mut Merger<'_>,
-        page: &Page,
+        page: &PageRequest,
         (post, name): (PostId<'_>, &str),
         kinds: Kinds<'_>,
     ) {
@@ -186,7 +191,7 @@ impl State {
         &self,
         (post, post_name): (PostId<'_>, &str),
         (kind, kind_name): (Kind<'_>, &str),
-        page: &Page,
+        page: &PageRequest,
         times: &Times,
     ) -> LikeList {
         if times.is_empty() {

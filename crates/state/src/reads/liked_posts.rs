@@ -7,7 +7,7 @@ use crate::algebra::id::{ID_BYTES_MAX, Kind, UserId};
 use crate::indexes::orders::OrderKey;
 use crate::indexes::sorted::{List, Sorted, Timed};
 use crate::reads::like_list::LikeList;
-use crate::reads::page::{Listed, Order, Page};
+use crate::reads::page::{Listed, Order, PageRequest};
 use crate::reads::scope::Scope;
 use crate::state::State;
 use crate::storage::posts::Posts;
@@ -34,7 +34,12 @@ impl State {
 
     /// A page of the likes that a user has in a scope, by time.
     #[must_use]
-    pub fn likes_of_user(&self, user: UserId<'_>, scope: Scope<'_>, page: &Page) -> LikeList {
+    pub fn likes_of_user(
+        &self,
+        user: UserId<'_>,
+        scope: Scope<'_>,
+        page: &PageRequest,
+    ) -> LikeList {
         let after = page.after.as_ref().map(|last| {
             let mut last_key = last.post.clone().into_bytes();
             end_key(&mut last_key, 0, scope.kinds.one().map_or(&last.kind, Kind::as_str));

@@ -34,7 +34,7 @@ pub struct Listed<Id = String> {
 
 /// Which likes of a list to read.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Page {
+pub struct PageRequest {
     /// The order of the list.
     pub order: Order,
     /// The times of its likes.
@@ -47,7 +47,7 @@ pub struct Page {
 
 /// Selects a page from the likes of several lists.
 pub(super) struct Merger<'a> {
-    page: &'a Page,
+    page: &'a PageRequest,
     /// Each after its [rank](Order::rank). The last one of the page is on top.
     likes: BinaryHeap<(u32, Listed)>,
 }
@@ -80,7 +80,7 @@ impl Order {
     }
 }
 
-impl Page {
+impl PageRequest {
     /// All times, also the unknown one.
     pub const ALL_TIMES: Times = None..=Time::new(u32::MAX);
 
@@ -100,7 +100,7 @@ impl Page {
 }
 
 impl<'a> Merger<'a> {
-    pub(super) const fn new(page: &'a Page) -> Self {
+    pub(super) const fn new(page: &'a PageRequest) -> Self {
         Self { page, likes: BinaryHeap::new() }
     }
 

@@ -11,7 +11,7 @@ use crate::algebra::id::{Kind, Kinds, PostId};
 use crate::indexes::bounds::{Bound, FAN_OUT, kind_bits};
 use crate::indexes::cache::ScopeKey;
 use crate::indexes::tallies::{Run, Tally};
-use crate::reads::page::{Listed, Merger, Order, Page, overlap};
+use crate::reads::page::{Listed, Merger, Order, PageRequest, overlap};
 use crate::state::State;
 use crate::storage::ids::Ids;
 use crate::storage::posts::{Name, Posts};
@@ -121,7 +121,7 @@ impl State {
     /// A page of the likes of a scope. For the newest likes it reads little more than their posts. Other pages read the posts
     /// that have likes before and after them.
     #[must_use]
-    pub fn likes_of_scope(&self, scope: Scope<'_>, page: &Page) -> Vec<Listed> {
+    pub fn likes_of_scope(&self, scope: Scope<'_>, page: &PageRequest) -> Vec<Listed> {
         let (mut merger, mut buffer) = (Merger::new(page), Vec::new());
         let mut read = |(first, run): (PostRef, &Run)| {
             if page.order == Order::Newest && run.times.end() < merger.times().start() {
@@ -235,7 +235,7 @@ impl State {
         }
         let (ids, mut id) = (&self.store.ids, Vec::new());
         let (mut liked, mut likes) = (0, BTreeMap::new());
-        let (mut newest, mut oldest) = Page::ALL_TIMES.into_inner();
+        let (mut newest, mut oldest) = PageRequest::ALL_TIMES.into_inner();
         for number in numbers {
             let is_in_scope = scope.has(posts, ids, number, &mut id);
             let kinds = posts.select(ids, is_in_scope.then_some(number), scope.kinds);

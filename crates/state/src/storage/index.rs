@@ -28,12 +28,12 @@ const REMOVED: u32 = NUMBERS_MAX;
 /// The numbers by hash.
 #[derive(Clone, Default)]
 pub(crate) struct Index {
-    pages: Vec<Page>,
+    pages: Vec<IndexPage>,
     len: usize,
 }
 
 #[derive(Clone, Default)]
-struct Page {
+struct IndexPage {
     cells: Box<[u32]>,
     /// The cells that are not empty, and those of them that are [`REMOVED`].
     taken: u32,
@@ -47,7 +47,7 @@ impl Index {
         let pages = lens.len();
         hashed.iter().for_each(|&(hash, _)| lens[page_of(hash, pages)] += 1);
         let mut index =
-            Self { pages: lens.into_iter().map(Page::new).collect(), len: hashed.len() };
+            Self { pages: lens.into_iter().map(IndexPage::new).collect(), len: hashed.len() };
         for &(hash, number) in hashed {
             index.pages[page_of(hash, pages)].put(hash, number);
         }
@@ -92,7 +92,7 @@ impl Index {
     fn add_page(&mut self, hash_of: &impl Fn(u32) -> u64) {
         let added = self.pages.len();
         self.pages.reserve_exact(1 + added / 8);
-        self.pages.push(Page::default());
+        self.pages.push(IndexPage::default());
         if added == 0 {
             return;
         }
@@ -100,8 +100,8 @@ impl Index {
         let hashed = self.pages[split].hashed(hash_of).into_iter();
         let (stay, move_out): (Vec<_>, Vec<_>) =
             hashed.partition(|&(hash, _)| page_of(hash, added + 1) == split);
-        self.pages[split] = Page::of(&stay);
-        self.pages[added] = Page::of(&move_out);
+        self.pages[split] = IndexPage::of(&stay);
+        self.pages[added] = IndexPage::of(&move_out);
     }
 }
 
@@ -117,7 +117,7 @@ fn tag_of(hash: u64) -> u32 {
     ((hash >> 20) as u32) << NUMBER_BITS
 }
 
-impl Page {
+impl IndexPage {
     /// An empty page for so many numbers.
     fn new(numbers: usize) -> Self {
         Self { cells: vec![EMPTY; cells_for(numbers)].into(), taken: 0, removed: 0 }

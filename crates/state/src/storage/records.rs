@@ -21,7 +21,7 @@ const REMOVED: u32 = u32::MAX;
 /// Records by number.
 #[derive(Clone, Default)]
 pub(crate) struct Records {
-    pages: Vec<Page>,
+    pages: Vec<RecordPage>,
     end: u32,
 }
 
@@ -32,7 +32,7 @@ pub(crate) struct Record<'a> {
 }
 
 #[derive(Clone, Default)]
-struct Page {
+struct RecordPage {
     offsets: Vec<u32>,
     heap: Vec<u8>,
     /// The bytes of the heap that are no holes.
@@ -92,8 +92,8 @@ impl Records {
 
     /// Becomes a copy of other records, in the memory that it has.
     pub(crate) fn copy_from(&mut self, other: &Self) {
-        self.pages.resize_with(other.pages.len(), Page::default);
-        for (page, Page { offsets, heap, used }) in self.pages.iter_mut().zip(&other.pages) {
+        self.pages.resize_with(other.pages.len(), RecordPage::default);
+        for (page, RecordPage { offsets, heap, used }) in self.pages.iter_mut().zip(&other.pages) {
             page.offsets.clone_from(offsets);
             page.heap.clone_from(heap);
             page.used = *used;
@@ -152,11 +152,11 @@ impl Records {
 
     /// The page of the next number.
     #[inline]
-    fn next_page(&mut self) -> &mut Page {
+    fn next_page(&mut self) -> &mut RecordPage {
         let page = (self.end / PAGE_RECORDS) as usize;
         if page == self.pages.len() {
             reserve(&mut self.pages, 1);
-            self.pages.push(Page::default());
+            self.pages.push(RecordPage::default());
         }
         &mut self.pages[page]
     }
@@ -246,7 +246,7 @@ impl Records {
         }
     }
 
-    fn page_of(&mut self, number: u32) -> (&mut Page, usize) {
+    fn page_of(&mut self, number: u32) -> (&mut RecordPage, usize) {
         (&mut self.pages[(number / PAGE_RECORDS) as usize], (number % PAGE_RECORDS) as usize)
     }
 
@@ -262,7 +262,7 @@ impl Records {
     }
 }
 
-impl Page {
+impl RecordPage {
     const fn has_room(&self, bytes: usize) -> bool {
         self.heap.capacity() - self.heap.len() >= bytes
     }

@@ -5,7 +5,7 @@ use likewise_state::digest::Digest;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
-use likewise_state::page::{Listed, Order, Page};
+use likewise_state::page::{Listed, Order, PageRequest};
 use likewise_state::query::all::{CountOfUser, PageOfScope};
 use likewise_state::query::scans::LikedPostsTotal;
 use likewise_state::query::{Query, answer_within};
@@ -84,7 +84,8 @@ fn queries_about_some_slots_have_the_answers_of_a_node_with_only_those() {
     let states = &[state(Slots::ALL), state(odd_slots())];
     let (user, kind) = (UserId::new("user-3").unwrap(), Kind::LIKE);
     let after = Some(Listed { post: "0".to_owned(), at: Time::new(9), ..Listed::default() });
-    let (scope, page) = (Scope::everywhere(kind), Page { after, ..Page::first(Order::Newest, 30) });
+    let (scope, page) =
+        (Scope::everywhere(kind), PageRequest { after, ..PageRequest::first(Order::Newest, 30) });
     check(states, PageOfScope { scope, user: Some(user), page });
     check(states, LikedPostsTotal);
     let times = Time::new(15).zip(Time::new(u32::MAX)).map(|(since, until)| since..=until);
@@ -95,8 +96,12 @@ fn queries_about_some_slots_have_the_answers_of_a_node_with_only_those() {
         check(states, CountOfUser(user, scope));
         check(states, Ranking::first(scope, 10));
         for user in [None, Some(user)] {
-            let page =
-                Page { order: Order::Newest, times: Page::ALL_TIMES, after: None, limit: 30 };
+            let page = PageRequest {
+                order: Order::Newest,
+                times: PageRequest::ALL_TIMES,
+                after: None,
+                limit: 30,
+            };
             check(states, PageOfScope { scope, user, page });
         }
     }

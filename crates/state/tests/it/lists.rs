@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use likewise_state::by_time::TimedUser;
 use likewise_state::id::{Kind, PostId, UserId};
-use likewise_state::page::{Listed, Order, Page};
+use likewise_state::page::{Listed, Order, PageRequest};
 use likewise_state::scope::Scope;
 use likewise_state::state::State;
 use likewise_state::value::{Time, Value};
@@ -24,7 +24,7 @@ pub(crate) fn liked_posts(
     limit: usize,
 ) -> Vec<TimedPost> {
     let after = after.map(|(at, post)| Listed { post: post.to_owned(), at, ..Listed::default() });
-    let page = Page { after, ..Page::first(Order::Newest, limit) };
+    let page = PageRequest { after, ..PageRequest::first(Order::Newest, limit) };
     let likes = state.likes_of_user(user, Scope::everywhere(kind), &page).to_vec();
     likes.into_iter().map(|like| (like.post, like.at)).collect()
 }

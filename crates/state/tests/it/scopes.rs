@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use likewise_state::id::{Kind, Kinds, PostId, UserId};
-use likewise_state::page::{Listed, Order, Page};
+use likewise_state::page::{Listed, Order, PageRequest};
 use likewise_state::scope::{Scope, Total};
 use likewise_state::state::State;
 use likewise_state::top::Ranking;
@@ -46,7 +46,7 @@ pub(crate) fn check(state: &State, likes: &[Listed], posts: [&str; 2], users: [&
                 ..it.clone()
             }));
             assert_eq!(state.kinds_of(post, scope.kinds, None).likes, own.len() as u64);
-            let read = |page: &Page| state.likes_of_post(post, scope.kinds, page).to_vec();
+            let read = |page: &PageRequest| state.likes_of_post(post, scope.kinds, page).to_vec();
             check_pages(own.clone(), &ORDERS[..2], read);
             // The list of one kind by id has no times.
             let at = |like: &Listed| if scope.kinds.one().is_some() { None } else { like.at };
@@ -58,10 +58,12 @@ pub(crate) fn check(state: &State, likes: &[Listed], posts: [&str; 2], users: [&
 
 const ORDERS: [Order; 3] = [Order::Newest, Order::Oldest, Order::ById];
 
-fn check_pages(all: Vec<Listed>, orders: &[Order], read: impl Fn(&Page) -> Vec<Listed>) {
+fn check_pages(all: Vec<Listed>, orders: &[Order], read: impl Fn(&PageRequest) -> Vec<Listed>) {
     let some_times = Time::new(5)..=Time::new(12);
     let windows = |order| {
-        [Page::ALL_TIMES].into_iter().chain((order != Order::ById).then(|| some_times.clone()))
+        [PageRequest::ALL_TIMES]
+            .into_iter()
+            .chain((order != Order::ById).then(|| some_times.clone()))
     };
     for (order, times) in
         orders.iter().flat_map(|&order| windows(order).map(move |times| (order, times)))
@@ -75,7 +77,7 @@ fn check_pages(all: Vec<Listed>, orders: &[Order], read: impl Fn(&Page) -> Vec<L
         }
         for start in [0, 1, likes.len() / 2, likes.len()].map(|start| start.min(likes.len())) {
             let after = start.checked_sub(1).map(|last| likes[last].clone());
-            let page = Page { order, times: times.clone(), after, limit: 20 };
+            let page = PageRequest { order, times: times.clone(), after, limit: 20 };
             assert_eq!(read(&page), likes[start..likes.len().min(start + 20)], "{page:?}");
         }
     }

@@ -5,7 +5,7 @@
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
-use likewise_state::page::{Order, Page};
+use likewise_state::page::{Order, PageRequest};
 use likewise_state::scope::Scope;
 use likewise_state::state::{Keys, State};
 use likewise_state::top::Ranking;
@@ -114,7 +114,7 @@ fn of_user(likes: u32) {
             state.count_of_user(user, Scope::everywhere(Kind::LIKE)),
             u64::from(likes + round + 1)
         );
-        let page = Page::first(Order::Newest, 50);
+        let page = PageRequest::first(Order::Newest, 50);
         assert_eq!(state.likes_of_user(user, Scope::everywhere(Kind::LIKE), &page).len(), 50);
     });
 }
@@ -129,7 +129,7 @@ fn of_scope(likes: u32) {
     rounds(|round| {
         like(&state, "topic-0/0", "vote:down", &format!("new-{round}"), NOW + round);
         assert_eq!(state.total(scope).kinds["vote:down"], u64::from(round + 1));
-        assert_eq!(state.likes_of_scope(scope, &Page::first(Order::Newest, 50)).len(), 50);
+        assert_eq!(state.likes_of_scope(scope, &PageRequest::first(Order::Newest, 50)).len(), 50);
     });
 }
 
@@ -139,7 +139,10 @@ fn of_user_in_scope(likes: u32) {
     let scope = Scope::new("author-7/", Kinds::ALL);
     rounds(|round| {
         like(&state, &post_id(70), &format!("kind-{round}"), user.as_str(), NOW + round);
-        assert_eq!(state.likes_of_user(user, scope, &Page::first(Order::Oldest, 10)).len(), 10);
+        assert_eq!(
+            state.likes_of_user(user, scope, &PageRequest::first(Order::Oldest, 10)).len(),
+            10
+        );
     });
 }
 

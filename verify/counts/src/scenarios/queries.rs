@@ -3,7 +3,7 @@
 
 use likewise_state::id::{Kind, Kinds, PostId};
 use likewise_state::length::CausalLength;
-use likewise_state::page::{Order, Page};
+use likewise_state::page::{Order, PageRequest};
 use likewise_state::query::Query;
 use likewise_state::query::kinds::{PageOfPost, PostBatchKinds, SummaryOfKinds};
 use likewise_state::query::post_batch::PostBatch;
@@ -83,7 +83,7 @@ fn general_feed() {
 fn page(order: Order) {
     with_posts(1, 5_000, |state, posts| {
         let kinds = Kinds::from(Kind::LIKE);
-        let query = PageOfPost { post: posts[0], kinds, page: Page::first(order, TIMES) };
+        let query = PageOfPost { post: posts[0], kinds, page: PageRequest::first(order, TIMES) };
         let first = query.answer(state);
         assert_eq!((counted(|| answer(&query, state)), first.len()), (first.clone(), TIMES));
     });

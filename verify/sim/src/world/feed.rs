@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use likewise_changes::answer::Answer;
 use likewise_changes::cursor::Cursor;
-use likewise_changes::page::{Item, Page};
+use likewise_changes::page::{FeedPage, Item};
 use likewise_changes::question::{Followed, Question, Read, Source, Wanted};
 use likewise_changes::request::Request;
 use likewise_journal::journal::Durability;
@@ -221,7 +221,7 @@ impl World {
         self.after(rest, Event::Consume { attempts });
     }
 
-    fn apply(&mut self, page: &Page, state: &State) {
+    fn apply(&mut self, page: &FeedPage, state: &State) {
         let feed = self.feed.as_mut().expect("the run has a consumer");
         let mut items = Vec::from_iter(page.items());
         let sweep = items.pop_if(|item| matches!(item, Item::Sweep(_)));
@@ -266,7 +266,7 @@ impl World {
     /// Compares the tables with each node that had nothing more for this page.
     fn compare(
         &mut self,
-        page: &Page,
+        page: &FeedPage,
         answers: impl Iterator<Item = (Slots, Option<Vec<u8>>)>,
         state: &State,
     ) {

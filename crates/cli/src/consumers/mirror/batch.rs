@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use likewise_api::changes::Change;
 use serde_json::Value;
 
-use crate::consumers::feed::Page;
+use crate::consumers::feed::FetchedPage;
 use crate::error::ClientError;
 
 /// The beginning of an id that is stored as the hexadecimal digits of its UTF-8.
@@ -79,7 +79,7 @@ impl Charset {
 
 impl Batch {
     /// Converts a page. It skips items of the types that a newer release has added.
-    pub(super) fn of(page: &Page, charset: Charset) -> Result<Self, ClientError> {
+    pub(super) fn of(page: &FetchedPage, charset: Charset) -> Result<Self, ClientError> {
         let changes = page.changes()?;
         let mut batch = Self { items: changes.len(), ..Self::default() };
         for item in changes.iter().map(|item| item.get()) {
@@ -156,7 +156,7 @@ mod tests {
             let page = format!(
                 r#"{{"changes":[{item}],"next":"","more":false,"replaying":false,"unavailable":[]}}"#
             );
-            Batch::of(&Page::parse(String::new(), page.into()).unwrap(), Charset::Unicode)
+            Batch::of(&FetchedPage::parse(String::new(), page.into()).unwrap(), Charset::Unicode)
         };
         assert!(convert(r#"{"type":"renamed","post":"p"}"#).is_ok());
         assert!(convert(r#"{"type":"count","post":"p"}"#).is_err());

@@ -11,7 +11,7 @@ use ring::rand::{SystemRandom, generate};
 use tokio_postgres::Error;
 use tokio_postgres::types::Type;
 
-use crate::consumers::feed::Page;
+use crate::consumers::feed::FetchedPage;
 use crate::consumers::mirror::transaction::Transaction;
 
 /// Identifies the files of the tables named in `$1`. `TRUNCATE` and `DROP` change it, and a cursor is only valid with the files
@@ -89,7 +89,7 @@ impl Lease {
         &self,
         transaction: &Transaction<'_>,
         previous: Option<&str>,
-        page: &Page,
+        page: &FetchedPage,
     ) -> Result<bool, Error> {
         let update = format!(
             "UPDATE {} SET

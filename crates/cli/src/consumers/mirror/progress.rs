@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use likewise_api::wording::count;
 
-use crate::consumers::feed::Page;
+use crate::consumers::feed::FetchedPage;
 
 /// The time between two lines. An idle mirror writes none.
 const INTERVAL: Duration = Duration::from_secs(10);
@@ -33,7 +33,7 @@ impl Progress {
     }
 
     /// Counts an applied page, and returns a line if one is due.
-    pub(super) fn add(&mut self, page: &Page, items: usize, now: Instant) -> Option<String> {
+    pub(super) fn add(&mut self, page: &FetchedPage, items: usize, now: Instant) -> Option<String> {
         self.changes += items as u64;
         let state = match (page.has_caught_up(), page.replaying) {
             (true, _) => State::CaughtUp,
@@ -86,7 +86,7 @@ mod tests {
             let page = json!({
                 "changes": [], "next": "", "more": more, "replaying": replaying, "unavailable": [],
             });
-            let page = Page::parse(String::new(), page.to_string().into()).unwrap();
+            let page = FetchedPage::parse(String::new(), page.to_string().into()).unwrap();
             let line = progress.add(&page, changes, start + Duration::from_secs(seconds));
             assert_eq!(line.as_deref(), expected, "after {seconds} s");
         }

@@ -7,7 +7,7 @@ use tokio_postgres::Error;
 use tokio_postgres::types::{ToSql, Type};
 
 use crate::args::consumers::MirrorArgs;
-use crate::consumers::feed::Page;
+use crate::consumers::feed::FetchedPage;
 use crate::consumers::mirror::batch::{Batch, Charset, Columns, HEX_PREFIX};
 use crate::consumers::mirror::database::Database;
 use crate::consumers::mirror::failure::{Failure, Nature};
@@ -102,7 +102,11 @@ impl Tables {
     }
 
     /// Applies a page and saves its cursor.
-    pub(super) async fn commit(&mut self, batch: &Batch, page: &Page) -> Result<(), Failure> {
+    pub(super) async fn commit(
+        &mut self,
+        batch: &Batch,
+        page: &FetchedPage,
+    ) -> Result<(), Failure> {
         match self.commit_or_give_way(batch, page).await {
             Err(failure) if self.connection.begin_checking_policies(&failure) => {
                 self.commit_or_give_way(batch, page).await
@@ -213,7 +217,11 @@ impl Tables {
         Ok(Claim::Granted)
     }
 
-    async fn commit_or_give_way(&mut self, batch: &Batch, page: &Page) -> Result<(), Failure> {
+    async fn commit_or_give_way(
+        &mut self,
+        batch: &Batch,
+        page: &FetchedPage,
+    ) -> Result<(), Failure> {
         // Only a transaction that never waits may take as long as it needs. But that one may never find all the rows of a
         // busy table free.
         match self.try_commit(batch, page, Waits::Never).await {
@@ -229,7 +237,7 @@ impl Tables {
     async fn try_commit(
         &mut self,
         batch: &Batch,
-        page: &Page,
+        page: &FetchedPage,
         waits: Waits,
     ) -> Result<(), Failure> {
         let checks_policies = self.connection.policies == Policies::Checked;

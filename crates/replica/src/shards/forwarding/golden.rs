@@ -9,7 +9,7 @@ use likewise_state::kinds::{KindLikes, PostKinds};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::listing::Combination;
 use likewise_state::page::{self, Listed, Order};
-use likewise_state::query::by_time::{self, Page, Ranks};
+use likewise_state::query::by_time::{self, PageByTime, Ranks};
 use likewise_state::query::{all, kinds, post_batch, posts, scans, users};
 use likewise_state::scope::{Scope, Total};
 use likewise_state::slot::Slots;
@@ -108,9 +108,9 @@ fn queries_about_one_post_keep_their_bytes() {
     query(by_time::CountBetween { post, kind, times: None..=at }, 300);
     query(by_time::RankOf(like()), Some(([1, 300], at)));
     for page in [
-        Page::First(None..=at, Ranks::Between(1, -2)),
-        Page::First(None..=at, Ranks::Limit { offset: 1, count: 2 }),
-        Page::After { user: ("al", at), last: ("cid", None) },
+        PageByTime::First(None..=at, Ranks::Between(1, -2)),
+        PageByTime::First(None..=at, Ranks::Limit { offset: 1, count: 2 }),
+        PageByTime::After { user: ("al", at), last: ("cid", None) },
     ] {
         let answer = (vec![("bob".into(), at)], Some(("cid".into(), None)));
         query(by_time::LikersByTime { post, kind, is_reversed: true, page }, answer);
@@ -200,7 +200,8 @@ fn queries_about_several_kinds_keep_their_bytes() {
     query(ranking, vec![("post".into(), 300)]);
     let listed = Listed { post: "p".into(), user: "al".into(), kind: "vote:up".into(), at };
     for order in [Order::Newest, Order::Oldest, Order::ById] {
-        let page = page::Page { order, times: None..=at, after: Some(listed.clone()), limit: 2 };
+        let page =
+            page::PageRequest { order, times: None..=at, after: Some(listed.clone()), limit: 2 };
         query(kinds::PageOfPost { post, kinds, page: page.clone() }, vec![listed.clone()].into());
         query(all::PageOfScope { scope, user: Some(user), page }, vec![listed.clone()].into());
     }

@@ -2,7 +2,7 @@
 
 use axum::response::{IntoResponse, Response};
 use likewise_api::changes::Change;
-use likewise_changes::page::Page;
+use likewise_changes::page::FeedPage;
 use likewise_changes::question::Wanted;
 use likewise_node::node::PAGE_WORK;
 use likewise_state::state::State as Likes;
@@ -74,7 +74,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
 }
 
 /// The JSON of a page.
-fn answer(page: &Page, unavailable: Vec<String>, state: &Likes) -> Vec<u8> {
+fn answer(page: &FeedPage, unavailable: Vec<String>, state: &Likes) -> Vec<u8> {
     let without_items = ChangesAnswer {
         changes: Vec::new(),
         next: page.cursor.seal(state),

@@ -9,7 +9,7 @@ use likewise_api::problem::ProblemDocument;
 use likewise_replica::request::majority::Operation;
 use likewise_state::id::{Kind, PostId};
 use likewise_state::like_list::LikeList;
-use likewise_state::page::{Listed, Order, Page};
+use likewise_state::page::{Listed, Order, PageRequest};
 use likewise_state::query::kinds::PageOfPost;
 use likewise_state::query::work_of_sets;
 
@@ -73,7 +73,7 @@ async fn agree(
     api: &Api,
     post: PostId<'_>,
     kind: Kind<'_>,
-    page: &Page,
+    page: &PageRequest,
     timeout: Duration,
 ) -> Result<LikeList, ApiError> {
     let agreed = api.agree(Operation::list(post, kind), timeout).await?;

@@ -11,7 +11,7 @@ use likewise_access::visitors::Disclosure;
 use likewise_api::writes::WrittenAnswer;
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::Action;
-use likewise_state::page::{Listed, Order, Page};
+use likewise_state::page::{Listed, Order, PageRequest};
 use likewise_state::query::kinds::PageOfPost;
 use likewise_state::query::posts::Count;
 use serde::{Deserialize, Serialize};
@@ -123,7 +123,7 @@ async fn first_users(api: &Api, post: PostId<'_>, kind: Kind<'_>) -> Result<Vec<
     while users.len() <= DETAIL_USERS_MAX {
         let limit = DETAIL_PAGE.min(DETAIL_USERS_MAX + 1 - users.len());
         let after = users.last().map(|user| Listed { user: user.clone(), ..Listed::default() });
-        let page = Page { after, ..Page::first(Order::ById, limit) };
+        let page = PageRequest { after, ..PageRequest::first(Order::ById, limit) };
         let likes = api.node.read(&PageOfPost { post, kinds: kind.into(), page }).await?;
         let is_last = likes.len() < limit;
         users.extend(likes.likes().map(|like| like.user.to_owned()));

@@ -2,7 +2,7 @@
 
 use likewise_state::id::Kinds;
 use likewise_state::like_list::LikeList;
-use likewise_state::page::{Listed, Order, Page};
+use likewise_state::page::{Listed, Order, PageRequest};
 use likewise_state::value::Time;
 
 use crate::http::limits::PAGE_DEFAULT;
@@ -31,13 +31,13 @@ pub(crate) enum ListOf {
 
 impl<const N: usize> Parameters<'_, N> {
     /// The page of a list. It has one like more than the client wants, which shows whether there is a next page.
-    pub(crate) fn page(&self, list: ListOf, kinds: Kinds<'_>) -> Result<Page, ApiError> {
+    pub(crate) fn page(&self, list: ListOf, kinds: Kinds<'_>) -> Result<PageRequest, ApiError> {
         let (since, until) = (self.time(&SINCE)?, self.time(&UNTIL)?);
         if since.zip(until).is_some_and(|(since, until)| until < since) {
             return Err(UNTIL.error("is before `since`; swap them"));
         }
         let times = match (since, until) {
-            (None, None) => Page::ALL_TIMES,
+            (None, None) => PageRequest::ALL_TIMES,
             _ => {
                 let last = until.map_or(u32::MAX, |until| until.saturating_sub(1));
                 Time::new(since.unwrap_or(0).max(1))..=Time::new(last)
@@ -54,12 +54,12 @@ impl<const N: usize> Parameters<'_, N> {
         let after = after.transpose()?;
         let after =
             after.map(|(at, [post, user, kind])| Listed { post, user, kind, at: Time::new(at) });
-        Ok(Page { order, times, after, limit: self.limit(PAGE_DEFAULT)? + 1 })
+        Ok(PageRequest { order, times, after, limit: self.limit(PAGE_DEFAULT)? + 1 })
     }
 }
 
 /// Cuts the likes of a [page](Parameters::page) to what the client wants. Returns the cursor for the next page, if there is one.
-pub(crate) fn cut(list: &mut LikeList, page: &Page) -> Option<String> {
+pub(crate) fn cut(list: &mut LikeList, page: &PageRequest) -> Option<String> {
     if list.len() < page.limit {
         return None;
     }

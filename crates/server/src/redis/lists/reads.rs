@@ -7,7 +7,7 @@ use std::collections::HashSet;
 use likewise_state::by_time::TimedUser;
 use likewise_state::id::{Kind, PostId, UserId};
 use likewise_state::listing::Combination;
-use likewise_state::query::by_time::{LikersByTime, Page};
+use likewise_state::query::by_time::{LikersByTime, PageByTime};
 use likewise_state::query::users::{RandomLikers, pick};
 use likewise_state::query::work_of_sets;
 use likewise_state::state::State;
@@ -195,12 +195,12 @@ impl Session {
         let write = |replies: &mut Replies, (user, at): &TimedUser| {
             write_timed(replies, user, *at, with_scores);
         };
-        let (kind, page) = (Kind::LIKE, Page::First(times, ranks));
+        let (kind, page) = (Kind::LIKE, PageByTime::First(times, ranks));
         let (mut users, mut last) =
             self.read(&LikersByTime { post, kind, is_reversed, page }).await?;
         members.add(self, &users, write)?;
         while let (Some((user, at)), Some((last_user, last_at))) = (users.last(), &last) {
-            let page = Page::After { user: (user, *at), last: (last_user, *last_at) };
+            let page = PageByTime::After { user: (user, *at), last: (last_user, *last_at) };
             (users, last) = self.read(&LikersByTime { post, kind, is_reversed, page }).await?;
             members.add(self, &users, write)?;
         }

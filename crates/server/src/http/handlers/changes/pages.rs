@@ -7,7 +7,7 @@ use axum::response::AppendHeaders;
 use likewise_api::headers::ALONE;
 use likewise_changes::cursor::Cursor;
 use likewise_changes::limits::{LIMIT_DEFAULT, LIMIT_MAX, PATIENCE_DEFAULT, WAIT_MAX};
-use likewise_changes::page::Page;
+use likewise_changes::page::FeedPage;
 use likewise_changes::question::Wanted;
 use likewise_changes::request::Request;
 use likewise_node::node::RequestError;
@@ -46,7 +46,7 @@ pub(crate) async fn read<'a, const N: usize>(
     api: &'a Api,
     parameters: &Parameters<'_, N>,
     wanted: &[Wanted],
-) -> Result<(Page, Vec<String>, SemaphorePermit<'a>), ApiError> {
+) -> Result<(FeedPage, Vec<String>, SemaphorePermit<'a>), ApiError> {
     let limit = parameters.limit_up_to(LIMIT_DEFAULT as usize, LIMIT_MAX as usize)? as u32;
     let wait = duration(parameters, &WAIT, WAIT_MAX, "a time of at most 30s, such as 10s")?;
     let patience = duration(parameters, &PATIENCE, Duration::MAX, "a time such as 30s or 5m")?;
