@@ -31,13 +31,13 @@ type Hash = [u8; 32];
 pub(crate) struct VerifiedJwts(RwLock<Parts>);
 
 struct Parts {
-    protected: Part,
-    overflow: Part,
+    protected: CachePart,
+    overflow: CachePart,
     /// When the entries that had ended were last removed from the protected part.
     swept_at: u64,
 }
 
-struct Part {
+struct CachePart {
     entries: HashMap<Hash, Verified>,
     bytes: usize,
     bytes_max: usize,
@@ -64,7 +64,7 @@ impl Default for VerifiedJwts {
 
 impl VerifiedJwts {
     fn with_bytes_max(bytes_max: usize) -> Self {
-        let part = |bytes_max| Part { entries: HashMap::new(), bytes: 0, bytes_max };
+        let part = |bytes_max| CachePart { entries: HashMap::new(), bytes: 0, bytes_max };
         let (protected, overflow) = (part(bytes_max / 4 * 3), part(bytes_max / 4));
         Self(RwLock::new(Parts { protected, overflow, swept_at: 0 }))
     }
@@ -110,7 +110,7 @@ impl Parts {
     }
 }
 
-impl Part {
+impl CachePart {
     const fn has_room_for(&self, verified: &Verified) -> bool {
         self.bytes + verified.bytes() <= self.bytes_max
     }

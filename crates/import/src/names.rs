@@ -5,7 +5,7 @@
 
 use crate::doubt::shortened;
 use crate::reading::Reading;
-use crate::template::{Column, Part, Template};
+use crate::template::{Column, Template, TemplatePart};
 use crate::words::{is_digits, simplified};
 
 /// Names of the post, in lower case and without punctuation.
@@ -78,11 +78,14 @@ impl<'a> Names<'a> {
     /// Takes the columns of a template that the user has typed.
     pub(crate) fn template(&mut self, text: &str) -> Result<Template, String> {
         let is_name = self.all.iter().any(|name| name == text);
-        let typed =
-            if is_name { Template(vec![Part::Column(text)]) } else { Template::parse(text) };
+        let typed = if is_name {
+            Template(vec![TemplatePart::Column(text)])
+        } else {
+            Template::parse(text)
+        };
         let parts = typed.0.into_iter().map(|part| match part {
-            Part::Text(text) => Ok(Part::Text(text)),
-            Part::Column(name) => Ok(Part::Column(Column(vec![self.given(name)?]))),
+            TemplatePart::Text(text) => Ok(TemplatePart::Text(text)),
+            TemplatePart::Column(name) => Ok(TemplatePart::Column(Column(vec![self.given(name)?]))),
         });
         parts.collect::<Result<_, _>>().map(Template)
     }

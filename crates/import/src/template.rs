@@ -10,10 +10,10 @@ pub(crate) struct Column(pub(crate) Vec<usize>);
 
 /// Columns and the text between them, as in `{likeable_type}/{likeable_id}`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Template<C = Column>(pub(crate) Vec<Part<C>>);
+pub(crate) struct Template<C = Column>(pub(crate) Vec<TemplatePart<C>>);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Part<C> {
+pub(crate) enum TemplatePart<C> {
     Text(String),
     Column(C),
 }
@@ -32,17 +32,21 @@ impl<'a> Template<&'a str> {
     /// Parses the name of a column, a text with names in braces, or `=TEXT`.
     pub(crate) fn parse(text: &'a str) -> Self {
         if let Some(constant) = text.strip_prefix('=') {
-            return Self(vec![Part::Text(constant.to_owned())]);
+            return Self(vec![TemplatePart::Text(constant.to_owned())]);
         }
         let (mut parts, mut rest) = (Vec::new(), text);
         while let Some((before, after)) = rest.split_once('{')
             && let Some((name, after)) = after.split_once('}')
         {
-            parts.extend([Part::Text(before.to_owned()), Part::Column(name)]);
+            parts.extend([TemplatePart::Text(before.to_owned()), TemplatePart::Column(name)]);
             rest = after;
         }
-        parts.push(if parts.is_empty() { Part::Column(text) } else { Part::Text(rest.to_owned()) });
-        parts.retain(|part| *part != Part::Text(String::new()));
+        parts.push(if parts.is_empty() {
+            TemplatePart::Column(text)
+        } else {
+            TemplatePart::Text(rest.to_owned())
+        });
+        parts.retain(|part| *part != TemplatePart::Text(String::new()));
         Self(parts)
     }
 }
@@ -50,21 +54,21 @@ impl<'a> Template<&'a str> {
 impl<C> Template<C> {
     pub(crate) fn columns(&self) -> impl Iterator<Item = &C> {
         self.0.iter().filter_map(|part| match part {
-            Part::Column(column) => Some(column),
-            Part::Text(_) => None,
+            TemplatePart::Column(column) => Some(column),
+            TemplatePart::Text(_) => None,
         })
     }
 
     /// Whether it is one column without any text.
     pub(crate) fn is_column(&self) -> bool {
-        matches!(self.0[..], [Part::Column(_)])
+        matches!(self.0[..], [TemplatePart::Column(_)])
     }
 
     /// Whether a text can be a result, judging by its beginning.
     pub(crate) fn may_give(&self, text: &str) -> bool {
         match &self.0[..] {
-            [Part::Text(only)] => text == only,
-            [Part::Text(prefix), ..] => text.starts_with(prefix),
+            [TemplatePart::Text(only)] => text == only,
+            [TemplatePart::Text(prefix), ..] => text.starts_with(prefix),
             _ => true,
         }
     }
@@ -72,7 +76,7 @@ impl<C> Template<C> {
 
 impl From<Column> for Template {
     fn from(column: Column) -> Self {
-        Self(vec![Part::Column(column)])
+        Self(vec![TemplatePart::Column(column)])
     }
 }
 
@@ -88,9 +92,9 @@ impl Template {
         row: &'a Row,
         read: impl Fn(usize, Cell<'a>) -> Result<Cow<'a, str>, E>,
     ) -> Result<Cow<'a, str>, E> {
-        let text = |part: &'a Part<Column>| match part {
-            Part::Text(text) => Ok(text.as_str().into()),
-            Part::Column(column) => {
+        let text = |part: &'a TemplatePart<Column>| match part {
+            TemplatePart::Text(text) => Ok(text.as_str().into()),
+            TemplatePart::Column(column) => {
                 let (index, cell) = column.cell(row);
                 read(index, cell)
             }
@@ -103,13 +107,13 @@ impl Template {
 
     /// The template as a user would type it. `name` names a column.
     pub(crate) fn typed(&self, name: impl Fn(&Column) -> String) -> String {
-        let text = |part: &Part<Column>| match part {
-            Part::Text(text) => text.clone(),
-            Part::Column(column) => format!("{{{}}}", name(column)),
+        let text = |part: &TemplatePart<Column>| match part {
+            TemplatePart::Text(text) => text.clone(),
+            TemplatePart::Column(column) => format!("{{{}}}", name(column)),
         };
         match &self.0[..] {
-            [Part::Column(column)] => name(column),
-            [Part::Text(text)] => format!("={text}"),
+            [TemplatePart::Column(column)] => name(column),
+            [TemplatePart::Text(text)] => format!("={text}"),
             parts => parts.iter().map(text).collect(),
         }
     }

@@ -122,7 +122,7 @@ pub(crate) struct Record<'a> {
 }
 
 /// An encoded part of a record.
-pub(crate) enum Part<'a> {
+pub(crate) enum RecordPart<'a> {
     Entries(&'a [u8]),
     Removals(&'a [u8]),
 }
@@ -168,14 +168,16 @@ impl<'a> Record<'a> {
     /// The encoded deltas. It ends after an error.
     pub(crate) fn deltas(&self) -> impl Iterator<Item = Result<&'a [u8], Corruption>> + use<'a> {
         self.parts().filter_map(|part| match part {
-            Ok(Part::Entries(delta)) => Some(Ok(delta)),
-            Ok(Part::Removals(_)) => None,
+            Ok(RecordPart::Entries(delta)) => Some(Ok(delta)),
+            Ok(RecordPart::Removals(_)) => None,
             Err(found) => Some(Err(found)),
         })
     }
 
     /// The parts. It ends after an error, which is a length beyond the end of the payload.
-    pub(crate) fn parts(&self) -> impl Iterator<Item = Result<Part<'a>, Corruption>> + use<'a> {
+    pub(crate) fn parts(
+        &self,
+    ) -> impl Iterator<Item = Result<RecordPart<'a>, Corruption>> + use<'a> {
         let mut rest = self.payload;
         std::iter::from_fn(move || {
             if rest.is_empty() {
@@ -187,9 +189,9 @@ impl<'a> Record<'a> {
                 Some((part, after)) => {
                     rest = after;
                     Some(Ok(if len < REMOVALS {
-                        Part::Entries(part)
+                        RecordPart::Entries(part)
                     } else {
-                        Part::Removals(part)
+                        RecordPart::Removals(part)
                     }))
                 }
                 None => {

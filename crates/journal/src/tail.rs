@@ -15,7 +15,7 @@ use crate::disk::{Disk, DiskFile};
 use crate::error::{Corruption, JournalError};
 use crate::header::HEADER_BYTES;
 use crate::limits::TAIL_READ_BYTES;
-use crate::record::{Part, RECORD_HEADER_BYTES, Record, Seed};
+use crate::record::{RECORD_HEADER_BYTES, Record, RecordPart, Seed};
 use crate::runs::Runs;
 use crate::segment::{self, SEGMENT, Segment};
 use crate::store::StoreId;
@@ -225,10 +225,10 @@ impl Excerpt {
         let mut before = 0;
         for part in record.parts() {
             let (entries, removals) = match part? {
-                Part::Entries(bytes) => {
+                RecordPart::Entries(bytes) => {
                     Delta::decode(bytes.to_vec()).map(|it| (it, Removals::default()))
                 }
-                Part::Removals(bytes) => {
+                RecordPart::Removals(bytes) => {
                     Removals::decode(bytes.to_vec()).map(|it| (Delta::default(), it))
                 }
             }

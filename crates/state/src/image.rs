@@ -43,7 +43,7 @@ pub use loader::{ImageLoader, LoadedImage, salvage};
 
 /// A part of an image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Part {
+enum ImagePart {
     Keys,
     Posts(usize),
     Users(usize),
@@ -56,7 +56,7 @@ enum Part {
     OlderUsers(usize),
 }
 
-impl Part {
+impl ImagePart {
     /// All parts in the order in which they are written.
     fn all() -> impl Iterator<Item = Self> {
         let posts = std::iter::once(Self::Keys).chain((0..SLOTS).map(Self::Posts));
@@ -108,7 +108,7 @@ const fn invalid(what: &'static str) -> DecodeError {
 /// Begins an image. Other threads can write meanwhile. There is only one image at a time, so this waits for an open one.
 #[must_use]
 pub fn write(state: &State) -> ImageWriter<'_> {
-    ImageWriter::new(state, state.image.lock(), Part::all().collect())
+    ImageWriter::new(state, state.image.lock(), ImagePart::all().collect())
 }
 
 /// Begins an image for another node, or returns `None` while another image is open.
@@ -116,7 +116,7 @@ pub fn write(state: &State) -> ImageWriter<'_> {
 /// The numbers of clean snapshots are left out, because they are about the files of this node.
 #[must_use]
 pub fn try_write_for_peer(state: &State) -> Option<ImageWriter<'_>> {
-    let parts = Part::all().filter(|&part| part != Part::CleanSnapshots);
+    let parts = ImagePart::all().filter(|&part| part != ImagePart::CleanSnapshots);
     Some(ImageWriter::new(state, state.image.try_lock()?, parts.collect()))
 }
 
@@ -131,7 +131,7 @@ pub struct ImageWriter<'a> {
     state: &'a State,
     /// A slot that was written can refer to ids that nothing uses any more.
     holds: Vec<Hold>,
-    parts: std::vec::IntoIter<Part>,
+    parts: std::vec::IntoIter<ImagePart>,
     used: PrefixSet,
     /// The buffers for a slot and for a part. The allocator would get large ones from the system anew for each part, which takes
     /// longer than filling them.
@@ -150,7 +150,7 @@ impl Iterator for ImageWriter<'_> {
 }
 
 impl<'a> ImageWriter<'a> {
-    fn new(state: &'a State, alone: MutexGuard<'a, ()>, parts: Vec<Part>) -> Self {
+    fn new(state: &'a State, alone: MutexGuard<'a, ()>, parts: Vec<ImagePart>) -> Self {
         let ids = &state.store.ids;
         let holds =
             [&ids.erased_users, &ids.idle_users, &ids.idle_posts].map(|it| it.hold()).into();
@@ -163,9 +163,9 @@ impl<'a> ImageWriter<'a> {
     #[must_use]
     pub fn percent(&self) -> u8 {
         match self.parts.as_slice().first() {
-            Some(Part::Keys) => 0,
-            Some(Part::Posts(slot)) => (50 * slot / SLOTS) as u8,
-            Some(Part::Users(group)) => (50 + 50 * group / GROUPS) as u8,
+            Some(ImagePart::Keys) => 0,
+            Some(ImagePart::Posts(slot)) => (50 * slot / SLOTS) as u8,
+            Some(ImagePart::Users(group)) => (50 + 50 * group / GROUPS) as u8,
             _ => 99,
         }
     }
@@ -181,37 +181,37 @@ impl<'a> ImageWriter<'a> {
     }
 
     /// Writes a part into the buffer, and returns whether the part has any content.
-    fn write(&mut self, part: Part) -> bool {
+    fn write(&mut self, part: ImagePart) -> bool {
         let (State { store, keys, user_floors, .. }, bytes) = (self.state, &mut self.bytes);
         bytes.clear();
-        if part == Part::Users(0) {
+        if part == ImagePart::Users(0) {
             // Users must not be linked to posts that had lost their entries when their slots were written.
             self.state.finish_cuts();
         }
         part.write(bytes);
         let head = bytes.len();
         match part {
-            Part::Keys => {
+            ImagePart::Keys => {
                 bytes.extend(keys.table.0);
                 bytes.extend(keys.digest.fingerprint().to_le_bytes());
             }
-            Part::Posts(slot) => {
+            ImagePart::Posts(slot) => {
                 posts::write(&store.slots[slot], &mut self.posts, &mut self.used, bytes)
             }
-            Part::Users(group) => names::write(&store.ids.users, group, &mut self.used, bytes),
-            Part::Folders(group) => names::write(&store.ids.folders, group, &mut 0, bytes),
-            Part::Prefixes => store.ids.prefixes.write(self.used, bytes),
-            Part::UserFloors => {
+            ImagePart::Users(group) => names::write(&store.ids.users, group, &mut self.used, bytes),
+            ImagePart::Folders(group) => names::write(&store.ids.folders, group, &mut 0, bytes),
+            ImagePart::Prefixes => store.ids.prefixes.write(self.used, bytes),
+            ImagePart::UserFloors => {
                 let mut delta = Delta::default();
                 for (pseudonym, floor) in user_floors.read().iter() {
                     pseudonym.with_entry(None, |entry| delta.push(entry, floor));
                 }
                 bytes.extend_from_slice(if delta.is_empty() { &[] } else { delta.as_bytes() });
             }
-            Part::CleanSnapshots => {
+            ImagePart::CleanSnapshots => {
                 user_floors.read().clean.of_floors.iter().for_each(|&it| put_varint(bytes, it));
             }
-            Part::OlderPosts(_) | Part::OlderLinks(_) | Part::OlderUsers(_) => {}
+            ImagePart::OlderPosts(_) | ImagePart::OlderLinks(_) | ImagePart::OlderUsers(_) => {}
         }
         bytes.len() > head
     }
@@ -229,7 +229,7 @@ impl Drop for ImageWriter<'_> {
 /// Whether these bytes begin as a part of an image does.
 #[must_use]
 pub fn may_be_part(bytes: &[u8]) -> bool {
-    Part::read(&mut Reader::new(bytes)).is_ok()
+    ImagePart::read(&mut Reader::new(bytes)).is_ok()
 }
 
 /// The key of the hash tables in an image, from its first part.
@@ -250,8 +250,8 @@ pub fn has_digest_key_of(part: &[u8], state: &State) -> Result<bool, DecodeError
 
 fn read_keys(part: &[u8]) -> Result<(TableKey, u64), DecodeError> {
     let mut reader = Reader::new(part);
-    match Part::read(&mut reader)? {
-        Part::Keys => Ok((TableKey(reader.array()?), u64::from_le_bytes(reader.array()?))),
+    match ImagePart::read(&mut reader)? {
+        ImagePart::Keys => Ok((TableKey(reader.array()?), u64::from_le_bytes(reader.array()?))),
         _ => Err(reader.error(DecodeCause::Image("first part"))),
     }
 }

@@ -10,7 +10,7 @@ use crate::limits::FORWARDED_WRITES_BYTES;
 use crate::replica::Replica;
 use crate::replication::shared_batch::Merged;
 use crate::request::answer::{Answer, Durable};
-use crate::request::division::{Divided, Division, Joined, Part};
+use crate::request::division::{Divided, Division, Joined, ShardWrites};
 use crate::request::error::RequestError;
 use crate::request::id::{Origin, PartId, RequestId};
 use crate::request::write::Writes;
@@ -21,7 +21,7 @@ use crate::shards::forwarding::Question;
 pub(super) struct Divisions {
     requests: BTreeMap<RequestId, Division>,
     /// The parts without an answer, each with its request.
-    parts: BTreeMap<PartId, (RequestId, Part)>,
+    parts: BTreeMap<PartId, (RequestId, ShardWrites)>,
     /// How many parts there ever were.
     parts_begun: u64,
 }
@@ -36,7 +36,7 @@ impl Divisions {
     }
 
     /// Returns the origin under which the part gets its answer.
-    fn begin_part(&mut self, request: RequestId, part: Part) -> Origin {
+    fn begin_part(&mut self, request: RequestId, part: ShardWrites) -> Origin {
         self.of(request).open += 1;
         self.parts_begun += 1;
         let id = PartId(self.parts_begun);
@@ -44,7 +44,7 @@ impl Divisions {
         Origin::Part(id)
     }
 
-    fn end_part(&mut self, id: PartId) -> (RequestId, Part) {
+    fn end_part(&mut self, id: PartId) -> (RequestId, ShardWrites) {
         let (request, part) = self.parts.remove(&id).expect("each part ends once");
         self.of(request).open -= 1;
         (request, part)
@@ -85,7 +85,7 @@ impl Replica {
     }
 
     /// Sends each write to the node that answers for its post now.
-    fn divide(&mut self, request: RequestId, writes: &Part) {
+    fn divide(&mut self, request: RequestId, writes: &ShardWrites) {
         let groups = self.groups_by_node(writes.slots);
         for (group, part) in writes.split(&groups, FORWARDED_WRITES_BYTES, &self.replication.state)
         {

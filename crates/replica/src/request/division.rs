@@ -27,7 +27,7 @@ pub(crate) struct Division {
 
 /// Some writes of a request.
 #[derive(Debug)]
-pub(crate) struct Part {
+pub(crate) struct ShardWrites {
     pub(crate) writes: Writes,
     /// Their positions in the request.
     numbers: Vec<usize>,
@@ -40,9 +40,9 @@ pub(crate) struct Part {
 pub(crate) struct Divided {
     pub(crate) division: Division,
     /// The writes that the thread has merged. `None` if this node answers for none of the posts.
-    pub(crate) merged: Option<Part>,
+    pub(crate) merged: Option<ShardWrites>,
     /// The writes for other nodes, which the replica forwards.
-    pub(crate) rest: Part,
+    pub(crate) rest: ShardWrites,
 }
 
 impl Writes {
@@ -59,7 +59,7 @@ impl Writes {
     }
 }
 
-impl Part {
+impl ShardWrites {
     /// Divides this part by groups of slots, which together have all slots of the part. Each new part comes with the
     /// number of its group. A group gets another part when its last part has `bytes_max`.
     pub(crate) fn split(
@@ -108,24 +108,24 @@ pub(crate) enum Joined {
     /// Other parts are still open.
     Waiting,
     /// These floors must be written in all shards before the client is answered.
-    SecondRound(Box<Part>),
+    SecondRound(Box<ShardWrites>),
     /// The result for the client.
     Done(Result<Durable, RequestError>),
 }
 
 impl Division {
     /// The division of writes to these slots, and all of them as one part, which does not count as open yet.
-    pub(crate) fn new(writes: Writes, slots: Slots) -> (Self, Part) {
+    pub(crate) fn new(writes: Writes, slots: Slots) -> (Self, ShardWrites) {
         let outcomes = vec![Vec::new(); writes.len()];
         let with_floors = writes.concerns_floors().then(|| writes.clone());
-        let part = Part { numbers: (0..writes.len()).collect(), writes, slots };
+        let part = ShardWrites { numbers: (0..writes.len()).collect(), writes, slots };
         (Self { open: 0, outcomes, with_floors, first_round: None }, part)
     }
 
     /// Takes the answer to a part that no longer counts as open.
     pub(crate) fn answered(
         &mut self,
-        part: &Part,
+        part: &ShardWrites,
         result: Result<Durable, RequestError>,
     ) -> Joined {
         let writes = part.numbers.len();
@@ -215,14 +215,14 @@ mod tests {
         Ok(Written { value, changed: true, ..Written::default() })
     }
 
-    fn erasure() -> (Division, Part) {
+    fn erasure() -> (Division, ShardWrites) {
         let mut writes = Writes::default();
         writes.push_floor(Floor::User(UserId::new("ann").unwrap()), FloorChange::Clear, 1_000);
         Division::new(writes, Slots::ALL)
     }
 
     /// Two shards answer a round with these outcomes.
-    fn round(division: &mut Division, part: &Part, outcomes: [Outcome; 2]) -> Joined {
+    fn round(division: &mut Division, part: &ShardWrites, outcomes: [Outcome; 2]) -> Joined {
         let [one, other] = outcomes.map(|it| Ok(Durable { outcomes: vec![it], rounds: 0 }));
         division.open = 1;
         assert!(matches!(division.answered(part, one), Joined::Waiting));

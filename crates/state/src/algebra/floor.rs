@@ -12,7 +12,7 @@
 //! So a clock only decides whether a clear covers likes that its node has not seen. A closed post or user has no entries,
 //! whatever the clocks and the order of delivery.
 
-use crate::algebra::generation::{CLOCK_MAX, END, LAST_GENERATION, LIMIT, Parts, STEP};
+use crate::algebra::generation::{CLOCK_MAX, END, LAST_GENERATION, LIMIT, LengthParts, STEP};
 use crate::algebra::id::{Kind, PostId, UserId};
 use crate::algebra::length::CausalLength;
 use crate::mistake;
@@ -107,7 +107,7 @@ impl Floors {
         let post = self.post.max(self.kind).parts();
         let user = self.user.parts();
         let position = post.position.max(user.position);
-        let combined = Parts {
+        let combined = LengthParts {
             post_generation: post.post_generation,
             user_generation: user.user_generation,
             position,
@@ -191,11 +191,18 @@ impl FloorChange {
         mistake!("a deletion is a floor at the clock" => let rule = Rule::Clock);
         let owner = known.owner.parts();
         let (next_generation, ahead) = match floor.post() {
-            Some(_) => {
-                (Parts { post_generation: owner.post_generation + 1, ..Parts::default() }, 0)
-            }
+            Some(_) => (
+                LengthParts {
+                    post_generation: owner.post_generation + 1,
+                    ..LengthParts::default()
+                },
+                0,
+            ),
             None => (
-                Parts { user_generation: owner.user_generation + 1, ..Parts::default() },
+                LengthParts {
+                    user_generation: owner.user_generation + 1,
+                    ..LengthParts::default()
+                },
                 CLOCKS_AHEAD,
             ),
         };
@@ -206,14 +213,14 @@ impl FloorChange {
             if known.owner.needs_generations() { CLEAR_POSITIONS_MAX } else { CLEAR_STEP_MIN };
         let floor_above = |now: u64, step: u64| {
             let highest = now.min(CLOCK_MAX).max(covered + step);
-            Parts { position: (highest / 4 * 4 + 4).min(LIMIT), ..owner }.floor()
+            LengthParts { position: (highest / 4 * 4 + 4).min(LIMIT), ..owner }.floor()
         };
         match (self, is_closed(known.owner)) {
             (Self::Clear, true) | (Self::Open, false) => None,
             (Self::Clear, false) if rule == Rule::Clock => Some(floor_above(now, 0)),
             (Self::Clear, false) => Some(floor_above(now, clear_step)),
             _ if matches!(floor, Floor::Kind(..)) => None,
-            (Self::Close, _) if has_end => Some(Parts { position: END, ..owner }.floor()),
+            (Self::Close, _) if has_end => Some(LengthParts { position: END, ..owner }.floor()),
             (Self::Open, true) if has_end => Some(next_generation.floor()),
             // Deleting again removes what has beaten the first deletion.
             (Self::Close, true) if known.position <= owner.position => None,
@@ -246,7 +253,7 @@ mod tests {
         let post = Floor::Post(PostId::new("p").unwrap());
         let now = 1_800_000_000_000_000;
         for post_generation in [0, 1, LAST_GENERATION] {
-            let first = Parts { post_generation, user_generation: 0, position: now }.floor();
+            let first = LengthParts { post_generation, user_generation: 0, position: now }.floor();
             let liked = CausalLength::new(first.value() + 1).unwrap();
             let known = Known { owner: first, position: liked.parts().position };
             for clock in [now - 120_000_000, now, now + 50] {

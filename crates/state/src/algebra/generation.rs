@@ -43,13 +43,13 @@ pub(crate) const STEP: u64 = LATER_GENERATIONS / STEPS;
 
 /// The parts of a causal length.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Parts {
+pub(crate) struct LengthParts {
     pub(crate) post_generation: u64,
     pub(crate) user_generation: u64,
     pub(crate) position: u64,
 }
 
-impl Parts {
+impl LengthParts {
     /// The floor at this position. After the first generations it is rounded up to four steps, because a floor modulo 4 tells
     /// whether it is closed.
     pub(crate) fn floor(self) -> CausalLength {
@@ -75,12 +75,12 @@ impl Parts {
 }
 
 impl CausalLength {
-    pub(crate) const fn parts(self) -> Parts {
+    pub(crate) const fn parts(self) -> LengthParts {
         let length = self.value();
         if length < LATER_GENERATIONS + STEPS {
-            return Parts { post_generation: 0, user_generation: 0, position: length };
+            return LengthParts { post_generation: 0, user_generation: 0, position: length };
         }
-        Parts {
+        LengthParts {
             post_generation: length >> POST_SHIFT & LAST_GENERATION,
             user_generation: length >> USER_SHIFT & LAST_GENERATION,
             position: length % STEPS * STEP,
@@ -109,7 +109,7 @@ impl CausalLength {
             return true;
         }
         let bound = if target.value() - self.value() <= 2 { LIMIT } else { CLOCK_MAX };
-        target < Parts { position: bound, ..self.parts() }.floor()
+        target < LengthParts { position: bound, ..self.parts() }.floor()
     }
 
     /// The length for one that a release before 0.3.0 has written. Its clock could reach the numbers that now mean generations,
@@ -141,7 +141,7 @@ mod tests {
             (0, 1, 1, (1 << 52) + (1 << 40) + 4),
             (63, 63, END, (1 << 53) - 2),
         ] {
-            let floor = Parts { post_generation, user_generation, position }.floor();
+            let floor = LengthParts { post_generation, user_generation, position }.floor();
             assert_eq!(floor.value(), length);
             assert_eq!(floor.parts().floor(), floor);
         }
@@ -150,7 +150,7 @@ mod tests {
     #[test]
     fn a_client_stays_in_its_generation_and_enters_the_reserve_only_step_by_step() {
         for (post_generation, user_generation) in [(0, 0), (0, 1), (5, 62)] {
-            let at = |position| Parts { post_generation, user_generation, position }.floor();
+            let at = |position| LengthParts { post_generation, user_generation, position }.floor();
             assert!(at(0).allows(plus(at(0), 1_000)));
             assert!(at(CLOCK_MAX).allows(plus(at(CLOCK_MAX), 1)));
             assert!(!at(CLOCK_MAX).allows(plus(at(CLOCK_MAX), 1_000)));

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 
 use super::names::{self, Unchecked};
 use super::older::Older;
-use super::{Part, invalid, posts, read_keys};
+use super::{ImagePart, invalid, posts, read_keys};
 use crate::algebra::entry::Entry;
 use crate::algebra::floor::Floor;
 use crate::encoding::codec::{DecodeCause, DecodeError, Format, Reader};
@@ -38,7 +38,7 @@ pub struct LoadedImage<'a> {
 
 /// What the parts contain besides the posts.
 struct Found {
-    parts: BTreeSet<Part>,
+    parts: BTreeSet<ImagePart>,
     used_prefixes: PrefixSet,
     prefixes: PrefixSet,
     /// Of the users and the folders of each group.
@@ -63,7 +63,7 @@ impl<'a> ImageLoader<'a> {
 
     fn with(state: &'a State, other: Option<State>, format: Format) -> Self {
         let found = Found {
-            parts: BTreeSet::from([Part::Keys]),
+            parts: BTreeSet::from([ImagePart::Keys]),
             used_prefixes: 0,
             prefixes: 0,
             unchecked: std::array::from_fn(|_| Default::default()),
@@ -84,38 +84,38 @@ impl<'a> ImageLoader<'a> {
     /// If the part is invalid. The state must not be used then.
     pub fn load(&self, part: &[u8]) -> Result<u64, DecodeError> {
         let (state, mut reader) = (self.target(), Reader::new(part));
-        let (part, mut entries, mut used) = (Part::read(&mut reader)?, 0, 0);
+        let (part, mut entries, mut used) = (ImagePart::read(&mut reader)?, 0, 0);
         if !self.found.lock().parts.insert(part) {
             return Err(reader.error(DecodeCause::Image("number of a part")));
         }
         match part {
-            Part::Keys => {}
-            Part::Posts(slot) => entries = posts::read(state, slot, &mut reader, &mut used)?,
-            Part::Users(group) => {
+            ImagePart::Keys => {}
+            ImagePart::Posts(slot) => entries = posts::read(state, slot, &mut reader, &mut used)?,
+            ImagePart::Users(group) => {
                 let read = names::read(&state.store.ids.users, group, &mut reader, &mut used)?;
                 self.found.lock().unchecked[group][0] = read;
             }
-            Part::Folders(group) => {
+            ImagePart::Folders(group) => {
                 let read = names::read(&state.store.ids.folders, group, &mut reader, &mut used)?;
                 self.found.lock().unchecked[group][1] = read;
             }
-            Part::Prefixes => {
+            ImagePart::Prefixes => {
                 self.found.lock().prefixes = state.store.ids.prefixes.read(&mut reader)?
             }
-            Part::UserFloors => {
+            ImagePart::UserFloors => {
                 let floors = Delta::decode(reader.rest().to_vec())?;
                 entries = floors.len() as u64;
                 self.found.lock().user_floors = floors;
             }
-            Part::CleanSnapshots => {
+            ImagePart::CleanSnapshots => {
                 let snapshots = &mut self.found.lock().clean_snapshots;
                 while !reader.is_at_end() {
                     snapshots.push(reader.varint()?);
                 }
             }
-            Part::OlderPosts(_) => self.found.lock().older.add_posts(reader.rest()),
-            Part::OlderUsers(group) => self.found.lock().older.add_users(group, reader.rest()),
-            Part::OlderLinks(_) => _ = reader.rest(),
+            ImagePart::OlderPosts(_) => self.found.lock().older.add_posts(reader.rest()),
+            ImagePart::OlderUsers(group) => self.found.lock().older.add_users(group, reader.rest()),
+            ImagePart::OlderLinks(_) => _ = reader.rest(),
         }
         self.found.lock().used_prefixes |= used;
         if reader.is_at_end() { Ok(entries) } else { Err(reader.error(DecodeCause::Image("end"))) }
@@ -128,8 +128,10 @@ impl<'a> ImageLoader<'a> {
     pub fn loaded(self) -> Result<LoadedImage<'a>, DecodeError> {
         let mut older = {
             let found = &mut *self.found.lock();
-            let has_posts =
-                found.parts.iter().any(|part| matches!(part, Part::Posts(_) | Part::Users(_)));
+            let has_posts = found
+                .parts
+                .iter()
+                .any(|part| matches!(part, ImagePart::Posts(_) | ImagePart::Users(_)));
             if found.used_prefixes & !found.prefixes != 0 || has_posts && !found.older.is_empty() {
                 return Err(invalid("set of parts"));
             }

@@ -7,7 +7,7 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use crate::algebra::floor::{Floor, is_closed};
-use crate::algebra::generation::{CLOCK_MAX, END, Parts};
+use crate::algebra::generation::{CLOCK_MAX, END, LengthParts};
 use crate::algebra::length::CausalLength;
 use crate::encoding::delta::Delta;
 use crate::state::State;
@@ -65,7 +65,7 @@ impl State {
 
     /// Adds the entries that repeat the old deletions of a slot, until `entries` has `max`. O(posts of the slot).
     pub fn repeat_old_deletions(&self, slot: usize, entries: &mut Delta, max: usize) {
-        let end = Parts { position: END, ..Parts::default() }.floor();
+        let end = LengthParts { position: END, ..LengthParts::default() }.floor();
         let mut add = |floor: Floor<'_>| {
             if entries.len() < max {
                 entries.push(floor, end);

@@ -103,9 +103,9 @@ impl Scale {
 }
 
 /// Measures in a folder, and prints tables.
-type Part = fn(folder: &Path, scale: Scale);
+type Benchmark = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Part); 18] = [
+const PARTS: [(&str, Benchmark); 18] = [
     ("comparison", comparison::run),
     ("scaling", scaling::run),
     ("kinds", kinds::run),

@@ -3,7 +3,7 @@
 use crate::moving::mistake::Mistake;
 use crate::moving::model::{Action, MovingModel};
 use crate::moving::state::{Link, Node, State};
-use crate::moving::value::{Part, Value};
+use crate::moving::value::{Value, ValuePart};
 
 impl MovingModel {
     pub(crate) fn fault_actions(&self, state: &State, actions: &mut Vec<Action>) {
@@ -80,7 +80,7 @@ impl MovingModel {
         }
         if state.faults_left.lost_disks > 0 {
             for node in self.nodes() {
-                for change in Part::ALL.map(|part| state.nodes[node].disk.part(part)) {
+                for change in ValuePart::ALL.map(|part| state.nodes[node].disk.part(part)) {
                     if self
                         .nodes()
                         .any(|other| other != node && state.nodes[other].disk.covers(change))

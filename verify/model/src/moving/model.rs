@@ -6,7 +6,7 @@ use crate::moving::mistake::Mistake;
 use crate::moving::promise::Promise;
 use crate::moving::scenario::{Map, Scenario, Shard};
 use crate::moving::state::{Consumer, State};
-use crate::moving::value::{Kind, Part, Value};
+use crate::moving::value::{Kind, Value, ValuePart};
 
 /// A scenario, and the rules that its nodes follow.
 #[derive(Clone, Debug)]
@@ -25,7 +25,7 @@ pub enum Action {
     /// A node saves its role.
     Save { node: usize },
     /// A part of an outbox arrives and is acknowledged.
-    Deliver { from: usize, to: usize, part: Part },
+    Deliver { from: usize, to: usize, part: ValuePart },
     /// Repair brings a node what it lacks.
     Repair { from: usize, to: usize },
     /// An offer is accepted, and the sender fills its outbox.
@@ -161,7 +161,7 @@ impl MovingModel {
             return;
         }
         let relayed = if self.has(Mistake::UserFloorsNotRelayed) {
-            change.without(Part::UserFloor)
+            change.without(ValuePart::UserFloor)
         } else {
             change
         };
@@ -201,7 +201,8 @@ impl MovingModel {
     ) {
         let outbox = state.links[from][to].outbox;
         if outbox != Value::EMPTY {
-            let parts = Part::ALL.into_iter().filter(|part| outbox.part(*part) != Value::EMPTY);
+            let parts =
+                ValuePart::ALL.into_iter().filter(|part| outbox.part(*part) != Value::EMPTY);
             actions.extend(parts.map(|part| Action::Deliver { from, to, part }));
         } else if self.can_catch_up(state, from, to)
             || !state.nodes[to].memory.covers(self.repaired(state, from, to))
@@ -210,7 +211,7 @@ impl MovingModel {
         }
     }
 
-    fn deliver(&self, state: &mut State, from: usize, to: usize, part: Part) {
+    fn deliver(&self, state: &mut State, from: usize, to: usize, part: ValuePart) {
         let link = &mut state.links[from][to];
         let change = link.outbox.part(part);
         link.outbox = link.outbox.without(part);
@@ -245,7 +246,7 @@ impl MovingModel {
             && !self.has(Mistake::UserFloorsNotSent);
         match self.are_peers(from, to) {
             true if self.owns(state, to) => memory,
-            is_peer if is_peer || is_to_owner => memory.part(Part::UserFloor),
+            is_peer if is_peer || is_to_owner => memory.part(ValuePart::UserFloor),
             _ => Value::EMPTY,
         }
     }

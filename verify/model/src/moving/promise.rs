@@ -5,7 +5,7 @@ use stateright::Property;
 use crate::moving::model::MovingModel;
 use crate::moving::scenario::{Faults, Op};
 use crate::moving::state::State;
-use crate::moving::value::{Kind, Part, Value};
+use crate::moving::value::{Kind, Value, ValuePart};
 
 /// The name of the property that some state has a completed move, after all operations and faults.
 pub(crate) const COVERED: &str = "covered";
@@ -68,7 +68,7 @@ impl Promise {
                 model.next_answer(state).is_none_or(|value| reflects(value, state.client.observed))
             }),
             Self::StaysRemoved => ("a removed like stays removed", |model, state| {
-                let floors = state.client.observed.without(Part::Entry);
+                let floors = state.client.observed.without(ValuePart::Entry);
                 model
                     .next_answer(state)
                     .is_none_or(|value| value.join(floors).likes() == value.likes())
@@ -108,7 +108,7 @@ impl MovingModel {
     /// `copies`, and one of their disks may have been lost unnoticed.
     pub(crate) fn is_with_owners(&self, state: &State, node: usize) -> bool {
         let map = state.nodes[node].role.map;
-        let slot = state.nodes[node].memory.without(Part::UserFloor);
+        let slot = state.nodes[node].memory.without(ValuePart::UserFloor);
         let maps = self.scenario.owners.iter().filter(|(later, _)| later & map == map);
         let is_owner =
             |other: usize| maps.clone().any(|(_, owner)| *owner == self.scenario.shards[other]);

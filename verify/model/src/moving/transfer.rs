@@ -4,7 +4,7 @@ use crate::moving::mistake::Mistake;
 use crate::moving::model::{Action, MovingModel};
 use crate::moving::scenario::{Map, Shard};
 use crate::moving::state::{Delivered, State};
-use crate::moving::value::{Part, Value};
+use crate::moving::value::{Value, ValuePart};
 
 impl MovingModel {
     pub(crate) fn transfer_actions(&self, state: &State, from: usize, actions: &mut Vec<Action>) {
@@ -53,11 +53,11 @@ impl MovingModel {
     }
 
     pub(crate) fn offer(&self, state: &mut State, from: usize, to: usize) {
-        for part in Part::ALL {
+        for part in ValuePart::ALL {
             let is_omitted = match part {
-                Part::Entry => false,
-                Part::PostFloor => self.has(Mistake::PostFloorsNotSent),
-                Part::UserFloor => self.has(Mistake::UserFloorsNotSent),
+                ValuePart::Entry => false,
+                ValuePart::PostFloor => self.has(Mistake::PostFloorsNotSent),
+                ValuePart::UserFloor => self.has(Mistake::UserFloorsNotSent),
             };
             let change = state.nodes[from].memory.part(part);
             if !is_omitted && !state.nodes[to].memory.covers(change) {
@@ -131,11 +131,11 @@ impl MovingModel {
             state.replicated = Value::EMPTY;
         }
         let dropper = &mut state.nodes[node];
-        dropper.dropped = dropper.memory.without(Part::UserFloor);
-        dropper.memory = dropper.memory.part(Part::UserFloor);
-        dropper.disk = dropper.disk.part(Part::UserFloor);
+        dropper.dropped = dropper.memory.without(ValuePart::UserFloor);
+        dropper.memory = dropper.memory.part(ValuePart::UserFloor);
+        dropper.disk = dropper.disk.part(ValuePart::UserFloor);
         for link in &mut state.links[node] {
-            link.outbox = link.outbox.part(Part::UserFloor);
+            link.outbox = link.outbox.part(ValuePart::UserFloor);
             link.is_fed = false;
         }
     }

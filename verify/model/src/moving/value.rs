@@ -29,7 +29,7 @@ pub struct Value {
 
 /// The parts of a value travel separately, in any order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Part {
+pub enum ValuePart {
     /// The user's entry.
     Entry,
     /// A deletion or a reopening of the post.
@@ -38,7 +38,7 @@ pub enum Part {
     UserFloor,
 }
 
-impl Part {
+impl ValuePart {
     /// All parts.
     pub const ALL: [Self; 3] = [Self::Entry, Self::PostFloor, Self::UserFloor];
 }
@@ -70,21 +70,21 @@ impl Value {
 
     /// Only this part of the value.
     #[must_use]
-    pub const fn part(self, part: Part) -> Self {
+    pub const fn part(self, part: ValuePart) -> Self {
         match part {
-            Part::Entry => Self::of_slot(self.slot.versions, 0),
-            Part::PostFloor => Self::of_slot([0; 2], self.slot.floor),
-            Part::UserFloor => Self { is_erased: self.is_erased, ..Self::EMPTY },
+            ValuePart::Entry => Self::of_slot(self.slot.versions, 0),
+            ValuePart::PostFloor => Self::of_slot([0; 2], self.slot.floor),
+            ValuePart::UserFloor => Self { is_erased: self.is_erased, ..Self::EMPTY },
         }
     }
 
     /// The value without this part.
     #[must_use]
-    pub const fn without(mut self, part: Part) -> Self {
+    pub const fn without(mut self, part: ValuePart) -> Self {
         match part {
-            Part::Entry => self.slot.versions = [0; 2],
-            Part::PostFloor => self.slot.floor = 0,
-            Part::UserFloor => self.is_erased = false,
+            ValuePart::Entry => self.slot.versions = [0; 2],
+            ValuePart::PostFloor => self.slot.floor = 0,
+            ValuePart::UserFloor => self.is_erased = false,
         }
         self
     }

@@ -83,40 +83,40 @@ impl Data {
         // The posts of the parts that don't grow have a long tail too.
         let few_posts = random.zipf(self.fixed_likes);
         match part {
-            Part::Giant => line(to, GIANT, user(index), at, None),
-            Part::Popular => {
+            DataPart::Giant => line(to, GIANT, user(index), at, None),
+            DataPart::Popular => {
                 let liker = user(scattered(index / POPULAR_POSTS, self.users()));
                 line(to, popular_post(index), liker, at, None);
             }
-            Part::Heavy => {
+            DataPart::Heavy => {
                 line(to, tail_post(scattered(index, self.tail_posts())), HEAVY_USER, at, None)
             }
-            Part::Regulars => {
+            DataPart::Regulars => {
                 let post = match index / REGULARS {
                     post if post < self.doomed_posts => doomed_post(post),
                     _ => tail_post(random.below(self.tail_posts())),
                 };
                 line(to, post, format_args!("regular-{}", index % REGULARS), at, None);
             }
-            Part::SmallScope => line(to, scoped_post(few_posts), anyone, at, None),
-            Part::RareKind => line(to, tail_post(few_posts), anyone, at, Some(RARE_KIND)),
-            Part::Recent => {
+            DataPart::SmallScope => line(to, scoped_post(few_posts), anyone, at, None),
+            DataPart::RareKind => line(to, tail_post(few_posts), anyone, at, Some(RARE_KIND)),
+            DataPart::Recent => {
                 line(to, tail_post(few_posts), anyone, *END - random.below(DAY / 2), None)
             }
-            Part::Tail => line(to, tail_post(index % self.tail_posts()), anyone, at, None),
+            DataPart::Tail => line(to, tail_post(index % self.tail_posts()), anyone, at, None),
         }
     }
 
     /// The part at a position, and the position within that part.
-    fn locate(self, mut position: u32) -> (Part, u32) {
+    fn locate(self, mut position: u32) -> (DataPart, u32) {
         let sizes = [
-            (Part::Giant, self.users()),
-            (Part::Popular, self.likes / 100 * POPULAR_POSTS),
-            (Part::Heavy, self.heavy_likes()),
-            (Part::Regulars, (self.likes / 1_000).max(self.doomed_posts) * REGULARS),
-            (Part::SmallScope, self.fixed_likes),
-            (Part::RareKind, self.fixed_likes),
-            (Part::Recent, self.fixed_likes),
+            (DataPart::Giant, self.users()),
+            (DataPart::Popular, self.likes / 100 * POPULAR_POSTS),
+            (DataPart::Heavy, self.heavy_likes()),
+            (DataPart::Regulars, (self.likes / 1_000).max(self.doomed_posts) * REGULARS),
+            (DataPart::SmallScope, self.fixed_likes),
+            (DataPart::RareKind, self.fixed_likes),
+            (DataPart::Recent, self.fixed_likes),
         ];
         for (part, size) in sizes {
             if position < size {
@@ -124,7 +124,7 @@ impl Data {
             }
             position -= size;
         }
-        (Part::Tail, position)
+        (DataPart::Tail, position)
     }
 }
 
@@ -155,7 +155,7 @@ pub(super) fn like_path(post: &str, user: &str) -> String {
 }
 
 #[derive(Clone, Copy)]
-enum Part {
+enum DataPart {
     Giant,
     Popular,
     Heavy,
