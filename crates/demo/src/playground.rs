@@ -32,10 +32,10 @@ pub(crate) struct Playground {
 pub(crate) enum Action {
     Cut(Links),
     Heal(Links),
-    Pause(Target),
-    Resume(Target),
-    Kill(Target),
-    Restart(Target),
+    Pause(NamedNode),
+    Resume(NamedNode),
+    Kill(NamedNode),
+    Restart(NamedNode),
 }
 
 /// The links of a command.
@@ -51,7 +51,7 @@ pub(crate) enum Links {
 /// The node of a command.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Target {
+pub(crate) struct NamedNode {
     node: String,
 }
 

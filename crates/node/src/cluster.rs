@@ -56,7 +56,7 @@ use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::PEERS_MAX;
 use likewise_replica::membership::{
-    EventKind, ForgetError, Identity, Member, MemberState, Membership, Targets,
+    EventKind, ForgetError, Identity, LinkTargets, Member, MemberState, Membership,
 };
 use likewise_replica::replication::peers::PeerStatus;
 use parking_lot::Mutex;
@@ -130,7 +130,7 @@ pub(crate) struct Shared {
     peer_metadata: PeerMetadata,
     newcomers: Newcomers,
     visitor_settings: VisitorSettings,
-    targets: watch::Sender<Targets>,
+    targets: watch::Sender<LinkTargets>,
     events: broadcast::Sender<MemberEvent>,
     metrics: ClusterMetrics,
     commands: Option<mpsc::Sender<Command>>,
@@ -456,7 +456,7 @@ impl Shared {
             peer_metadata: PeerMetadata::default(),
             newcomers: Newcomers::default(),
             visitor_settings: VisitorSettings::default(),
-            targets: watch::Sender::new(Targets::new()),
+            targets: watch::Sender::new(LinkTargets::new()),
             events: broadcast::Sender::new(EVENTS_MAX),
             metrics: ClusterMetrics::new(),
             commands,

@@ -60,7 +60,7 @@ pub use identity::{GossipError, Identity, SameNode};
 pub use output::{Event, EventKind, ForgetError, Output};
 pub use remembered::Remembered;
 pub use roster::{Member, MemberState};
-pub use target::{JoinTimeout, Target, Targets};
+pub use target::{JoinTimeout, LinkTarget, LinkTargets};
 
 use identity::Bytes;
 use leaving::Leaving;

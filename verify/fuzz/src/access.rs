@@ -3,10 +3,10 @@
 use axum::http::HeaderValue;
 use likewise_server::fuzz::{self, Authenticator};
 
-use crate::{Bound, Target, assert_has_message};
+use crate::{Bound, FuzzTarget, assert_has_message};
 
 /// [`tokens_file`]
-pub const TOKENS_FILE: Target = Target {
+pub const TOKENS_FILE: FuzzTarget = FuzzTarget {
     name: "tokens_file",
     run: tokens_file,
     seeds: tokens_seeds,
@@ -16,7 +16,7 @@ pub const TOKENS_FILE: Target = Target {
 };
 
 /// [`jwks_file`]
-pub const JWKS_FILE: Target = Target {
+pub const JWKS_FILE: FuzzTarget = FuzzTarget {
     name: "jwks_file",
     run: jwks_file,
     seeds: jwks_seeds,
@@ -27,7 +27,7 @@ pub const JWKS_FILE: Target = Target {
 };
 
 /// [`authorization`]
-pub const AUTHORIZATION: Target = Target {
+pub const AUTHORIZATION: FuzzTarget = FuzzTarget {
     name: "authorization",
     run: authorization,
     seeds: authorization_seeds,

@@ -9,18 +9,23 @@ use likewise_state::delta::Delta;
 use crate::http::{BODY_FACTOR, NODE_BYTES, serve};
 use crate::script::{Script, put_piece};
 use crate::state::some_likes;
-use crate::{Bound, Target, assert_has_message};
+use crate::{Bound, FuzzTarget, assert_has_message};
 
 /// A deflated byte can inflate to a thousand, up to the limit of a block, in a buffer that doubles. This target keeps
 /// both forms, and encodes them again.
 const BOUND: Bound = Bound { constant: 4 << 20, factor: 4_096 };
 
 /// [`backup_file`]
-pub const BACKUP_FILE: Target =
-    Target { name: "backup_file", run: backup_file, seeds: file_seeds, bound: BOUND, slowness: 4 };
+pub const BACKUP_FILE: FuzzTarget = FuzzTarget {
+    name: "backup_file",
+    run: backup_file,
+    seeds: file_seeds,
+    bound: BOUND,
+    slowness: 4,
+};
 
 /// [`backup_sealed`]
-pub const BACKUP_SEALED: Target = Target {
+pub const BACKUP_SEALED: FuzzTarget = FuzzTarget {
     name: "backup_sealed",
     run: backup_sealed,
     seeds: sealed_seeds,
@@ -29,7 +34,7 @@ pub const BACKUP_SEALED: Target = Target {
 };
 
 /// [`restore_body`]
-pub const RESTORE_BODY: Target = Target {
+pub const RESTORE_BODY: FuzzTarget = FuzzTarget {
     name: "restore_body",
     run: restore_body,
     seeds: sealed_seeds,

@@ -5,10 +5,10 @@ use likewise_cli::load::Talk;
 use likewise_cli::load::http::Http;
 use serde_json::Value;
 
-use crate::{Bound, Target, assert_has_message};
+use crate::{Bound, FuzzTarget, assert_has_message};
 
 /// [`import_lines`]
-pub const IMPORT_LINES: Target = Target {
+pub const IMPORT_LINES: FuzzTarget = FuzzTarget {
     name: "import_lines",
     run: import_lines,
     seeds: import_seeds,
@@ -18,7 +18,7 @@ pub const IMPORT_LINES: Target = Target {
 };
 
 /// [`answers`]
-pub const ANSWERS: Target = Target {
+pub const ANSWERS: FuzzTarget = FuzzTarget {
     name: "answers",
     run: answers,
     seeds: answer_seeds,
@@ -29,7 +29,7 @@ pub const ANSWERS: Target = Target {
 };
 
 /// [`load_answer`]
-pub const LOAD_ANSWER: Target = Target {
+pub const LOAD_ANSWER: FuzzTarget = FuzzTarget {
     name: "load_answer",
     run: load_answer,
     seeds: load_seeds,

@@ -11,10 +11,10 @@ use likewise_replica::limits::GOSSIP_BYTES_MAX;
 use likewise_replica::membership::{GossipError, Identity, Member, Membership, Output};
 
 use crate::script::{Script, pieces};
-use crate::{Bound, Target, assert_has_message};
+use crate::{Bound, FuzzTarget, assert_has_message};
 
 /// [`gossip_packet`]
-pub const GOSSIP_PACKET: Target = Target {
+pub const GOSSIP_PACKET: FuzzTarget = FuzzTarget {
     name: "gossip_packet",
     run: gossip_packet,
     seeds: packet_seeds,
@@ -24,7 +24,7 @@ pub const GOSSIP_PACKET: Target = Target {
 };
 
 /// [`gossip_body`]
-pub const GOSSIP_BODY: Target = Target {
+pub const GOSSIP_BODY: FuzzTarget = FuzzTarget {
     name: "gossip_body",
     run: gossip_body,
     seeds: body_seeds,
@@ -33,7 +33,7 @@ pub const GOSSIP_BODY: Target = Target {
 };
 
 /// [`gossip_notice`]
-pub const GOSSIP_NOTICE: Target = Target {
+pub const GOSSIP_NOTICE: FuzzTarget = FuzzTarget {
     name: "gossip_notice",
     run: gossip_notice,
     seeds: notice_seeds,

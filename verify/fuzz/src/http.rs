@@ -8,13 +8,13 @@ use likewise_server::fuzz::{self, Parameter, Service};
 
 use crate::script::Script;
 use crate::stream::block_on;
-use crate::{Bound, Target, assert_has_message};
+use crate::{Bound, FuzzTarget, assert_has_message};
 
 /// A node with its threads, queue, routes and metrics. The queue alone has space for 16,384 events.
 pub(crate) const NODE_BYTES: usize = 4 << 20;
 
 /// [`http_connection`]
-pub const HTTP_CONNECTION: Target = Target {
+pub const HTTP_CONNECTION: FuzzTarget = FuzzTarget {
     name: "http_connection",
     run: http_connection,
     seeds: connection_seeds,
@@ -23,7 +23,7 @@ pub const HTTP_CONNECTION: Target = Target {
 };
 
 /// [`http_body`]
-pub const HTTP_BODY: Target = Target {
+pub const HTTP_BODY: FuzzTarget = FuzzTarget {
     name: "http_body",
     run: http_body,
     seeds: body_seeds,
@@ -37,7 +37,7 @@ pub const HTTP_BODY: Target = Target {
 pub(crate) const BODY_FACTOR: usize = 256;
 
 /// [`http_parameters`]
-pub const HTTP_PARAMETERS: Target = Target {
+pub const HTTP_PARAMETERS: FuzzTarget = FuzzTarget {
     name: "http_parameters",
     run: http_parameters,
     seeds: parameter_seeds,
@@ -47,7 +47,7 @@ pub const HTTP_PARAMETERS: Target = Target {
 };
 
 /// [`bulk_lines`]
-pub const BULK_LINES: Target = Target {
+pub const BULK_LINES: FuzzTarget = FuzzTarget {
     name: "bulk_lines",
     run: bulk_lines,
     seeds: line_seeds,

@@ -7,10 +7,10 @@ use likewise_state::state::{Keys, State};
 
 use crate::script::{Script, pieces};
 use crate::state::{STATE_BYTES, STATE_FACTOR, some_likes};
-use crate::{Bound, Target, assert_has_message};
+use crate::{Bound, FuzzTarget, assert_has_message};
 
 /// [`image_frames`]
-pub const IMAGE_FRAMES: Target = Target {
+pub const IMAGE_FRAMES: FuzzTarget = FuzzTarget {
     name: "image_frames",
     run: image_frames,
     seeds: image_seeds,

@@ -12,18 +12,18 @@ use likewise_state::state::{Keys, State};
 use crate::forged::{header, incarnation, record};
 use crate::script::{Script, put_piece};
 use crate::state::{STATE_BYTES, STATE_FACTOR, some_likes};
-use crate::{Bound, Target, assert_has_message};
+use crate::{Bound, FuzzTarget, assert_has_message};
 
 /// Two states and a simulated disk with some files of 4 KiB. The disk has the visible and the durable content of each
 /// file, and all unsynced writes.
 const BOUND: Bound = Bound { constant: 2 * STATE_BYTES + (512 << 10), factor: 2 * STATE_FACTOR };
 
 /// [`journal`](fn@journal)
-pub const JOURNAL: Target =
-    Target { name: "journal", run: journal, seeds: journal_seeds, bound: BOUND, slowness: 20 };
+pub const JOURNAL: FuzzTarget =
+    FuzzTarget { name: "journal", run: journal, seeds: journal_seeds, bound: BOUND, slowness: 20 };
 
 /// [`journal_sealed`]
-pub const JOURNAL_SEALED: Target = Target {
+pub const JOURNAL_SEALED: FuzzTarget = FuzzTarget {
     name: "journal_sealed",
     run: journal_sealed,
     seeds: sealed_seeds,

@@ -31,7 +31,7 @@ mod forged;
 pub use script::MAX_INPUT;
 
 /// A fuzz target.
-pub struct Target {
+pub struct FuzzTarget {
     /// The name, also for cargo-fuzz and for its folder in `regressions`.
     pub name: &'static str,
     /// Runs the decoder.
@@ -62,7 +62,7 @@ impl Bound {
 }
 
 /// All targets. The reason for each limit is next to its constant.
-pub const TARGETS: &[Target] = &[
+pub const TARGETS: &[FuzzTarget] = &[
     state::CODEC,
     state::DELTA,
     state::CHUNK,

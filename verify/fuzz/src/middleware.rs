@@ -4,10 +4,10 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use likewise_server::fuzz;
 
-use crate::{Bound, Target, assert_has_message};
+use crate::{Bound, FuzzTarget, assert_has_message};
 
 /// [`client_address`]
-pub const CLIENT_ADDRESS: Target = Target {
+pub const CLIENT_ADDRESS: FuzzTarget = FuzzTarget {
     name: "client_address",
     run: client_address,
     seeds: client_address_seeds,
@@ -17,7 +17,7 @@ pub const CLIENT_ADDRESS: Target = Target {
 };
 
 /// [`certificates`]
-pub const CERTIFICATES: Target = Target {
+pub const CERTIFICATES: FuzzTarget = FuzzTarget {
     name: "certificates",
     run: certificates,
     seeds: certificates_seeds,

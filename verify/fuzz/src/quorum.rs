@@ -11,10 +11,10 @@ use likewise_state::length::CausalLength;
 use likewise_state::slot::SLOTS;
 
 use crate::state::some_likes;
-use crate::{Bound, Target, assert_has_message};
+use crate::{Bound, FuzzTarget, assert_has_message};
 
 /// [`voter_state`]
-pub const VOTER_STATE: Target = Target {
+pub const VOTER_STATE: FuzzTarget = FuzzTarget {
     name: "voter_state",
     run: voter_state,
     seeds: voter_state_seeds,

@@ -5,10 +5,10 @@ use likewise_server::fuzz::{self, Service};
 use crate::http::NODE_BYTES;
 use crate::script::Script;
 use crate::stream::block_on;
-use crate::{Bound, Target, assert_has_message};
+use crate::{Bound, FuzzTarget, assert_has_message};
 
 /// [`redis_connection`]
-pub const REDIS_CONNECTION: Target = Target {
+pub const REDIS_CONNECTION: FuzzTarget = FuzzTarget {
     name: "redis_connection",
     run: redis_connection,
     seeds: connection_seeds,
@@ -20,7 +20,7 @@ pub const REDIS_CONNECTION: Target = Target {
 };
 
 /// [`redis_commands`]
-pub const REDIS_COMMANDS: Target = Target {
+pub const REDIS_COMMANDS: FuzzTarget = FuzzTarget {
     name: "redis_commands",
     run: redis_commands,
     seeds: command_seeds,
@@ -30,7 +30,7 @@ pub const REDIS_COMMANDS: Target = Target {
 };
 
 /// [`redis_pattern`]
-pub const REDIS_PATTERN: Target = Target {
+pub const REDIS_PATTERN: FuzzTarget = FuzzTarget {
     name: "redis_pattern",
     run: redis_pattern,
     seeds: pattern_seeds,

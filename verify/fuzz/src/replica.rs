@@ -22,10 +22,10 @@ use likewise_state::state::{Keys, State};
 
 use crate::script::{Script, put_piece};
 use crate::state::{STATE_BYTES, STATE_FACTOR, some_likes};
-use crate::{Bound, Target, assert_has_message, quorum};
+use crate::{Bound, FuzzTarget, assert_has_message, quorum};
 
 /// [`replica_message`]
-pub const REPLICA_MESSAGE: Target = Target {
+pub const REPLICA_MESSAGE: FuzzTarget = FuzzTarget {
     name: "replica_message",
     run: replica_message,
     seeds: message_seeds,
@@ -36,7 +36,7 @@ pub const REPLICA_MESSAGE: Target = Target {
 };
 
 /// [`replica_link`]
-pub const REPLICA_LINK: Target = Target {
+pub const REPLICA_LINK: FuzzTarget = FuzzTarget {
     name: "replica_link",
     run: replica_link,
     seeds: link_seeds,

@@ -6,10 +6,10 @@ use likewise::Config;
 use likewise::config::settings::Settings;
 use likewise_node::fuzz;
 
-use crate::{Bound, Target, assert_has_message};
+use crate::{Bound, FuzzTarget, assert_has_message};
 
 /// [`settings_file`]
-pub const SETTINGS_FILE: Target = Target {
+pub const SETTINGS_FILE: FuzzTarget = FuzzTarget {
     name: "settings_file",
     run: settings_file,
     seeds: settings_seeds,
@@ -20,7 +20,7 @@ pub const SETTINGS_FILE: Target = Target {
 };
 
 /// [`key_file`]
-pub const KEY_FILE: Target = Target {
+pub const KEY_FILE: FuzzTarget = FuzzTarget {
     name: "key_file",
     run: key_file,
     seeds: key_file_seeds,
@@ -30,7 +30,7 @@ pub const KEY_FILE: Target = Target {
 };
 
 /// [`peers_file`]
-pub const PEERS_FILE: Target = Target {
+pub const PEERS_FILE: FuzzTarget = FuzzTarget {
     name: "peers_file",
     run: peers_file,
     seeds: peers_seeds,

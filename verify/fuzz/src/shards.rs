@@ -22,10 +22,10 @@ use likewise_state::state::{Keys, State};
 use likewise_state::value::{Time, Value};
 
 use crate::state::{STATE_BYTES, STATE_FACTOR};
-use crate::{Bound, Target};
+use crate::{Bound, FuzzTarget};
 
 /// [`shard_payload`]
-pub const SHARD_PAYLOAD: Target = Target {
+pub const SHARD_PAYLOAD: FuzzTarget = FuzzTarget {
     name: "shard_payload",
     run: shard_payload,
     seeds,

@@ -12,7 +12,7 @@ use likewise_state::sketch::{Sketch, SlotReader, UserHashes};
 use likewise_state::state::{Keys, State};
 
 use crate::script::{Script, pieces};
-use crate::{Bound, Target, assert_has_message};
+use crate::{Bound, FuzzTarget, assert_has_message};
 
 /// An empty state has 1,024 slots of 300 bytes, and a table for 128 prefixes.
 pub(crate) const STATE_BYTES: usize = 512 << 10;
@@ -23,7 +23,7 @@ pub(crate) const STATE_BYTES: usize = 512 << 10;
 pub(crate) const STATE_FACTOR: usize = 128;
 
 /// [`codec`]
-pub const CODEC: Target = Target {
+pub const CODEC: FuzzTarget = FuzzTarget {
     name: "codec",
     run: codec,
     seeds: codec_seeds,
@@ -33,7 +33,7 @@ pub const CODEC: Target = Target {
 };
 
 /// [`delta`]
-pub const DELTA: Target = Target {
+pub const DELTA: FuzzTarget = FuzzTarget {
     name: "delta",
     run: delta,
     seeds: delta_seeds,
@@ -42,7 +42,7 @@ pub const DELTA: Target = Target {
 };
 
 /// [`chunk`]
-pub const CHUNK: Target = Target {
+pub const CHUNK: FuzzTarget = FuzzTarget {
     name: "chunk",
     run: chunk,
     seeds: chunk_seeds,
@@ -52,7 +52,7 @@ pub const CHUNK: Target = Target {
 };
 
 /// [`sketch`]
-pub const SKETCH: Target = Target {
+pub const SKETCH: FuzzTarget = FuzzTarget {
     name: "sketch",
     run: sketch,
     seeds: sketch_seeds,
@@ -63,7 +63,7 @@ pub const SKETCH: Target = Target {
 };
 
 /// [`short_id`]
-pub const SHORT_ID: Target = Target {
+pub const SHORT_ID: FuzzTarget = FuzzTarget {
     name: "short_id",
     run: short_id,
     seeds: short_id_seeds,

@@ -15,10 +15,10 @@ use tokio::io::{AsyncRead, ReadBuf};
 use tokio::runtime::{Builder, Runtime};
 
 use crate::script::Script;
-use crate::{Bound, Target, assert_has_message};
+use crate::{Bound, FuzzTarget, assert_has_message};
 
 /// [`stream_frames`]
-pub const STREAM_FRAMES: Target = Target {
+pub const STREAM_FRAMES: FuzzTarget = FuzzTarget {
     name: "stream_frames",
     run: stream_frames,
     seeds: frame_seeds,
@@ -29,7 +29,7 @@ pub const STREAM_FRAMES: Target = Target {
 };
 
 /// [`handshake`](fn@handshake)
-pub const HANDSHAKE: Target = Target {
+pub const HANDSHAKE: FuzzTarget = FuzzTarget {
     name: "handshake",
     run: handshake,
     seeds: handshake_seeds,
@@ -40,7 +40,7 @@ pub const HANDSHAKE: Target = Target {
 };
 
 /// [`hello`]
-pub const HELLO: Target = Target {
+pub const HELLO: FuzzTarget = FuzzTarget {
     name: "hello",
     run: hello,
     seeds: hello_seeds,

@@ -11,7 +11,7 @@ use likewise_replica::cluster::member::{LinkId, NodeId, Peer};
 use likewise_replica::cluster::shard::OwnShard;
 use likewise_replica::input::Input;
 use likewise_replica::membership::backoff::Backoff;
-use likewise_replica::membership::{JoinTimeout, Membership, Remembered, Target, Targets};
+use likewise_replica::membership::{JoinTimeout, LinkTarget, LinkTargets, Membership, Remembered};
 use likewise_replica::replica::Replica;
 use likewise_replica::request::id::RequestId;
 use likewise_replica::request::memory::Memory;
@@ -88,7 +88,7 @@ pub(crate) struct Node {
     pub(crate) links_opened: u64,
     /// How many views were sent, so that all links get one in turn.
     pub(crate) views_sent: usize,
-    pub(crate) targets: Targets,
+    pub(crate) targets: LinkTargets,
     pub(crate) dials: BTreeMap<NodeId, Dial>,
     /// The input queue of the replica's thread.
     pub(crate) inbox: VecDeque<Input>,
@@ -154,7 +154,7 @@ pub(crate) struct ConnectionEnd {
 
 /// The state of the outgoing link to a member.
 pub(crate) struct Dial {
-    pub(crate) target: Target,
+    pub(crate) target: LinkTarget,
     pub(crate) backoff: Backoff,
     /// Events of an earlier attempt are dropped.
     pub(crate) attempt: u64,

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 use likewise_replica::cluster::member::{Direction, NodeId, Peer};
 use likewise_replica::limits::PEERS_MAX;
 use likewise_replica::membership::backoff::Backoff;
-use likewise_replica::membership::{Target, Targets};
+use likewise_replica::membership::{LinkTarget, LinkTargets};
 use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{mpsc, oneshot, watch};
@@ -130,10 +130,10 @@ impl Links {
     pub(crate) async fn run(
         self: Arc<Self>,
         listener: TcpListener,
-        mut targets: watch::Receiver<Targets>,
+        mut targets: watch::Receiver<LinkTargets>,
         mut left: watch::Receiver<bool>,
     ) {
-        let mut outgoing: BTreeMap<NodeId, watch::Sender<Target>> = BTreeMap::new();
+        let mut outgoing: BTreeMap<NodeId, watch::Sender<LinkTarget>> = BTreeMap::new();
         let mut tasks = JoinSet::new();
         loop {
             tokio::select! {
@@ -174,7 +174,7 @@ impl Links {
 
     /// Keeps a link to one member: dials, carries messages until the link breaks, and dials again. Ends when the
     /// member is no longer a target.
-    async fn maintain(self: Arc<Self>, mut target: watch::Receiver<Target>) {
+    async fn maintain(self: Arc<Self>, mut target: watch::Receiver<LinkTarget>) {
         let (me, member) = (self.shared.me.node, target.borrow().identity.node);
         let mut backoff = Backoff::new(me, member);
         // Each wait for a change of the target also ends when the member is no longer a target.
@@ -194,7 +194,7 @@ impl Links {
                 backoff.link_ended(since.elapsed());
             }
             // The member may have been marked down since the attempt began.
-            let before = Target { is_down: goal.is_down || target.borrow().is_down, ..goal };
+            let before = LinkTarget { is_down: goal.is_down || target.borrow().is_down, ..goal };
             tokio::select! {
                 () = sleep(backoff.next_wait()) => {}
                 () = until(&mut target, |now| *now != before) => {}
@@ -209,7 +209,7 @@ impl Links {
     }
 
     /// Dials a member once, and reports a failure. That a member which is down does not answer is no news.
-    async fn attempt(&self, target: Target) -> Option<(LinkStream, Peer)> {
+    async fn attempt(&self, target: LinkTarget) -> Option<(LinkStream, Peer)> {
         if target.is_down {
             return self.dial(target).await.ok();
         }
@@ -223,7 +223,7 @@ impl Links {
     }
 
     /// Connects to a member and does the handshake.
-    async fn dial(&self, target: Target) -> Result<(LinkStream, Peer), OpenError> {
+    async fn dial(&self, target: LinkTarget) -> Result<(LinkStream, Peer), OpenError> {
         let address = target.identity.address;
         let opening = async {
             if let Some(faults) = &self.shared.faults {
@@ -363,6 +363,9 @@ impl Links {
 }
 
 /// Waits until a target meets a condition, or the member is no longer a target.
-async fn until(target: &mut watch::Receiver<Target>, condition: impl FnMut(&Target) -> bool) {
+async fn until(
+    target: &mut watch::Receiver<LinkTarget>,
+    condition: impl FnMut(&LinkTarget) -> bool,
+) {
     drop(target.wait_for(condition).await);
 }

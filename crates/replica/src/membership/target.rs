@@ -13,11 +13,11 @@ use crate::cluster::voters::Voters;
 use crate::limits::PEERS_MAX;
 
 /// The members to have a link to.
-pub type Targets = BTreeMap<NodeId, Target>;
+pub type LinkTargets = BTreeMap<NodeId, LinkTarget>;
 
 /// A member to have a link to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Target {
+pub struct LinkTarget {
     /// Its id, incarnation and address.
     pub identity: Identity,
     /// Whether to open a link if there is none. False if another node has taken over the member's address.
@@ -26,7 +26,7 @@ pub struct Target {
     pub is_down: bool,
 }
 
-impl Target {
+impl LinkTarget {
     /// Whether the link that was opened to `before` must end.
     ///
     /// A new incarnation is no reason. A node that returns from a partition tells healthy nodes that they were marked down,
@@ -54,7 +54,7 @@ impl Membership {
     /// The members to have links to: all of them, but not more than [`PEERS_MAX`] that are dialled.
     /// O(members log members).
     #[must_use]
-    pub fn targets(&self) -> Targets {
+    pub fn targets(&self) -> LinkTargets {
         let targets = self.members().filter(|member| member.state != MemberState::Left);
         let mine = self.me().address;
         let active = self.members().filter(|member| member.state.is_active());
@@ -64,9 +64,9 @@ impl Membership {
             let is_replaced =
                 identity.address == mine || is_down && taken.contains(&identity.address);
             mistake!("a member that is down is not dialled" => let is_replaced = is_replaced || is_down);
-            (identity.node, Target { identity, dial: !is_replaced, is_down })
+            (identity.node, LinkTarget { identity, dial: !is_replaced, is_down })
         });
-        let mut targets: Targets = targets.collect();
+        let mut targets: LinkTargets = targets.collect();
         for node in self.too_many(&targets) {
             targets.remove(&node);
         }
@@ -78,7 +78,7 @@ impl Membership {
     /// The choice is random. If each node kept the peers that it has, no one would send changes to a new node. Each
     /// pair of nodes has a random number that never changes. So a new node costs others one link at most, and because
     /// both nodes of a pair have the same number, most pairs have links in both directions.
-    fn too_many(&self, targets: &Targets) -> Vec<NodeId> {
+    fn too_many(&self, targets: &LinkTargets) -> Vec<NodeId> {
         let me = self.me().node.0;
         let dialled = targets.iter().filter(|(_, target)| target.dial);
         let lots =

@@ -31,7 +31,7 @@ use crate::quorum::exchange::RemoteVoter;
 use crate::quorum::write::Step;
 use crate::replication::Replication;
 use crate::request::id::RequestId;
-use crate::request::majority::{Agreed, Level, PostKey, Target};
+use crate::request::majority::{Agreed, Level, PostKey, WriteTarget};
 
 /// The number of a read on this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -317,7 +317,7 @@ impl Quorum {
             (Ok(length), Some(user)) if length != agreed.length || !is_everywhere => {
                 let is_change = action.is_some();
                 self.write(
-                    Target { request, post: post.clone(), user, length, is_change },
+                    WriteTarget { request, post: post.clone(), user, length, is_change },
                     replication,
                 );
             }

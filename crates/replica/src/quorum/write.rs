@@ -20,7 +20,7 @@ use crate::replication::write_pause::Paused;
 use crate::request::answer::Answer;
 use crate::request::error::RequestError;
 use crate::request::id::{Origin, RequestId};
-use crate::request::majority::{Agreed, NoMajority, Operation, OperationKind, Target};
+use crate::request::majority::{Agreed, NoMajority, Operation, OperationKind, WriteTarget};
 use crate::request::memory::Memory;
 use crate::request::trace::TraceContext;
 use crate::request::write::{Refusal, is_past_deletion, target};
@@ -53,7 +53,7 @@ pub(super) struct QuorumWrite {
     request: RequestId,
     length: CausalLength,
     /// `None` for the floors of a clear, a deletion or a reopening.
-    target: Option<Target>,
+    target: Option<WriteTarget>,
     entries: Delta,
     /// The voters that have made it durable.
     pub(super) replies: BTreeMap<usize, VoterIdentity>,
@@ -93,7 +93,7 @@ impl Quorum {
             OperationKind::Write { user, action, seen: Some(_) } => {
                 match self.decide(request, post.like(&user), action, None, replication) {
                     Ok(length) => {
-                        let target = Target { request, post, user, length, is_change: true };
+                        let target = WriteTarget { request, post, user, length, is_change: true };
                         return self.write_or_wait(target, replication);
                     }
                     // The voters may know of a reopening or a clear that this node has missed.
@@ -142,7 +142,7 @@ impl Quorum {
     }
 
     /// Sends a target to the voters, once writes to its post are not paused.
-    fn write_or_wait(&mut self, target: Target, replication: &mut Replication) {
+    fn write_or_wait(&mut self, target: WriteTarget, replication: &mut Replication) {
         let slot = replication.state.slot(target.post.id());
         if replication.pauses.covers(slot, replication.now()) {
             replication.pauses.wait(Paused::Target(target));
@@ -155,8 +155,8 @@ impl Quorum {
     ///
     /// It is written here like any other write too, so that replication takes it to all nodes. The floors of the like go
     /// along. If they make the target void, the voters confirm what this node holds instead.
-    pub(crate) fn write(&mut self, target: Target, replication: &mut Replication) {
-        let Target { request, length, is_change, .. } = target;
+    pub(crate) fn write(&mut self, target: WriteTarget, replication: &mut Replication) {
+        let WriteTarget { request, length, is_change, .. } = target;
         // The request may have timed out during a write pause.
         let Some(&PendingOperation { seen, now, trace, .. }) = self.operations.get(&request) else {
             return;
@@ -209,7 +209,7 @@ impl Quorum {
         &mut self,
         request: RequestId,
         length: CausalLength,
-        target: Option<Target>,
+        target: Option<WriteTarget>,
         entries: Delta,
         replication: &mut Replication,
     ) {

@@ -13,7 +13,7 @@ use crate::cluster::member::LinkId;
 use crate::limits::{WRITE_PAUSE, WRITE_PAUSE_INTERVAL};
 use crate::message::voter::RoundId;
 use crate::request::id::Origin;
-use crate::request::majority::Target;
+use crate::request::majority::WriteTarget;
 use crate::request::write::Writes;
 
 /// A write that waits for a pause to end.
@@ -21,7 +21,7 @@ pub(crate) enum Paused {
     /// Writes of a client.
     Client(Origin, Writes),
     /// A write of this node as coordinator.
-    Target(Target),
+    Target(WriteTarget),
     /// A coordinator wants entries merged. Without a link, the coordinator is this node.
     Merge { from: Option<LinkId>, round: RoundId, entries: Delta },
 }

@@ -151,7 +151,7 @@ impl Operation {
 }
 
 /// A like, and the length that the voters are to raise it to.
-pub(crate) struct Target {
+pub(crate) struct WriteTarget {
     pub(crate) request: RequestId,
     pub(crate) post: PostKey,
     pub(crate) user: String,

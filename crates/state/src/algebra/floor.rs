@@ -165,14 +165,14 @@ pub(crate) struct Known {
 
 /// How far to raise a floor.
 #[derive(Clone, Copy)]
-pub(crate) enum Target {
+pub(crate) enum FloorTarget {
     /// To the length of an entry.
     Length(CausalLength),
     /// As a client asks for, at this time in microseconds since 1970.
     Change(FloorChange, u64, Rule),
 }
 
-impl Target {
+impl FloorTarget {
     /// The next length of a floor, or `None` if nothing is to be done. `known` is only called for a change.
     pub(crate) fn length(
         self,

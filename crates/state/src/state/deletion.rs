@@ -1,7 +1,7 @@
 //! Raising the floors of posts: see [`crate::algebra::floor`].
 
 use crate::algebra::entry::Entry;
-use crate::algebra::floor::{Floor, FloorChange, Floors, Known, Rule, Target};
+use crate::algebra::floor::{Floor, FloorChange, FloorTarget, Floors, Known, Rule};
 use crate::algebra::id::{Kind, Like, PostId};
 use crate::algebra::length::CausalLength;
 use crate::mistake;
@@ -31,7 +31,7 @@ impl State {
         rule: Rule,
         on_change: impl OnChange,
     ) -> Raised {
-        self.raise_floor(floor, Target::Change(change, now, rule), on_change)
+        self.raise_floor(floor, FloorTarget::Change(change, now, rule), on_change)
     }
 
     /// The floors that cover a like. O(1).
@@ -59,7 +59,7 @@ impl State {
         if self.store.read(post, Kind::LIKE, |found, _| found.floors.post) < parts.start_of_post() {
             self.raise_floor(
                 Floor::Post(post),
-                Target::Length(parts.start_of_post()),
+                FloorTarget::Length(parts.start_of_post()),
                 &mut on_change,
             );
         }
@@ -70,7 +70,7 @@ impl State {
             let new_key = PseudonymKey(!u128::from(self.keys.digest.of_id(b"\xffpseudonyms")));
             let pseudonym = self.user_floors.read().pseudonym(user.as_str(), new_key);
             pseudonym.with_floor(Some(user), |floor| {
-                self.raise_floor(floor, Target::Length(parts.start_of_user()), on_change);
+                self.raise_floor(floor, FloorTarget::Length(parts.start_of_user()), on_change);
             });
         }
     }
@@ -79,7 +79,7 @@ impl State {
     pub(crate) fn raise_floor(
         &self,
         floor: Floor<'_>,
-        target: Target,
+        target: FloorTarget,
         mut on_change: impl OnChange,
     ) -> Raised {
         let (floor, post, kind) = match floor {
@@ -100,7 +100,7 @@ impl State {
         &self,
         floor: Floor<'_>,
         (post, kind): (PostId<'_>, Kind<'_>),
-        target: Target,
+        target: FloorTarget,
     ) -> Raised {
         let is_of_post = matches!(floor, Floor::Post(_));
         let mut writer = self.store.write(self.slot(post));

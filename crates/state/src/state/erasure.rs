@@ -12,7 +12,7 @@ use std::sync::atomic::Ordering;
 
 use parking_lot::RwLockReadGuard;
 
-use crate::algebra::floor::{CLEAR_POSITIONS_MAX, Floor, Known, Target, is_closed};
+use crate::algebra::floor::{CLEAR_POSITIONS_MAX, Floor, FloorTarget, Known, is_closed};
 use crate::algebra::generation::CLOCK_MAX;
 use crate::algebra::id::UserId;
 use crate::algebra::length::CausalLength;
@@ -72,7 +72,7 @@ impl State {
     pub(crate) fn raise_user_floor(
         &self,
         floor: Floor<'_>,
-        target: Target,
+        target: FloorTarget,
         mut on_change: impl OnChange,
     ) -> Raised {
         let _alone = self.user_floors_change.write();
@@ -88,7 +88,7 @@ impl State {
         let mut raised = Raised::unchanged(before.into(), 0);
         // A clear goes above the clock anyway, so only positions near the clock or above it matter.
         let least = match target {
-            Target::Change(_, now, _) if !is_closed(before) => {
+            FloorTarget::Change(_, now, _) if !is_closed(before) => {
                 now.min(CLOCK_MAX).saturating_sub(CLEAR_POSITIONS_MAX)
             }
             _ => 0,

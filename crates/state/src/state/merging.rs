@@ -1,7 +1,7 @@
 //! Raising likes. Under one lock of the slot, each function reads the current value, decides, and writes the new one.
 
 use crate::algebra::entry::Entry;
-use crate::algebra::floor::{Floors, Target};
+use crate::algebra::floor::{FloorTarget, Floors};
 use crate::algebra::id::{Kind, Like, PostId};
 use crate::algebra::value::Value;
 use crate::encoding::delta::Delta;
@@ -44,7 +44,7 @@ impl State {
         match entry {
             Entry::Like(like) => self.raise_like(like, false, |_| Some(value), on_change),
             Entry::Floor(floor) => {
-                self.raise_floor(floor, Target::Length(value.length()), on_change)
+                self.raise_floor(floor, FloorTarget::Length(value.length()), on_change)
             }
         }
     }
@@ -167,7 +167,7 @@ impl State {
         // When a node joins, nearly all posts are new, and get all their entries at once.
         let mut first = (likers.entries_len() == 0 && are_distinct(entries))
             .then(|| (Vec::new(), Digests::default()));
-        let mut target: Option<writer::Target<'_>> = None;
+        let mut target: Option<writer::OpenPost<'_>> = None;
         let groups =
             entries.chunks(GROUP_LEN).inspect(|it| ids.users.prefetch(it.iter().map(|it| it.0)));
         for &(user, after) in groups.flatten() {

@@ -28,7 +28,7 @@ pub(crate) struct Writer<'a> {
 }
 
 /// One kind of a post that is being changed.
-pub(crate) struct Target<'a> {
+pub(crate) struct OpenPost<'a> {
     pub(crate) at: PostRef,
     kind: Kind<'a>,
     /// The number of the default kind, if this is another one.
@@ -87,7 +87,7 @@ impl Writer<'_> {
         post: PostId<'_>,
         kind: Kind<'k>,
         [default, number]: [Option<u32>; 2],
-    ) -> Target<'k> {
+    ) -> OpenPost<'k> {
         if !self.store.occupied.contains(self.number) {
             self.store.occupied.insert(self.number);
         }
@@ -99,7 +99,7 @@ impl Writer<'_> {
                 self.slot.posts.insert_kind(&self.store.ids, default, kind)
             }
         });
-        Target {
+        OpenPost {
             at: PostRef::new(self.number, number),
             kind,
             default: if kind.is_like() { None } else { self.slot.posts.default_of(number) },
@@ -118,7 +118,7 @@ impl Writer<'_> {
 
     /// Links a user, who may have been `found`, to a post in which the user is about to get an entry.
     #[inline]
-    pub(crate) fn link(&self, target: &Target<'_>, key: &Key<'_>, found: Option<Named>) -> Named {
+    pub(crate) fn link(&self, target: &OpenPost<'_>, key: &Key<'_>, found: Option<Named>) -> Named {
         // A user without entries can be removed at any moment.
         let linked = found.and_then(|user| self.link_number(target, user.number));
         linked.unwrap_or_else(|| self.store.ids.users.link(key, target.at.to_link(), drop))
@@ -126,13 +126,13 @@ impl Writer<'_> {
 
     /// The same by number, unless the user was removed.
     #[inline]
-    pub(crate) fn link_number(&self, target: &Target<'_>, user: u32) -> Option<Named> {
+    pub(crate) fn link_number(&self, target: &OpenPost<'_>, user: u32) -> Option<Named> {
         self.store.ids.users.link_number(user, target.at.to_link())
     }
 
     /// Adds, replaces or removes an entry of a linked user. Returns how many users like the post now.
     #[inline]
-    pub(crate) fn set(&mut self, target: &Target<'_>, change: Change<'_>) -> u64 {
+    pub(crate) fn set(&mut self, target: &OpenPost<'_>, change: Change<'_>) -> u64 {
         let Change { user, id, before, after } = change;
         let digests =
             |it: Option<Value>| it.map(|it| target.hasher.digests(id, it)).unwrap_or_default();
@@ -159,7 +159,7 @@ impl Writer<'_> {
     }
 
     /// Removes an entry and the link of its user.
-    pub(crate) fn remove(&mut self, target: &Target<'_>, user: u32, id: &[u8], value: Value) {
+    pub(crate) fn remove(&mut self, target: &OpenPost<'_>, user: u32, id: &[u8], value: Value) {
         let (user, _) = self.store.ids.users.unlink(user, target.at.to_link());
         self.set(target, Change { user, id, before: Some(value), after: None });
     }
@@ -167,7 +167,7 @@ impl Writer<'_> {
     /// Sets the entries of a post that has none, which is much faster than one by one. Their users must be linked.
     pub(crate) fn fill(
         &mut self,
-        target: &Target<'_>,
+        target: &OpenPost<'_>,
         entries: &[(Named, Value)],
         digests: Digests,
     ) {
@@ -190,7 +190,7 @@ impl Writer<'_> {
 
     /// Raises the floors of one kind of a post, and takes out the entries under them. Their users are still linked. O(1) for
     /// each entry that has changed more than once, and nothing for the others.
-    pub(crate) fn cut(&mut self, target: &Target<'_>, floors: Floors) -> Option<Cut> {
+    pub(crate) fn cut(&mut self, target: &OpenPost<'_>, floors: Floors) -> Option<Cut> {
         let (number, floor) = (target.at.number, floors.post.max(floors.kind));
         let likers = self.slot.posts.likers(number);
         if floor <= likers.base() {
@@ -216,7 +216,7 @@ impl Writer<'_> {
     }
 
     /// Takes all entries and floors out of one kind of a post. The users are still linked.
-    pub(crate) fn empty(&mut self, post: PostId<'_>, target: &Target<'_>) -> Option<Cut> {
+    pub(crate) fn empty(&mut self, post: PostId<'_>, target: &OpenPost<'_>) -> Option<Cut> {
         let (store, number) = (self.store, target.at.number);
         let likers = self.slot.posts.likers(number);
         let mut digests = store.digests(&target.hasher, likers);
@@ -274,7 +274,7 @@ impl Writer<'_> {
     #[inline]
     fn change(
         &mut self,
-        target: &Target<'_>,
+        target: &OpenPost<'_>,
         newest: Option<Time>,
         change: impl FnOnce(&mut Posts),
     ) -> bool {
@@ -297,7 +297,7 @@ impl Writer<'_> {
     #[inline]
     fn note(
         &mut self,
-        target: &Target<'_>,
+        target: &OpenPost<'_>,
         user: Named,
         value: Value,
         is_present: bool,

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use likewise_fuzz::Target;
+use likewise_fuzz::FuzzTarget;
 
 use crate::MEMORY;
 use crate::input::{self, Inputs};
@@ -20,7 +20,7 @@ const INPUT_TIME: Duration = Duration::from_secs(10);
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Runs the seeds and regressions of a target, and then up to `runs` mutations, fewer if it is slow.
-pub(crate) fn run(target: &Target, runs: u64, progress: &Path) {
+pub(crate) fn run(target: &FuzzTarget, runs: u64, progress: &Path) {
     let inputs = Inputs::new(target, input::seed());
     if let Some(corpus) = std::env::var_os("LIKEWISE_FUZZ_CORPUS") {
         inputs.write_known(target.name, Path::new(&corpus));

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::path::Path;
 
-use likewise_fuzz::{MAX_INPUT, Target};
+use likewise_fuzz::{FuzzTarget, MAX_INPUT};
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 
@@ -26,7 +26,7 @@ pub(crate) struct Inputs {
 }
 
 impl Inputs {
-    pub(crate) fn new(target: &Target, seed: u64) -> Self {
+    pub(crate) fn new(target: &FuzzTarget, seed: u64) -> Self {
         let mut known = vec![Vec::new()];
         known.extend((target.seeds)());
         known.extend(regressions(target.name));

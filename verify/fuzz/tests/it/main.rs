@@ -15,7 +15,7 @@ use std::process::{Command, Output};
 use std::sync::Mutex;
 
 use input::Inputs;
-use likewise_fuzz::{TARGETS, Target};
+use likewise_fuzz::{FuzzTarget, TARGETS};
 use peak_alloc::PeakAlloc;
 
 #[global_allocator]
@@ -70,7 +70,7 @@ fn no_target_panics_hangs_or_exceeds_its_memory() {
 }
 
 /// Runs a target in a process of its own, and returns a report if it fails.
-fn run_in_process(target: &Target) -> Option<String> {
+fn run_in_process(target: &FuzzTarget) -> Option<String> {
     let progress = std::env::temp_dir().join(format!(
         "likewise-fuzz-{}-{}.at",
         std::process::id(),
@@ -91,7 +91,7 @@ fn run_in_process(target: &Target) -> Option<String> {
 }
 
 /// Describes the failure and its input, which is generated again because the process may have been killed.
-fn report(target: &Target, at: u64, output: &Output) -> String {
+fn report(target: &FuzzTarget, at: u64, output: &Output) -> String {
     let input = Inputs::new(target, input::seed()).make(at);
     let file = std::env::temp_dir().join(format!(
         "likewise-fuzz-{}-{}-{at}.bin",
