@@ -23,13 +23,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits::{LIMIT_MAX, PAGE_BYTES};
 use crate::log::Log;
-use crate::question::{Followed, Progress, Read, Start, Wanted, hash};
+use crate::question::{FeedProgress, Followed, Read, Start, WantedItems, hash};
 use crate::scan::Scan;
 
 /// An answer that must wait at a barrier.
 #[derive(Clone, Debug)]
 pub struct Draft {
-    progress: Progress,
+    progress: FeedProgress,
     changes: Changes,
     /// Whether changes are left of those that the log had before the read. Later ones don't count, or a consumer of a busy
     /// node would never have caught up.
@@ -48,7 +48,7 @@ pub struct Answer {
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Head {
     pub(crate) node: Followed,
-    pub(crate) progress: Progress,
+    pub(crate) progress: FeedProgress,
     pub(crate) more: bool,
 }
 
@@ -87,7 +87,7 @@ impl Draft {
             Start::Replay => (None, Some(Scan::begin(question.wanted))),
             Start::Now => (None, None),
         };
-        let progress = Progress { source: question.source, bookmark: end, scan };
+        let progress = FeedProgress { source: question.source, bookmark: end, scan };
         mistake!("the first page of a replay has items" => if let Ok(draft) = Self::go_on(progress, question, log, state, slots) {
             return Ok(draft);
         });
@@ -96,7 +96,7 @@ impl Draft {
     }
 
     fn go_on(
-        Progress { source, bookmark, scan }: Progress,
+        FeedProgress { source, bookmark, scan }: FeedProgress,
         question: &Read,
         log: &dyn Log,
         state: &State,
@@ -118,7 +118,7 @@ impl Draft {
         let bookmark = Bookmark { run, position: excerpt.next, ..bookmark };
         let changes =
             Changes::look_up(within(excerpt, state, slots), &scanned, question.wanted, state);
-        let progress = Progress { source, bookmark, scan };
+        let progress = FeedProgress { source, bookmark, scan };
         Ok(Self { progress, changes, more: !progress.has_reached(end), lost: None })
     }
 
@@ -132,11 +132,11 @@ impl Draft {
 }
 
 impl Changes {
-    fn look_up(excerpt: Excerpt, scanned: &Delta, wanted: Wanted, state: &State) -> Self {
+    fn look_up(excerpt: Excerpt, scanned: &Delta, wanted: WantedItems, state: &State) -> Self {
         let Excerpt { entries, removals, .. } = excerpt;
         let named = distinct(&entries, scanned);
         let (mut changes, mut counts) = (Self::default(), Vec::new());
-        if wanted == Wanted::Counts {
+        if wanted == WantedItems::Counts {
             let kinds = named.iter().filter_map(|&(entry, (_, is_replay))| match entry {
                 Entry::Like(Like { post, kind, .. }) => Some((post, kind, None)),
                 Entry::Floor(Floor::Kind(post, kind)) if is_replay => Some((post, kind, None)),
@@ -151,11 +151,11 @@ impl Changes {
                 false => counts.extend(state.prefetch(named.iter().copied()).filter_map(add)),
             }
         }
-        if wanted != Wanted::Entries {
+        if wanted != WantedItems::Entries {
             counts.extend(removals.iter().map(|removal| (removal.post, removal.kind, None)));
             changes.count(counts, state);
         }
-        if wanted == Wanted::Likes {
+        if wanted == WantedItems::Likes {
             removals.iter().for_each(|removal| changes.removals.push(removal));
         }
         changes
@@ -165,12 +165,12 @@ impl Changes {
     fn add<'a>(
         &mut self,
         (entry, (named, is_replay)): Named<'a>,
-        wanted: Wanted,
+        wanted: WantedItems,
         state: &State,
     ) -> Option<(PostId<'a>, Kind<'a>, Option<u64>)> {
         let delta = if is_replay { &mut self.replayed } else { &mut self.logged };
         let Entry::Like(like @ Like { post, kind, .. }) = entry else {
-            if wanted == Wanted::Entries {
+            if wanted == WantedItems::Entries {
                 delta.push(entry, named);
             }
             return None;
@@ -180,12 +180,12 @@ impl Changes {
         let counts = state.floors_of(like).counts(named.length());
         mistake!("the feed sends the values in the journal" => let value = named);
         mistake!("the feed sends the values in the journal" => let counts = true);
-        if wanted == Wanted::Likes && is_replay && !(counts && value.liked()) {
+        if wanted == WantedItems::Likes && is_replay && !(counts && value.liked()) {
             return None;
         }
         if counts {
             delta.push(like, value);
-        } else if wanted == Wanted::Likes && !named.liked() {
+        } else if wanted == WantedItems::Likes && !named.liked() {
             // A floor leaves removals only for likes. The consumer may still have the like that this unlike has ended.
             mistake!("the feed skips a void unlike" => return Some((post, kind, Some(likes))));
             let id = Some(state.like_id(like));
@@ -270,7 +270,7 @@ impl Answer {
 
     /// How far the consumer has come with it.
     #[must_use]
-    pub const fn progress(&self) -> Progress {
+    pub const fn progress(&self) -> FeedProgress {
         self.head.progress
     }
 }

@@ -17,7 +17,7 @@ use likewise_state::state::State;
 use serde::{Deserialize, Serialize};
 use siphasher::sip128::{Hasher128, SipHasher24};
 
-use crate::question::{Followed, Progress, Wanted, hash};
+use crate::question::{FeedProgress, Followed, WantedItems, hash};
 
 const VERSION: u8 = 1;
 const NONCE_BYTES: usize = 12;
@@ -28,7 +28,7 @@ pub struct Cursor {
     /// A hash of the names of the shards.
     #[serde(with = "postcard::fixint::le")]
     map: u64,
-    pub(crate) wanted: Wanted,
+    pub(crate) wanted: WantedItems,
     pub(crate) rows: Rows,
     /// `None` for a shard that has yet to begin.
     pub(crate) shards: Vec<Option<Follower>>,
@@ -49,7 +49,7 @@ pub(crate) enum Rows {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Follower {
     pub(crate) node: Followed,
-    pub(crate) progress: Progress,
+    pub(crate) progress: FeedProgress,
     /// Since when the node has not answered, in seconds since 1970.
     pub(crate) unavailable_since: Option<u32>,
 }
@@ -71,20 +71,20 @@ pub enum CursorError {
 impl Cursor {
     /// The cursor of a consumer that begins with a replay of the shards with these names.
     #[must_use]
-    pub fn start(wanted: Wanted, shards: &[&str]) -> Self {
+    pub fn start(wanted: WantedItems, shards: &[&str]) -> Self {
         let (map, rows) = (hash(shards.iter().copied()), Rows::Unswept);
         Self { map, wanted, rows, shards: vec![None; shards.len()] }
     }
 
     /// The cursor of a consumer that begins with the next change. Don't hand it out before every shard has answered.
     #[must_use]
-    pub fn now(wanted: Wanted, shards: &[&str]) -> Self {
+    pub fn now(wanted: WantedItems, shards: &[&str]) -> Self {
         Self { rows: Rows::Partial, ..Self::start(wanted, shards) }
     }
 
     /// What the consumer gets.
     #[must_use]
-    pub const fn wanted(&self) -> Wanted {
+    pub const fn wanted(&self) -> WantedItems {
         self.wanted
     }
 

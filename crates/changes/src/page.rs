@@ -9,7 +9,7 @@ use likewise_state::value::Value;
 
 use crate::answer::Answer;
 use crate::cursor::{Cursor, Rows};
-use crate::question::{Followed, Progress, Source};
+use crate::question::{FeedProgress, Followed, Source};
 
 /// The answer to one request of a consumer.
 #[derive(Clone, Debug)]
@@ -89,7 +89,7 @@ impl FeedPage {
     }
 
     /// The shards that have answered, with their nodes and how far the consumer has come there.
-    pub fn followed(&self) -> impl Iterator<Item = (usize, Followed, Progress)> {
+    pub fn followed(&self) -> impl Iterator<Item = (usize, Followed, FeedProgress)> {
         let answered = self.cursor.shards.iter().enumerate();
         let answered = answered.filter(|(shard, _)| !self.unavailable.contains(shard));
         answered.filter_map(|(shard, it)| it.map(|it| (shard, it.node, it.progress)))

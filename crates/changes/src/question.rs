@@ -19,14 +19,14 @@ pub enum Question {
     /// Asks for an [`Answer`](crate::answer::Answer).
     Read(Read),
     /// Asks the node to reply once it has changes after this progress, and at the latest after this time.
-    Wait(Progress, Duration),
+    Wait(FeedProgress, Duration),
 }
 
 /// Asks for the next changes of a shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Read {
     pub(crate) start: Start,
-    pub(crate) wanted: Wanted,
+    pub(crate) wanted: WantedItems,
     /// The source if the node begins anew.
     pub(crate) source: Source,
     /// The most entries to examine, and the most bytes of them.
@@ -39,12 +39,12 @@ pub struct Read {
 pub(crate) enum Start {
     Replay,
     Now,
-    After(Progress),
+    After(FeedProgress),
 }
 
 /// What a consumer gets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Wanted {
+pub enum WantedItems {
     /// Likes, removals and counts.
     Likes,
     /// Only counts.
@@ -59,7 +59,7 @@ pub struct Source(#[serde(with = "postcard::fixint::le")] pub u64);
 
 /// How far a consumer has come at one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Progress {
+pub struct FeedProgress {
     pub(crate) source: Source,
     #[serde(with = "StoredBookmark")]
     pub(crate) bookmark: Bookmark,
@@ -98,7 +98,7 @@ impl fmt::Display for Source {
     }
 }
 
-impl Progress {
+impl FeedProgress {
     /// The source of the consumer's rows.
     #[must_use]
     pub const fn source(&self) -> Source {

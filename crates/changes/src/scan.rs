@@ -15,7 +15,7 @@ use likewise_state::state::entries::{Position, Visit};
 use likewise_state::value::Value;
 use serde::{Deserialize, Serialize};
 
-use crate::question::Wanted;
+use crate::question::WantedItems;
 
 /// Where a scan goes on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,10 +27,10 @@ pub(crate) enum Scan {
 }
 
 impl Scan {
-    pub(crate) fn begin(wanted: Wanted) -> Self {
+    pub(crate) fn begin(wanted: WantedItems) -> Self {
         match wanted {
-            Wanted::Entries => Self::UserFloors(0),
-            Wanted::Likes | Wanted::Counts => Self::Posts(Position::default()),
+            WantedItems::Entries => Self::UserFloors(0),
+            WantedItems::Likes | WantedItems::Counts => Self::Posts(Position::default()),
         }
     }
 
@@ -47,7 +47,7 @@ impl Scan {
         self,
         state: &State,
         slots: &Slots,
-        wanted: Wanted,
+        wanted: WantedItems,
         size: Size,
     ) -> (Delta, Option<Self>) {
         let position = match self {
@@ -62,7 +62,7 @@ impl Scan {
             }
         };
         let mut found = Delta::default();
-        let which = if wanted == Wanted::Counts { Visit::Kinds } else { Visit::All };
+        let which = if wanted == WantedItems::Counts { Visit::Kinds } else { Visit::All };
         let next = state.visit_entries(slots, position, which, |entry: Entry<'_>, value| {
             // Only the name of a kind matters, and a delta has no lengths of 0.
             let named = Value::from(CausalLength::LIKED_ONCE);

@@ -19,7 +19,7 @@ pub(crate) const FILE: SmallFile = SmallFile {
 
 /// A new content of the file.
 #[derive(Clone, Debug)]
-pub struct Placement {
+pub struct PlacementFile {
     /// The content.
     pub bytes: Vec<u8>,
     /// Whether the node has dropped much of its state. Without a snapshot, the next start would need memory for it.
@@ -33,7 +33,7 @@ impl<D: Disk> Journal<D> {
     ///
     /// # Errors
     /// Those of [`Journal::commit`].
-    pub fn write_placement(&mut self, placement: &Placement) -> Result<(), JournalError> {
+    pub fn write_placement(&mut self, placement: &PlacementFile) -> Result<(), JournalError> {
         self.sync()?;
         self.has_shrunk |= placement.has_shrunk;
         self.is_filling = placement.is_filling;

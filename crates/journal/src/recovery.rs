@@ -22,7 +22,7 @@ use crate::runs::Runs;
 use crate::segment::{self, Contents, End, SEGMENT, Segment, SpareJob};
 use crate::snapshot::{self, Snapshot};
 use crate::stats::Stats;
-use crate::store::{self, STORE_NAME, Store, StoreId};
+use crate::store::{self, STORE_NAME, StoreFile, StoreId};
 use crate::tail::{Extent, SharedExtent};
 use crate::voter_state::{self, VOTER_STATE_NAME};
 
@@ -173,7 +173,7 @@ fn open_store<D: Disk>(
         create(disk, &names, options)?;
         names = list(disk)?;
     }
-    let Store { id: store, node } = store::read(disk)?;
+    let StoreFile { id: store, node } = store::read(disk)?;
     if node != options.node && !options.keeps_node {
         return Err(JournalError::NodeMismatch { found: node, expected: options.node.clone() });
     }

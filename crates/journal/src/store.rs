@@ -37,15 +37,15 @@ pub(crate) fn create<D: Disk>(disk: &D, id: StoreId, node: &str) -> Result<(), J
 }
 
 /// The content of the file.
-pub(crate) struct Store {
+pub(crate) struct StoreFile {
     pub(crate) id: StoreId,
     pub(crate) node: String,
 }
 
-pub(crate) fn read<D: Disk>(disk: &D) -> Result<Store, JournalError> {
+pub(crate) fn read<D: Disk>(disk: &D) -> Result<StoreFile, JournalError> {
     let missing = || JournalError::failed("read", STORE_NAME, io::ErrorKind::NotFound.into());
     let bytes = FILE.read(disk)?.ok_or_else(missing)?;
     let (_, [id, node]) = FILE.decode(&bytes, ["id", "node"])?;
     let id = u128::from_str_radix(id, 16).map_err(|_| FILE.corrupt(Corruption::Field("id")))?;
-    Ok(Store { id: StoreId(id.to_be_bytes()), node: node.to_owned() })
+    Ok(StoreFile { id: StoreId(id.to_be_bytes()), node: node.to_owned() })
 }

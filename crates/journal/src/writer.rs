@@ -25,7 +25,7 @@ use crate::limits::{
     EXPIRY_INTERVAL, GROUP_BYTES_MAX, REST_FACTOR, REST_MAX, SNAPSHOT_RETRY, STALL_RETRY,
     SYNC_INTERVAL,
 };
-use crate::placement::Placement;
+use crate::placement::PlacementFile;
 use crate::segment::Spare;
 use crate::snapshot::Draft;
 use crate::stats::{SharedStats, Stats};
@@ -57,7 +57,7 @@ pub struct Batch {
     /// The voter state to write once the delta is durable, and before the batch is reported as persisted.
     pub voter_state: Option<Vec<u8>>,
     /// The same for the placement.
-    pub placement: Option<Placement>,
+    pub placement: Option<PlacementFile>,
 }
 
 /// See [`Writer::spawn`].

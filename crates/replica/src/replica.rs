@@ -38,11 +38,11 @@ use crate::limits::Bounds;
 use crate::message::Message;
 use crate::output::{BatchId, Output};
 use crate::quorum::{Quorum, QuorumConfig};
-use crate::replication::group_commit::{Journal, Waiter};
+use crate::replication::group_commit::{JournalState, Waiter};
 use crate::replication::recent::RecentChanges;
 use crate::replication::shared_batch::SharedBatch;
 use crate::replication::write_pause::Paused;
-use crate::replication::{Entries, Frame, Replication};
+use crate::replication::{Entries, ReceivedFrame, Replication};
 use crate::request::answer::Answer;
 use crate::request::id::{Origin, RequestId};
 use crate::shards::forwarding::Forwarding;
@@ -192,8 +192,8 @@ impl Replica {
             Input::ShardMembers(members) => self.replication.peers.set_shard_members(&members),
             Input::Members(members) => self.replication.set_members(members),
             Input::Memory(memory) => self.replication.peers.readiness.set_memory(memory),
-            Input::JournalStalled => self.replication.journal_stopped(Journal::Stalled),
-            Input::JournalFailed => self.replication.journal_stopped(Journal::Failed),
+            Input::JournalStalled => self.replication.journal_stopped(JournalState::Stalled),
+            Input::JournalFailed => self.replication.journal_stopped(JournalState::Failed),
         }
         // Work in the background goes last, because the input may have made some of it possible.
         self.replication.repeat_old_deletions();
@@ -350,7 +350,7 @@ impl Replica {
                 return self.replication.peers.close(link, format!("invalid message: {error}"));
             }
         };
-        self.replication.frame_received(link, Frame { number, entries });
+        self.replication.frame_received(link, ReceivedFrame { number, entries });
     }
 
     fn quorum_message(&mut self, link: LinkId, message: Message) {

@@ -44,10 +44,10 @@ use crate::limits::{
     WRITES_MAX,
 };
 use crate::output::{BatchId, Output};
-use crate::replication::group_commit::{GroupCommit, Journal, Waiter};
+use crate::replication::group_commit::{GroupCommit, JournalState, Waiter};
 use crate::replication::old_deletions::OldDeletions;
 use crate::replication::peers::Peers;
-use crate::replication::pending_copies::{PendingCopies, Request};
+use crate::replication::pending_copies::{PendingCopies, PendingRequest};
 use crate::replication::recent::RecentChanges;
 use crate::replication::repair::Repair;
 use crate::replication::shared_batch::{Merged, SharedBatch};
@@ -82,7 +82,7 @@ pub(crate) struct Replication {
     pub(crate) pending_copies: PendingCopies,
     pub(crate) repair: Repair,
     /// Frames of peers that have not been merged yet, in order: at most [`Bounds::frames_in_flight`] a link.
-    frames: VecDeque<(LinkId, Frame)>,
+    frames: VecDeque<(LinkId, ReceivedFrame)>,
     /// When the next chunk from another shard may be merged.
     moved_chunk_due: Duration,
     pub(crate) pauses: WritePauses,
@@ -96,7 +96,7 @@ pub(crate) struct Replication {
 }
 
 /// A frame of a peer.
-pub(crate) struct Frame {
+pub(crate) struct ReceivedFrame {
     pub(crate) number: u64,
     pub(crate) entries: Entries,
 }
@@ -151,7 +151,7 @@ impl Replication {
         self.peers.begin_input(now);
         self.sweeping.begin_input();
         if self.commit.has_begun_to_hang(now) {
-            self.journal_stopped(Journal::Stalled);
+            self.journal_stopped(JournalState::Stalled);
         }
         if self.forget_ids_at.take_if(|at| *at <= now).is_some() {
             self.state.forget_ids();
@@ -296,7 +296,7 @@ impl Replication {
             if !self.commit.is_durable(batch) {
                 self.commit.add_client(batch, Waiter::Copies);
             }
-            let request = Request::new(origin, outcomes, batch, self.now());
+            let request = PendingRequest::new(origin, outcomes, batch, self.now());
             return self.pending_copies.push(request, *write_set, self.peers.bounds.frame_entries);
         }
         if self.commit.is_durable(batch) {
@@ -318,7 +318,7 @@ impl Replication {
             if !has_copies && is_writable && self.now() < first.deadline {
                 return;
             }
-            let Request { origin, outcomes, .. } =
+            let PendingRequest { origin, outcomes, .. } =
                 self.pending_copies.pop().expect("the queue has a first request");
             mistake!("a write without copies is acknowledged at its deadline" => let has_copies = is_durable);
             let answer = match (has_copies, is_writable) {
@@ -391,7 +391,7 @@ impl Replication {
     }
 
     /// A peer has sent a frame. Frames of a link are merged in order.
-    pub(crate) fn frame_received(&mut self, link: LinkId, frame: Frame) {
+    pub(crate) fn frame_received(&mut self, link: LinkId, frame: ReceivedFrame) {
         match self.peers.frame_received(link) {
             Ok(()) => self.frames.push_back((link, frame)),
             Err(reason) => self.peers.close(link, reason),
@@ -431,7 +431,7 @@ impl Replication {
         })
     }
 
-    fn is_moved_chunk(&self, link: LinkId, frame: &Frame) -> bool {
+    fn is_moved_chunk(&self, link: LinkId, frame: &ReceivedFrame) -> bool {
         matches!(frame.entries, Entries::Chunk { .. }) && !self.peers.is_same_shard(link)
     }
 
@@ -450,7 +450,7 @@ impl Replication {
         if self.pauses.is_empty() {
             return false;
         }
-        let Some((_, Frame { entries: Entries::Delta(delta, until), .. })) =
+        let Some((_, ReceivedFrame { entries: Entries::Delta(delta, until), .. })) =
             self.frames.get_mut(index)
         else {
             return false;
@@ -464,7 +464,7 @@ impl Replication {
     }
 
     /// Merges a frame, which is acknowledged when its changes are durable.
-    fn merge_frame(&mut self, link: LinkId, frame: Frame) {
+    fn merge_frame(&mut self, link: LinkId, frame: ReceivedFrame) {
         if !self.peers.links.contains_key(&link) {
             return;
         }
@@ -531,7 +531,7 @@ impl Replication {
     /// Their writes are in memory, and in the journal's queue or in the next batch. If the journal has only stalled,
     /// they become durable when it goes on. Until it does, or after a failure until the restart, a repeated request
     /// gets the same error. Peers wait for their acknowledgements, and send no more than fits their window.
-    pub(crate) fn journal_stopped(&mut self, journal: Journal) {
+    pub(crate) fn journal_stopped(&mut self, journal: JournalState) {
         self.peers.readiness.set_writable(false);
         for origin in self.commit.stop(journal) {
             self.answer(origin, Answer::Write(Err(RequestError::ReadOnly(None))));

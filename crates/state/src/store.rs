@@ -67,13 +67,13 @@ pub(crate) struct Slot {
 
 /// How the likes of a post are sorted.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum By {
+pub(crate) enum SortedBy {
     Time,
     /// As if all times were unknown.
     Id,
 }
 
-impl By {
+impl SortedBy {
     pub(crate) const fn key(self, post: PostRef) -> OrderKey {
         (post.to_link(), self as u64)
     }

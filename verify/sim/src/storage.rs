@@ -10,7 +10,7 @@ use likewise_journal::disk::memory::{Faults, MemoryDisk};
 use likewise_journal::error::JournalError;
 use likewise_journal::journal::{Durability, Journal};
 use likewise_journal::limits::{STALL_RETRY, SYNC_INTERVAL};
-use likewise_journal::placement::Placement;
+use likewise_journal::placement::PlacementFile;
 use likewise_journal::snapshot::{Draft, SnapshotJob};
 use likewise_journal::tail::Tail;
 use likewise_replica::output::BatchId;
@@ -47,7 +47,7 @@ pub(crate) struct Batch {
     pub(crate) delta: Delta,
     pub(crate) removals: Removals,
     pub(crate) identities: Option<Vec<u8>>,
-    pub(crate) placement: Option<Placement>,
+    pub(crate) placement: Option<PlacementFile>,
 }
 
 pub(crate) struct Storage {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use likewise_changes::cursor::Cursor;
 use likewise_changes::page::{FeedPage, Item};
-use likewise_changes::question::{Source, Wanted};
+use likewise_changes::question::{Source, WantedItems};
 use likewise_journal::disk::memory::MemoryDisk;
 use likewise_replica::request::write::Writes;
 use likewise_state::floor::{Floor, FloorChange};
@@ -36,7 +36,7 @@ struct Consumer {
 }
 
 impl Consumer {
-    fn new(wanted: Wanted) -> Self {
+    fn new(wanted: WantedItems) -> Self {
         let (cursor, backup) = (Cursor::start(wanted, &["0"]), State::new(Keys::for_tests()));
         Self { cursor, rows: BTreeMap::new(), counts: BTreeMap::new(), backup }
     }
@@ -45,7 +45,7 @@ impl Consumer {
     fn read(&mut self, node: &mut Node, limit: u32, random: u64) -> bool {
         let page = node.page(self.cursor.clone(), limit, random);
         assert_each_once(&page);
-        if self.cursor.wanted() == Wanted::Entries {
+        if self.cursor.wanted() == WantedItems::Entries {
             page.entries()
                 .for_each(|(it, value)| _ = self.backup.merge_entry(it, value, |_, _, _| {}));
         } else {
@@ -78,7 +78,7 @@ impl Consumer {
     }
 
     fn assert_equals(&self, state: &State, seed: u64) {
-        if self.cursor.wanted() == Wanted::Entries {
+        if self.cursor.wanted() == WantedItems::Entries {
             self.backup.settle();
             let [found, expected] = [&self.backup, state]
                 .map(|state| BTreeSet::from_iter((0..SLOTS).flat_map(|slot| state.entries(slot))));
@@ -102,7 +102,7 @@ impl Consumer {
             counts,
             "seed {seed}"
         );
-        if self.cursor.wanted() == Wanted::Likes {
+        if self.cursor.wanted() == WantedItems::Likes {
             let found = BTreeMap::from_iter(self.rows.iter().map(|(&id, row)| (id, row.1)));
             assert_eq!(found, rows, "seed {seed}");
         }
@@ -147,7 +147,7 @@ fn any_write(rng: &mut SmallRng, now: u64) -> Writes {
 #[test]
 fn a_consumer_catches_up_while_writes_keep_coming() {
     let (mut node, mut consumer) =
-        (Node::start(MemoryDisk::default(), 1), Consumer::new(Wanted::Likes));
+        (Node::start(MemoryDisk::default(), 1), Consumer::new(WantedItems::Likes));
     while consumer.read(&mut node, 1_000, 1) {}
     for likes in 0..5 {
         let user = likes.to_string();
@@ -162,7 +162,8 @@ fn consumers_equal_their_node_after_any_writes_crashes_and_expiries() {
     for seed in 0..60 {
         let rng = &mut SmallRng::seed_from_u64(seed);
         let mut node = Node::start(MemoryDisk::default(), rng.random());
-        let mut consumers = [Wanted::Likes, Wanted::Counts, Wanted::Entries].map(Consumer::new);
+        let mut consumers =
+            [WantedItems::Likes, WantedItems::Counts, WantedItems::Entries].map(Consumer::new);
         for step in 1..200 {
             match rng.random_range(0..100) {
                 0..3 => node = node.restart(rng.random()),

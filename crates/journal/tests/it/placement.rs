@@ -1,12 +1,12 @@
 //! The file `placement` is durable after all commits before it. [`voter_state`](crate::voter_state) tests damage to such files.
 
 use likewise_journal::journal::Durability;
-use likewise_journal::placement::{PLACEMENT_NAME, Placement};
+use likewise_journal::placement::{PLACEMENT_NAME, PlacementFile};
 
 use super::*;
 
-fn placement(has_shrunk: bool) -> Placement {
-    Placement { bytes: vec![1, 2, 255], has_shrunk, is_filling: false }
+fn placement(has_shrunk: bool) -> PlacementFile {
+    PlacementFile { bytes: vec![1, 2, 255], has_shrunk, is_filling: false }
 }
 
 #[test]
@@ -46,7 +46,7 @@ fn a_snapshot_is_due_when_the_state_has_shrunk() {
 #[test]
 fn a_node_that_gets_slots_takes_its_snapshot_later() {
     let options = Options { snapshot_journal_bytes_min: 100, ..options() };
-    let (state, filling) = (state(), Placement { is_filling: true, ..placement(false) });
+    let (state, filling) = (state(), PlacementFile { is_filling: true, ..placement(false) });
     let (mut journal, _) = Journal::open(MemoryDisk::default(), options, &state).unwrap();
     commit(&mut journal, &state, 0..10);
     for (placement, is_due) in [(&filling, false), (&placement(false), true), (&filling, false)] {

@@ -9,8 +9,8 @@ use likewise_journal::disk::file::FileDisk;
 use likewise_journal::journal::Journal;
 use likewise_journal::recovery::Recovery;
 use likewise_node::cluster::faults::Faults;
-use likewise_node::cluster::image::receiver::{ImageError, Lease, Progress};
-use likewise_node::cluster::image::search::{Newcomer, Offer};
+use likewise_node::cluster::image::receiver::{ImageError, ImageProgress, Lease};
+use likewise_node::cluster::image::search::{ImageOffer, Newcomer};
 use likewise_node::cluster::joining;
 use likewise_node::cluster::secret::Secret;
 use likewise_node::memory::{self, MemoryLimit};
@@ -57,7 +57,7 @@ impl Data {
     /// `serve` answers requests meanwhile, and gets a sentence that says how far the copy is.
     pub(super) async fn copy<Serving: Future<Output = Infallible>>(
         mut self,
-        offer: Offer,
+        offer: ImageOffer,
         config: &Config,
         serve: impl FnOnce(watch::Receiver<String>) -> Serving,
     ) -> Result<Self, StartError> {
@@ -79,7 +79,7 @@ impl Data {
 
     fn copy_on_this_thread(
         &mut self,
-        offer: Offer,
+        offer: ImageOffer,
         progress: &watch::Sender<String>,
     ) -> Result<(), StartError> {
         let (donor, began, mut last_logged) =
@@ -92,10 +92,12 @@ impl Data {
             progress.send_replace(format!("catching up with the cluster: {doing}"));
         };
         let received = offer.receive(&self.state, self.memory.as_ref(), |stage| match stage {
-            Progress::Copying(percent) => {
+            ImageProgress::Copying(percent) => {
                 tell(format!("copying the likes of {donor}, {percent}% done"))
             }
-            Progress::Checking => tell(format!("checking the likes that were copied from {donor}")),
+            ImageProgress::Checking => {
+                tell(format!("checking the likes that were copied from {donor}"))
+            }
         });
         let instead = "this node starts empty, and gets the likes more slowly by repair";
         let (state, lease) = match received {

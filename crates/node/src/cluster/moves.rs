@@ -13,7 +13,7 @@ use likewise_replica::cluster::shard::{Shard, Shards};
 use likewise_replica::limits::{MAP_SHARDS_MAX, SHARDS_MAX};
 use likewise_replica::membership::MemberState;
 use likewise_replica::request::error::RequestError;
-use likewise_replica::shards::query::census::{Inventory, Report};
+use likewise_replica::shards::query::census::{CensusReport, Inventory};
 use likewise_state::lattice::Lattice;
 use likewise_state::slot::Slots;
 use tokio::task::JoinSet;
@@ -36,7 +36,7 @@ const NAME_BYTES_MAX: usize = 32;
 
 /// What an operator wants.
 #[derive(Clone, Debug)]
-pub enum Change {
+pub enum MapChange {
     /// Opens a shard, with these copies or the default.
     Open(Shard, Option<u8>),
     /// Closes one.
@@ -131,7 +131,7 @@ pub struct Surveyed {
     /// Its shard, if this node has had a link to it.
     pub shard: Option<Shard>,
     /// `None` if it does not answer.
-    pub report: Option<Report>,
+    pub report: Option<CensusReport>,
     /// Its zone, and how it stores writes. Only the survey of a change has more than the defaults.
     pub copies: CopySettings,
     /// `None` except in the survey of a change, and there too if it does not tell.
@@ -152,7 +152,7 @@ pub struct Move {
 }
 
 impl Surveyed {
-    fn new(id: NodeId, name: String, shard: Option<Shard>, report: Option<Report>) -> Self {
+    fn new(id: NodeId, name: String, shard: Option<Shard>, report: Option<CensusReport>) -> Self {
         Self { id, name, shard, report, copies: CopySettings::default(), inventory: None }
     }
 }
@@ -194,7 +194,7 @@ impl Cluster {
     /// If the move could not end, or if this node can't save the map.
     pub async fn change_shards(
         &self,
-        change: &Change,
+        change: &MapChange,
         options: Options,
     ) -> Result<Survey, ChangeError> {
         let mut before = self.survey().await?;
@@ -247,7 +247,7 @@ impl Cluster {
 
 impl Survey {
     /// The same nodes under the map after a change, if it is allowed.
-    fn after(&self, change: &Change, options: Options) -> Result<Self, ChangeError> {
+    fn after(&self, change: &MapChange, options: Options) -> Result<Self, ChangeError> {
         let copies = |shard: &Shard| {
             let nodes = self.nodes.iter().filter(|it| it.shard.as_ref() == Some(shard));
             nodes.count().clamp(1, COPIES_DEFAULT) as u8
@@ -256,26 +256,30 @@ impl Survey {
         let is_known = |shard| map.all().any(|known| known == shard);
         let open = map.all().filter(|shard| map.is_open(shard)).count();
         let map = match change {
-            Change::Open(shard, _) if map.is_open(shard) => return Ok(self.clone()),
-            Change::Open(shard, _) if !is_known(shard) && !is_name(shard.name()) => {
+            MapChange::Open(shard, _) if map.is_open(shard) => return Ok(self.clone()),
+            MapChange::Open(shard, _) if !is_known(shard) && !is_name(shard.name()) => {
                 return Err(ChangeError::Name(shard.to_string()));
             }
-            Change::Open(shard, _)
+            MapChange::Open(shard, _)
                 if open >= SHARDS_MAX
                     || !is_known(shard) && map.all().len() >= MAP_SHARDS_MAX / 4 =>
             {
                 return Err(ChangeError::TooMany);
             }
-            Change::Open(shard, given) => map.opened(shard, given.unwrap_or_else(|| copies(shard))),
-            Change::Close(shard) if !is_known(shard) && self.reports_of(shard).next().is_none() => {
+            MapChange::Open(shard, given) => {
+                map.opened(shard, given.unwrap_or_else(|| copies(shard)))
+            }
+            MapChange::Close(shard)
+                if !is_known(shard) && self.reports_of(shard).next().is_none() =>
+            {
                 return Err(ChangeError::Unknown {
                     name: shard.to_string(),
                     open: self.owners.names().join(", "),
                 });
             }
-            Change::Close(shard) if !map.is_open(shard) => return Ok(self.clone()),
-            Change::Close(shard) if open == 1 => return Err(ChangeError::Last(shard.clone())),
-            Change::Close(shard) => map.closed(shard),
+            MapChange::Close(shard) if !map.is_open(shard) => return Ok(self.clone()),
+            MapChange::Close(shard) if open == 1 => return Err(ChangeError::Last(shard.clone())),
+            MapChange::Close(shard) => map.closed(shard),
         };
         let after = Self { owners: map.owners(), map, nodes: self.nodes.clone() };
         after.check_nodes(&self.owners)?;
@@ -285,11 +289,11 @@ impl Survey {
         Ok(after)
     }
 
-    fn reports(&self) -> impl Iterator<Item = (&Shard, &Report)> {
+    fn reports(&self) -> impl Iterator<Item = (&Shard, &CensusReport)> {
         self.nodes.iter().filter_map(|it| it.shard.as_ref().zip(it.report.as_ref()))
     }
 
-    fn reports_of(&self, shard: &Shard) -> impl Iterator<Item = &Report> {
+    fn reports_of(&self, shard: &Shard) -> impl Iterator<Item = &CensusReport> {
         self.reports().filter(move |it| it.0 == shard).map(|(_, report)| report)
     }
 
@@ -304,7 +308,7 @@ impl Survey {
     }
 
     /// The report with the most entries of a slot.
-    fn fullest(&self, slot: usize) -> Option<&Report> {
+    fn fullest(&self, slot: usize) -> Option<&CensusReport> {
         self.reports().map(|(_, report)| report).max_by_key(|report| entries(report, slot))
     }
 
@@ -344,7 +348,7 @@ impl Survey {
     /// Whether each node that answers has the map, and holds exactly the slots of its shard.
     #[must_use]
     pub fn is_settled(&self) -> bool {
-        let is_done = |it: &Report| it.status.owners == self.owners && !it.status.is_moving();
+        let is_done = |it: &CensusReport| it.status.owners == self.owners && !it.status.is_moving();
         self.reports().all(|(_, report)| is_done(report))
     }
 }
@@ -354,11 +358,11 @@ fn is_name(name: &str) -> bool {
     (1..=NAME_BYTES_MAX).contains(&name.len()) && name.bytes().all(is_allowed)
 }
 
-fn served(report: &Report) -> Slots {
+fn served(report: &CensusReport) -> Slots {
     report.status.held | report.status.outgoing
 }
 
-fn entries(report: &Report, slot: usize) -> u64 {
+fn entries(report: &CensusReport, slot: usize) -> u64 {
     report.entries.get(slot).copied().unwrap_or(0)
 }
 

@@ -2,7 +2,7 @@
 
 use likewise_replica::request::error::RequestError;
 use likewise_replica::shards::forwarding::Question;
-use likewise_replica::shards::query::entries::{Entries, Wanted};
+use likewise_replica::shards::query::entries::{Entries, WantedEntries};
 use likewise_state::delta::Delta;
 use likewise_state::slot::Slots;
 use likewise_state::state::entries::Position;
@@ -21,7 +21,7 @@ pub struct EntryPages {
 impl Node {
     /// All entries, without the floors of users.
     #[must_use]
-    pub fn entries(&self, wanted: Wanted) -> EntryPages {
+    pub fn entries(&self, wanted: WantedEntries) -> EntryPages {
         let page = Entries { wanted, position: Position::default(), instance: 0 };
         EntryPages { node: self.clone(), left: Slots::ALL, asked: Slots::NONE, page }
     }

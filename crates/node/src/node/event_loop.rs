@@ -24,7 +24,7 @@ use std::sync::mpsc::SyncSender;
 use std::time::{Duration, Instant};
 
 use likewise_journal::error::JournalError;
-use likewise_journal::placement::Placement;
+use likewise_journal::placement::PlacementFile;
 use likewise_journal::writer::{self, Writer};
 use likewise_replica::cluster::member::LinkId;
 use likewise_replica::input::Input;
@@ -41,7 +41,7 @@ use likewise_replica::request::write::Writes;
 use likewise_state::delta::Delta;
 use likewise_state::removals::Removals;
 use likewise_state::state::Totals;
-use likewise_state::state::sweep::Due;
+use likewise_state::state::sweep::SweepDue;
 use tokio::sync::{mpsc, oneshot};
 
 use super::moving::log_moves;
@@ -230,7 +230,8 @@ impl EventLoop {
             let state = self.node.state();
             let Totals { posts, likes, users } = state.totals();
             limit.adapt_reserve(state, likes);
-            let (is_sweeping, is_full) = (state.sweep_due() == Due::Now, before >= Memory::Full);
+            let (is_sweeping, is_full) =
+                (state.sweep_due() == SweepDue::Now, before >= Memory::Full);
             let sample = StateSample { size: posts + likes + users, is_sweeping, is_full };
             self.releases.poll(state, sample, now);
         }
@@ -425,7 +426,7 @@ impl EventLoop {
                     return self.persisted(batch);
                 }
                 let id = writer::BatchId(batch.0);
-                let placement = placement.map(|it| Placement {
+                let placement = placement.map(|it| PlacementFile {
                     bytes: it.bytes,
                     has_shrunk: it.has_shrunk,
                     is_filling: it.is_filling,

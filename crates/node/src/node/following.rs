@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use likewise_changes::answer::{Answer, Draft};
 use likewise_changes::page::FeedPage;
-use likewise_changes::question::{Followed, Progress, Question, Read};
+use likewise_changes::question::{FeedProgress, Followed, Question, Read};
 use likewise_changes::request::Request;
 use likewise_replica::cluster::directory::Layout;
 use likewise_replica::cluster::member::NodeId;
@@ -167,7 +167,7 @@ impl Node {
         Some(draft.finish(&*self.0.log, self.0.me))
     }
 
-    async fn wait_here(&self, progress: Progress, time: Duration) {
+    async fn wait_here(&self, progress: FeedProgress, time: Duration) {
         let mut watcher = self.changes().watch();
         let changed = async {
             while progress.has_reached(self.0.log.end()) && !self.is_draining() {

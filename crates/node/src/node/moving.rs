@@ -12,7 +12,7 @@ use likewise_replica::request::error::RequestError;
 use likewise_replica::request::memory::Memory;
 use likewise_replica::shards::forwarding::{Question, ShardStatus};
 use likewise_replica::shards::moving::status::MoveStatus;
-use likewise_replica::shards::query::census::{Inventory, Report};
+use likewise_replica::shards::query::census::{CensusReport, Inventory};
 use likewise_replica::shards::query::decode_answer;
 use likewise_replica::shards::query::node_request::NodeRequest;
 use likewise_state::query::SHORT_WORK_MAX;
@@ -55,16 +55,16 @@ impl Node {
     }
 
     /// What this node holds. O(slots).
-    pub(crate) fn report(&self) -> Option<Report> {
+    pub(crate) fn report(&self) -> Option<CensusReport> {
         let state = self.state();
         let entries = (0..SLOTS)
             .map(|slot| (state.entries_in(slot).saturating_sub(state.user_floors_in(slot))) as u64);
         let memory = self.memory().map(|(_, usage)| (usage.used, usage.threshold(Memory::Full)));
-        Some(Report { status: self.move_status()?, entries: entries.collect(), memory })
+        Some(CensusReport { status: self.move_status()?, entries: entries.collect(), memory })
     }
 
     /// What another node holds, if it tells.
-    pub(crate) async fn report_of(&self, node: NodeId) -> Option<Report> {
+    pub(crate) async fn report_of(&self, node: NodeId) -> Option<CensusReport> {
         decode_answer(&self.ask_about(node, NodeRequest::Census, REPORT_TIMEOUT).await?).ok()?
     }
 

@@ -15,7 +15,7 @@ use std::time::Duration;
 use likewise_replica::request::answer::Lookup;
 use likewise_replica::shards::forwarding::Question;
 use likewise_replica::shards::query::node_request::NodeRequest;
-use likewise_replica::shards::query::streams::{NextRound, Position, Round};
+use likewise_replica::shards::query::streams::{NextRound, Position, StreamRound};
 use likewise_state::slot::Slots;
 use tokio::time::{Instant, sleep_until, timeout};
 
@@ -65,7 +65,7 @@ impl ShardStream {
     ///
     /// # Errors
     /// If no node answers for all the selected slots. The next call tries again, and its round has the current counts.
-    pub async fn next(&mut self) -> Result<Round, RequestError> {
+    pub async fn next(&mut self) -> Result<StreamRound, RequestError> {
         if Instant::now() < self.due {
             sleep_until(self.due).await;
         }
@@ -75,8 +75,8 @@ impl ShardStream {
                 self.position.advance(round);
                 self.is_catching_up = round.has_more;
                 match round {
-                    Round { is_leaving: true, .. } => RETRY_INTERVAL,
-                    Round { has_more: true, .. } => Duration::ZERO,
+                    StreamRound { is_leaving: true, .. } => RETRY_INTERVAL,
+                    StreamRound { has_more: true, .. } => Duration::ZERO,
                     _ => ROUND,
                 }
             }
@@ -98,7 +98,7 @@ impl ShardStream {
     }
 
     /// Reads a round here if this node has the slots, and else asks a node that has them.
-    async fn read_anywhere(&mut self) -> Result<Round, RequestError> {
+    async fn read_anywhere(&mut self) -> Result<StreamRound, RequestError> {
         let Self { node, selection, position, is_catching_up, .. } = self;
         loop {
             if let Some(read) = node.begin_read(selection.slots().iter()) {
@@ -130,7 +130,7 @@ impl Node {
         &self,
         next: NextRound<'_>,
         slots: Slots,
-    ) -> Result<Option<Round>, RequestError> {
+    ) -> Result<Option<StreamRound>, RequestError> {
         let question = Question::request(&NodeRequest::NextRound(next), slots);
         match self.forward_waiting(question).await? {
             Lookup::Answered(read) => self.decode_answer(&read.answer, slots).map(Some),
@@ -139,7 +139,7 @@ impl Node {
     }
 
     /// Reads a round for a stream whose client is at another node.
-    pub(super) async fn answer_round(&self, next: &NextRound<'_>, slots: Slots) -> Round {
+    pub(super) async fn answer_round(&self, next: &NextRound<'_>, slots: Slots) -> StreamRound {
         let selection = Selection::of_request(self.state(), next).within(slots);
         let mut reader = Reader::new(self, &next.after);
         reader.next_round(self, &selection, &next.after, next.is_catching_up).await

@@ -38,7 +38,7 @@ use crate::request::majority::{Agreed, Level, PostKey, WriteTarget};
 pub(super) struct ReadId(u64);
 
 /// A client's request that waits for a read.
-pub(super) struct Reader {
+pub(super) struct WaitingRead {
     pub(super) request: RequestId,
     /// Whose length is wanted.
     pub(super) user: Option<String>,
@@ -49,22 +49,22 @@ pub(super) struct Reader {
 }
 
 /// What a voter reports of a post: its digest, its count, and the lengths of the users that were asked about.
-type Report = (Digest, u64, Vec<CausalLength>);
+type VoterReport = (Digest, u64, Vec<CausalLength>);
 
 /// A read on its way.
 pub(super) struct QuorumRead {
     level: Level,
     post: PostKey,
-    readers: Vec<Reader>,
+    readers: Vec<WaitingRead>,
     /// Those that came after the present round had begun.
-    joining: Vec<Reader>,
+    joining: Vec<WaitingRead>,
     round: u32,
     /// The request of the present round. None between two rounds.
     request: Option<(RoundId, VoterRequest)>,
     users: Vec<String>,
     /// The voters that the request went to.
     asked: BTreeSet<usize>,
-    reports: BTreeMap<usize, (VoterIdentity, Report)>,
+    reports: BTreeMap<usize, (VoterIdentity, VoterReport)>,
     /// When the grace for the other voters is over, or the next round begins.
     next_round_at: Option<Duration>,
     retry_at: Duration,
@@ -98,7 +98,7 @@ impl Quorum {
         &mut self,
         level: Level,
         post: PostKey,
-        reader: Reader,
+        reader: WaitingRead,
         replication: &mut Replication,
     ) {
         let is_shared = level == Level::Linearizable;
@@ -195,7 +195,7 @@ impl Quorum {
         &mut self,
         round: RoundId,
         voter: usize,
-        report: (VoterIdentity, Report),
+        report: (VoterIdentity, VoterReport),
         replication: &mut Replication,
     ) {
         let Some(&id) = self.rounds.get(&round) else { return };
@@ -211,7 +211,7 @@ impl Quorum {
         mistake!("a majority of reachable voters is enough" =>
             let majority = (self.reachable(replication).len() + usize::from(self.is_active())) / 2 + 1);
         let Some(read) = self.reads.get_mut(&id) else { return };
-        let reports: Vec<&Report> = read.reports.values().map(|(_, report)| report).collect();
+        let reports: Vec<&VoterReport> = read.reports.values().map(|(_, report)| report).collect();
         if reports.len() < majority {
             return;
         }
@@ -244,7 +244,7 @@ impl Quorum {
     fn agreed(
         &mut self,
         id: ReadId,
-        (digest, likes, lengths): &Report,
+        (digest, likes, lengths): &VoterReport,
         replication: &mut Replication,
     ) {
         let Some(read) = self.reads.get_mut(&id) else { return };
@@ -257,8 +257,8 @@ impl Quorum {
         mistake!("a list is not the agreed one" => let digest = &listing.as_ref().map_or(*digest, |own| own.digest));
         // This node's own list is an answer only if it is the list of the agreed state.
         let listing = listing.filter(|listing| listing.digest == *digest);
-        let is_answered = |reader: &Reader| !reader.lists || listing.is_some();
-        let (answered, unlisted): (Vec<Reader>, Vec<Reader>) =
+        let is_answered = |reader: &WaitingRead| !reader.lists || listing.is_some();
+        let (answered, unlisted): (Vec<WaitingRead>, Vec<WaitingRead>) =
             readers.into_iter().partition(is_answered);
         if unlisted.is_empty() {
             self.resume_writes(&post, round, replication);
@@ -297,12 +297,12 @@ impl Quorum {
     fn answer_reader(
         &mut self,
         post: &PostKey,
-        reader: Reader,
+        reader: WaitingRead,
         agreed: Agreed,
         is_everywhere: bool,
         replication: &mut Replication,
     ) {
-        let Reader { request, user, action, .. } = reader;
+        let WaitingRead { request, user, action, .. } = reader;
         if let Some(pending) = self.operations.get_mut(&request) {
             pending.rounds += agreed.rounds;
         }

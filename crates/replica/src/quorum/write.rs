@@ -14,7 +14,7 @@ use crate::cluster::member::LinkId;
 use crate::limits::{OPERATIONS_CHECK_INTERVAL, OPERATIONS_MAX, VOTER_RETRY_INTERVAL};
 use crate::message::voter::{RoundId, VoterReply, VoterRequest};
 use crate::quorum::Quorum;
-use crate::quorum::read::{ReadId, Reader};
+use crate::quorum::read::{ReadId, WaitingRead};
 use crate::replication::Replication;
 use crate::replication::write_pause::Paused;
 use crate::request::answer::Answer;
@@ -98,7 +98,12 @@ impl Quorum {
                     }
                     // The voters may know of a reopening or a clear that this node has missed.
                     Err(Refusal::PostDeleted | Refusal::UserErased | Refusal::Behind) => {
-                        Reader { request, user: Some(user), lists: false, action: Some(action) }
+                        WaitingRead {
+                            request,
+                            user: Some(user),
+                            lists: false,
+                            action: Some(action),
+                        }
                     }
                     Err(refusal) => return self.finish(request, Err(refusal.into()), replication),
                 }
@@ -108,9 +113,11 @@ impl Quorum {
                     let guess = replication.state.length(post.like(&user)).target(action);
                     replication.write_target(post.like(&user), guess.unwrap_or_default().into(), None);
                 });
-                Reader { request, user: Some(user), lists: false, action: Some(action) }
+                WaitingRead { request, user: Some(user), lists: false, action: Some(action) }
             }
-            OperationKind::Read { user, lists } => Reader { request, user, lists, action: None },
+            OperationKind::Read { user, lists } => {
+                WaitingRead { request, user, lists, action: None }
+            }
             OperationKind::Confirm(entries) => {
                 let length = CausalLength::UNTOUCHED;
                 return self.send_write(request, length, None, entries, replication);

@@ -32,7 +32,7 @@ use crate::request::write::Outcome;
 /// The entries that wait for the disk, and who waits with them.
 #[derive(Default)]
 pub(crate) struct GroupCommit {
-    journal: Journal,
+    journal: JournalState,
     /// What has been merged since the last batch was handed out.
     delta: Delta,
     /// How many entries were ever added with [`Self::push`].
@@ -69,7 +69,7 @@ pub(crate) enum Waiter {
 
 /// What the journal can do at present.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Journal {
+pub(crate) enum JournalState {
     /// It takes writes.
     #[default]
     Writable,
@@ -85,7 +85,7 @@ impl GroupCommit {
     }
 
     pub(crate) fn is_writable(&self) -> bool {
-        self.journal == Journal::Writable
+        self.journal == JournalState::Writable
     }
 
     /// Bytes of entries in the next batch.
@@ -225,7 +225,7 @@ impl GroupCommit {
     /// that earlier batches are durable, or what the caller has to add.
     #[inline]
     pub(crate) fn begin(&mut self, has_more: bool, now: Duration) -> Option<(BatchId, Delta)> {
-        if self.in_flight.is_some() || self.journal != Journal::Writable {
+        if self.in_flight.is_some() || self.journal != JournalState::Writable {
             return None;
         }
         let is_idle = self.delta.is_empty() && self.waiters.is_empty();
@@ -265,16 +265,16 @@ impl GroupCommit {
     /// Accepts writes again once a stalled journal has persisted its last batch. Until then it gets no new batch, so
     /// its backlog is bounded.
     pub(crate) fn resume(&mut self) -> bool {
-        let resumes = self.journal == Journal::Stalled && self.in_flight.is_none();
+        let resumes = self.journal == JournalState::Stalled && self.in_flight.is_none();
         if resumes {
-            self.journal = Journal::Writable;
+            self.journal = JournalState::Writable;
         }
         resumes
     }
 
     /// The journal has stalled or failed. These clients must not wait for it.
-    pub(crate) fn stop(&mut self, journal: Journal) -> Vec<Origin> {
-        if self.journal != Journal::Failed {
+    pub(crate) fn stop(&mut self, journal: JournalState) -> Vec<Origin> {
+        if self.journal != JournalState::Failed {
             self.journal = journal;
         }
         self.hangs_at = None;

@@ -40,7 +40,7 @@ pub(crate) struct Outbox {
     /// The stream of a bulk transfer.
     stream: Option<ChunkWriter>,
     chunks_sent: u64,
-    in_flight: VecDeque<Frame>,
+    in_flight: VecDeque<SentFrame>,
     in_flight_bytes: usize,
     last_frame: u64,
     /// When the next frame that is not full may be sent.
@@ -56,7 +56,7 @@ pub(crate) struct Outbox {
 pub(crate) struct Mark(u64);
 
 /// A frame that the peer has not acknowledged.
-struct Frame {
+struct SentFrame {
     number: u64,
     /// How many entries had been taken before its first. `None` for a chunk.
     after: Option<u64>,
@@ -224,7 +224,13 @@ impl Outbox {
     ) -> u64 {
         self.in_flight_bytes += bytes;
         self.last_frame += 1;
-        self.in_flight.push_back(Frame { number: self.last_frame, after, entries, bytes, since });
+        self.in_flight.push_back(SentFrame {
+            number: self.last_frame,
+            after,
+            entries,
+            bytes,
+            since,
+        });
         self.last_frame
     }
 

@@ -58,10 +58,10 @@ use catching_up::Delivery;
 use contacts::{Contact, Contacts};
 use copying::Copying;
 use passes::Pass;
-use progress::Progress;
+use progress::PeerProgress;
 use readiness::Readiness;
 use schedule::RepairSchedule;
-use spreading::Wanted;
+use spreading::WantedSlots;
 pub use status::{OwnChanges, PeerStatus, RepairMetrics};
 use transfer::Transfer;
 use view::View;
@@ -97,7 +97,7 @@ pub(crate) struct Peers {
     pub(crate) pace: Pace,
     /// When an entry has last changed here.
     last_change: Duration,
-    progress: Progress,
+    progress: PeerProgress,
     pass: Option<Pass>,
     outputs: VecDeque<Output>,
     metrics: RepairMetrics,
@@ -109,7 +109,7 @@ pub(crate) struct Receiver {
     is_same_shard: bool,
     /// False for a peer that has no disk, if this node has one.
     keeps_entries: bool,
-    wanted: Wanted,
+    wanted: WantedSlots,
     pub(crate) outbox: Outbox,
     copying: Copying,
     /// How often the peer has turned out to lack changes that are not in its outbox. A move must then start over.
@@ -183,7 +183,7 @@ impl Peers {
             schedule: RepairSchedule::new(me),
             pace: Pace::default(),
             last_change: Duration::ZERO,
-            progress: Progress::default(),
+            progress: PeerProgress::default(),
             pass: None,
             outputs: VecDeque::new(),
             metrics: RepairMetrics::default(),
@@ -223,7 +223,7 @@ impl Peers {
 
     pub(crate) fn opened(&mut self, link: LinkId, peer: Peer, direction: Direction) {
         let is_same_shard = peer.shard == self.shard;
-        let view = View { slots: Wanted::all_if(is_same_shard).own };
+        let view = View { slots: WantedSlots::all_if(is_same_shard).own };
         if direction == Direction::Outgoing {
             let is_known = self.receivers.contains_key(&peer.node);
             if !is_known && self.receivers.len() >= PEERS_MAX {
@@ -271,7 +271,7 @@ impl Peers {
             link,
             is_same_shard,
             keeps_entries: peer.copies.can_replace(&self.copy_settings),
-            wanted: Wanted::all_if(is_same_shard),
+            wanted: WantedSlots::all_if(is_same_shard),
             outbox,
             copying: Copying::default(),
             outbox_gaps: 0,

@@ -70,7 +70,7 @@ fn add_found(entry: Entry<'_>, state: &State, write_set: &mut Delta) {
 /// The queue of write sets. Peers acknowledge in order, and the disk does too, so requests leave in order.
 #[derive(Default)]
 pub(crate) struct PendingCopies {
-    requests: VecDeque<Request>,
+    requests: VecDeque<PendingRequest>,
     /// The write sets of these requests, in pieces that each fit a frame. The pieces are numbered from the start of the node.
     pieces: VecDeque<Delta>,
     first_piece: u64,
@@ -78,7 +78,7 @@ pub(crate) struct PendingCopies {
 }
 
 /// A request that waits for its copies.
-pub(super) struct Request {
+pub(super) struct PendingRequest {
     pub(super) origin: Origin,
     pub(super) outcomes: Vec<Outcome>,
     /// The batch that makes the writes durable on this node.
@@ -88,7 +88,7 @@ pub(super) struct Request {
     pub(super) deadline: Duration,
 }
 
-impl Request {
+impl PendingRequest {
     /// A request that was merged for this batch at the time `now`. It gets its `end` when it joins the queue.
     pub(super) fn new(
         origin: Origin,
@@ -103,7 +103,7 @@ impl Request {
 impl PendingCopies {
     /// The oldest request.
     #[inline]
-    pub(super) fn first(&self) -> Option<&Request> {
+    pub(super) fn first(&self) -> Option<&PendingRequest> {
         self.requests.front()
     }
 
@@ -123,16 +123,16 @@ impl PendingCopies {
     }
 
     /// Adds a request with its write set.
-    pub(super) fn push(&mut self, request: Request, write_set: Delta, frame_entries: usize) {
+    pub(super) fn push(&mut self, request: PendingRequest, write_set: Delta, frame_entries: usize) {
         for piece in split(write_set, frame_entries) {
             self.bytes += piece.as_bytes().len();
             self.pieces.push_back(piece);
         }
-        self.requests.push_back(Request { end: self.end(), ..request });
+        self.requests.push_back(PendingRequest { end: self.end(), ..request });
     }
 
     /// Removes the oldest request. A link that has not sent its write set yet skips it, so a slow peer can't fill the queue.
-    pub(super) fn pop(&mut self) -> Option<Request> {
+    pub(super) fn pop(&mut self) -> Option<PendingRequest> {
         let request = self.requests.pop_front()?;
         for piece in self.pieces.drain(..(request.end - self.first_piece) as usize) {
             self.bytes -= piece.as_bytes().len();

@@ -50,7 +50,7 @@ mod responder;
 mod sketch;
 
 use push::{PushRepair, view_of};
-use responder::{Request, Response, compare};
+use responder::{RepairRequest, Response, compare};
 use sketch::SlotSketch;
 
 /// Both sides of repair at one node. [`Peers`] decides whose turn it is, and sends the entries that repair finds.
@@ -251,10 +251,18 @@ impl Repair {
             reply if known.direction == Direction::Outgoing => self.replied(link, reply, peers),
             Message::Compare { salt, root, marks } => compare(link, salt, root, &marks, peers),
             Message::SketchSlots { salt, slots, entries } => {
-                self.begin_response(link, Request { salt, slots, entries, is_push: false }, peers);
+                self.begin_response(
+                    link,
+                    RepairRequest { salt, slots, entries, is_push: false },
+                    peers,
+                );
             }
             Message::PushSlots { salt, slots, entries } => {
-                self.begin_response(link, Request { salt, slots, entries, is_push: true }, peers);
+                self.begin_response(
+                    link,
+                    RepairRequest { salt, slots, entries, is_push: true },
+                    peers,
+                );
             }
             Message::Sketch { first, symbols } => self.add_symbols(link, first, symbols, peers),
             reply => peers.close(link, format!("{} without a request", reply.name())),

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
-use likewise_state::state::sweep::{Due, Erased};
+use likewise_state::state::sweep::{Erased, SweepDue};
 
 use crate::limits::{EMPTY_KINDS_TIME, SWEEP_STEP};
 use crate::replication::shared_batch::Merged;
@@ -40,7 +40,7 @@ impl Sweeping {
     /// Does a step if one is due, and returns the requests that need not wait any more.
     #[inline]
     pub(crate) fn advance(&mut self, state: &State, now: Duration) -> Vec<(Origin, Merged)> {
-        if self.waiting.is_empty() && state.sweep_due() == Due::Never {
+        if self.waiting.is_empty() && state.sweep_due() == SweepDue::Never {
             self.later = None;
             return Vec::new();
         }
@@ -53,7 +53,7 @@ impl Sweeping {
         }
         self.later.get_or_insert(now + EMPTY_KINDS_TIME);
         let mut done = Vec::new();
-        if state.sweep_due() == Due::Now && std::mem::take(&mut self.may_step) {
+        if state.sweep_due() == SweepDue::Now && std::mem::take(&mut self.may_step) {
             for Erased { floor, likes } in state.sweep(SWEEP_STEP) {
                 for (origin, mut merged, _) in self.waiting.extract_if(.., |it| it.2 == Some(floor))
                 {
@@ -74,9 +74,9 @@ impl Sweeping {
     #[inline]
     pub(crate) fn next_deadline(&self, state: &State) -> Option<Duration> {
         match state.sweep_due() {
-            Due::Now => Some(Duration::ZERO),
-            Due::Later => Some(self.later.unwrap_or_default()),
-            Due::Never => None,
+            SweepDue::Now => Some(Duration::ZERO),
+            SweepDue::Later => Some(self.later.unwrap_or_default()),
+            SweepDue::Never => None,
         }
     }
 }

@@ -63,7 +63,7 @@ use crate::message::moving::{Held, MoveMessage};
 use crate::output::{BatchId, Save};
 use crate::replication::Replication;
 use crate::replication::peers::Peers;
-use crate::replication::peers::spreading::Wanted;
+use crate::replication::peers::spreading::WantedSlots;
 
 pub mod placement;
 mod source;
@@ -393,7 +393,7 @@ impl Moving {
         // The floor of a user reaches a shard that is apart as a part of the client's request. But a peer that serves
         // nothing gets no such part, and a destination must get the floors together with the likes that they cover.
         let user_floors = !is_apart || theirs.is_empty() || !relayed.is_empty();
-        peers.set_wanted(peer.node, Wanted { own, relayed, user_floors, is_apart });
+        peers.set_wanted(peer.node, WantedSlots { own, relayed, user_floors, is_apart });
     }
 
     /// When [`Self::advance`] has something to do, if nothing else happens before.

@@ -1,6 +1,6 @@
 //! Queries between nodes: encoded ones have the same answers, and those of several shards make one.
 
-use likewise_replica::shards::query::entries::{Entries, Wanted};
+use likewise_replica::shards::query::entries::{Entries, WantedEntries};
 use likewise_replica::shards::query::node_request::NodeRequest;
 use likewise_replica::shards::query::streams::{self, Cursor, NextRound};
 use likewise_replica::shards::query::{QueryError, Tagged, answer, decode_answer, encode};
@@ -187,7 +187,7 @@ fn pages_of_entries_leave_nothing_out() {
     state.merge_entry(deleted.into(), floor.into(), |_, _, _| {});
     for changes_process in [false, true] {
         let (merged, mut pages) = (State::new(Keys::for_tests()), 0);
-        let (wanted, mut floors) = (Wanted::Everything, 0);
+        let (wanted, mut floors) = (WantedEntries::Everything, 0);
         let mut query = Entries { wanted, position: Position::default(), instance: 0 };
         loop {
             let page = query.answer(&state);
@@ -203,7 +203,8 @@ fn pages_of_entries_leave_nothing_out() {
         assert!(pages > 3 && floors == 1, "{pages} pages, {floors} floors");
         assert_eq!(merged.root_digest(), state.root_digest());
     }
-    let floors = Entries { wanted: Wanted::Floors, position: Position::default(), instance: 0 };
+    let floors =
+        Entries { wanted: WantedEntries::Floors, position: Position::default(), instance: 0 };
     let page = floors.answer(&state);
     assert_eq!((Delta::decode(page.delta).unwrap().len(), page.next), (1, None));
 }

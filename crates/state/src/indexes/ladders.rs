@@ -50,11 +50,11 @@ pub(crate) struct Ladders {
     pub(crate) since: Option<Time>,
     /// The tree leaves out the posts that have fewer likes of all times.
     pub(crate) likes_min: u64,
-    top: Vec<Node>,
+    top: Vec<TreeNode>,
     bytes: usize,
 }
 
-struct Node {
+struct TreeNode {
     digit: u8,
     ladder: Box<[Time]>,
     /// No post has more likes. This bound is exact where the ladder has no rung.
@@ -65,7 +65,7 @@ struct Node {
 }
 
 enum Below {
-    Nodes(Vec<Node>),
+    Nodes(Vec<TreeNode>),
     /// The first post that the leaf can have, and a bit for each post that it has.
     Posts(PostRef, u64),
 }
@@ -83,7 +83,7 @@ pub(crate) struct Walk<'a> {
     since: Time,
     /// The best place that a post of a node can have, and the position of the node in `nodes`.
     unopened: BinaryHeap<(u64, Reverse<&'a str>, usize)>,
-    nodes: Vec<&'a Node>,
+    nodes: Vec<&'a TreeNode>,
 }
 
 impl Cached for Ladders {
@@ -124,14 +124,14 @@ impl Ladders {
 }
 
 /// Raises the node of a post among these nodes, which are so many levels above the leaves. Returns whether the node has risen.
-fn raise(nodes: &mut Vec<Node>, level: u32, post: &Post<'_>, bytes: &mut usize) -> bool {
+fn raise(nodes: &mut Vec<TreeNode>, level: u32, post: &Post<'_>, bytes: &mut usize) -> bool {
     // Leaves with posts of a similar age are neighbours, whatever their slots. So a short period touches few nodes.
     let leaf = PostRef::new(post.at.slot(), post.at.number / LEAF_POSTS).to_link();
     let digit = (leaf >> (4 * level) & 0xf) as u8;
     let position = nodes.binary_search_by_key(&digit, |node| node.digit).unwrap_or_else(|at| {
         *bytes += NODE_BYTES + post.id.len() + size_of_val(&post.ladder[..]);
         reserve(nodes, 1);
-        nodes.insert(at, Node::new(digit, level, post));
+        nodes.insert(at, TreeNode::new(digit, level, post));
         at
     });
     let node = &mut nodes[position];
@@ -145,7 +145,7 @@ fn raise(nodes: &mut Vec<Node>, level: u32, post: &Post<'_>, bytes: &mut usize) 
     may_rise && node.cover(post)
 }
 
-impl Node {
+impl TreeNode {
     /// An empty node on the way to a post.
     fn new(digit: u8, level: u32, post: &Post<'_>) -> Self {
         let first = PostRef::new(post.at.slot(), post.at.number / LEAF_POSTS * LEAF_POSTS);
@@ -193,7 +193,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    fn add(&mut self, nodes: &'a [Node], best: &Best) {
+    fn add(&mut self, nodes: &'a [TreeNode], best: &Best) {
         for node in nodes {
             let likes = node.most_likes(self.since);
             if likes >= best.likes_min() {

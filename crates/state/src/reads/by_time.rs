@@ -15,7 +15,7 @@ use crate::storage::likers::{Liker, Likers};
 use crate::storage::listed::OpenList;
 use crate::storage::posts::Found;
 use crate::storage::slot::PostRef;
-use crate::store::By;
+use crate::store::SortedBy;
 
 /// How often the page of a listing tries to read the order of its post while no like comes in.
 const TRIES_MAX: usize = 8;
@@ -44,9 +44,9 @@ impl UsersByTime {
     }
 }
 
-fn likes_by(likers: Likers<'_>, by: By) -> Vec<Liker> {
+fn likes_by(likers: Likers<'_>, by: SortedBy) -> Vec<Liker> {
     let mut likes = likers.timed();
-    if by == By::Id {
+    if by == SortedBy::Id {
         likes.iter_mut().for_each(|(at, _)| *at = None);
     }
     likes
@@ -59,7 +59,7 @@ impl State {
         let slot = self.slot(post);
         self.store.read(post, kind, |Found { number, likers, .. }, _| {
             let Some(number) = number else { return 0 };
-            self.work_to_sort(PostRef::new(slot, number), likers, By::Time)
+            self.work_to_sort(PostRef::new(slot, number), likers, SortedBy::Time)
         })
     }
 
@@ -67,14 +67,14 @@ impl State {
     #[must_use]
     pub fn work_of_page(&self, listing: &Listing) -> u64 {
         let len = listing.len() as u64;
-        listing.post.map_or(len, |post| self.store.likers.work(By::Id.key(post), len))
+        listing.post.map_or(len, |post| self.store.likers.work(SortedBy::Id.key(post), len))
     }
 
     /// How many likes of a post were given at these times.
     #[must_use]
     pub fn count_between(&self, post: PostId<'_>, kind: Kind<'_>, times: &Times) -> u64 {
         let count = |sorted: &Sorted<'_, u32>| sorted.between(*times.start(), *times.end()).len();
-        self.sorted(post, kind, By::Time, count).0 as u64
+        self.sorted(post, kind, SortedBy::Time, count).0 as u64
     }
 
     /// How many users come before and after this one in the list of those who like a post, and the time of the like.
@@ -89,7 +89,7 @@ impl State {
         let user = self.store.ids.find_user(user)?.number;
         let value = self.store.read(post, kind, |found, _| found.likers.get(user));
         let at = value.filter(|value| value.liked())?.at();
-        let (ranks, _) = self.sorted(post, kind, By::Time, |sorted| {
+        let (ranks, _) = self.sorted(post, kind, SortedBy::Time, |sorted| {
             // The like may have changed since its time was read.
             let ranks =
                 sorted.find((at, user)).map_or_else(|rank| rank..rank, |rank| rank..rank + 1);
@@ -109,7 +109,7 @@ impl State {
         is_reversed: bool,
         ranks: impl FnOnce(usize) -> Range<usize>,
     ) -> UsersByTime {
-        let (mut users, open) = self.sorted(post, kind, By::Time, |sorted| {
+        let (mut users, open) = self.sorted(post, kind, SortedBy::Time, |sorted| {
             let all = sorted.between(*times.start(), *times.end());
             let ranks = ranks(all.len());
             let [start, end] = [ranks.start, ranks.end].map(|rank| rank.min(all.len()));
@@ -162,7 +162,7 @@ impl State {
         let after = after.map(|(at, last)| (at, move |user: &[u8]| user <= last.as_bytes()));
         let page =
             |sorted: &Sorted<'_, u32>| sorted.page(true, &PageRequest::ALL_TIMES, after, limit);
-        let (page, _open) = self.sorted(post, kind, By::Time, page);
+        let (page, _open) = self.sorted(post, kind, SortedBy::Time, page);
         let mut users = Vec::with_capacity(page.len());
         self.for_each_liker(&page, |id, at| users.push((id.to_owned(), at)));
         users
@@ -200,12 +200,12 @@ impl State {
     /// that. `None` if the post has no order, or if it has changed while it was read.
     fn candidates(&self, listing: &Listing, after: Option<&str>, limit: usize) -> Option<Vec<u32>> {
         let (post, orders) = (listing.post?, &self.store.likers);
-        let (key, lock) = (By::Id.key(post), &self.store.slots[post.slot()]);
+        let (key, lock) = (SortedBy::Id.key(post), &self.store.slots[post.slot()]);
         let order = {
             let likers = &lock.read().posts;
             likers.likers(post.number).are_many().then(|| orders.get(key, listing.len()))?
         };
-        let load = || likes_by(lock.read().posts.likers(post.number), By::Id);
+        let load = || likes_by(lock.read().posts.likers(post.number), SortedBy::Id);
         let id_of = &|user, id: &mut Vec<u8>| self.append_user(user, id);
         let read = |sorted: &Sorted<'_, u32>| {
             let current = {
@@ -218,7 +218,7 @@ impl State {
         orders.read((key, &order), load, |_| true, id_of, read)
     }
 
-    pub(super) fn work_to_sort(&self, post: PostRef, likers: Likers<'_>, by: By) -> u64 {
+    pub(super) fn work_to_sort(&self, post: PostRef, likers: Likers<'_>, by: SortedBy) -> u64 {
         let likes = likers.count();
         if likers.are_many() { self.store.likers.work(by.key(post), likes) } else { likes }
     }
@@ -228,7 +228,7 @@ impl State {
         &self,
         post: PostId<'_>,
         kind: Kind<'_>,
-        by: By,
+        by: SortedBy,
         read: impl FnOnce(&Sorted<'_, u32>) -> T,
     ) -> (T, OpenList) {
         let (store, slot) = (&self.store, self.slot(post));

@@ -15,7 +15,7 @@ use crate::reads::page::{Listed, Merger, Order, PageRequest};
 use crate::state::State;
 use crate::storage::kinds::Selected;
 use crate::storage::slot::PostRef;
-use crate::store::By;
+use crate::store::SortedBy;
 
 /// The kinds that a post shows besides those of the user: the ones with the most likes.
 pub const SHOWN_KINDS_MAX: usize = 200;
@@ -130,7 +130,7 @@ impl State {
         if limit == 0 {
             return self.work_to_select(post, kinds);
         }
-        let (slot, by) = (self.slot(post), By::of(order));
+        let (slot, by) = (self.slot(post), SortedBy::of(order));
         let work = |Selected { number, likers, .. }: Selected<'_>| {
             let read = likers.count().min(limit as u64) / 2;
             1 + self.work_to_sort(PostRef::new(slot, number), likers, by) + read
@@ -197,12 +197,12 @@ impl State {
         if times.is_empty() {
             return LikeList::default();
         }
-        let by = By::of(page.order);
+        let by = SortedBy::of(page.order);
         let after = page.after.as_ref().map(|last| {
             let is_passed = move |user: &[u8]| {
                 (post_name, user, kind_name) <= (&last.post, last.user.as_bytes(), &last.kind)
             };
-            (if by == By::Time { last.at } else { None }, is_passed)
+            (if by == SortedBy::Time { last.at } else { None }, is_passed)
         });
         let (found, _open) = self.sorted(post, kind, by, |sorted| {
             sorted.page(page.order == Order::Newest, times, after, page.limit)
@@ -215,7 +215,7 @@ impl State {
     }
 }
 
-impl By {
+impl SortedBy {
     fn of(order: Order) -> Self {
         if order == Order::ById { Self::Id } else { Self::Time }
     }

@@ -13,7 +13,7 @@ use crate::storage::gaps::UserEntry;
 use crate::storage::names::{Named, NamesByNumber};
 use crate::storage::posts::Found;
 use crate::storage::prefetch::GROUP_LEN;
-use crate::store::writer::{self, Change};
+use crate::store::writer::{self, EntryChange};
 
 impl State {
     /// Raises a like to `target(current value)`. If that is `None` or not greater, nothing changes. O(1).
@@ -130,7 +130,8 @@ impl State {
         let user =
             known.filter(|_| entry.is_some()).unwrap_or_else(|| writer.link(&target, &key, known));
         let id = like.user.as_str().as_bytes();
-        let likes = writer.set(&target, Change { user, id, before: entry, after: Some(after) });
+        let likes =
+            writer.set(&target, EntryChange { user, id, before: entry, after: Some(after) });
         self.note_closed(user.number, user_floor);
         if let Some(rival) = rival {
             self.displace(&mut writer, rival, (like, user.number, after), floors, &mut on_change);
@@ -192,7 +193,7 @@ impl State {
                 entries.push((user, after));
                 *digests += target.hasher.digests(id, after);
             } else {
-                writer.set(target, Change { user, id, before, after: Some(after) });
+                writer.set(target, EntryChange { user, id, before, after: Some(after) });
             }
             self.note_closed(user.number, user_floor);
             on_new(like.into(), after);

@@ -86,7 +86,7 @@ pub struct Erased {
 
 /// When to [sweep](State::sweep).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Due {
+pub enum SweepDue {
     /// There is work.
     Now,
     /// There is work that waits for a reader, or for [`State::forget_kinds`].
@@ -163,21 +163,21 @@ impl State {
     /// When there is something to sweep. O(1).
     #[must_use]
     #[inline]
-    pub fn sweep_due(&self) -> Due {
+    pub fn sweep_due(&self) -> SweepDue {
         if !self.chores.are_left() {
-            return Due::Never;
+            return SweepDue::Never;
         }
         let (queues, ids) = (self.chores.queues.lock(), &self.store.ids);
         let (has_posts, has_users) = (!queues.posts.is_empty(), !queues.users.is_empty());
         if queues.is_erasing() || !queues.cuts.is_empty() {
-            Due::Now
+            SweepDue::Now
         } else if !has_posts && !has_users && queues.kinds.iter().all(Vec::is_empty) {
             self.chores.are_left.store(false, Ordering::Relaxed);
-            Due::Never
+            SweepDue::Never
         } else if has_posts && ids.idle_posts.is_free() || has_users && ids.idle_users.is_free() {
-            Due::Now
+            SweepDue::Now
         } else {
-            Due::Later
+            SweepDue::Later
         }
     }
 

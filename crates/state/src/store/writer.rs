@@ -15,7 +15,7 @@ use crate::storage::posts::{Found, Name, Posts};
 use crate::storage::slot::PostRef;
 use crate::storage::table::Key;
 use crate::store::cut::Cut;
-use crate::store::{By, Slot, Store, floor_entries, floor_of};
+use crate::store::{Slot, SortedBy, Store, floor_entries, floor_of};
 
 /// From this many entries on, the digests of a post are stored. For fewer, computing them again is worth the memory.
 const DIGEST_ENTRIES_MIN: u64 = 16;
@@ -38,7 +38,7 @@ pub(crate) struct OpenPost<'a> {
 
 /// The change of one entry. `None` stands for no entry.
 #[derive(Clone, Copy)]
-pub(crate) struct Change<'a> {
+pub(crate) struct EntryChange<'a> {
     pub(crate) user: Named,
     pub(crate) id: &'a [u8],
     pub(crate) before: Option<Value>,
@@ -132,8 +132,8 @@ impl Writer<'_> {
 
     /// Adds, replaces or removes an entry of a linked user. Returns how many users like the post now.
     #[inline]
-    pub(crate) fn set(&mut self, target: &OpenPost<'_>, change: Change<'_>) -> u64 {
-        let Change { user, id, before, after } = change;
+    pub(crate) fn set(&mut self, target: &OpenPost<'_>, change: EntryChange<'_>) -> u64 {
+        let EntryChange { user, id, before, after } = change;
         let digests =
             |it: Option<Value>| it.map(|it| target.hasher.digests(id, it)).unwrap_or_default();
         let (digests, number) = (digests(after) - digests(before), target.at.number);
@@ -161,7 +161,7 @@ impl Writer<'_> {
     /// Removes an entry and the link of its user.
     pub(crate) fn remove(&mut self, target: &OpenPost<'_>, user: u32, id: &[u8], value: Value) {
         let (user, _) = self.store.ids.users.unlink(user, target.at.to_link());
-        self.set(target, Change { user, id, before: Some(value), after: None });
+        self.set(target, EntryChange { user, id, before: Some(value), after: None });
     }
 
     /// Sets the entries of a post that has none, which is much faster than one by one. Their users must be linked.
@@ -306,8 +306,8 @@ impl Writer<'_> {
         let (store, at) = (self.store, value.at());
         self.slot.position_max = self.slot.position_max.max(value.length().parts().position);
         if value.liked() && are_many {
-            store.likers.note(By::Time.key(target.at), (at, user.number), is_present);
-            store.likers.note(By::Id.key(target.at), (None, user.number), is_present);
+            store.likers.note(SortedBy::Time.key(target.at), (at, user.number), is_present);
+            store.likers.note(SortedBy::Id.key(target.at), (None, user.number), is_present);
         }
         if value.liked() && user.has_many {
             store.liked_posts.note_all(user.number.into(), (at, target.at), is_present);

@@ -5,7 +5,7 @@ use likewise_state::floor::{Floor, FloorChange, Rule};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::scope::Scope;
-use likewise_state::state::sweep::{Due, Erased};
+use likewise_state::state::sweep::{Erased, SweepDue};
 use likewise_state::state::{Keys, Raised, State, Totals};
 
 use crate::image;
@@ -53,7 +53,7 @@ fn a_large_erasure_takes_steps_and_leaves_nothing() {
     assert!(like(&state, "p", "like", "ann").deleted.is_some());
     assert_eq!(state.sweep(1_000), []);
     assert_eq!(state.sweep(1_000), [Erased { floor, likes: 2_000 }]);
-    assert_eq!((state.totals(), state.sweep_due()), (Totals::default(), Due::Never));
+    assert_eq!((state.totals(), state.sweep_due()), (Totals::default(), SweepDue::Never));
     assert!(!image_has_ids(&state), "posts, users or folders are left");
 }
 
@@ -119,7 +119,7 @@ fn a_popular_post_is_gone_at_once_and_its_users_follow() {
         state.forget_kinds();
         state.settle();
     }
-    assert_eq!(state.sweep_due(), Due::Never);
+    assert_eq!(state.sweep_due(), SweepDue::Never);
 }
 
 #[test]
@@ -133,7 +133,7 @@ fn a_transfer_keeps_the_users_that_it_may_refer_to_again() {
     for id in ids.iter().filter(|id| to.count(post(id), Kind::LIKE) > 0) {
         to.change_floor(Floor::Post(post(id)), FloorChange::Close, 0);
     }
-    assert_eq!((to.totals().users, to.sweep_due()), (1, Due::Later));
+    assert_eq!((to.totals().users, to.sweep_due()), (1, SweepDue::Later));
     chunks.for_each(|chunk| _ = loader.load(&to, &chunk).unwrap());
     assert!(
         deleted < 400

@@ -9,7 +9,7 @@ use std::time::Duration;
 use likewise_changes::answer::Answer;
 use likewise_changes::cursor::Cursor;
 use likewise_changes::page::{FeedPage, Item};
-use likewise_changes::question::{Followed, Question, Read, Source, Wanted};
+use likewise_changes::question::{Followed, Question, Read, Source, WantedItems};
 use likewise_changes::request::Request;
 use likewise_journal::journal::Durability;
 use likewise_replica::cluster::member::NodeId;
@@ -37,7 +37,7 @@ const REST_MAX: Duration = Duration::from_secs(8);
 /// The consumer.
 pub(super) struct Feed {
     rng: Rng,
-    wanted: Wanted,
+    wanted: WantedItems,
     patience: Duration,
     /// The usual time between two requests.
     rest: Duration,
@@ -85,7 +85,12 @@ impl Feed {
         let is_durable = options.durability.iter().all(|it| *it == Some(Durability::Always));
         let loses_no_records = is_durable && !options.may_roll_back();
         options.has_feed().then(|| Self {
-            wanted: *rng.choose(&[Wanted::Likes, Wanted::Likes, Wanted::Likes, Wanted::Counts]),
+            wanted: *rng.choose(&[
+                WantedItems::Likes,
+                WantedItems::Likes,
+                WantedItems::Likes,
+                WantedItems::Counts,
+            ]),
             patience: Duration::from_secs(*rng.choose(if loses_no_records {
                 &[0, 0, 5]
             } else {
@@ -235,7 +240,7 @@ impl World {
             feed.settled.extend(page.followed().map(|(.., progress)| progress.source()));
             feed.settled.retain(|_| !page.is_replaying());
         }
-        let (Some(Item::Sweep(keep)), Wanted::Likes) = (sweep, feed.wanted) else { return };
+        let (Some(Item::Sweep(keep)), WantedItems::Likes) = (sweep, feed.wanted) else { return };
         let mut held = keep.iter().filter_map(|source| feed.held.get(source)).flat_map(Likes::keys);
         if let Some(like) = held.find(|like| !feed.tables.has_row(like)).cloned() {
             self.fail("a sweep keeps the likes that a node has held", format!("{like:?}"));
@@ -282,8 +287,9 @@ impl World {
 
     fn compare_shard(&self, slots: &Slots, likes: &Likes, state: &State) -> Result<(), String> {
         let Some(feed) = &self.feed else { return Ok(()) };
-        feed.tables
-            .compare(likes, feed.wanted == Wanted::Likes, |post| slots.contains(state.slot(post)))
+        feed.tables.compare(likes, feed.wanted == WantedItems::Likes, |post| {
+            slots.contains(state.slot(post))
+        })
     }
 
     /// Checks that the consumer has what all nodes have.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use likewise_journal::placement::Placement;
+use likewise_journal::placement::PlacementFile;
 use likewise_replica::cluster::member::LinkId;
 use likewise_replica::input::Input;
 use likewise_replica::message::Message;
@@ -137,7 +137,7 @@ impl World {
             Output::Persist { batch, delta, removals, identities, placement } => {
                 match &mut node.storage {
                     Some(storage) => {
-                        let placement = placement.map(|it| Placement {
+                        let placement = placement.map(|it| PlacementFile {
                             bytes: it.bytes,
                             has_shrunk: it.has_shrunk,
                             is_filling: it.is_filling,

@@ -17,7 +17,7 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::message::Message;
-use super::search::Offer;
+use super::search::ImageOffer;
 use super::{KEEP_ALIVE_INTERVAL, QUEUED_FRAMES_MAX, SILENCE_MAX};
 use crate::cluster::handshake::SecureChannel;
 use crate::cluster::link_error::LinkError;
@@ -58,7 +58,7 @@ pub enum ImageError {
 
 /// How far a newcomer is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Progress {
+pub enum ImageProgress {
     /// So many percent of the image have arrived.
     Copying(u8),
     /// All has arrived.
@@ -70,7 +70,7 @@ pub struct Lease {
     _tasks: JoinSet<()>,
 }
 
-impl Offer {
+impl ImageOffer {
     /// Takes the offer, and returns the copy. It gets the keys of `empty`, except for the table key. This blocks the thread,
     /// which must be one that a runtime has for such work.
     ///
@@ -80,7 +80,7 @@ impl Offer {
         self,
         empty: &State,
         memory: Option<&MemoryLimit>,
-        mut report: impl FnMut(Progress),
+        mut report: impl FnMut(ImageProgress),
     ) -> Result<(State, Lease), ImageError> {
         let Self {
             memory_bytes, own_address, channel: SecureChannel { reader, writer, .. }, ..
@@ -92,7 +92,7 @@ impl Offer {
         tokio::spawn(read_frames(reader, sender));
         let next_frame = || frames.blocking_recv().ok_or(ImageError::Ended)?;
         let on_piece = |percent: Option<u8>, part_bytes: usize| {
-            report(percent.map_or(Progress::Checking, Progress::Copying));
+            report(percent.map_or(ImageProgress::Checking, ImageProgress::Copying));
             check_room(memory, |used| used + MEMORY_PER_BYTE * part_bytes as u64)
         };
         Ok((load(empty, next_frame, on_piece)?, lease))

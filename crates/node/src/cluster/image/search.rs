@@ -44,7 +44,7 @@ pub struct Newcomer {
 }
 
 /// A node that is ready to send its image.
-pub struct Offer {
+pub struct ImageOffer {
     /// The name of that node.
     pub donor: String,
     /// The memory that it uses.
@@ -56,13 +56,13 @@ pub struct Offer {
 /// What a look-up or a question has found.
 enum Found {
     Addresses(Vec<SocketAddr>),
-    Offer(Box<Offer>),
+    Offer(Box<ImageOffer>),
 }
 
 impl Newcomer {
     /// The first offer of the seeds, or of the nodes that they name. Failures are not reported here, because gossip and
     /// links meet the same ones a moment later.
-    pub async fn find_donor(self, seeds: &[String], sockets: &Sockets) -> Option<Offer> {
+    pub async fn find_donor(self, seeds: &[String], sockets: &Sockets) -> Option<ImageOffer> {
         // The nodes of a new cluster start together and ask each other. None may wait for another one, or for itself.
         let hang_up_on_others = async {
             while sockets.tcp.accept().await.is_ok() {}
@@ -74,7 +74,7 @@ impl Newcomer {
         }
     }
 
-    async fn search(self: Arc<Self>, seeds: &[String]) -> Option<Offer> {
+    async fn search(self: Arc<Self>, seeds: &[String]) -> Option<ImageOffer> {
         let (mut tasks, mut asked) = (JoinSet::new(), BTreeSet::new());
         for seed in seeds.iter().cloned() {
             tasks.spawn(async { Some(Found::Addresses(lookup_host(seed).await.ok()?.collect())) });
@@ -116,7 +116,7 @@ impl Newcomer {
         }
         match Message::decode(&channel.reader.next().await.ok()??).ok()? {
             Message::Offer { memory_bytes } if donor.shard == self.me.shard => {
-                Some(Found::Offer(Box::new(Offer {
+                Some(Found::Offer(Box::new(ImageOffer {
                     donor: donor.name,
                     memory_bytes,
                     own_address: self.address,

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use likewise_replica::shards::query::census::Report;
+use likewise_replica::shards::query::census::CensusReport;
 use likewise_state::footprint::{Footprint, SampledUser, SlotFootprint};
 use likewise_state::slot::{SLOTS, Slots};
 
@@ -90,7 +90,7 @@ impl<'a> Estimate<'a> {
     }
 
     /// The bytes that the footprint of a node gains and loses if the node ends up with the `owned` slots.
-    fn gained_and_lost(&self, node: &Surveyed, report: &Report, owned: Slots) -> (f64, f64) {
+    fn gained_and_lost(&self, node: &Surveyed, report: &CensusReport, owned: Slots) -> (f64, f64) {
         let incoming = owned - served(report);
         let held = |slot: usize| self.slot_at(node, slot).bytes;
         let lacking = |slot: usize| self.slots[slot].bytes.saturating_sub(held(slot));

@@ -65,7 +65,7 @@ fn likes_of_users(users: usize, posts: usize) -> Vec<(String, String)> {
 }
 
 fn close_b(survey: &Survey) -> Result<Survey, ChangeError> {
-    survey.after(&Change::Close(b()), Options::default())
+    survey.after(&MapChange::Close(b()), Options::default())
 }
 
 /// The MiB that the node with this index will use.
@@ -80,7 +80,7 @@ fn a_close_whose_destinations_are_down_is_refused_and_can_be_undone() {
     let refused = close_b(&survey(both_open(2), nodes.clone()));
     assert!(matches!(refused, Err(ChangeError::TooFewNodes { ready: 0, .. })), "{refused:?}");
     let closed = survey(both_open(2).closed(&b()), nodes);
-    let undone = closed.after(&Change::Open(b(), None), Options::default());
+    let undone = closed.after(&MapChange::Open(b(), None), Options::default());
     assert_eq!(undone.unwrap().owners.names(), ["0", "b"]);
 }
 
@@ -96,7 +96,7 @@ fn users_that_only_the_closed_shard_knows_need_memory_and_the_operator_can_overr
     let refusal = close_b(&survey).unwrap_err();
     assert!(matches!(refusal, ChangeError::NoRoom { has_popular_post: false, .. }), "{refusal}");
     let options = Options { ignores_memory: true, ..Options::default() };
-    let used = used_after(&survey.after(&Change::Close(b()), options).unwrap(), 0);
+    let used = used_after(&survey.after(&MapChange::Close(b()), options).unwrap(), 0);
     assert!((70..100).contains(&used), "{used} MiB");
 }
 
@@ -104,7 +104,7 @@ fn users_that_only_the_closed_shard_knows_need_memory_and_the_operator_can_overr
 fn a_new_shard_needs_most_users_and_the_old_one_keeps_most() {
     let (map, likes) = (ShardMap::default().completed(|_| 1), likes_of_users(3_000, 5));
     let nodes = vec![node(&map, "0", 50, &likes), node(&map, "b", 2, &likes)];
-    let after = survey(map, nodes).after(&Change::Open(b(), None), Options::default()).unwrap();
+    let after = survey(map, nodes).after(&MapChange::Open(b(), None), Options::default()).unwrap();
     let used = [0, 1].map(|index| used_after(&after, index));
     assert!(used.iter().all(|it| (35..48).contains(it)), "{used:?} MiB");
 }
@@ -131,7 +131,7 @@ fn open_b(change: impl FnOnce(&mut [Surveyed])) -> Result<(), ChangeError> {
     let map = ShardMap::default().completed(|_| 1);
     let mut nodes = Vec::from(["0", "b", "b"].map(|shard| node(&map, shard, 2, &[])));
     change(&mut nodes);
-    survey(map, nodes).after(&Change::Open(b(), None), Options::default()).map(drop)
+    survey(map, nodes).after(&MapChange::Open(b(), None), Options::default()).map(drop)
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use likewise_replica::shards::query::streams::{Position, Round};
+use likewise_replica::shards::query::streams::{Position, StreamRound};
 use likewise_state::digest::Digest;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout_at};
@@ -54,7 +54,7 @@ impl Reader {
         selection: &Selection,
         position: &Position,
         is_catching_up: bool,
-    ) -> Round {
+    ) -> StreamRound {
         let end = Instant::now() + ROUND_WAIT;
         let mut round = self.read(node, selection, position, is_catching_up);
         if is_catching_up {
@@ -84,7 +84,7 @@ impl Reader {
         selection: &Selection,
         position: &Position,
         is_catching_up: bool,
-    ) -> Round {
+    ) -> StreamRound {
         let began = Instant::now();
         // This round covers all that has happened so far. Whatever happens from here on wakes the watcher again.
         self.watcher().mark_unchanged();
@@ -97,7 +97,7 @@ impl Reader {
             (Source::State { .. }, _) => unreachable!("a stream of counts stays one"),
         };
         self.work += began.elapsed();
-        Round { is_leaving: node.is_draining(), ..round }
+        StreamRound { is_leaving: node.is_draining(), ..round }
     }
 
     fn watcher(&mut self) -> &mut watch::Receiver<()> {

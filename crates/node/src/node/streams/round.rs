@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use likewise_replica::shards::query::streams::{Counts, Cursor, Event, EventData, Round};
+use likewise_replica::shards::query::streams::{Counts, Cursor, Event, EventData, StreamRound};
 use likewise_state::digest::Digest;
 use likewise_state::entry::Entry;
 use likewise_state::floor::Floor;
@@ -76,7 +76,7 @@ impl<'a> RoundBuilder<'a> {
         mut self,
         subscription: &mut Subscription,
         is_catching_up: bool,
-    ) -> Round {
+    ) -> StreamRound {
         let (missed, batches) = subscription.read();
         if is_catching_up || missed.is_some() {
             self.include_named();
@@ -119,12 +119,16 @@ impl<'a> RoundBuilder<'a> {
         {
             last.cursor = end;
         }
-        Round { events, end, has_more: stopped_at.is_some(), is_leaving: false }
+        StreamRound { events, end, has_more: stopped_at.is_some(), is_leaving: false }
     }
 
     /// The round of a stream of counts: the counts that differ from those that it has `sent`. Skips the slots that still have
     /// their `digests`, and updates these.
-    pub(super) fn recount(mut self, sent: &Counts, digests: &mut BTreeMap<usize, Digest>) -> Round {
+    pub(super) fn recount(
+        mut self,
+        sent: &Counts,
+        digests: &mut BTreeMap<usize, Digest>,
+    ) -> StreamRound {
         let (state, selection) = (self.state, self.selection);
         self.weight = sent.keys().map(|(_, kind)| weight(kind)).sum();
         // The digests are read first. If a like comes in between, the next round reads its post again.
@@ -137,7 +141,7 @@ impl<'a> RoundBuilder<'a> {
             }
         }
         *digests = current;
-        Round { events, end: None, has_more: false, is_leaving: false }
+        StreamRound { events, end: None, has_more: false, is_leaving: false }
     }
 
     fn recount_post(&mut self, post: PostId<'_>, sent: &Counts, events: &mut Vec<Event>) {
@@ -332,7 +336,7 @@ mod tests {
         let cursor = Some(Cursor { log: u32::MAX, offset: u64::MAX });
         let mut events = vec![Event { data: change, cursor }; ROUND_CHANGES_MAX];
         events.extend(vec![Event { data: count, cursor }; ROUND_POSTS_MAX]);
-        let round = Round { events, end: cursor, has_more: false, is_leaving: false };
+        let round = StreamRound { events, end: cursor, has_more: false, is_leaving: false };
         assert!(encode_answer(&round).len() < FORWARDED_ANSWER_BYTES_MAX);
     }
 }

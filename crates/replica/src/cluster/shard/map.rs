@@ -14,11 +14,11 @@ use crate::limits::{MAP_NAME_BYTES_MAX, MAP_SHARDS_MAX};
 
 /// The shards that were ever opened. The empty map is that of a cluster that has only ever had the shard `0`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShardMap(BTreeMap<Shard, Entry>);
+pub struct ShardMap(BTreeMap<Shard, ShardEntry>);
 
 /// Entries are compared by their length first, so setting `copies` never undoes a closing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-struct Entry {
+struct ShardEntry {
     length: u32,
     /// 0 for one of the first shards, until the first change.
     copies: u8,
@@ -29,7 +29,9 @@ impl ShardMap {
     #[must_use]
     pub fn first(list: Option<&Shards>) -> Self {
         let shards = list.into_iter().flat_map(Shards::iter);
-        Self(shards.map(|(shard, _)| (shard.clone(), Entry { length: 1, copies: 0 })).collect())
+        Self(
+            shards.map(|(shard, _)| (shard.clone(), ShardEntry { length: 1, copies: 0 })).collect(),
+        )
     }
 
     /// The same map, in which the first shards have their `copies` too. Call it before each change.
@@ -49,7 +51,7 @@ impl ShardMap {
     pub fn opened(mut self, shard: &Shard, copies: u8) -> Self {
         let entry = self.0.entry(shard.clone()).or_default();
         if entry.length.is_multiple_of(2) {
-            *entry = Entry { length: entry.length + 1, copies };
+            *entry = ShardEntry { length: entry.length + 1, copies };
         }
         self
     }

@@ -15,7 +15,7 @@ use std::time::Duration;
 use likewise_state::mistake;
 
 use super::Peers;
-use super::heartbeat::Status;
+use super::heartbeat::Heartbeat;
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{PENDING_REPAIR_ROUNDS, ROUNDS_TO_CATCH_UP};
 use crate::replication::outbox::Mark;
@@ -66,7 +66,7 @@ impl Peers {
     pub(crate) fn is_repair_urgent(&self, link: LinkId) -> bool {
         let known = self.links.get(&link).filter(|it| it.is_same_shard);
         let status = known.and_then(|it| self.status_of(it.peer.node));
-        self.catches_up_on(link) || status == Some(Status::CatchingUp)
+        self.catches_up_on(link) || status == Some(Heartbeat::CatchingUp)
     }
 
     /// Whether this node serves all slots that it must get from the peer on a link. After a move, a new node begins with none.
@@ -93,9 +93,9 @@ impl Peers {
         contact.rounds.awaited = None;
         contact.rounds.completed += 1;
         let has_sent_all = match contact.status(self.now) {
-            Some(Status::Fit(_)) => true,
+            Some(Heartbeat::Fit(_)) => true,
             // Another new node never gives its word. Two of them must not wait for each other.
-            Some(Status::CatchingUp) => !round.is_bootstrapped,
+            Some(Heartbeat::CatchingUp) => !round.is_bootstrapped,
             _ => false,
         };
         let needs_word = !self.readiness.is_bootstrapped();
@@ -133,7 +133,7 @@ impl Peers {
     /// Whether this node should wait to catch up with a peer. A stalled peer repairs nothing, so a node that has data of its
     /// own goes on without that peer.
     pub(crate) fn can_catch_up_with(&self, node: NodeId) -> Option<bool> {
-        if self.readiness.is_restarting() && self.status_of(node) == Some(Status::Stalled) {
+        if self.readiness.is_restarting() && self.status_of(node) == Some(Heartbeat::Stalled) {
             return Some(false);
         }
         self.receivers.get(&node)?.bootstrapped
@@ -174,6 +174,6 @@ impl Peers {
 
     /// Whether a peer has said that it is catching up, or has said nothing.
     pub(super) fn may_be_catching_up(&self, node: NodeId) -> bool {
-        matches!(self.status_of(node), None | Some(Status::CatchingUp))
+        matches!(self.status_of(node), None | Some(Heartbeat::CatchingUp))
     }
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use likewise_state::slot::Slots;
 
 use super::catching_up::Rounds;
-use super::heartbeat::Status;
+use super::heartbeat::Heartbeat;
 use crate::cluster::member::{Direction, NodeId};
 use crate::limits::CONTACT_TIMEOUT;
 
@@ -20,7 +20,7 @@ pub(super) type Contacts = BTreeMap<NodeId, Contact>;
 #[derive(Default)]
 pub(super) struct Contact {
     /// The last status of the peer's present incarnation.
-    pub(super) last_status: Option<Status>,
+    pub(super) last_status: Option<Heartbeat>,
     /// When that status arrived, or else when this incarnation last opened a link to this node.
     pub(super) heard_at: Duration,
     /// The highest incarnation that the peer has opened a link with.
@@ -46,13 +46,13 @@ pub(super) struct Contact {
 
 impl Contact {
     /// The last status, unless it is too old to rely on.
-    pub(super) fn status(&self, now: Duration) -> Option<Status> {
+    pub(super) fn status(&self, now: Duration) -> Option<Heartbeat> {
         self.last_status.filter(|_| now < self.heard_at + CONTACT_TIMEOUT)
     }
 
     /// Whether the peer has recently said that it has caught up and takes changes.
     pub(super) fn is_fit(&self, now: Duration) -> bool {
-        matches!(self.status(now), Some(Status::Fit(_) | Status::StillSending))
+        matches!(self.status(now), Some(Heartbeat::Fit(_) | Heartbeat::StillSending))
     }
 
     /// Whether this node has caught up with the peer, and has heard from it ever since.

@@ -10,7 +10,7 @@ use std::time::Duration;
 use likewise_state::mistake;
 
 use super::contacts::Contact;
-use super::heartbeat::Status;
+use super::heartbeat::Heartbeat;
 use super::{Peers, Receiver};
 use crate::cluster::copies::{CopySettings, CopyStatus, count_zones};
 use crate::cluster::member::NodeId;
@@ -77,7 +77,7 @@ impl Peers {
             && self.contacts.values().any(|contact| contact.is_source_of(&unrelayed, now));
         mistake!("a node that returns takes writes at once" => let has_caught_up = true);
         let has_stalled_peer =
-            self.of_this_shard().any(|it| self.status_of(it) == Some(Status::Stalled));
+            self.of_this_shard().any(|it| self.status_of(it) == Some(Heartbeat::Stalled));
         self.copy_status = CopyStatus {
             wanted,
             reachable: self.zones_with(|node, it| it.is_same_shard && self.says_current(node)),

@@ -16,7 +16,7 @@ use crate::message::Message;
 
 /// What a node says about itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Status {
+pub(super) enum Heartbeat {
     /// Its disk or its memory takes no changes of peers.
     Stalled,
     /// It has not caught up since its start.
@@ -30,14 +30,14 @@ pub(super) enum Status {
 }
 
 /// The statuses with a reserved digest, each with the byte that fills its digest.
-const RESERVED: [(Status, u8); 4] = [
-    (Status::Stalled, 0xff),
-    (Status::CatchingUp, 0xfe),
-    (Status::Unsure, 0xfd),
-    (Status::StillSending, 0xfc),
+const RESERVED: [(Heartbeat, u8); 4] = [
+    (Heartbeat::Stalled, 0xff),
+    (Heartbeat::CatchingUp, 0xfe),
+    (Heartbeat::Unsure, 0xfd),
+    (Heartbeat::StillSending, 0xfc),
 ];
 
-impl Status {
+impl Heartbeat {
     fn decode(digest: Digest) -> Self {
         let reserved = RESERVED.iter().find(|(_, byte)| digest.to_bytes() == [*byte; 16]);
         reserved.map_or(Self::Fit(digest), |&(status, _)| status)
@@ -54,7 +54,7 @@ impl Status {
 
 impl Peers {
     /// The last status of a peer, unless it is too old to rely on.
-    pub(super) fn status_of(&self, node: NodeId) -> Option<Status> {
+    pub(super) fn status_of(&self, node: NodeId) -> Option<Heartbeat> {
         self.contacts.get(&node)?.status(self.now)
     }
 
@@ -85,18 +85,18 @@ impl Peers {
             return;
         }
         let status = if self.readiness.is_stalled() {
-            Status::Stalled
+            Heartbeat::Stalled
         } else if !self.readiness.has_caught_up() {
-            Status::CatchingUp
+            Heartbeat::CatchingUp
         } else if !receiver.is_same_shard && self.readiness.health() != Health::Current {
-            Status::Unsure
+            Heartbeat::Unsure
         } else if receiver.is_same_shard
             && !matches!(receiver.delivery, Delivery::Done)
             && self.may_be_catching_up(node)
         {
-            Status::StillSending
+            Heartbeat::StillSending
         } else {
-            Status::Fit(root(self.view(receiver.link)))
+            Heartbeat::Fit(root(self.view(receiver.link)))
         };
         let link = receiver.link;
         self.send(link, &Message::Status { root: status.encode() });
@@ -112,11 +112,11 @@ impl Peers {
         let Some(known) = self.links.get_mut(&link) else { return };
         (known.has_told_status, known.catch_up) = (true, None);
         let (node, is_same_shard) = (known.peer.node, known.is_same_shard);
-        let (status, now) = (Status::decode(root), self.now);
+        let (status, now) = (Heartbeat::decode(root), self.now);
         let before = self.status_of(node);
         let contact = self.contact(node);
         (contact.last_status, contact.heard_at) = (Some(status), now);
-        if !matches!((before, status), (Some(Status::Fit(_)), Status::Fit(_))) {
+        if !matches!((before, status), (Some(Heartbeat::Fit(_)), Heartbeat::Fit(_))) {
             self.readiness.review_soon();
         }
         if self.readiness.is_stalled() {
@@ -124,7 +124,7 @@ impl Peers {
         } else if is_same_shard {
             self.renew_contact(link, before, status);
         }
-        if is_same_shard && status == Status::CatchingUp {
+        if is_same_shard && status == Heartbeat::CatchingUp {
             self.spare_while_catching_up(node);
         }
         if !is_same_shard {
@@ -134,7 +134,7 @@ impl Peers {
 
     /// This node is stalled. Notes whether the peer on a link has gone on, so that clients should read there. The changes of
     /// the peer have to wait, so only an equal digest keeps this node in touch.
-    fn note_whether_ahead(&mut self, link: LinkId, status: Status) {
+    fn note_whether_ahead(&mut self, link: LinkId, status: Heartbeat) {
         let known = &self.links[&link];
         let (node, view) = (known.peer.node, known.view);
         // During a move, a peer of another shard may serve the same slots.
@@ -142,22 +142,22 @@ impl Peers {
         mistake!("a stalled node looks only at its own shard" => let can_take_over = known.is_same_shard);
         let is_ahead = match status {
             // If all nodes are stalled, none is behind, and reads go on.
-            Status::Stalled => false,
-            Status::Fit(root) => root != view.root_digest(&self.state),
+            Heartbeat::Stalled => false,
+            Heartbeat::Fit(root) => root != view.root_digest(&self.state),
             // These say nothing about the likes. A peer that catches up after a restart still has those that it had.
-            Status::CatchingUp | Status::Unsure | Status::StillSending => return,
+            Heartbeat::CatchingUp | Heartbeat::Unsure | Heartbeat::StillSending => return,
         };
         let now = self.now;
         let contact = self.contact(node);
         contact.ahead = (can_take_over && is_ahead).then_some(view.slots);
-        if !is_ahead && status != Status::Stalled && contact.is_in_touch(now) {
+        if !is_ahead && status != Heartbeat::Stalled && contact.is_in_touch(now) {
             contact.synced_at = Some(now);
         }
         self.readiness.review_soon();
     }
 
     /// Keeps this node in touch with the peer on a link, or else makes it catch up.
-    fn renew_contact(&mut self, link: LinkId, before: Option<Status>, status: Status) {
+    fn renew_contact(&mut self, link: LinkId, before: Option<Heartbeat>, status: Heartbeat) {
         let (known, now) = (&self.links[&link], self.now);
         let (node, view) = (known.peer.node, known.view);
         let contact = self.contact(node);
@@ -167,14 +167,14 @@ impl Peers {
         }
         // Earlier rounds say nothing about what the peer has got during a silence, or while it caught up itself.
         let was_silent = contact.synced_at.take().is_some();
-        let has_become_fit =
-            contact.is_fit(now) && !matches!(before, Some(Status::Fit(_) | Status::StillSending));
+        let has_become_fit = contact.is_fit(now)
+            && !matches!(before, Some(Heartbeat::Fit(_) | Heartbeat::StillSending));
         if was_silent || has_become_fit {
             contact.rounds = Rounds::default();
             self.repair_soon(node);
         }
         // A comparison of equal states costs one message, so it need not wait for its turn.
-        if status == Status::Fit(view.root_digest(&self.state)) {
+        if status == Heartbeat::Fit(view.root_digest(&self.state)) {
             self.repair_now(node);
         }
     }
@@ -195,9 +195,9 @@ mod tests {
 
     #[test]
     fn each_status_has_its_own_digest() {
-        let fit = [Digest::default(), Digest::from_bytes([7; 16])].map(Status::Fit);
+        let fit = [Digest::default(), Digest::from_bytes([7; 16])].map(Heartbeat::Fit);
         for status in RESERVED.map(|(status, _)| status).into_iter().chain(fit) {
-            assert_eq!(Status::decode(status.encode()), status);
+            assert_eq!(Heartbeat::decode(status.encode()), status);
         }
     }
 }

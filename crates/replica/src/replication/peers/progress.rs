@@ -12,7 +12,7 @@ use crate::limits::PROGRESS_PEERS_MAX;
 
 /// How many changes of this node each peer has.
 #[derive(Default)]
-pub(crate) struct Progress {
+pub(crate) struct PeerProgress {
     /// Changes of entries since this node started, by its clients and by peers.
     changes: u64,
     /// How many of them each peer had when that was last known.
@@ -26,7 +26,7 @@ pub(crate) struct Progress {
     has_had_peer: bool,
 }
 
-impl Progress {
+impl PeerProgress {
     /// So many entries have changed here.
     pub(crate) const fn changed(&mut self, entries: u64) {
         self.changes += entries;

@@ -12,7 +12,7 @@ use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
 use super::Peers;
-use super::heartbeat::Status;
+use super::heartbeat::Heartbeat;
 use crate::cluster::health::{CatchUp, Facts, Health, HealthReport};
 use crate::cluster::member::NodeId;
 use crate::limits::{NEW_MEMBER_TIME, STATUS_INTERVAL};
@@ -276,7 +276,7 @@ impl Peers {
         let copied = self.contacts.values().filter(|contact| contact.is_copied);
         // A stalled peer gives nothing. Without this excuse, one hung disk would block every replacement, and so all writes.
         let has_source = copied.clone().any(|contact| contact.synced_at.is_some());
-        let is_excused = |node| has_source && self.status_of(node) == Some(Status::Stalled);
+        let is_excused = |node| has_source && self.status_of(node) == Some(Heartbeat::Stalled);
         let excused = self.of_this_shard().filter(|&node| {
             mistake!("a new node is ready with the likes of one peer" => return !self.contacts[&node].is_copied);
             !self.contacts[&node].is_copied && is_excused(node)

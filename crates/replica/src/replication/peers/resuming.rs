@@ -11,7 +11,7 @@
 use std::collections::BTreeSet;
 
 use super::Peers;
-use super::heartbeat::Status;
+use super::heartbeat::Heartbeat;
 use crate::cluster::member::NodeId;
 use crate::limits::{BACKLOG_TIMEOUT, MEMBER_LINK_TIMEOUT};
 
@@ -65,6 +65,6 @@ impl Peers {
         let due = self.receivers.get(&node).and_then(|receiver| receiver.first_status_due);
         due.is_some_and(|due| self.now < due)
             && !self.readiness.is_stalled()
-            && self.status_of(node) != Some(Status::Stalled)
+            && self.status_of(node) != Some(Heartbeat::Stalled)
     }
 }

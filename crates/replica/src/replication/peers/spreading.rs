@@ -12,7 +12,7 @@ use crate::replication::outbox::Mark;
 
 /// The slots whose changes go to one peer.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Wanted {
+pub(crate) struct WantedSlots {
     /// The slots whose changes go to the peer when a client of this node makes them.
     pub(crate) own: Slots,
     /// The slots whose changes also go to the peer when another node has sent them here.
@@ -23,7 +23,7 @@ pub(crate) struct Wanted {
     pub(crate) is_apart: bool,
 }
 
-impl Wanted {
+impl WantedSlots {
     /// For a peer that holds the same as this node, or nothing of it.
     pub(super) fn all_if(is_same_shard: bool) -> Self {
         let own = if is_same_shard { Slots::ALL } else { Slots::NONE };
@@ -45,7 +45,7 @@ impl Peers {
     }
 
     /// Sets which changes go to a peer.
-    pub(crate) fn set_wanted(&mut self, node: NodeId, wanted: Wanted) {
+    pub(crate) fn set_wanted(&mut self, node: NodeId, wanted: WantedSlots) {
         if let Some(receiver) = self.receivers.get_mut(&node) {
             receiver.wanted = wanted;
         }
@@ -89,7 +89,7 @@ impl Peers {
     }
 
     #[inline]
-    fn push(&mut self, entry: EntryRef, wants: impl Fn(&Wanted) -> bool) {
+    fn push(&mut self, entry: EntryRef, wants: impl Fn(&WantedSlots) -> bool) {
         let mut emptied = Vec::new();
         for (&node, Receiver { wanted, outbox, overflows, .. }) in &mut self.receivers {
             if !wants(wanted) {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::heartbeat::Status;
+use super::heartbeat::Heartbeat;
 use super::{Peers, Receiver, root_digests};
 use crate::cluster::health::CatchUp;
 use crate::cluster::member::{Direction, NodeId, Peer};
@@ -127,11 +127,11 @@ impl Peers {
             status.incoming |= link.direction == Direction::Incoming;
             let told = self.status_of(link.peer.node).filter(|_| link.has_told_status);
             let Some(told) = told else { continue };
-            status.is_stalled = told == Status::Stalled;
-            status.is_unsure = told == Status::Unsure;
+            status.is_stalled = told == Heartbeat::Stalled;
+            status.is_unsure = told == Heartbeat::Unsure;
             status.catch_up = link.catch_up;
             if link.is_same_shard {
-                status.equal = Some(told == Status::Fit(root(link.view)));
+                status.equal = Some(told == Heartbeat::Fit(root(link.view)));
                 let contact = &self.contacts[&link.peer.node];
                 if !contact.is_fit(self.now) || !contact.is_in_touch(self.now) {
                     status.in_sync = Some(false);

@@ -15,7 +15,7 @@ use crate::message::{GROUP_SLOTS, GROUPS, Message};
 use crate::replication::peers::Peers;
 
 /// A batch of slots that a peer wants compared, and how many entries it has in them.
-pub(super) struct Request {
+pub(super) struct RepairRequest {
     pub(super) salt: u64,
     pub(super) slots: Vec<u16>,
     pub(super) entries: u64,
@@ -85,8 +85,13 @@ fn exchange_slots(link: LinkId, slots: &[u16], ours: u64, peers: &mut Peers) {
 
 impl Repair {
     /// A peer wants some slots compared, and makes its sketch of them. This node makes its own meanwhile.
-    pub(super) fn begin_response(&mut self, link: LinkId, request: Request, peers: &mut Peers) {
-        let Request { salt, slots, entries: theirs, is_push } = request;
+    pub(super) fn begin_response(
+        &mut self,
+        link: LinkId,
+        request: RepairRequest,
+        peers: &mut Peers,
+    ) {
+        let RepairRequest { salt, slots, entries: theirs, is_push } = request;
         let is_taken = self.response.as_ref().is_some_and(|response| {
             response.link != link && peers.now < response.last_heard + REPAIR_TIMEOUT
         });

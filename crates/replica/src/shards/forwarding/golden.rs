@@ -26,10 +26,10 @@ use crate::request::condition::{Condition, Replaces};
 use crate::request::trace::TraceContext;
 use crate::request::write::{Anew, Refusal, Writes, Written};
 use crate::shards::moving::status::{MoveStatus, Obstacle};
-use crate::shards::query::census::{Inventory, Report};
-use crate::shards::query::entries::Wanted;
+use crate::shards::query::census::{CensusReport, Inventory};
+use crate::shards::query::entries::WantedEntries;
 use crate::shards::query::node_request::NodeRequest;
-use crate::shards::query::streams::{Cursor, Event, EventData, NextRound, Position, Round};
+use crate::shards::query::streams::{Cursor, Event, EventData, NextRound, Position, StreamRound};
 use crate::shards::query::{self, QueryError, Tagged, entries};
 
 const GOLDEN: &str = include_str!("../../../tests/it/golden/payloads.txt");
@@ -140,7 +140,7 @@ fn queries_about_many_posts_keep_their_bytes() {
     query(entries::CountAll, Totals { posts: 1, likes: 300, users: 2 });
     let position = postcard::from_bytes(&[4, 5, 1, 6]).unwrap();
     assert_eq!(format!("{position:?}"), "Position { slot: 4, post: 5, after: Some(6) }");
-    for wanted in [Wanted::Everything, Wanted::Floors, Wanted::Exported] {
+    for wanted in [WantedEntries::Everything, WantedEntries::Floors, WantedEntries::Exported] {
         let page = entries::EntriesPage { delta: vec![2], next: Some(position), instance: 8 };
         query(entries::Entries { wanted, position, instance: 7 }, page);
     }
@@ -172,7 +172,7 @@ fn rounds_of_streams_keep_their_bytes() {
     let gap = EventData::Gap { missed: Some(5), reason: "why".into() };
     for (next, data) in next_rounds().into_iter().zip([change, count, gap]) {
         let events = vec![Event { data, cursor: Some(CURSOR) }];
-        let round = Round { events, end: Some(CURSOR), has_more: true, is_leaving: false };
+        let round = StreamRound { events, end: Some(CURSOR), has_more: true, is_leaving: false };
         request(NodeRequest::NextRound(next), round);
     }
 }
@@ -228,7 +228,10 @@ fn what_moving_needs_keeps_its_bytes() {
         obstacle,
         ..MoveStatus::default()
     };
-    request(NodeRequest::Census, Some(Report { status, entries: vec![300], memory: Some((5, 7)) }));
+    request(
+        NodeRequest::Census,
+        Some(CensusReport { status, entries: vec![300], memory: Some((5, 7)) }),
+    );
     let question = Question::read(&entries::CountAll, slots);
     check(&format!("within {}", hex(&question.encode(&slots))));
     let (number, digest) = (300, Digest::from_bytes(*b"0123456789abcdef"));

@@ -7,7 +7,7 @@ use crate::shards::moving::status::MoveStatus;
 
 /// What a node holds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Report {
+pub struct CensusReport {
     /// Its map, and what moves.
     pub status: MoveStatus,
     /// The entries of posts in each slot.
@@ -16,7 +16,7 @@ pub struct Report {
     pub memory: Option<(u64, u64)>,
 }
 
-/// What the checks before a move need to know of a node, beside its [`Report`]. It takes much longer to make.
+/// What the checks before a move need to know of a node, beside its [`CensusReport`]. It takes much longer to make.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Inventory {
     /// Whether it can take slots: it has caught up, can write to its disk, and is not shutting down.

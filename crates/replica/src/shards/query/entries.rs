@@ -19,7 +19,7 @@ const PAGE_BYTES: usize = 1 << 20;
 
 /// Which entries are wanted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Wanted {
+pub enum WantedEntries {
     /// All, as they are.
     Everything,
     /// Only the floors of posts.
@@ -32,7 +32,7 @@ pub enum Wanted {
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Entries {
     /// Which ones.
-    pub wanted: Wanted,
+    pub wanted: WantedEntries,
     /// Where the page begins.
     pub position: Position,
     /// The process that returned the position.
@@ -90,10 +90,12 @@ impl Entries {
         from: Position,
         delta: &mut Delta,
     ) -> Option<Position> {
-        let which = if self.wanted == Wanted::Floors { Visit::Floors } else { Visit::All };
+        let which = if self.wanted == WantedEntries::Floors { Visit::Floors } else { Visit::All };
         state.visit_entries(&Slots::one(slot), from, which, |entry, value| {
             let value = match self.wanted {
-                Wanted::Exported => entry.like().and_then(|like| exported(state, like, value)),
+                WantedEntries::Exported => {
+                    entry.like().and_then(|like| exported(state, like, value))
+                }
                 _ => Some(value),
             };
             if let Some(value) = value {

@@ -2,8 +2,8 @@
 //!
 //! The replica only checks that such a request is valid, and hands it to its node like a long query.
 
-use super::census::{Inventory, Report};
-use super::streams::{NextRound, Round};
+use super::census::{CensusReport, Inventory};
+use super::streams::{NextRound, StreamRound};
 use super::{QueryError, Row, decode, encode_with_tag, is_answer, tag};
 
 const CHANGES: u8 = 40;
@@ -14,12 +14,12 @@ const INVENTORY: u8 = 44;
 /// A request that a node answers itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NodeRequest<'a> {
-    /// Asks for the next events of a stream. The answer is a [`Round`].
+    /// Asks for the next events of a stream. The answer is a [`StreamRound`].
     NextRound(NextRound<'a>),
     /// A question of the change feed, which `likewise_changes` has encoded. The answer is an `Option` of the encoded page:
     /// `None` if the node has no page to give at present.
     Changes(&'a [u8]),
-    /// Asks what the node holds. It is about no slot. The answer is an `Option` of a [`Report`]: `None` if the node has voters.
+    /// Asks what the node holds. It is about no slot. The answer is an `Option` of a [`CensusReport`]: `None` if the node has voters.
     Census,
     /// Asks whether the node can take slots, and where its memory goes. It is about no slot. The answer is an [`Inventory`].
     Inventory,
@@ -28,8 +28,8 @@ pub enum NodeRequest<'a> {
 impl<'a> NodeRequest<'a> {
     pub(super) const ROWS: &'static [Row] = &[
         (CHANGES, "Changes", is_answer::<Option<Vec<u8>>>),
-        (CENSUS, "Census", is_answer::<Option<Report>>),
-        (NEXT_ROUND, "NextRound", is_answer::<Round>),
+        (CENSUS, "Census", is_answer::<Option<CensusReport>>),
+        (NEXT_ROUND, "NextRound", is_answer::<StreamRound>),
         (INVENTORY, "Inventory", is_answer::<Inventory>),
     ];
 

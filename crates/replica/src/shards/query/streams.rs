@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! client <── events ── a1 ── NextRound {after} ──> b2   waits until there is something to send
-//!                      a1 <── Round {events} ───── b2
+//!                      a1 <── StreamRound ──────── b2
 //!                      a1 ── NextRound {after the round} ──> b2
 //! ```
 //!
@@ -60,7 +60,7 @@ pub type Counts = BTreeMap<(String, String), (u64, Option<CausalLength>)>;
 
 /// The events that a stream sends together.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Round {
+pub struct StreamRound {
     /// The events; none if nothing has happened for some time.
     pub events: Vec<Event>,
     /// Where the next round begins in the change log. `None` in a stream of counts.
@@ -118,7 +118,7 @@ pub enum EventData {
 
 impl Position {
     /// Moves on to the end of the round that was read at this position.
-    pub fn advance(&mut self, round: &Round) {
+    pub fn advance(&mut self, round: &StreamRound) {
         if let Self::Counts(sent) = self {
             for event in &round.events {
                 if let EventData::Count { post, kind, likes, length, .. } = &event.data {

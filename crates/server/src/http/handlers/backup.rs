@@ -9,7 +9,7 @@ use likewise_backup::format::{Header, MEDIA_TYPE};
 use likewise_backup::writer::Writer;
 use likewise_changes::question;
 use likewise_node::node::{PAGE_WORK, RequestError};
-use likewise_replica::shards::query::entries::{CountAll, Wanted};
+use likewise_replica::shards::query::entries::{CountAll, WantedEntries};
 use likewise_state::entry::Entry;
 use likewise_state::state::Totals;
 use tokio::runtime::Handle;
@@ -83,7 +83,7 @@ async fn page<const N: usize>(
     let (cluster, node) = (api.cluster.name().to_owned(), api.node.name().to_owned());
     let header = Header { cluster, node, begun: now(), ..Header::default() };
     let (page, unavailable, _permit) =
-        pages::read(api, parameters, &[question::Wanted::Entries]).await?;
+        pages::read(api, parameters, &[question::WantedItems::Entries]).await?;
     let unavailable = Some(unavailable.join(",")).filter(|it| !it.is_empty());
     let fields = [
         ("content-type", Some(MEDIA_TYPE.to_owned())),
@@ -150,7 +150,7 @@ fn produce(
     send(first)?;
     let mut push = |entry: Entry<'_>, value| writer.push(entry, value).map_or(Ok(()), send);
     // The floors again, and last: a post may have been deleted after its likes were written.
-    for wanted in [Wanted::Everything, Wanted::Floors] {
+    for wanted in [WantedEntries::Everything, WantedEntries::Floors] {
         let floors = api.node.state().some_user_floors(0, usize::MAX);
         floors.entries().try_for_each(|(entry, value)| push(entry, value))?;
         let mut pages = api.node.entries(wanted);

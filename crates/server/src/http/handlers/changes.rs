@@ -3,7 +3,7 @@
 use axum::response::{IntoResponse, Response};
 use likewise_api::changes::Change;
 use likewise_changes::page::FeedPage;
-use likewise_changes::question::Wanted;
+use likewise_changes::question::WantedItems;
 use likewise_node::node::PAGE_WORK;
 use likewise_state::state::State as Likes;
 use serde::Serialize;
@@ -62,9 +62,9 @@ pub(crate) struct ChangesAnswer<'a> {
 pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { api, uri, .. } = call;
     let parameters = ToRead::parse(uri)?;
-    let wanted: &[Wanted] = match parameters.text(&ONLY) {
-        None => &[Wanted::Likes, Wanted::Counts],
-        Some("counts") => &[Wanted::Counts],
+    let wanted: &[WantedItems] = match parameters.text(&ONLY) {
+        None => &[WantedItems::Likes, WantedItems::Counts],
+        Some("counts") => &[WantedItems::Counts],
         Some(other) => return Err(ONLY.invalid(other, "counts, or omit it")),
     };
     let (page, unavailable, _permit) = pages::read(api, &parameters, wanted).await?;

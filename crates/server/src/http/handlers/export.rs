@@ -9,7 +9,7 @@ use bytes::Bytes;
 use likewise_api::export::{END_MARK, PLAIN, WITH_END_MARK};
 use likewise_api::time::At;
 use likewise_replica::limits::SEEN_AHEAD_MAX;
-use likewise_replica::shards::query::entries::{CountAll, Wanted};
+use likewise_replica::shards::query::entries::{CountAll, WantedEntries};
 use likewise_state::id::Like;
 use likewise_state::value::Value;
 use serde::Serialize;
@@ -95,7 +95,7 @@ fn send(
 ) -> ControlFlow<()> {
     let runtime = Handle::current();
     let mut pieces = Pieces::new(|piece| runtime.block_on(to.send(piece)).is_ok());
-    let mut pages = api.node.entries(Wanted::Exported);
+    let mut pages = api.node.entries(WantedEntries::Exported);
     loop {
         pieces.flush()?;
         match runtime.block_on(pages.next()) {

@@ -3,7 +3,7 @@
 use axum::response::Response;
 use likewise_api::shards::{MoveAnswer, ShardNode, ShardState, ShardsAnswer};
 use likewise_node::cluster::moves::estimate::Estimate;
-use likewise_node::cluster::moves::{Change, ChangeError, Options, Survey, Surveyed};
+use likewise_node::cluster::moves::{ChangeError, MapChange, Options, Survey, Surveyed};
 use likewise_replica::cluster::shard::Shard;
 use likewise_replica::shards::moving::status::MoveStatus;
 use likewise_state::slot::Slots;
@@ -116,7 +116,7 @@ pub(crate) async fn open(call: Call<'_>) -> Result<Response, ApiError> {
         copies.ok_or_else(|| COPIES.invalid(text, "an integer from 1 to 255"))
     });
     let change =
-        Change::Open(parameters.text(&NAME).unwrap_or_default().into(), copies.transpose()?);
+        MapChange::Open(parameters.text(&NAME).unwrap_or_default().into(), copies.transpose()?);
     answer(api.cluster.change_shards(&change, options(&parameters)?).await)
 }
 
@@ -132,7 +132,7 @@ pub(crate) async fn open(call: Call<'_>) -> Result<Response, ApiError> {
 pub(crate) async fn close(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { api, uri, .. } = call;
     let parameters = ToClose::parse(uri)?;
-    let change = Change::Close(parameters.text(&NAME).unwrap_or_default().into());
+    let change = MapChange::Close(parameters.text(&NAME).unwrap_or_default().into());
     answer(api.cluster.change_shards(&change, options(&parameters)?).await)
 }
 

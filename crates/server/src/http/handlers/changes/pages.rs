@@ -8,7 +8,7 @@ use likewise_api::headers::ALONE;
 use likewise_changes::cursor::Cursor;
 use likewise_changes::limits::{LIMIT_DEFAULT, LIMIT_MAX, PATIENCE_DEFAULT, WAIT_MAX};
 use likewise_changes::page::FeedPage;
-use likewise_changes::question::Wanted;
+use likewise_changes::question::WantedItems;
 use likewise_changes::request::Request;
 use likewise_node::node::RequestError;
 use likewise_replica::cluster::directory::Layout;
@@ -45,7 +45,7 @@ pub(crate) const PATIENCE: Parameter = query(
 pub(crate) async fn read<'a, const N: usize>(
     api: &'a Api,
     parameters: &Parameters<'_, N>,
-    wanted: &[Wanted],
+    wanted: &[WantedItems],
 ) -> Result<(FeedPage, Vec<String>, SemaphorePermit<'a>), ApiError> {
     let limit = parameters.limit_up_to(LIMIT_DEFAULT as usize, LIMIT_MAX as usize)? as u32;
     let wait = duration(parameters, &WAIT, WAIT_MAX, "a time of at most 30s, such as 10s")?;
@@ -105,7 +105,12 @@ pub(crate) fn alone(api: &Api) -> AppendHeaders<Option<(&'static str, &'static s
     AppendHeaders(is_alone.then_some((ALONE, "true")))
 }
 
-fn cursor(api: &Api, layout: &Layout, after: &str, wanted: &[Wanted]) -> Result<Cursor, ApiError> {
+fn cursor(
+    api: &Api,
+    layout: &Layout,
+    after: &str,
+    wanted: &[WantedItems],
+) -> Result<Cursor, ApiError> {
     let shards = Vec::from_iter(layout.labels.iter().map(String::as_str));
     let invalid = |problem: &str| ApiError::Cursor(problem.to_owned());
     let cursor = match after {
@@ -117,8 +122,8 @@ fn cursor(api: &Api, layout: &Layout, after: &str, wanted: &[Wanted]) -> Result<
     };
     match cursor.wanted() {
         found if wanted.contains(&found) => Ok(cursor),
-        Wanted::Entries => Err(invalid("is a cursor of /v1/backup")),
-        _ if wanted == [Wanted::Entries] => Err(invalid("is a cursor of /v1/changes")),
+        WantedItems::Entries => Err(invalid("is a cursor of /v1/backup")),
+        _ if wanted == [WantedItems::Entries] => Err(invalid("is a cursor of /v1/changes")),
         _ => Err(invalid("is a cursor that began without only=counts")),
     }
 }

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use likewise_node::node::{CHANGES_UNAVAILABLE, RequestError, ShardStream, write_event};
 use likewise_replica::cluster::directory::Layout;
-use likewise_replica::shards::query::streams::{Cursor, Event, EventData, Position, Round};
+use likewise_replica::shards::query::streams::{Cursor, Event, EventData, Position, StreamRound};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
@@ -59,7 +59,7 @@ pub(super) struct Stream {
 struct Answered {
     shard: usize,
     source: ShardStream,
-    round: Result<Round, RequestError>,
+    round: Result<StreamRound, RequestError>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -211,7 +211,7 @@ impl Stream {
         }
     }
 
-    fn write_round(&mut self, shard: usize, round: Round) {
+    fn write_round(&mut self, shard: usize, round: StreamRound) {
         let began = Instant::now();
         for Event { data, cursor } in round.events {
             if self.filter.shows(&data) {
