@@ -351,7 +351,7 @@ pub const UNTIMED_STEP_INTERVAL: Duration = Duration::from_millis(2);
 /// Bytes of a chunk for a node of another shard. That node merges it in one step of about half a millisecond.
 pub const MOVED_CHUNK_BYTES: usize = 4 << 10;
 /// How long such a chunk waits to be synced together with others, or with a like. A sync for each would delay likes.
-pub const MOVED_CHUNK_PATIENCE: Duration = Duration::from_millis(50);
+pub const MOVED_CHUNK_SYNC_DELAY: Duration = Duration::from_millis(50);
 /// Entries that one step of a sketch reads of slots that move. It takes a fifth of a millisecond.
 pub const MOVED_SKETCH_STEP: usize = 256;
 /// Offers before the slots that still differ are sketched. Most differ only by changes on their way.

@@ -54,7 +54,7 @@ mod target;
 mod leaving;
 mod shard_peers;
 mod remembered;
-mod heritage;
+mod member_names;
 
 pub use identity::{GossipError, Identity, SameNode};
 pub use output::{Event, EventKind, ForgetError, Output};
@@ -90,7 +90,7 @@ pub struct Membership {
     renewals: VecDeque<Duration>,
     /// Pairs of members with the same name, and since when both seem to be alive.
     same_names: VecDeque<(Duration, [NodeId; 2])>,
-    /// The name of this node, if a peer has told it with the [`heritage`].
+    /// The name of this node, if a peer has told it with the [`member_names`].
     own_name: Option<String>,
     leaving: Option<Leaving>,
     voters: Option<Voters>,
@@ -314,7 +314,7 @@ impl Membership {
                 let _ = self.foca.apply_many([gone].into_iter(), true, &mut self.runtime);
             }
             Notice::Leaving(_) => {}
-            Notice::Heritage { heir, members } => self.inherit(heir, members),
+            Notice::MemberNames { receiver, members } => self.inherit(receiver, members),
             Notice::Forget { node, incarnation } => {
                 let known = self.roster.find(node);
                 let is_gone = known.is_some_and(|known| {

@@ -40,7 +40,7 @@ use likewise_state::value::Value;
 use crate::cluster::directory::Directory;
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{
-    BATCH_BYTES_WHEN_FULL, Bounds, ERASED_ID_TIME, MOVED_CHUNK_PATIENCE, SWEEP_STEP, WRITE_PAUSE,
+    BATCH_BYTES_WHEN_FULL, Bounds, ERASED_ID_TIME, MOVED_CHUNK_SYNC_DELAY, SWEEP_STEP, WRITE_PAUSE,
     WRITES_MAX,
 };
 use crate::output::{BatchId, Output};
@@ -488,7 +488,7 @@ impl Replication {
         let has_time = self.commit.waiting() < self.bounds().frames_in_flight / 2;
         match merged {
             Ok(None) if has_time && !self.peers.is_same_shard(link) => {
-                self.commit.wait_patiently(waiter, self.now() + MOVED_CHUNK_PATIENCE);
+                self.commit.wait_for_later_sync(waiter, self.now() + MOVED_CHUNK_SYNC_DELAY);
             }
             Ok(_) => self.commit.wait(waiter),
             Err(error) => self.peers.close(link, format!("invalid entries: {error}")),

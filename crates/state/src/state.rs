@@ -31,7 +31,7 @@ use crate::mistake;
 use crate::state::entry_ref::EntryRef;
 use crate::state::erasure::USER_FLOORS_SLOT;
 use crate::state::older::SeenFloors;
-use crate::state::sweep::Chores;
+use crate::state::sweep::SweepTasks;
 use crate::storage::likers::Likers;
 use crate::storage::posts::{Found, Posts};
 use crate::storage::slot::{SLOTS, Slots};
@@ -73,7 +73,7 @@ impl Keys {
 pub struct State {
     pub(crate) keys: Keys,
     pub(crate) store: Store,
-    pub(crate) chores: Chores,
+    pub(crate) sweep_tasks: SweepTasks,
     pending: removals::Pending,
     pub(crate) user_floors: RwLock<UserFloors>,
     pub(crate) seen_floors: SeenFloors,
@@ -150,7 +150,7 @@ impl State {
         Self {
             keys,
             store: Store::new(keys.digest, keys.table),
-            chores: Chores::default(),
+            sweep_tasks: SweepTasks::default(),
             pending: removals::Pending::default(),
             user_floors: RwLock::default(),
             seen_floors: SeenFloors::default(),

@@ -22,7 +22,7 @@ const POLL_INTERVAL_MIN: Duration = Duration::from_millis(250);
 const POLL_INTERVAL_MAX: Duration = Duration::from_secs(3);
 
 /// How long a node that has answered before may be unreachable. It may be restarting, or busy.
-const PATIENCE: Duration = Duration::from_secs(60);
+const UNREACHABLE_TIME_MAX: Duration = Duration::from_secs(60);
 
 pub(super) fn run(command: &ShardCommand) -> Result<(), ClientError> {
     match command {
@@ -94,7 +94,7 @@ fn wait(client: &Client, mut shards: ShardsAnswer) -> Result<ShardsAnswer, Clien
         if is_complete {
             all_answered = answered;
         }
-        if shards.settled && (is_complete || all_answered.elapsed() >= PATIENCE) {
+        if shards.settled && (is_complete || all_answered.elapsed() >= UNREACHABLE_TIME_MAX) {
             break;
         }
         let left = shards.to_copy + shards.to_drop;
@@ -106,7 +106,7 @@ fn wait(client: &Client, mut shards: ShardsAnswer) -> Result<ShardsAnswer, Clien
         }
         sleep((start.elapsed() / 10).clamp(POLL_INTERVAL_MIN, POLL_INTERVAL_MAX));
         match client.get(PATH) {
-            Err(error) if error.is_transient() && answered.elapsed() < PATIENCE => {}
+            Err(error) if error.is_transient() && answered.elapsed() < UNREACHABLE_TIME_MAX => {}
             answer => (shards, answered) = (answer?.read()?, Instant::now()),
         }
     }

@@ -7,7 +7,7 @@
 //! 2  leaving: the sender is about to leave
 //! 3  forget:  id and incarnation of a member that will not come back
 //! 4  shard peers:   how many (2 bytes), the id and the name of each, and then the members as in 1
-//! 5  heritage: the name of the receiver, and for each member: as in 1, the seconds for which it has been gone (4 bytes),
+//! 5  names:   the name of the receiver, and for each member: as in 1, the seconds for which it has been gone (4 bytes),
 //!             its name and its HTTP address
 //! ```
 
@@ -34,7 +34,7 @@ pub(super) enum Notice {
     /// An operator has decided that this member will not come back.
     Forget { node: NodeId, incarnation: u64 },
     /// The members whose names the sender knows, without their shards, for a receiver that has started empty.
-    Heritage { heir: String, members: Vec<Remembered> },
+    MemberNames { receiver: String, members: Vec<Remembered> },
 }
 
 /// A member of the receiver's shard.
@@ -119,9 +119,9 @@ impl Notice {
                 bytes.put_u64_le(node.0);
                 bytes.put_u64_le(*incarnation);
             }
-            Self::Heritage { heir, members } => {
+            Self::MemberNames { receiver, members } => {
                 bytes.push(5);
-                put_text(&mut bytes, heir);
+                put_text(&mut bytes, receiver);
                 members.iter().take(MEMBERS_MAX).for_each(|it| put_inherited(&mut bytes, it));
             }
         }
@@ -152,11 +152,11 @@ impl Notice {
                 Self::Forget { node, incarnation: bytes.try_get_u64_le()? }
             }
             5 => {
-                let (heir, mut members) = (read_text(&mut bytes)?, Vec::new());
+                let (receiver, mut members) = (read_text(&mut bytes)?, Vec::new());
                 while !bytes.is_empty() && members.len() < MEMBERS_MAX {
                     members.push(read_inherited(&mut bytes)?);
                 }
-                Self::Heritage { heir, members }
+                Self::MemberNames { receiver, members }
             }
             tag => return Err(GossipError::UnknownTag(tag)),
         })

@@ -35,7 +35,7 @@ pub struct Remembered {
 impl Member {
     /// Whether it is gone, and never had a link with this node. A node that replaces another one hears of its predecessor
     /// for a few seconds. Each replacement would add such a member, until they are half of the shard.
-    const fn is_hearsay(&self) -> bool {
+    const fn is_only_gossiped(&self) -> bool {
         !self.state.is_active() && self.shard.is_none()
     }
 }
@@ -52,7 +52,10 @@ impl Membership {
             has_left: member.state == MemberState::Left,
             gone_for: (!member.state.is_active()).then(|| member.time_in_state(now)),
         };
-        self.members().filter(|it| !it.is_hearsay() || it.name.is_some()).map(remember).collect()
+        self.members()
+            .filter(|it| !it.is_only_gossiped() || it.name.is_some())
+            .map(remember)
+            .collect()
     }
 
     /// Adds the members that the node knew before its start. Call it before any input.
@@ -110,7 +113,8 @@ impl Membership {
     /// The other members of this node's shard that have not left. An active member that has not told its shard yet counts too.
     #[must_use]
     pub fn shard_members(&self, own: &Shard) -> BTreeSet<NodeId> {
-        let staying = self.members().filter(|it| it.state != MemberState::Left && !it.is_hearsay());
+        let staying =
+            self.members().filter(|it| it.state != MemberState::Left && !it.is_only_gossiped());
         let of_shard = staying.filter(|member| member.shard.as_ref().is_none_or(|it| it == own));
         of_shard.map(|member| member.identity.node).collect()
     }

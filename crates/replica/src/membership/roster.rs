@@ -59,7 +59,7 @@ pub struct Member {
     /// How long it had been gone when this node started, if this node only [remembers](super::remembered) it. `None` once it
     /// has been active since then.
     pub gone_before_start: Option<Duration>,
-    /// Its name, once there has been a link or a peer has [told it](super::heritage).
+    /// Its name, once there has been a link or a peer has [told it](super::member_names).
     pub name: Option<String>,
     /// The address of its HTTP server, which comes with its name.
     pub http: Option<String>,

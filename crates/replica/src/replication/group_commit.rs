@@ -6,7 +6,7 @@
 //! ```
 //!
 //! One batch at a time is on its way to the disk. The next one leaves as soon as the disk is free, so each sync serves as many
-//! requests as it can. Only slots that move [wait for company](GroupCommit::wait_patiently).
+//! requests as it can. Only slots that move [wait for company](GroupCommit::wait_for_later_sync).
 //!
 //! Clients can also merge writes on their own threads. Their changes are taken over before a batch is closed: see
 //! [`crate::replication::shared_batch`].
@@ -169,7 +169,7 @@ impl GroupCommit {
     }
 
     /// Adds a waiter that needs no sync of its own before this time.
-    pub(crate) fn wait_patiently(&mut self, waiter: Waiter, until: Duration) {
+    pub(crate) fn wait_for_later_sync(&mut self, waiter: Waiter, until: Duration) {
         if self.waiters.is_empty() {
             self.patient_until = Some(until);
         }

@@ -260,7 +260,7 @@ impl Moving {
         if !peer.held.serving.includes(&held.serving)
             && let Some(migration) = self.migrations.get_mut(&peer.node)
         {
-            migration.end_rest();
+            migration.reset_backoff();
         }
         peer.held = held;
         self.told.get_or_insert_default();

@@ -176,14 +176,14 @@ impl LoadedImage<'_> {
     }
 }
 
-fn link_users(State { store, chores, .. }: &State, Unchecked { changed, unused }: Unchecked) {
+fn link_users(State { store, sweep_tasks, .. }: &State, Unchecked { changed, unused }: Unchecked) {
     for &(user, link) in &changed {
         let post = PostRef::from_link(link);
         let has_entry =
             store.slots[post.slot()].read().posts.likers(post.number).length(user).is_some();
         store.ids.users.set_link(user, link, has_entry);
     }
-    chores.check_users(changed.into_iter().map(|(user, _)| user).chain(unused));
+    sweep_tasks.check_users(changed.into_iter().map(|(user, _)| user).chain(unused));
 }
 
 fn link_folders(store: &Store, group: usize, Unchecked { changed, .. }: Unchecked) {

@@ -65,7 +65,7 @@ impl Older {
             let numbers = self.numbers.entry(group).or_default();
             let read = read_users(state, prefixes, &mut Reader::new(&part), numbers);
             result = result.and(read);
-            state.chores.check_users(numbers.iter().flatten().copied());
+            state.sweep_tasks.check_users(numbers.iter().flatten().copied());
         }
         result
     }

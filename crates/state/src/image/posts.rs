@@ -120,7 +120,7 @@ pub(super) fn read(
     let entries = slot.totals.entries + slot.totals.floors;
     state.store.occupied.insert(number);
     *state.store.slots[number].write() = slot;
-    state.chores.check_posts(empty);
+    state.sweep_tasks.check_posts(empty);
     Ok(entries)
 }
 

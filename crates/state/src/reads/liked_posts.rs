@@ -23,7 +23,7 @@ impl State {
         };
         let links = self.store.ids.users.links_len(user.number);
         self.store.liked_posts.work(self.liked_posts_key(user.number, scope), links as u64)
-            + self.chores.cuts_len()
+            + self.sweep_tasks.cuts_len()
     }
 
     /// How many likes a user has in a scope.

@@ -278,7 +278,9 @@ impl ChunkLoader {
             Ok(())
         });
         // All likes of a user may turn out to be void.
-        state.chores.check_users(self.users[first..].iter().copied().filter(|&it| it != NO_NUMBER));
+        state
+            .sweep_tasks
+            .check_users(self.users[first..].iter().copied().filter(|&it| it != NO_NUMBER));
         read?;
         Ok(ResolvedChunk(format, reader))
     }

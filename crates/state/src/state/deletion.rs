@@ -141,7 +141,8 @@ impl State {
             let target = writer.target(post, kind, [default, Some(other)]);
             cuts.extend(writer.cut(&target, floors).inspect(|cut| self.note_cut(post, kind, cut)));
         }
-        self.chores.add_deletion(cuts, others.iter().map(|&it| PostRef::new(holder.at.slot(), it)));
+        self.sweep_tasks
+            .add_deletion(cuts, others.iter().map(|&it| PostRef::new(holder.at.slot(), it)));
         drop(writer);
         self.unlink_cuts(AT_ONCE_MAX);
         let entry = EntryRef::new(holder.at, if is_of_post { POST_FLOOR } else { KIND_FLOOR });

@@ -63,7 +63,7 @@ impl State {
                 self.remove_post(&mut writer, PostRef::new(slot, number));
             }
         }
-        self.chores.add_deletion(cuts, std::iter::empty());
+        self.sweep_tasks.add_deletion(cuts, std::iter::empty());
         let is_done = next == writer.posts().end();
         if is_done {
             self.store.occupied.remove(slot);

@@ -149,7 +149,7 @@ impl State {
             self.seen_floors.see_old_deletions_again();
         }
         if !is_settled {
-            self.chores.search_for(number);
+            self.sweep_tasks.search_for(number);
         }
         self.seen_floors.add(to);
         self.has_user_floors.store(true, Ordering::Relaxed);

@@ -1,8 +1,8 @@
 //! The work that deletions and erasures leave, done in steps so that other likes don't wait for it.
 //!
-//! A floor takes effect at once: no like under it is merged, or read as liked. Small chores are done right away too.
+//! A floor takes effect at once: no like under it is merged, or read as liked. Small tasks are done right away too.
 //!
-//! | chore | until it is done |
+//! | task | until it is done |
 //! |---|---|
 //! | drop the likes of an erased user from their posts | they are still in counts and lists, except those that voters compare |
 //! | search for the user of a floor that came without an id | the same |
@@ -27,7 +27,7 @@ use crate::storage::slot::PostRef;
 use crate::store::cut::Cut;
 use crate::store::writer::Writer;
 
-/// A deletion or an erasure of up to so many entries leaves no chore. It takes less than half a millisecond.
+/// A deletion or an erasure of up to so many entries leaves no task. It takes less than half a millisecond.
 pub(super) const AT_ONCE_MAX: usize = 256;
 
 /// Voters search the users of a post with up to so many entries ahead of all others.
@@ -35,12 +35,12 @@ const SEARCHED_AHEAD_MAX: u64 = 50_000;
 
 /// What is left to do.
 #[derive(Default)]
-pub(crate) struct Chores {
+pub(crate) struct SweepTasks {
     /// Locked last, and only for a moment.
     queues: Mutex<Queues>,
     /// Whether any queue may have something. It saves the lock.
     are_left: AtomicBool,
-    /// Each is locked for a whole step of its chore, before any slot.
+    /// Each is locked for a whole step of its task, before any slot.
     search: Mutex<Search>,
     unlinking: Mutex<()>,
 }
@@ -95,7 +95,7 @@ pub enum SweepDue {
     Never,
 }
 
-impl Chores {
+impl SweepTasks {
     fn add(&self, add: impl FnOnce(&mut Queues)) {
         let mut queues = self.queues.lock();
         add(&mut queues);
@@ -139,7 +139,7 @@ impl Chores {
 }
 
 impl State {
-    /// Does all chores that wait for no reader.
+    /// Does all tasks that wait for no reader.
     pub fn settle(&self) {
         self.sweep(usize::MAX);
     }
@@ -154,25 +154,25 @@ impl State {
         self.store.ids.folders.compact();
     }
 
-    /// Does chores for about `entries` entries, at up to a microsecond each. O(1) if there are none.
+    /// Does tasks for about `entries` entries, at up to a microsecond each. O(1) if there are none.
     #[inline]
     pub fn sweep(&self, entries: usize) -> Vec<Erased> {
-        if self.chores.are_left() { self.sweep_queues(entries) } else { Vec::new() }
+        if self.sweep_tasks.are_left() { self.sweep_queues(entries) } else { Vec::new() }
     }
 
     /// When there is something to sweep. O(1).
     #[must_use]
     #[inline]
     pub fn sweep_due(&self) -> SweepDue {
-        if !self.chores.are_left() {
+        if !self.sweep_tasks.are_left() {
             return SweepDue::Never;
         }
-        let (queues, ids) = (self.chores.queues.lock(), &self.store.ids);
+        let (queues, ids) = (self.sweep_tasks.queues.lock(), &self.store.ids);
         let (has_posts, has_users) = (!queues.posts.is_empty(), !queues.users.is_empty());
         if queues.is_erasing() || !queues.cuts.is_empty() {
             SweepDue::Now
         } else if !has_posts && !has_users && queues.kinds.iter().all(Vec::is_empty) {
-            self.chores.are_left.store(false, Ordering::Relaxed);
+            self.sweep_tasks.are_left.store(false, Ordering::Relaxed);
             SweepDue::Never
         } else if has_posts && ids.idle_posts.is_free() || has_users && ids.idle_users.is_free() {
             SweepDue::Now
@@ -184,18 +184,18 @@ impl State {
     /// Whether likes of an erased user may still be in counts and lists.
     #[must_use]
     pub fn is_erasing(&self) -> bool {
-        self.chores.are_left() && self.chores.queues.lock().is_erasing()
+        self.sweep_tasks.are_left() && self.sweep_tasks.queues.lock().is_erasing()
     }
 
     /// Whether likes of this user, who was erased by id, are still in counts and lists.
     #[must_use]
     pub fn is_erasing_user(&self, user: UserId<'_>) -> bool {
-        self.chores.are_left()
+        self.sweep_tasks.are_left()
             && self
                 .store
                 .ids
                 .find_user(user)
-                .is_some_and(|it| self.chores.has_erasure_of(it.number))
+                .is_some_and(|it| self.sweep_tasks.has_erasure_of(it.number))
     }
 
     /// Begins to search for the users of floors that have just come without an id, as far as a step of so many entries goes.
@@ -203,16 +203,16 @@ impl State {
     #[inline]
     pub fn begin_search(&self, entries: usize) {
         let is_new = |queues: &Queues| !queues.has_search && !queues.floors.is_empty();
-        let is_due = self.chores.are_left() && is_new(&self.chores.queues.lock());
+        let is_due = self.sweep_tasks.are_left() && is_new(&self.sweep_tasks.queues.lock());
         if is_due {
-            self.search(&mut self.chores.search.lock(), entries);
+            self.search(&mut self.sweep_tasks.search.lock(), entries);
         }
     }
 
     /// Compares the users of one post with the floors that came without an id, because voters are about to compare the post.
     /// O(1) if there is no such floor, and else O(entries) at about 100 ns each. A very popular post finishes the search.
     pub fn search_ahead(&self, post: PostId<'_>, kind: Kind<'_>) {
-        if !self.chores.are_left() || !self.chores.queues.lock().is_searching() {
+        if !self.sweep_tasks.are_left() || !self.sweep_tasks.queues.lock().is_searching() {
             return;
         }
         let entries = self.store.select(post, kind.or_group().into(), |kinds| {
@@ -221,14 +221,14 @@ impl State {
             are_few.then(|| Vec::from_iter(all.into_iter().flat_map(Likers::entries)))
         });
         let Some(entries) = entries else {
-            self.search(&mut self.chores.search.lock(), usize::MAX);
+            self.search(&mut self.sweep_tasks.search.lock(), usize::MAX);
             return;
         };
         for (user, value) in entries {
             let is_void =
                 |&(_, user): &(_, _)| !Floors { user, ..Floors::default() }.counts(value.length());
             if let Some((entry, floor)) = self.floor_of(user, |_| true).filter(is_void)
-                && !self.chores.has_erasure_of(user)
+                && !self.sweep_tasks.has_erasure_of(user)
             {
                 self.erase(user, floor, entry);
             }
@@ -237,19 +237,19 @@ impl State {
 
     /// Lets the kinds go that deletions had emptied before the last call. Until then, [`Self::kinds`] has them.
     pub fn forget_kinds(&self) {
-        self.chores.add(|Queues { kinds: [young, old], posts, .. }| {
+        self.sweep_tasks.add(|Queues { kinds: [young, old], posts, .. }| {
             posts.extend(std::mem::replace(old, std::mem::take(young)));
         });
     }
 
     fn sweep_queues(&self, mut left: usize) -> Vec<Erased> {
-        let (mut search, mut erased, chores) =
-            (self.chores.search.lock(), Vec::new(), &self.chores);
+        let (mut search, mut erased, tasks) =
+            (self.sweep_tasks.search.lock(), Vec::new(), &self.sweep_tasks);
         left = self.search(&mut search, left);
-        let next = || chores.queues.lock().erasures.front().cloned();
+        let next = || tasks.queues.lock().erasures.front().cloned();
         while let Some(erasure) = next().filter(|_| left > 0) {
             if self.drop_likes(&erasure, &mut left) {
-                chores.queues.lock().erasures.pop_front();
+                tasks.queues.lock().erasures.pop_front();
                 erased.push(Erased {
                     floor: erasure.entry,
                     likes: erasure.likes.load(Ordering::Relaxed),
@@ -259,7 +259,7 @@ impl State {
         left = self.unlink_cuts(left);
         let ids = &self.store.ids;
         if ids.idle_posts.is_free() {
-            let posts = take(&mut chores.queues.lock().posts, &mut left);
+            let posts = take(&mut tasks.queues.lock().posts, &mut left);
             posts
                 .into_iter()
                 .for_each(|post| self.remove_post(&mut self.store.write(post.slot()), post));
@@ -272,13 +272,13 @@ impl State {
 
     /// Removes up to `max` of the users who were waiting for that.
     pub(crate) fn remove_users(&self, mut max: usize) {
-        let users = take(&mut self.chores.queues.lock().users, &mut max);
+        let users = take(&mut self.sweep_tasks.queues.lock().users, &mut max);
         users.into_iter().for_each(|user| self.remove_user(user));
     }
 
     /// Unlinks about `left` users from deleted posts. Returns how many more it could have.
     pub(super) fn unlink_cuts(&self, mut left: usize) -> usize {
-        let (_alone, queues) = (self.chores.unlinking.lock(), &self.chores.queues);
+        let (_alone, queues) = (self.sweep_tasks.unlinking.lock(), &self.sweep_tasks.queues);
         let next = || queues.lock().cuts.front().cloned();
         while let Some((cut, first)) = next().filter(|_| left > 0).as_deref() {
             let from = first.load(Ordering::Relaxed);
@@ -293,7 +293,7 @@ impl State {
 
     /// Unlinks all users from the posts that are deleted by now, in steps between which other threads get their turn.
     pub(crate) fn finish_cuts(&self) {
-        let last = self.chores.queues.lock().cuts.back().map(Arc::downgrade);
+        let last = self.sweep_tasks.queues.lock().cuts.back().map(Arc::downgrade);
         while last.as_ref().is_some_and(|last| last.strong_count() > 0)
             && self.unlink_cuts(AT_ONCE_MAX) == 0
         {}
@@ -301,8 +301,8 @@ impl State {
 
     /// Takes the posts that were deleted out of the order of a user, which is about to be read.
     pub(crate) fn unlink_ahead(&self, user: u32) {
-        if self.chores.are_left() {
-            let cuts = self.chores.queues.lock().cuts.clone();
+        if self.sweep_tasks.are_left() {
+            let cuts = self.sweep_tasks.queues.lock().cuts.clone();
             cuts.iter().for_each(|cut| cut.0.note_ahead(&self.store, user));
         }
     }
@@ -315,7 +315,7 @@ impl State {
         let is_done = self.drop_likes(&erasure, &mut { AT_ONCE_MAX });
         let likes = erasure.likes.load(Ordering::Relaxed);
         if !is_done {
-            self.chores.add(|queues| queues.erasures.push_back(Arc::new(erasure)));
+            self.sweep_tasks.add(|queues| queues.erasures.push_back(Arc::new(erasure)));
         }
         likes
     }
@@ -323,10 +323,10 @@ impl State {
     /// Drops the likes of erased users from one post now, because voters are about to compare it.
     #[inline]
     pub(crate) fn erase_ahead(&self, post: PostId<'_>, kind: Kind<'_>) {
-        if !self.chores.are_left() {
+        if !self.sweep_tasks.are_left() {
             return;
         }
-        let erasures = self.chores.queues.lock().erasures.clone();
+        let erasures = self.sweep_tasks.queues.lock().erasures.clone();
         if erasures.is_empty() {
             return;
         }
@@ -368,10 +368,10 @@ impl State {
 
     /// Compares up to `left` users with the floors that came without an id. Returns how many more it could have.
     fn search(&self, search: &mut Search, mut left: usize) -> usize {
-        let (ids, chores) = (&self.store.ids, &self.chores);
+        let (ids, tasks) = (&self.store.ids, &self.sweep_tasks);
         while left > 0 {
             if search.floors.is_empty() {
-                let mut queues = chores.queues.lock();
+                let mut queues = tasks.queues.lock();
                 *search = Search { floors: std::mem::take(&mut queues.floors), next: (0, 0) };
                 search.floors.sort_unstable();
                 queues.has_search = !search.floors.is_empty();
@@ -416,7 +416,7 @@ impl State {
     /// Removes a post that nothing uses, now or later.
     pub(super) fn remove_post(&self, writer: &mut Writer<'_>, post: PostRef) {
         if !writer.remove_unused(post.number) {
-            self.chores.add(|queues| queues.posts.push(post));
+            self.sweep_tasks.add(|queues| queues.posts.push(post));
         }
     }
 
@@ -431,7 +431,7 @@ impl State {
             CausalLength::UNTOUCHED
         };
         match ids.remove_user(user, &id, is_closed(floor)) {
-            None => return self.chores.check_users([user]),
+            None => return self.sweep_tasks.check_users([user]),
             Some(false) => return,
             Some(true) => {}
         }

@@ -39,8 +39,8 @@ pub(super) struct Migration {
     has_floors: bool,
     /// The offers since the last push repair.
     offers: u32,
-    /// How long the migration rests after the next refusal.
-    rest: Duration,
+    /// How long the migration is idle after the next refusal.
+    backoff: Duration,
     /// The orphans that the destination has confirmed, each with the digest that it had here.
     pub(super) confirmed: BTreeMap<usize, Digest>,
     stage: Stage,
@@ -51,7 +51,7 @@ pub(super) struct Migration {
 /// What a migration waits for. It goes through the first four stages until all slots are sent, and then through the last two.
 enum Stage {
     /// The next request may be made at this time.
-    Resting(Duration),
+    Idle(Duration),
     /// These slots are offered, and the destination has not replied yet.
     Offered(Slots),
     /// These slots differ. They wait until repair is free to push them.
@@ -75,9 +75,9 @@ impl Migration {
             unsent: Vec::new(),
             has_floors: false,
             offers: 0,
-            rest: MOVE_RETRY_INTERVAL,
+            backoff: MOVE_RETRY_INTERVAL,
             confirmed: BTreeMap::new(),
-            stage: Stage::Resting(Duration::ZERO),
+            stage: Stage::Idle(Duration::ZERO),
             request: 0,
         }
     }
@@ -99,16 +99,16 @@ impl Migration {
     }
 
     /// The destination has got slots from another source, so its reason for a refusal is probably gone.
-    pub(super) const fn end_rest(&mut self) {
-        self.rest = MOVE_RETRY_INTERVAL;
-        if let Stage::Resting(until) = &mut self.stage {
+    pub(super) const fn reset_backoff(&mut self) {
+        self.backoff = MOVE_RETRY_INTERVAL;
+        if let Stage::Idle(until) = &mut self.stage {
             *until = Duration::ZERO;
         }
     }
 
-    /// Whether the migration rests after a refusal, and has achieved nothing that relaying would have to keep true.
-    fn is_put_off(&self, now: Duration) -> bool {
-        matches!(self.stage, Stage::Resting(until) if now < until)
+    /// Whether the migration is idle after a refusal, and has achieved nothing that relaying would have to keep true.
+    fn is_backing_off(&self, now: Duration) -> bool {
+        matches!(self.stage, Stage::Idle(until) if now < until)
             && (self.sent | self.sketched).is_empty()
     }
 
@@ -157,7 +157,7 @@ impl Migration {
         self.unsent.extend(push_repair.missing);
         self.offers = 0;
         let was_refused = (whole | sketched).is_empty();
-        self.stage = Stage::Resting(if was_refused { now + MOVE_RETRY_INTERVAL } else { now });
+        self.stage = Stage::Idle(if was_refused { now + MOVE_RETRY_INTERVAL } else { now });
     }
 }
 
@@ -208,13 +208,17 @@ impl Moving {
                     .entry(node)
                     .or_insert_with(|| Migration::new(link, outbox_gaps));
                 // A destination that refuses may have no room, so nothing is relayed to it until the next offer.
-                migration.relay(if migration.is_put_off(peers.now) { Slots::NONE } else { slots });
+                migration.relay(if migration.is_backing_off(peers.now) {
+                    Slots::NONE
+                } else {
+                    slots
+                });
             }
             self.adapt_outbox(&self.peer_placements[&link], peers);
         }
     }
 
-    /// Takes the next step of each migration. A migration that rests goes on only if the node `is_polling` for work.
+    /// Takes the next step of each migration. An idle migration goes on only if the node `is_polling` for work.
     pub(super) fn advance_migrations(&mut self, is_polling: bool, replication: &mut Replication) {
         if let Some(push_repair) = replication.repair.take_finished_push() {
             let mut migrations = self.migrations.values_mut();
@@ -260,7 +264,7 @@ impl Moving {
         }
         let MigrationRequest { number, map } = request;
         match &mut migration.stage {
-            &mut Stage::Resting(until) if is_polling && until <= peers.now => {
+            &mut Stage::Idle(until) if is_polling && until <= peers.now => {
                 self.next_request(node, migration, request, replication)
             }
             Stage::Differing(slots) => {
@@ -285,7 +289,7 @@ impl Moving {
         }
     }
 
-    /// Goes on with a migration that has rested. `None` if there is nothing to do.
+    /// Goes on with a migration that was idle. `None` if there is nothing to do.
     fn next_request(
         &self,
         node: NodeId,
@@ -336,7 +340,7 @@ impl Moving {
         let Some(migration) = migrations.find(|it| it.link == link && it.request == number) else {
             return;
         };
-        match (std::mem::replace(&mut migration.stage, Stage::Resting(peers.now)), reply) {
+        match (std::mem::replace(&mut migration.stage, Stage::Idle(peers.now)), reply) {
             (Stage::Offered(offered), &MoveMessage::Equal { slots, floors, .. }) => {
                 migration.compared(offered, slots, floors, &peers.state);
             }
@@ -345,10 +349,10 @@ impl Moving {
                 // An orphan may have all its confirmations now.
                 self.next_poll = Duration::ZERO;
             }
-            // The destination has refused. It may go on refusing for long, so the migration rests longer each time.
+            // The destination has refused. It may go on refusing for long, so the migration waits longer each time.
             _ => {
-                migration.stage = Stage::Resting(peers.now + migration.rest);
-                migration.rest = (2 * migration.rest).min(REFUSED_INTERVAL_MAX);
+                migration.stage = Stage::Idle(peers.now + migration.backoff);
+                migration.backoff = (2 * migration.backoff).min(REFUSED_INTERVAL_MAX);
             }
         }
     }

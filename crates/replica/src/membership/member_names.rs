@@ -15,7 +15,7 @@ use crate::cluster::member::Peer;
 use crate::cluster::shard::Shard;
 
 impl Membership {
-    /// The notices that begin a link to a peer: its [view](Self::view_for), and its heritage if it has started empty.
+    /// The notices that begin a link to a peer: its [view](Self::view_for), and the names of the members if it has started empty.
     #[must_use]
     pub fn first_notices(&self, peer: &Peer, own: &Shard, now: Duration) -> Vec<Vec<u8>> {
         let mut notices = vec![self.view_for(peer, own)];
@@ -25,7 +25,7 @@ impl Membership {
         let matters =
             |it: &Remembered| it.gone_for.is_some() || it.name.as_ref() == Some(&peer.name);
         if peer.started_empty && members.iter().any(matters) {
-            notices.push(Notice::Heritage { heir: peer.name.clone(), members }.encode());
+            notices.push(Notice::MemberNames { receiver: peer.name.clone(), members }.encode());
         }
         notices
     }
