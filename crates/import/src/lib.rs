@@ -2,8 +2,8 @@
 //!
 //! ```text
 //!                                 ┌─ analysis: survey of the columns ──> plan, or doubts ──> repeats ──> preview
-//! file ──> source ──> rows ───────┤                                     │
-//!          UTF-8      table, json └─ then:  like ──> history ──> batch
+//! file ──> source ──> rows ───────┤                                        │
+//!          UTF-8      table, json └─ then:     like ──> history ──> batch
 //! ```
 //!
 //! The first pass reads the whole file before the second pass gives any like. Each pass streams, so memory does not grow

@@ -15,7 +15,8 @@ use crate::record::{ALIGNMENT, RECORD_HEADER_BYTES, Record, Seed};
 use crate::store::StoreId;
 
 /// In the header, `first` is the sequence number of the first record, and `second` the size of the file in bytes. The
-/// deltas of version 1 have no times, and those up to version 2 no generations. Version 4 added removals, and when a segment began.
+/// deltas of version 1 have no times, and those up to version 2 no generations. Version 4 added removals, and when a
+/// segment began.
 pub(crate) const SEGMENT: FileKind =
     FileKind { magic: *b"LIKEJRNL", version: 4, remedy: START_EMPTY };
 

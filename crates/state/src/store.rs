@@ -44,8 +44,9 @@ pub(crate) struct Store {
     /// The slots that may have entries. Changed under the lock of the slot.
     pub(crate) occupied: SharedSlots,
     pub(crate) scopes: Scopes,
-    /// The users of posts with many likes, and the posts of users with many.
+    /// The sorted users of posts with many likes.
     pub(crate) likers: Orders<u32>,
+    /// The sorted posts of users with many likes.
     pub(crate) liked_posts: Orders<PostRef>,
     pub(crate) leaderboards: Leaderboards,
     /// By scope, and by the seconds of the longest period that they serve.

@@ -3,10 +3,10 @@
 //! X has data of the slot and does not own it. O is a node of the owner.
 //!
 //! ```text
-//! X ── Offer {map} ───────────> O    O refuses unless its saved map is the same
-//! X ── what O lacks ──────────> O    O is fed: from now on X also relays each change
-//! X ── Delivered {map, served} ─> O  O has acknowledged the outbox up to a mark
-//! X <─ Confirm {map} ────────── O    O has synced and saved, and serves if X did
+//! X ── Offer {map} ─────────────> O    O refuses unless its saved map is the same
+//! X ── what O lacks ────────────> O    O is fed: from now on X also relays each change
+//! X ── Delivered {map, served} ─> O    O has acknowledged the outbox up to a mark
+//! X <─ Confirm {map} ──────────── O    O has synced and saved, and serves if X did
 //! ```
 //!
 //! When the owner's nodes are fed and serve, X pauses requests, waits until they have acknowledged its outbox, and

@@ -15,7 +15,8 @@ use crate::cluster::member::Peer;
 use crate::cluster::shard::Shard;
 
 impl Membership {
-    /// The notices that begin a link to a peer: its [view](Self::view_for), and the names of the members if it has started empty.
+    /// The notices that begin a link to a peer: its [view](Self::view_for), and the names of the members if it has
+    /// started empty.
     #[must_use]
     pub fn first_notices(&self, peer: &Peer, own: &Shard, now: Duration) -> Vec<Vec<u8>> {
         let mut notices = vec![self.view_for(peer, own)];

@@ -3,12 +3,12 @@
 //!
 //! ```text
 //! version 1
-//! 1  members: the id, incarnation and state of each as in gossip, and whether it has left by itself
-//! 2  leaving: the sender is about to leave
-//! 3  forget:  id and incarnation of a member that will not come back
-//! 4  shard peers:   how many (2 bytes), the id and the name of each, and then the members as in 1
-//! 5  names:   the name of the receiver, and for each member: as in 1, the seconds for which it has been gone (4 bytes),
-//!             its name and its HTTP address
+//! 1  members:      the id, incarnation and state of each as in gossip, and whether it has left by itself
+//! 2  leaving:      the sender is about to leave
+//! 3  forget:       id and incarnation of a member that will not come back
+//! 4  shard peers:  how many (2 bytes), the id and the name of each, and then the members as in 1
+//! 5  member names: the name of the receiver, and for each member: as in 1, the seconds for which it has been gone
+//!                  (4 bytes), its name and its HTTP address
 //! ```
 
 use std::time::Duration;

@@ -1,8 +1,8 @@
 //! A node that starts empty learns from the other shards which members belong to its own shard: its *shard peers*.
 //!
 //! By itself, an empty node can't tell whether its shard is new, or whether the nodes that have the likes are down. In
-//! the second case it must not serve, because its counts would be false zeros. So the node waits until each shard peer is back,
-//! is replaced by a node of the same name, or is forgotten.
+//! the second case it must not serve, because its counts would be false zeros. So the node waits until each shard peer is
+//! back, is replaced by a node of the same name, or is forgotten.
 
 use super::notice::{Notice, ShardPeer};
 use super::{Event, EventKind, Member, Membership, Output};
@@ -10,8 +10,8 @@ use crate::cluster::member::Peer;
 use crate::cluster::shard::Shard;
 
 impl Membership {
-    /// The notice that begins a link to a peer. It has the [view](Self::view), and also the shard peers of the peer if the peer
-    /// has started empty in another shard than `own`. In its own shard, the peer can catch up with this node.
+    /// The notice that begins a link to a peer. It has the [view](Self::view), and also the members of the peer's shard if
+    /// the peer has started empty in another shard than `own`. In its own shard, the peer can catch up with this node.
     #[must_use]
     pub fn view_for(&self, peer: &Peer, own: &Shard) -> Vec<u8> {
         let mut shard_peers = Vec::new();
@@ -33,7 +33,8 @@ impl Membership {
             .filter(|member| member.name_as_shard_peer.is_some() && !member.state.is_active())
     }
 
-    /// A peer has named a shard peer of this node. The roster has the shard peer by now, unless that has been gone for too long.
+    /// A node of another shard has named a shard peer of this node. The roster has that member by now, unless the member
+    /// has been gone for too long.
     pub(super) fn add_shard_peer(&mut self, ShardPeer { node, name }: ShardPeer) {
         let Some(member) = self.roster.find_mut(node) else { return };
         if member.is_forgotten || member.name_as_shard_peer.is_some() {

@@ -97,8 +97,8 @@ impl Membership {
 }
 
 /// The timeout of a node that was told to join a cluster. If it finds no other node in time, or only nodes that are as
-/// new as itself, there is nothing to catch up with. The timeout does not run while a [shard peer](Membership::absent_shard_peers) is
-/// absent, because the shard peer may have all likes of the shard.
+/// new as itself, there is nothing to catch up with. The timeout does not run while a
+/// [shard peer](Membership::absent_shard_peers) is absent, because the shard peer may have all likes of the shard.
 #[derive(Clone, Debug)]
 pub struct JoinTimeout {
     since: Duration,

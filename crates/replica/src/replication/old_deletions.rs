@@ -1,8 +1,8 @@
 //! Converts the deletions of release 0.2.0, which come from old data folders and backups.
 //!
 //! Such an *old deletion* depends on clocks, so a like can survive it. Each node repeats the old deletions by today's
-//! rule, which [ends a generation](likewise_state::generation). The node does so only while all members are in sync. Any earlier,
-//! the node might lack the reopening of a deleted post, and the repeated deletion would override that reopening.
+//! rule, which [ends a generation](likewise_state::generation). The node does so only while all members are in sync. Any
+//! earlier, the node might lack the reopening of a deleted post, and the repeated deletion would override that reopening.
 
 use std::time::Duration;
 

@@ -1,12 +1,12 @@
 //! The requests that wait for [copies](crate::cluster::copies) in other zones.
 //!
 //! ```text
-//! merge ──> next batch ──> own disk ─────────────────────────────┐
+//! merge ──> next batch ──> own disk ─────────────────────────────────┐
 //!   └─────> write set ──> each peer of the shard ──> its disk ──> Ack ┴─> enough zones: the client is answered
 //! ```
 //!
-//! The *write set* of a request is a delta of the entries that its answer rests on. A peer that has acknowledged the write set has
-//! the write on disk, or a later version of it.
+//! The *write set* of a request is a delta of the entries that its answer rests on. A peer that has acknowledged the
+//! write set has the write on disk, or a later version of it.
 //!
 //! The changes also travel through the outboxes, but an outbox can't replace the write set. An outbox may overflow. It has
 //! nothing for a retry that changed nothing, although the first attempt may be on one disk only. And it holds references:
@@ -26,7 +26,7 @@ use crate::output::BatchId;
 use crate::request::id::Origin;
 use crate::request::write::{Outcome, Write, Writes};
 
-/// Makes the write set of writes that were just merged. No other thread may have written since.
+/// Makes the write set of a request whose writes were just merged. No other thread may have written since.
 pub(super) fn write_set_of(writes: &Writes, outcomes: &[Outcome], state: &State) -> Delta {
     let mut write_set = Delta::default();
     for (write, outcome) in writes.iter().zip(outcomes) {
@@ -34,7 +34,7 @@ pub(super) fn write_set_of(writes: &Writes, outcomes: &[Outcome], state: &State)
         let Ok(written) = outcome else { continue };
         mistake!("a write that changes nothing needs no copies" => if !written.changed { continue });
         match write {
-            // This is the usual case, and it need not read the state.
+            // This is the usual case, and it does not need to read the state.
             Write::Like(like, _) if written.changed && like.kind.group().is_none() => {
                 write_set.push(like, written.value);
             }

@@ -25,11 +25,13 @@
 //! source <── Confirm ────────────── destination   the entries are synced, and so is the map
 //! ```
 //!
-//! **Every old node has a migration for every new node**, and hands over and drops by itself. A destination accepts the entries
-//! from one source at a time, so later sources usually find the slots equal. For a while, nodes of both shards serve a
-//! slot, take writes for it, and replicate those writes to each other. At one source, a slot goes through these steps:
+//! **Every old node has a migration for every new node**, and hands over and drops by itself. A destination accepts the
+//! entries from one source at a time, so later sources usually find the slots equal. For a while, nodes of both shards
+//! serve a slot, take writes for it, and replicate those writes to each other. At one source, a slot goes through these
+//! steps:
 //!
-//! 1. The source sends the slot to each destination. `Delivered` lets a destination begin to serve it, if it does not serve it yet.
+//! 1. The source sends the slot to each destination. `Delivered` lets a destination begin to serve it, if it does not
+//!    serve it yet.
 //! 2. When the `Holding` of every destination names the slot, the source hands it over. Requests for the slot wait meanwhile.
 //! 3. The slot is now an orphan, so its content is final, and the source sends `Delivered` again. Only the `Confirm` for an
 //!    orphan counts towards dropping. If a late entry changes the orphan, the source needs new confirmations.

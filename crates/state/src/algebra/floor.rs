@@ -82,7 +82,8 @@ pub enum Deleted {
 impl Floors {
     /// Whether an entry of the like with this length counts. Every other entry is void, and is not kept.
     ///
-    /// An entry proves that its generations have begun. So it counts under several floors exactly if it counts under each alone.
+    /// An entry proves that its generations have begun. So it counts under several floors exactly if it counts under each
+    /// alone.
     #[must_use]
     #[inline]
     pub fn counts(self, length: CausalLength) -> bool {

@@ -1,7 +1,7 @@
 //! Generations: how one causal length orders the likes, clears, deletions and reopenings of a post and a user.
 //!
-//! A post or a user starts in generation 0, and each reopening begins the next generation. A length stands for both generations and a
-//! *position* in them:
+//! A post or a user starts in generation 0, and each reopening begins the next generation. A length stands for both
+//! generations and a *position* in them:
 //!
 //! | length | meaning |
 //! |---|---|
@@ -18,7 +18,8 @@
 
 use crate::algebra::length::CausalLength;
 
-/// The last generation. It has no end, so that it can be reopened any number of times: see [`Rule`](crate::algebra::floor::Rule).
+/// The last generation. It has no end, so that it can be reopened any number of times: see
+/// [`Rule`](crate::algebra::floor::Rule).
 pub const LAST_GENERATION: u64 = 63;
 
 /// The lengths of later generations start here.
@@ -93,15 +94,16 @@ impl CausalLength {
         self.value() > LIMIT
     }
 
-    /// Whether the post or the user is in a later generation than at `other`. The order of the lengths does not tell: a later generation
-    /// of the post hides an earlier generation of the user.
+    /// Whether the post or the user is in a later generation than at `other`. The order of the lengths does not tell: a
+    /// later generation of the post hides an earlier generation of the user.
     #[must_use]
     pub const fn has_later_generation_than(self, other: Self) -> bool {
         let (own, other) = (self.parts(), other.parts());
         own.post_generation > other.post_generation || own.user_generation > other.user_generation
     }
 
-    /// Whether a client may raise a like from this length to `target`. A target in another generation would forge a reopening.
+    /// Whether a client may raise a like from this length to `target`. A target in another generation would forge a
+    /// reopening.
     #[must_use]
     #[inline]
     pub fn allows(self, target: Self) -> bool {
@@ -112,9 +114,9 @@ impl CausalLength {
         target < LengthParts { position: bound, ..self.parts() }.floor()
     }
 
-    /// The length for one that a release before 0.3.0 has written. Its clock could reach the numbers that now mean generations,
-    /// if it showed the year 2112 or later. Such lengths move into the reserve, and keep their order within each period
-    /// of 4.4 years.
+    /// The length for one that a release before 0.3.0 has written. Its clock could reach the numbers that now mean
+    /// generations, if it showed the year 2112 or later. Such lengths move into the reserve, and keep their order within
+    /// each period of 4.4 years.
     pub(crate) fn renumbered(self) -> Self {
         if !self.needs_generations() {
             return self;

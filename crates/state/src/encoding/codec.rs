@@ -14,7 +14,8 @@ pub enum Format {
     V1 = 1,
     /// Also the time of each like, and floors.
     V2 = 2,
-    /// The same bytes, in which large lengths stand for [generations](crate::algebra::generation), and kinds need not be plain.
+    /// The same bytes, in which large lengths stand for [generations](crate::algebra::generation), and kinds need not be
+    /// plain.
     #[default]
     V3 = 3,
 }

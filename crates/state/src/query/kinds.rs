@@ -13,7 +13,8 @@ use crate::reads::like_list::LikeList;
 use crate::reads::page::{Order, PageRequest};
 use crate::state::State;
 
-/// About the most bytes in the answer to a batch of [`PostBatchKinds`], or in a page of [`Reactions`], so that the answer fits a frame.
+/// About the most bytes in the answer to a batch of [`PostBatchKinds`], or in a page of [`Reactions`], so that the answer
+/// fits a frame.
 pub const ANSWER_BYTES_MAX: usize = 3 << 20;
 
 /// The bytes of a kind or a user in an answer, besides the name.

@@ -205,8 +205,8 @@ impl UserFloors {
         (0..self.floors.len() as u32).map(|number| self.get(number))
     }
 
-    /// The floors that no reopening in the first generation can have followed under another key. Without the id, nothing tells
-    /// whether two pseudonyms stand for the same user, so any higher open floor is suspected.
+    /// The floors that no reopening in the first generation can have followed under another key. Without the id, nothing
+    /// tells whether two pseudonyms stand for the same user, so any higher open floor is suspected.
     pub(crate) fn never_reopened(&self) -> impl Iterator<Item = (Pseudonym, CausalLength)> {
         let mut highest_open = BTreeMap::new();
         for (pseudonym, floor) in self.iter().filter(|&(_, it)| is_open_in_first_generation(it)) {

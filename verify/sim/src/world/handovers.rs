@@ -1,6 +1,7 @@
 //! Trouble at the worst moments of a move. A handover takes milliseconds, so events at random times would hardly ever meet one.
 //!
-//! When a node delivers, confirms or pauses slots, clients write and read back, links lag or break, and the operator acts again.
+//! When a node delivers, confirms or pauses slots, clients write and read back, links lag or break, and the operator acts
+//! again.
 
 use std::time::Duration;
 

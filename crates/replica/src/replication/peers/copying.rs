@@ -2,7 +2,8 @@
 //! [write sets](crate::replication::pending_copies).
 //!
 //! A peer gets write sets only while its status says that it is fit. A stalled peer would not merge them. A peer that has not
-//! caught up counts the entries that it awaits from repair, and write sets would overtake those and be counted in their place.
+//! caught up counts the entries that it awaits from repair, and write sets would overtake those and be counted in their
+//! place.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -70,8 +71,8 @@ impl Peers {
     pub(super) fn count_copies(&mut self) {
         let (wanted, now) = (self.copy_settings.min_copies, self.now);
         let wanted_by_peers = self.links.values().map(|link| link.peer.copies.min_copies);
-        // A write that changes nothing has no write set. If this node has missed a like, it would acknowledge the unlike of that
-        // like, and the like would come back. So a node that starts or returns first catches up with a peer.
+        // A write that changes nothing has no write set. If this node has missed a like, it would acknowledge the unlike
+        // of that like, and the like would come back. So a node that starts or returns first catches up with a peer.
         let unrelayed = self.unrelayed_slots();
         let has_caught_up = self.readiness.health().has_caught_up()
             && self.contacts.values().any(|contact| contact.is_source_of(&unrelayed, now));

@@ -36,7 +36,8 @@ impl Moving {
     /// Whether an orphan with this digest may be dropped. There is no time-out, and no way to force it.
     fn may_drop(&self, slot: usize, digest: Digest, peers: &Peers) -> bool {
         let placement = &self.placement;
-        // A confirmation is about the slot as it was. If a late entry has arrived since, the destinations may lack that entry.
+        // A confirmation is about the slot as it was. If a late entry has arrived since, the destinations may lack that
+        // entry.
         let is_same = |it: &Digest| {
             *it == digest || mistake!("a confirmation counts although something came since")
         };

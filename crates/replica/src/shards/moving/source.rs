@@ -1,8 +1,10 @@
-//! The source's side of a migration. The source has slots that a peer's shard owns, and makes sure that the peer has all of them.
+//! The source's side of a migration. The source has slots that a peer's shard owns, and makes sure that the peer has all
+//! of them.
 //!
-//! While a migration lasts, the source relays each change of its slots to the destination. So a slot that was *sent* once stays sent:
-//! the destination has all of the slot, or will have when it has acknowledged the outbox. A migration ends when that could become
-//! false: when the link closes, the map changes, or an entry misses the outbox. A new migration then starts over.
+//! While a migration lasts, the source relays each change of its slots to the destination. So a slot that was *sent* once
+//! stays sent: the destination has all of the slot, or will have when it has acknowledged the outbox. A migration ends
+//! when that could become false: when the link closes, the map changes, or an entry misses the outbox. A new migration
+//! then starts over.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -150,8 +152,9 @@ impl Migration {
     /// A push repair has ended. It has put whole slots into the outbox itself, and has left single entries to this migration.
     fn push_repair_ended(&mut self, push_repair: PushRepair, now: Duration) {
         let (whole, sketched) = (push_repair.whole & self.slots, push_repair.sketched & self.slots);
-        // A sketched slot counts as sent if a later offer finds it equal. If the destination has more than this node, that never
-        // happens. Then a second sketch, with another salt, settles it: both sketches won't miss the same entry.
+        // A sketched slot counts as sent if a later offer finds it equal. If the destination has more than this node,
+        // that never happens. Then a second sketch, with another salt, settles it: both sketches won't miss the same
+        // entry.
         self.sent |= whole | (sketched & self.sketched);
         self.sketched |= sketched;
         self.unsent.extend(push_repair.missing);

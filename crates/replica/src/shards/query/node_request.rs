@@ -19,7 +19,8 @@ pub enum NodeRequest<'a> {
     /// A question of the change feed, which `likewise_changes` has encoded. The answer is an `Option` of the encoded page:
     /// `None` if the node has no page to give at present.
     Changes(&'a [u8]),
-    /// Asks what the node holds. It is about no slot. The answer is an `Option` of a [`CensusReport`]: `None` if the node has voters.
+    /// Asks what the node holds. It is about no slot. The answer is an `Option` of a [`CensusReport`]: `None` if the node
+    /// has voters.
     Census,
     /// Asks whether the node can take slots, and where its memory goes. It is about no slot. The answer is an [`Inventory`].
     Inventory,
