@@ -90,7 +90,7 @@ pub struct Membership {
     renewals: VecDeque<Duration>,
     /// Pairs of members with the same name, and since when both seem to be alive.
     same_names: VecDeque<(Duration, [NodeId; 2])>,
-    /// The name of this node, if a peer has told it with the [`member_names`].
+    /// The name of this node, if a peer has told it with the [names of the members](member_names).
     own_name: Option<String>,
     leaving: Option<Leaving>,
     voters: Option<Voters>,

@@ -47,7 +47,7 @@ use crate::output::{BatchId, Output};
 use crate::replication::group_commit::{GroupCommit, JournalState, Waiter};
 use crate::replication::old_deletions::OldDeletions;
 use crate::replication::peers::Peers;
-use crate::replication::pending_copies::{PendingCopies, PendingRequest};
+use crate::replication::pending_copies::{PendingCopies, PendingRequest, write_set_of};
 use crate::replication::recent::RecentChanges;
 use crate::replication::repair::Repair;
 use crate::replication::shared_batch::{Merged, SharedBatch};
@@ -225,8 +225,7 @@ impl Replication {
         state.begin_search(SWEEP_STEP);
         let needs_copies =
             self.peers.copy_settings.min_copies > 1 && !mistake!("one disk is enough");
-        let write_set =
-            needs_copies.then(|| Box::new(pending_copies::write_set_of(writes, &outcomes, &state)));
+        let write_set = needs_copies.then(|| Box::new(write_set_of(writes, &outcomes, &state)));
         let merged =
             Merged { outcomes, trace, batch: self.commit.next(), write_set, division: None };
         if state.is_erasing()
