@@ -43,7 +43,7 @@ fn node(map: &ShardMap, shard: &str, used: u64, likes: &[(String, String)]) -> S
         name: format!("{shard}-1"),
         shard: Some(shard),
         copies: CopySettings::default(),
-        report: Some(Report { status, entries, memory }),
+        report: Some(CensusReport { status, entries, memory }),
         inventory: Some(Inventory { is_ready: true, memory_max: Some(MEMORY_MAX), footprint }),
     }
 }
