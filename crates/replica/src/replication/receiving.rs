@@ -1,0 +1,179 @@
+//! The frames of peers: this node merges them, and acknowledges them when they are durable.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use likewise_state::delta::Delta;
+use likewise_state::entry::Entry;
+use likewise_state::mistake;
+use likewise_state::slot::Slots;
+
+use super::Replication;
+use super::group_commit::Waiter;
+use crate::cluster::member::LinkId;
+use crate::limits::{BATCH_BYTES_WHEN_FULL, MOVED_CHUNK_SYNC_DELAY, SWEEP_STEP, WRITE_PAUSE};
+use crate::request::memory::Memory;
+
+/// A frame of a peer.
+pub(crate) struct ReceivedFrame {
+    pub(crate) number: u64,
+    pub(crate) entries: Entries,
+}
+
+pub(crate) enum Entries {
+    /// Changed entries, and until when a write pause delays them. `None` until that has been checked.
+    Delta(Delta, Option<Duration>),
+    /// A part of whole slots, and whether it is the first of a transfer.
+    Chunk { first: bool, chunk: Vec<u8> },
+}
+
+impl Replication {
+    /// Merges entries of another node. The node that took them from a client sends them to all peers, so this node passes
+    /// them on only to the destinations of slots that move.
+    pub(crate) fn merge(&mut self, entries: &Delta) {
+        let state = self.state.clone();
+        for (entry, value) in state.prefetch(entries.entries()) {
+            state.merge_entry(entry, value, |entry, value, at| {
+                self.commit_entry(entry, value, at);
+                self.peers.changed_by_peer(at);
+            });
+        }
+        state.begin_search(SWEEP_STEP);
+    }
+
+    /// A peer has sent a frame. Frames of a link are merged in order.
+    pub(crate) fn frame_received(&mut self, link: LinkId, frame: ReceivedFrame) {
+        match self.peers.frame_received(link) {
+            Ok(()) => self.frames.push_back((link, frame)),
+            Err(reason) => self.peers.close(link, reason),
+        }
+    }
+
+    /// Merges the frames of peers that may be merged now.
+    #[inline]
+    pub(crate) fn merge_frames(&mut self) {
+        while !self.frames.is_empty()
+            && self.takes_entries()
+            && self.commit.bytes() < self.batch_bytes_from_peers()
+            && let Some(index) = self.next_frame()
+            && !self.is_frame_paused(index)
+            && let Some((link, frame)) = self.frames.remove(index)
+        {
+            if self.is_moved_chunk(link, &frame) {
+                let (pace, now) = (self.peers.pace, self.now());
+                ((), self.moved_chunk_due) = pace.step(now, || self.merge_frame(link, frame));
+            } else {
+                self.merge_frame(link, frame);
+            }
+        }
+    }
+
+    /// The index of the frame to merge next. During a rest, a chunk from another shard holds up only its own link.
+    fn next_frame(&self) -> Option<usize> {
+        if self.now() >= self.moved_chunk_due {
+            return Some(0);
+        }
+        let mut held_up = BTreeSet::new();
+        self.frames.iter().position(|(link, frame)| {
+            if self.is_moved_chunk(*link, frame) {
+                held_up.insert(*link);
+            }
+            !held_up.contains(link)
+        })
+    }
+
+    fn is_moved_chunk(&self, link: LinkId, frame: &ReceivedFrame) -> bool {
+        matches!(frame.entries, Entries::Chunk { .. }) && !self.peers.is_same_shard(link)
+    }
+
+    /// The node measures its memory between batches, so a full node takes smaller steps.
+    fn batch_bytes_from_peers(&self) -> usize {
+        let bytes = self.bounds().batch_bytes_from_peers;
+        if self.peers.readiness.memory() == Memory::Available {
+            bytes
+        } else {
+            bytes.min(BATCH_BYTES_WHEN_FULL)
+        }
+    }
+
+    /// Whether a frame waits for a write pause. It waits only once, and the frames after it wait too.
+    fn is_frame_paused(&mut self, index: usize) -> bool {
+        if self.pauses.is_empty() {
+            return false;
+        }
+        let Some((_, ReceivedFrame { entries: Entries::Delta(delta, until), .. })) =
+            self.frames.get_mut(index)
+        else {
+            return false;
+        };
+        let now = self.peers.now;
+        let until = until.get_or_insert_with(|| {
+            let slots = delta.entries().map(|(entry, _)| self.state.slot_of(entry));
+            if self.pauses.covers_any(slots, now) { now + WRITE_PAUSE } else { now }
+        });
+        now < *until
+    }
+
+    /// Merges a frame, which is acknowledged when its changes are durable.
+    fn merge_frame(&mut self, link: LinkId, frame: ReceivedFrame) {
+        if !self.peers.links.contains_key(&link) {
+            return;
+        }
+        let before = self.commit.pushed();
+        let merged = match frame.entries {
+            Entries::Delta(delta, _) => {
+                self.merge(&delta);
+                Ok(Some(delta.len()))
+            }
+            Entries::Chunk { first, chunk } => self.merge_chunk(link, first, &chunk).map(|()| None),
+        };
+        let new = self.commit.pushed() - before;
+        // A delta holds only entries that were missing here when it was sent, though another peer may have brought
+        // them since. A chunk also holds entries that were here all along, so only the new ones count as missing.
+        let missing = merged.as_ref().map_or(0, |entries| entries.unwrap_or(new));
+        self.peers.merged(link, missing as u64, new as u64);
+        mistake!("frames are acknowledged before the sync" => return self.peers.acknowledge(link, frame.number));
+        let waiter = Waiter::Peer(link, frame.number);
+        // No client waits for a chunk of a slot that moves here, so the chunk can share the sync of the next write. But
+        // the peer must not run out of frames that it may send.
+        let has_time = self.commit.waiting() < self.bounds().frames_in_flight / 2;
+        match merged {
+            Ok(None) if has_time && !self.peers.is_same_shard(link) => {
+                self.commit.wait_for_later_sync(waiter, self.now() + MOVED_CHUNK_SYNC_DELAY);
+            }
+            Ok(_) => self.commit.wait(waiter),
+            Err(error) => self.peers.close(link, format!("invalid entries: {error}")),
+        }
+    }
+
+    fn merge_chunk(&mut self, link: LinkId, first: bool, chunk: &[u8]) -> Result<(), String> {
+        let (batch, is_relaying, mut slots) =
+            (self.commit.next(), self.peers.is_relaying(), Slots::NONE);
+        let loader = self.peers.chunk_received(link, first).ok_or("their transfer is over")?;
+        let mut first_slot = None;
+        let on_change = |entry: Entry<'_>, value| {
+            mistake!("a bulk transfer is not journaled" => return);
+            first_slot.get_or_insert_with(|| self.state.slot_of(entry));
+            self.commit.push(entry, value);
+            if is_relaying {
+                slots |= entry.post().map_or(Slots::ALL, |post| Slots::one(self.state.slot(post)));
+            }
+            if let Some(recent) = &mut self.recent {
+                recent.slot_changed(self.state.slot_of(entry), batch);
+            }
+        };
+        mistake!("chunks are not merged" => return Ok(()));
+        let loaded = loader.load_with(&self.state, chunk, on_change);
+        self.peers.changed_in_bulk(&slots);
+        first_slot.into_iter().for_each(|slot| self.peers.reached_slot(link, slot, true));
+        self.state.begin_search(SWEEP_STEP);
+        loaded.map(drop).map_err(|error| error.to_string())
+    }
+
+    /// Whether entries of other nodes can be merged: memory and disk take them, and not too many wait for the disk.
+    pub(crate) fn takes_entries(&self) -> bool {
+        self.commit.is_writable()
+            && self.peers.readiness.memory() < Memory::Critical
+            && self.commit.bytes() <= self.bounds().batch_bytes
+    }
+}
