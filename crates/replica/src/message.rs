@@ -252,7 +252,7 @@ impl Message {
             }
             Self::Ack { frame } => put_varint(&mut bytes, *frame),
             Self::Status { root } => bytes.extend_from_slice(&root.to_bytes()),
-            Self::CatchUp(it) => bytes.extend([u8::from(it.is_copying), it.percent]),
+            Self::CatchUp(pass) => bytes.extend([u8::from(pass.is_copying), pass.percent]),
             Self::Compare { salt, root, marks } => {
                 bytes.extend_from_slice(&salt.to_le_bytes());
                 bytes.extend_from_slice(&root.to_bytes());

@@ -179,7 +179,9 @@ impl Replica {
                 self.coordinate(request, operation, timeout);
             }
             Input::Ask { request, question } => self.ask(Origin::Client(request), question),
-            Input::Map(map) => self.with_moving(|moving, it| moving.merge(&map, it)),
+            Input::Map(map) => {
+                self.with_moving(|moving, replication| moving.merge(&map, replication))
+            }
             Input::Read { request, answer } => self.long_read_done(request, answer),
             Input::Leaving => self.leave(),
             Input::Persisted { batch } => self.persisted(batch),
@@ -248,7 +250,8 @@ impl Replica {
     pub fn next_deadline(&self) -> Option<Duration> {
         let now = self.replication.now();
         let quorum = self.role.quorum().and_then(|quorum| quorum.next_deadline(now));
-        let forwarded = self.role.forwarding().and_then(|it| it.asking.next_deadline());
+        let forwarded =
+            self.role.forwarding().and_then(|forwarding| forwarding.asking.next_deadline());
         let moving = self.role.moving().and_then(Moving::next_deadline);
         [self.replication.next_deadline(), quorum, forwarded, moving].into_iter().flatten().min()
     }
@@ -289,9 +292,13 @@ impl Replica {
         for paused in self.replication.pauses.take_resumed(self.replication.now()) {
             match paused {
                 Paused::Client(origin, writes) => self.replication.write(origin, &writes),
-                Paused::Target(target) => self.with_quorum(|quorum, it| quorum.write(target, it)),
+                Paused::Target(target) => {
+                    self.with_quorum(|quorum, replication| quorum.write(target, replication))
+                }
                 Paused::Merge { from, round, entries } => {
-                    self.with_quorum(|quorum, it| quorum.merge(from, round, &entries, it));
+                    self.with_quorum(|quorum, replication| {
+                        quorum.merge(from, round, &entries, replication)
+                    });
                 }
             }
         }
@@ -306,8 +313,8 @@ impl Replica {
         }
         // The replication goes before the quorum and moving, because they look the link up there.
         self.replication.peers.opened(link, peer, direction);
-        self.with_quorum(|quorum, it| quorum.send_identities(link, it));
-        self.with_moving(|moving, it| moving.link_opened(link, it));
+        self.with_quorum(|quorum, replication| quorum.send_identities(link, replication));
+        self.with_moving(|moving, replication| moving.link_opened(link, replication));
     }
 
     fn link_closed(&mut self, link: LinkId) {
@@ -340,7 +347,9 @@ impl Replica {
                 return self.forwarding_message(link, &message);
             }
             Ok(Message::Moving(message)) if self.role.moving().is_some() => {
-                return self.with_moving(|moving, it| moving.received(link, *message, it));
+                return self.with_moving(|moving, replication| {
+                    moving.received(link, *message, replication)
+                });
             }
             Ok(message) if message.is_repair() => {
                 let Replication { repair, peers, .. } = &mut self.replication;
@@ -357,9 +366,9 @@ impl Replica {
     fn quorum_message(&mut self, link: LinkId, message: Message) {
         match self.replication.peers.links.get(&link) {
             Some(known) if message.may_come_in(known.direction) => {
-                self.with_quorum(|quorum, it| {
-                    if let Err(reason) = quorum.received(link, message, it) {
-                        it.peers.close(link, reason);
+                self.with_quorum(|quorum, replication| {
+                    if let Err(reason) = quorum.received(link, message, replication) {
+                        replication.peers.close(link, reason);
                     }
                 });
             }
@@ -396,15 +405,15 @@ impl Replica {
                     self.replication.answer(origin, Answer::written(outcomes));
                 }
                 Waiter::Copies => {}
-                Waiter::Join => self.replication.peers.readiness.copies_saved(),
+                Waiter::Join => self.replication.peers.readiness.join_saved(),
                 Waiter::Peer(link, frame) => self.replication.peers.acknowledge(link, frame),
                 Waiter::Coordinator(link, reply) => {
-                    self.with_quorum(|quorum, it| quorum.reply(link, reply, it));
+                    self.with_quorum(|quorum, replication| quorum.reply(link, reply, replication));
                 }
             }
         }
-        self.with_quorum(|quorum, it| quorum.persisted(batch, it));
+        self.with_quorum(|quorum, replication| quorum.persisted(batch, replication));
         self.replication.journal_resumed();
-        self.with_moving(|moving, it| moving.persisted(batch, it));
+        self.with_moving(|moving, replication| moving.persisted(batch, replication));
     }
 }

@@ -144,8 +144,8 @@ impl Replication {
     /// Decides anew whether the likes of this node are current.
     pub(crate) fn review(&mut self) {
         self.peers.review();
-        if self.peers.readiness.begin_saving_copies() {
-            mistake!("a new node is ready before its copy is on disk" => return self.peers.readiness.copies_saved());
+        if self.peers.readiness.begin_saving_join() {
+            mistake!("a new node is ready before its copy is on disk" => return self.peers.readiness.join_saved());
             self.commit.wait(Waiter::Join);
         }
     }

@@ -28,7 +28,10 @@ impl Replica {
     #[must_use]
     pub fn health_report(&self) -> HealthReport {
         let routes = self.role.forwarding().map(|forwarding| &forwarding.asking.routes);
-        self.replication.peers.readiness.report(routes.is_some_and(|it| it.asks_doubtful_node))
+        self.replication
+            .peers
+            .readiness
+            .report(routes.is_some_and(|routes| routes.asks_doubtful_node))
     }
 
     /// When the replica reviews its health next. `None` if it has no peers, so that its health does not depend on time.
@@ -103,7 +106,7 @@ impl Replica {
     #[must_use]
     pub fn other_shards(&self) -> BTreeMap<Shard, ShardStatus> {
         let now = self.replication.now();
-        self.role.forwarding().map(|it| it.asking.shards(now)).unwrap_or_default()
+        self.role.forwarding().map(|forwarding| forwarding.asking.shards(now)).unwrap_or_default()
     }
 
     /// The shard map, and what is moving here. `None` where there are voters. O(links).
@@ -150,7 +153,7 @@ impl Replica {
             forwarded: self
                 .role
                 .forwarding()
-                .map_or([0; 2], |it| [it.asking.len(), it.serving.len()]),
+                .map_or([0; 2], |forwarding| [forwarding.asking.len(), forwarding.serving.len()]),
         }
     }
 }

@@ -69,7 +69,10 @@ impl Backlogs {
         if let Some(backlog) = self.backlogs.remove(&Recipient::Peer(node)) {
             return backlog.entries;
         }
-        self.backlogs.get(&Recipient::Any).map(|it| it.entries.clone()).unwrap_or_default()
+        self.backlogs
+            .get(&Recipient::Any)
+            .map(|backlog| backlog.entries.clone())
+            .unwrap_or_default()
     }
 
     /// Drops the backlogs of peers that have been absent for too long.
@@ -84,7 +87,8 @@ impl Backlogs {
     fn enforce_bounds(&mut self) {
         while self.backlogs.len() > BACKLOGS_MAX || self.entries() > self.entries_max {
             let backlogs = self.backlogs.iter();
-            let longest = backlogs.min_by_key(|(_, it)| (Reverse(it.entries.len()), it.expires));
+            let longest = backlogs
+                .min_by_key(|(_, backlog)| (Reverse(backlog.entries.len()), backlog.expires));
             let (&recipient, _) = longest.expect("only backlogs exceed a bound");
             self.backlogs.remove(&recipient);
         }

@@ -45,7 +45,7 @@ pub(crate) struct GroupCommit {
     published: Pending,
     waiters: Vec<Waiter>,
     /// When the next batch leaves at the latest, while all its waiters are patient.
-    patient_until: Option<Duration>,
+    delayed_until: Option<Duration>,
     last: BatchId,
     /// The batch that the journal has not confirmed yet.
     in_flight: Option<(BatchId, Vec<Waiter>)>,
@@ -171,7 +171,7 @@ impl GroupCommit {
     /// Adds a waiter that needs no sync of its own before this time.
     pub(crate) fn wait_for_later_sync(&mut self, waiter: Waiter, until: Duration) {
         if self.waiters.is_empty() {
-            self.patient_until = Some(until);
+            self.delayed_until = Some(until);
         }
         self.waiters.push(waiter);
     }
@@ -186,8 +186,8 @@ impl GroupCommit {
     /// When the disk counts as hung, or else when the next batch leaves if only patient waiters need it.
     pub(crate) fn next_deadline(&self) -> Option<Duration> {
         let is_disk_free = self.in_flight.is_none() && self.is_writable();
-        mistake!("a disk that hangs is not noticed" => return self.patient_until.filter(|_| is_disk_free));
-        if is_disk_free { self.patient_until } else { self.hangs_at }
+        mistake!("a disk that hangs is not noticed" => return self.delayed_until.filter(|_| is_disk_free));
+        if is_disk_free { self.delayed_until } else { self.hangs_at }
     }
 
     /// Whether a batch is on the disk.
@@ -215,7 +215,7 @@ impl GroupCommit {
         match &mut self.in_flight {
             Some((id, waiters)) if *id == batch => waiters,
             _ => {
-                self.patient_until = None;
+                self.delayed_until = None;
                 &mut self.waiters
             }
         }
@@ -229,11 +229,11 @@ impl GroupCommit {
             return None;
         }
         let is_idle = self.delta.is_empty() && self.waiters.is_empty();
-        let may_wait = is_idle || self.patient_until.is_some_and(|until| now < until);
+        let may_wait = is_idle || self.delayed_until.is_some_and(|until| now < until);
         if may_wait && !has_more && !self.has_shared_changes() {
             return None;
         }
-        (self.last, self.patient_until) = (self.next(), None);
+        (self.last, self.delayed_until) = (self.next(), None);
         self.hangs_at = Some(now + DISK_HANG_TIME);
         mistake!("changes of clients are taken after the batch was closed" => {
             let delta = std::mem::take(&mut self.delta);

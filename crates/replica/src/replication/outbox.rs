@@ -236,7 +236,8 @@ impl Outbox {
 
     fn next_chunk(&mut self, state: &State) -> Option<Vec<u8>> {
         loop {
-            if let Some(chunk) = self.stream.as_mut().and_then(|it| it.next_of_slot(state)) {
+            if let Some(chunk) = self.stream.as_mut().and_then(|stream| stream.next_of_slot(state))
+            {
                 return Some(chunk);
             }
             match self.slots.pop_front() {

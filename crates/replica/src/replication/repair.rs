@@ -41,7 +41,6 @@ use crate::limits::{
 };
 use crate::message::{GROUP_SLOTS, GROUPS, Message};
 use crate::replication::peers::catching_up::Compared;
-use crate::replication::peers::schedule::Turn;
 use crate::replication::peers::view::View;
 use crate::replication::peers::{Peers, RepairMetrics};
 
@@ -177,7 +176,7 @@ impl Round {
 
     /// Sends the slots of a sketch as a whole. The other side does too, if it has entries that may be `missing` here.
     fn transfer(&mut self, sketch: &SlotSketch, missing: u64, peers: &mut Peers) {
-        self.push_repair.iter_mut().for_each(|it| it.whole |= sketch.set());
+        self.push_repair.iter_mut().for_each(|push| push.whole |= sketch.set());
         let view = view_of(peers, self.link, self.push_repair.is_some());
         if sketch.slots().iter().any(|&slot| view.entries_in(&peers.state, slot) > 0) {
             peers.transfer_slots(self.node, &view, sketch.slots());
@@ -308,8 +307,9 @@ impl Repair {
     }
 
     fn begin_round(&mut self, peers: &mut Peers) {
-        let Some(Turn { node, link, salt, is_regular }) = peers.take_due_repair() else { return };
-        let round = Round { is_regular, ..Round::new(node, link, salt, peers) };
+        let Some(due) = peers.take_due_repair() else { return };
+        let mut round = Round::new(due.node, due.link, due.salt, peers);
+        round.is_regular = due.is_regular;
         round.send_compare(peers);
         self.round = Some(round);
     }

@@ -130,7 +130,7 @@ impl SharedBatch {
         parts.sort_by_key(|&(group, _)| group);
         let (rest, part) = (parts.pop()?.1, parts.pop().map(|(_, part)| part));
         let nothing = Writes::default();
-        let merged = self.merge_here(part.as_ref().map_or(&nothing, |it| &it.writes))?;
+        let merged = self.merge_here(part.as_ref().map_or(&nothing, |part| &part.writes))?;
         Some(Merged {
             division: Some(Box::new(Divided { division, merged: part, rest })),
             ..merged

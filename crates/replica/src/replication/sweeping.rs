@@ -55,8 +55,8 @@ impl Sweeping {
         let mut done = Vec::new();
         if state.sweep_due() == SweepDue::Now && std::mem::take(&mut self.may_step) {
             for Erased { floor, likes } in state.sweep(SWEEP_STEP) {
-                for (origin, mut merged, _) in self.waiting.extract_if(.., |it| it.2 == Some(floor))
-                {
+                let finished = self.waiting.extract_if(.., |(.., raised)| *raised == Some(floor));
+                for (origin, mut merged, _) in finished {
                     if let Some(Ok(erasure)) = merged.outcomes.last_mut() {
                         erasure.likes = likes;
                     }

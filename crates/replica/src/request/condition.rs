@@ -80,7 +80,7 @@ mod tests {
                     .map(|held| condition.allows(held, at));
                 assert_eq!(found, [earlier, same, later, unknown], "{condition:?}");
                 assert_eq!(
-                    [value(0, 0), value(2, 0)].map(|it| condition.allows(it, at)),
+                    [value(0, 0), value(2, 0)].map(|held| condition.allows(held, at)),
                     [adds; 2]
                 );
             }

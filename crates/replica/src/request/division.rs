@@ -150,7 +150,8 @@ impl Division {
     fn end_round(&mut self) -> Joined {
         let floors = self.highest_floors();
         let joined = self.outcomes.drain(..).map(|of_shards| of_shards.into_iter().reduce(join));
-        let outcomes: Vec<_> = joined.map(|it| it.expect("each write is in a part")).collect();
+        let outcomes: Vec<_> =
+            joined.map(|outcome| outcome.expect("each write is in a part")).collect();
         let done = |outcomes| Joined::Done(Ok(Durable { outcomes, rounds: 0 }));
         match self.first_round.take() {
             None if floors.is_empty() => done(outcomes),
@@ -223,7 +224,8 @@ mod tests {
 
     /// Two shards answer a round with these outcomes.
     fn round(division: &mut Division, part: &ShardWrites, outcomes: [Outcome; 2]) -> Joined {
-        let [one, other] = outcomes.map(|it| Ok(Durable { outcomes: vec![it], rounds: 0 }));
+        let [one, other] =
+            outcomes.map(|outcome| Ok(Durable { outcomes: vec![outcome], rounds: 0 }));
         division.open = 1;
         assert!(matches!(division.answered(part, one), Joined::Waiting));
         division.open = 0;

@@ -131,7 +131,8 @@ impl Change {
         // later time needs a greater length.
         match (at, held.at()) {
             (Some(at), Some(known)) if at > known && seen.is_none() => {
-                let next = CausalLength::new(length.value() + 2).filter(|&it| length.allows(it));
+                let next =
+                    CausalLength::new(length.value() + 2).filter(|&next| length.allows(next));
                 let next = next.ok_or(Refusal::Frozen)?;
                 Ok(Value::new(next, Some(at)))
             }
@@ -372,7 +373,7 @@ impl Writes {
                 return None;
             }
             let target =
-                change.target(held, floors, self.now).and_then(|it| memory.admit(held, it));
+                change.target(held, floors, self.now).and_then(|to| memory.admit(held, to));
             target.map_err(|why| refusal = Some(why)).ok()
         };
         let raised = state.write_with(like, target, on_change);

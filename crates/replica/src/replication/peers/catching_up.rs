@@ -54,7 +54,9 @@ pub(super) enum Delivery {
 impl Peers {
     /// Whether the last round on this link should be followed by another one soon, so that this node catches up.
     pub(crate) fn catches_up_on(&self, link: LinkId) -> bool {
-        let Some(known) = self.links.get(&link).filter(|it| it.is_same_shard) else { return false };
+        let Some(known) = self.links.get(&link).filter(|known| known.is_same_shard) else {
+            return false;
+        };
         let contact = &self.contacts[&known.peer.node];
         let needs_copy = !self.readiness.has_caught_up() && !contact.is_copied;
         // A peer that tells no status sends no changes either. Further rounds would only cost it time.
@@ -64,14 +66,14 @@ impl Peers {
 
     /// Whether one of the two nodes on a link waits for repair before it is ready or current.
     pub(crate) fn is_repair_urgent(&self, link: LinkId) -> bool {
-        let known = self.links.get(&link).filter(|it| it.is_same_shard);
-        let status = known.and_then(|it| self.status_of(it.peer.node));
+        let known = self.links.get(&link).filter(|known| known.is_same_shard);
+        let status = known.and_then(|known| self.status_of(known.peer.node));
         self.catches_up_on(link) || status == Some(Heartbeat::CatchingUp)
     }
 
     /// Whether this node serves all slots that it must get from the peer on a link. After a move, a new node begins with none.
     pub(crate) fn serves_all_to_copy(&self, link: LinkId) -> bool {
-        self.links.get(&link).is_some_and(|it| it.is_same_shard && it.has_all_of_theirs)
+        self.links.get(&link).is_some_and(|known| known.is_same_shard && known.has_all_of_theirs)
     }
 
     /// A round has ended, and the peer is sending so many entries that were missing here.
@@ -98,8 +100,8 @@ impl Peers {
             Some(Heartbeat::CatchingUp) => !round.is_bootstrapped,
             _ => false,
         };
-        let needs_word = !self.readiness.is_bootstrapped();
-        if contact.rounds.completed >= ROUNDS_TO_CATCH_UP && (has_sent_all || !needs_word) {
+        let needs_confirmation = !self.readiness.is_bootstrapped();
+        if contact.rounds.completed >= ROUNDS_TO_CATCH_UP && (has_sent_all || !needs_confirmation) {
             self.caught_up_with(node, round);
         }
     }
@@ -121,7 +123,10 @@ impl Peers {
     pub(crate) fn helps_to_catch_up(&self, link: LinkId) -> bool {
         mistake!("a node catches up with another shard" => return self.readiness.is_bootstrapped());
         self.readiness.is_bootstrapped()
-            && self.links.get(&link).is_none_or(|it| it.is_same_shard && it.has_all_of_theirs)
+            && self
+                .links
+                .get(&link)
+                .is_none_or(|known| known.is_same_shard && known.has_all_of_theirs)
     }
 
     pub(crate) fn heard_bootstrapped(&mut self, node: NodeId, bootstrapped: bool) {

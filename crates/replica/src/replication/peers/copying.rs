@@ -78,10 +78,10 @@ impl Peers {
             && self.contacts.values().any(|contact| contact.is_source_of(&unrelayed, now));
         mistake!("a node that returns takes writes at once" => let has_caught_up = true);
         let has_stalled_peer =
-            self.of_this_shard().any(|it| self.status_of(it) == Some(Heartbeat::Stalled));
+            self.of_this_shard().any(|node| self.status_of(node) == Some(Heartbeat::Stalled));
         self.copy_status = CopyStatus {
             wanted,
-            reachable: self.zones_with(|node, it| it.is_same_shard && self.says_current(node)),
+            reachable: self.zones_with(|node, peer| peer.is_same_shard && self.says_current(node)),
             has_caught_up: has_caught_up || wanted == 1,
             has_stalled_peer,
             lowest_wanted: wanted_by_peers.fold(wanted, usize::min),
@@ -97,10 +97,10 @@ impl Peers {
 
     /// Whether enough zones have the pieces before `end`, once this node has their writes on its own disk.
     pub(crate) fn has_enough_copies(&self, end: u64) -> bool {
-        mistake!("a write set counts when it is sent" =>
-            return self.zones_with(|_, it| it.copying.sent >= end) >= self.copy_settings.min_copies);
+        mistake!("a write set counts when peer is sent" =>
+            return self.zones_with(|_, peer| peer.copying.sent >= end) >= self.copy_settings.min_copies);
         mistake!("a write set counts one piece too early" => let end = end.max(2) - 1);
-        self.zones_with(|_, it| it.copying.confirmed >= end) >= self.copy_settings.min_copies
+        self.zones_with(|_, peer| peer.copying.confirmed >= end) >= self.copy_settings.min_copies
     }
 
     /// Sends the write sets that are due.
@@ -129,7 +129,7 @@ impl Peers {
     pub(crate) fn next_write_sets_at(&self, pending: &PendingCopies) -> Option<Duration> {
         let receivers = self.receivers.iter();
         receivers
-            .filter_map(|(node, it)| it.write_sets_due(&self.contacts[node], pending, self.now))
+            .filter_map(|(node, peer)| peer.write_sets_due(&self.contacts[node], pending, self.now))
             .min()
     }
 }

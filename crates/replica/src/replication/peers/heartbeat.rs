@@ -47,7 +47,8 @@ impl Heartbeat {
         if let Self::Fit(digest) = self {
             return digest;
         }
-        let (_, byte) = RESERVED.iter().find(|it| it.0 == self).expect("the others are reserved");
+        let reserved = RESERVED.iter().find(|(status, _)| *status == self);
+        let (_, byte) = reserved.expect("every other status has a reserved digest");
         Digest::from_bytes([*byte; 16])
     }
 }
@@ -182,7 +183,8 @@ impl Peers {
     /// A member that is catching up takes few writes or none, so its absence is no reason for doubt. But if this node is in
     /// doubt already, the likes that the member had before its restart may be those that this node lacks.
     fn spare_while_catching_up(&mut self, node: NodeId) {
-        let is_empty = self.receivers.get(&node).is_some_and(|it| it.bootstrapped == Some(false));
+        let is_empty =
+            self.receivers.get(&node).is_some_and(|peer| peer.bootstrapped == Some(false));
         if is_empty || self.readiness.health() == Health::Current {
             self.contact(node).spared_until = self.now + CONTACT_TIMEOUT;
         }

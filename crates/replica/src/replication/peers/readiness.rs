@@ -121,8 +121,8 @@ impl Readiness {
         self.review_soon();
     }
 
-    /// True once, when a new node has all its copies. [`Self::copies_saved`] must follow when they are durable.
-    pub(crate) fn begin_saving_copies(&mut self) -> bool {
+    /// True once, when a new node has all its copies. [`Self::join_saved`] must follow when they are durable.
+    pub(crate) fn begin_saving_join(&mut self) -> bool {
         let is_due = self.join == Join::Copied;
         if is_due {
             self.join = Join::Saving;
@@ -130,7 +130,7 @@ impl Readiness {
         is_due
     }
 
-    pub(crate) const fn copies_saved(&mut self) {
+    pub(crate) const fn join_saved(&mut self) {
         self.join = Join::Done;
         self.review_soon();
     }
@@ -238,7 +238,7 @@ impl Peers {
         let unrelayed = self.unrelayed_slots();
         let counted = self.contacts.values().filter(|contact| contact.is_counted(now));
         let in_touch = counted.clone().filter(|contact| contact.is_in_touch(now));
-        let sources = in_touch.clone().filter(|it| it.is_source_of(&unrelayed, now)).count();
+        let sources = in_touch.clone().filter(|peer| peer.is_source_of(&unrelayed, now)).count();
         self.readiness.has_missed_move = sources < in_touch.count();
         let readiness = &self.readiness;
         self.readiness.health = Health::of(Facts {

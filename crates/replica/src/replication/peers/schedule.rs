@@ -17,7 +17,7 @@ use crate::limits::{
 };
 
 /// A round of repair that begins now.
-pub(crate) struct Turn {
+pub(crate) struct DueRound {
     pub(crate) node: NodeId,
     pub(crate) link: LinkId,
     pub(crate) salt: u64,
@@ -159,7 +159,7 @@ impl Peers {
 
     /// The round that begins now.
     #[inline]
-    pub(crate) fn take_due_repair(&mut self) -> Option<Turn> {
+    pub(crate) fn take_due_repair(&mut self) -> Option<DueRound> {
         let node = self.next_to_repair()?;
         let receiver = self.receivers.get(&node)?;
         // Repair would only find what is on its way.
@@ -169,7 +169,7 @@ impl Peers {
         }
         let is_regular = self.schedule.due.remove(&node).is_none();
         self.schedule.rounds += 1;
-        Some(Turn { node, link: receiver.link, salt: self.schedule.salt(self.now), is_regular })
+        Some(DueRound { node, link: receiver.link, salt: self.schedule.salt(self.now), is_regular })
     }
 
     /// A regular turn has sketched so many entries, and the next one waits for [`REST_PER_ENTRY`](crate::limits::REST_PER_ENTRY). A round for a new link
@@ -266,8 +266,8 @@ impl Peers {
 
     /// The peers of the same shard that this node sends its changes to.
     pub(super) fn of_this_shard(&self) -> impl Iterator<Item = NodeId> {
-        let whole = self.receivers.iter().filter(|(_, it)| it.is_same_shard);
-        whole.map(|(&node, _)| node)
+        let peers = self.receivers.iter().filter(|(_, peer)| peer.is_same_shard);
+        peers.map(|(&node, _)| node)
     }
 
     /// A peer of another shard has told its digest. The peer lacks the floor of a user, or has one that is missing here, if

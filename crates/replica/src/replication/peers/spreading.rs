@@ -49,7 +49,7 @@ impl Peers {
         if let Some(receiver) = self.receivers.get_mut(&node) {
             receiver.wanted = wanted;
         }
-        self.relayed = self.receivers.values().map(|it| it.wanted.relayed).collect();
+        self.relayed = self.receivers.values().map(|receiver| receiver.wanted.relayed).collect();
     }
 
     /// Spreads a change of a client.

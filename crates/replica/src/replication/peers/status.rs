@@ -168,7 +168,7 @@ impl Peers {
 
     /// Remembers how many changes of clients a peer has, because that is no longer known once its link has broken.
     pub(super) fn note_shared(&mut self, node: NodeId) {
-        if let Some(receiver) = self.receivers.get(&node).filter(|it| it.is_same_shard) {
+        if let Some(receiver) = self.receivers.get(&node).filter(|peer| peer.is_same_shard) {
             self.progress.shared_all_but(node, receiver.lacking());
         }
     }
@@ -182,7 +182,7 @@ impl Peers {
         let has_peers = self.contacts.values().any(|contact| contact.is_member);
         let has_reached_peer =
             self.progress.has_had_peer() || self.of_this_shard().next().is_some();
-        let linked = self.receivers.values().filter(|it| it.is_same_shard);
+        let linked = self.receivers.values().filter(|peer| peer.is_same_shard);
         let unshared =
             linked.filter_map(Receiver::lacking).fold(self.progress.unshared(), u64::min);
         OwnChanges {
