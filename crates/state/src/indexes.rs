@@ -9,9 +9,10 @@
 //! | `leaderboards` | the posts with the most likes of all times | at the first read |
 //! | `ladders` | where a scope has posts with many likes in a period | at the first read |
 //! | `tallies` | what the posts of a large scope add up to | at the first read |
-//! | `cache` | which ladders and tallies are kept | |
+//! | `cache` | which leaderboards, ladders and tallies are kept | |
 //!
-//! The [writer](crate::store::writer) tells them of changes, and a [cut](crate::store::cut) of the likes of a deleted post.
+//! The [writer](crate::store::writer) updates the first three with each change, and logs the change for the orders. A
+//! [cut](crate::store::cut) does that for the likes of a deleted post. The cached indexes find their changes through the bounds.
 
 pub(crate) mod totals;
 pub(crate) mod bounds;

@@ -3,7 +3,7 @@
 //! Threads can share the store. Readers take the read lock of a slot, and a [`Writer`](writer::Writer) its write lock. The locks
 //! of users, folders and logs may be taken while a slot is locked, but never the reverse.
 
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 
 use crate::algebra::entry::Entry;
 use crate::algebra::floor::{Floor, Floors};
@@ -11,10 +11,10 @@ use crate::algebra::id::{Kind, Kinds, PostId};
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
 use crate::encoding::digest::{DigestKey, Digests, PostHasher};
-use crate::indexes::bounds::Bounds;
+use crate::indexes::bounds::{Bounds, Epoch};
 use crate::indexes::cache::{Cache, ScopeKey};
 use crate::indexes::ladders::Ladders;
-use crate::indexes::leaderboards::Leaderboards;
+use crate::indexes::leaderboards::{Board, BoardKey};
 use crate::indexes::orders::{OrderKey, Orders};
 use crate::indexes::scopes::Scopes;
 use crate::indexes::tallies::Tally;
@@ -48,10 +48,11 @@ pub(crate) struct Store {
     pub(crate) likers: Orders<u32>,
     /// The sorted posts of users with many likes.
     pub(crate) liked_posts: Orders<PostRef>,
-    pub(crate) leaderboards: Leaderboards,
+    pub(crate) epoch: Epoch,
+    pub(crate) leaderboards: Cache<BoardKey, Board>,
     /// By scope, and by the seconds of the longest period that they serve.
-    pub(crate) ladders: Cache<(ScopeKey, u64), Ladders>,
-    pub(crate) tallies: Cache<ScopeKey, Tally>,
+    pub(crate) ladders: Cache<(ScopeKey, u64), Mutex<Ladders>>,
+    pub(crate) tallies: Cache<ScopeKey, Mutex<Tally>>,
 }
 
 /// The posts of one slot, and what is derived from them alone.
@@ -105,7 +106,8 @@ impl Store {
             scopes: Scopes::new(table),
             likers: Orders::default(),
             liked_posts: Orders::default(),
-            leaderboards: Leaderboards::default(),
+            epoch: Epoch::default(),
+            leaderboards: Cache::default(),
             ladders: Cache::default(),
             tallies: Cache::default(),
         }

@@ -7,6 +7,7 @@
 //! each post there.
 
 use std::ops::Range;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::algebra::id::Kind;
 use crate::algebra::value::Time;
@@ -23,13 +24,34 @@ pub(crate) struct Bound {
     pub(crate) newest: Option<Time>,
     /// The [bits](kind_bits) of their kinds.
     pub(crate) kinds: u64,
-    /// The [epoch](super::leaderboards::Leaderboards::epoch) of their last change.
+    /// The [epoch](Epoch) of their last change.
     pub(crate) changed: u64,
 }
 
 /// The bounds of a slot, from those of sixteen posts to that of all.
 #[derive(Default)]
 pub(crate) struct Bounds(Vec<Vec<Bound>>);
+
+/// A counter by which a cached index finds the posts that have changed since the index was last read.
+///
+/// A writer stamps the bound of a post with the current epoch. A query begins a new epoch before it reads any slot, and saves
+/// that number with its index. A change that the query has missed was made later, and so has that number or a higher one.
+/// The next query only has to read the posts with such a stamp.
+#[derive(Default)]
+pub(crate) struct Epoch(AtomicU64);
+
+impl Epoch {
+    /// The stamp for a change. The writer must hold the lock of the slot, which orders the stamp against the queries.
+    #[inline]
+    pub(crate) fn current(&self) -> u64 {
+        self.0.load(Ordering::Relaxed)
+    }
+
+    /// Begins the next epoch, and returns its number.
+    pub(crate) fn begin_next(&self) -> u64 {
+        self.0.fetch_add(1, Ordering::Relaxed) + 1
+    }
+}
 
 /// Two of 64 bits that stand for a kind, as in a Bloom filter. A choice also has those of its group.
 #[inline]

@@ -1,6 +1,11 @@
-//! Indexes of scopes that are kept from one query to the next, within a limit of memory.
-
-use std::cmp::Reverse;
+//! Keeps the boards, ladders and tallies of scopes from one query to the next, within limits of number and memory.
+//!
+//! A writer never touches a cache, so a cached index adds nothing to the cost of a like. Each index remembers the
+//! [epoch](super::bounds::Epoch) of its last read, and the next reader brings the index up to date. So dropping an index
+//! costs that reader time, and changes no answer.
+//!
+//! The [orders](super::orders) don't use this cache. Writers must find an order to log their changes, and would queue up
+//! at the one lock of a cache.
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -18,9 +23,9 @@ const INDEXES_MAX: usize = 1_024;
 /// The selected kinds, the prefix, and the slots unless they are all.
 pub(crate) type ScopeKey = (String, String, Option<Box<Slots>>);
 
-/// An index that each of its readers brings up to date. It is empty at first.
+/// An index that each of its readers brings up to date in place. The default is an empty index.
 pub(crate) trait Cached: Default {
-    /// The [epoch](super::leaderboards::Leaderboards::epoch) that the last reader began.
+    /// The [epoch](super::bounds::Epoch) that the last reader began.
     fn epoch(&self) -> u64;
 
     /// About how much memory the index takes.
@@ -35,8 +40,8 @@ pub(crate) struct Cache<K, I> {
 
 #[derive(Default)]
 struct Kept<I> {
-    /// Locked by a reader for the whole read, before any slot.
-    index: Arc<Mutex<I>>,
+    index: Arc<I>,
+    // These two are kept beside the index, so that the cache never waits for a reader who has locked the index.
     epoch: u64,
     bytes: usize,
 }
@@ -47,7 +52,7 @@ impl<K, I> Default for Cache<K, I> {
     }
 }
 
-impl<K: Clone + Ord, I: Cached> Cache<K, I> {
+impl<K: Clone + Ord, I> Cache<K, I> {
     /// Sets how many bytes all indexes may take. The one that was read last is kept even if it takes more.
     pub(crate) fn set_bytes_max(&self, bytes: usize) {
         self.bytes_max.store(bytes, Ordering::Relaxed);
@@ -58,25 +63,41 @@ impl<K: Clone + Ord, I: Cached> Cache<K, I> {
         self.kept.lock().get(key).map_or(0, |kept| kept.epoch)
     }
 
-    /// Calls `read` with an index, which is empty if there was none. Then drops others if all take too much.
+    pub(crate) fn get(&self, key: &K) -> Option<Arc<I>> {
+        self.kept.lock().get(key).map(|kept| kept.index.clone())
+    }
+
+    /// Keeps an index that was read in this epoch. To make room, it drops the indexes whose last read is the oldest.
+    pub(crate) fn put(&self, key: K, index: Arc<I>, epoch: u64, bytes: usize) {
+        let mut kept = self.kept.lock();
+        let mut dropped = Vec::from_iter(kept.remove(&key));
+        let room_for_others = self.bytes_max.load(Ordering::Relaxed).saturating_sub(bytes);
+        let mut bytes_of_others: usize = kept.values().map(|other| other.bytes).sum();
+        while (kept.len() >= INDEXES_MAX || bytes_of_others > room_for_others)
+            && let Some((oldest_key, oldest)) = kept.iter().min_by_key(|(_, other)| other.epoch)
+        {
+            bytes_of_others -= oldest.bytes;
+            let oldest_key = oldest_key.clone();
+            dropped.extend(kept.remove(&oldest_key));
+        }
+        kept.insert(key, Kept { index, epoch, bytes });
+        // Freeing the dropped indexes takes time, so the lock is released first.
+        drop(kept);
+    }
+}
+
+impl<K: Clone + Ord, I: Cached> Cache<K, Mutex<I>> {
+    /// Calls `read` with an index, which is empty if there was none, and then keeps the index.
+    ///
+    /// The index stays locked for the whole read, so this lock comes before that of any slot.
     pub(crate) fn read<T>(&self, key: K, read: impl FnOnce(&mut I) -> T) -> T {
+        // The empty index goes into the cache at once. A second reader then waits for the first, and does not repeat its work.
         let index = self.kept.lock().entry(key.clone()).or_default().index.clone();
         let mut locked = index.lock();
-        let (answer, epoch, bytes) = (read(&mut locked), locked.epoch(), locked.bytes());
+        let answer = read(&mut locked);
+        let (epoch, bytes) = (locked.epoch(), locked.bytes());
         drop(locked);
-        let (mut dropped, mut kept) = (Vec::new(), self.kept.lock());
-        dropped.extend(kept.remove(&key));
-        let mut left = self.bytes_max.load(Ordering::Relaxed).saturating_sub(bytes);
-        let mut by_age = Vec::from_iter(kept.iter().map(|(key, it)| (it.epoch, it.bytes, key)));
-        by_age.sort_unstable_by_key(|&(epoch, ..)| Reverse(epoch));
-        let fits = by_age.iter().take(INDEXES_MAX - 1).take_while(|&&(_, bytes, _)| {
-            left.checked_sub(bytes).inspect(|&rest| left = rest).is_some()
-        });
-        let surplus = Vec::from_iter(by_age[fits.count()..].iter().map(|it| it.2.clone()));
-        dropped.extend(surplus.iter().filter_map(|key| kept.remove(key)));
-        kept.insert(key, Kept { index, epoch, bytes });
-        // Freeing takes time, in which other readers should not wait.
-        drop(kept);
+        self.put(key, index, epoch, bytes);
         answer
     }
 }

@@ -2,32 +2,21 @@
 //!
 //! A *board* has all posts of a kind and a prefix that are better than its *cut*. Writers don't know of boards. The next query
 //! reads the posts on the board again, and those that have changed since, which the [bounds](super::bounds) lead to.
+//!
+//! A board in the [cache](super::cache) never changes. Each query makes a new board from the old one, so two queries don't
+//! wait for each other.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
-
-use parking_lot::Mutex;
+use std::collections::BinaryHeap;
 
 use crate::indexes::cache::ScopeKey;
 use crate::storage::slot::PostRef;
-
-/// The boards that are kept: those that were read last. One takes 8 bytes for each post.
-const BOARDS_MAX: usize = 1_024;
 
 /// The place of a post in a ranking: more likes come first, then lower ids.
 type Place = (Reverse<u64>, String);
 
 /// A scope, and the size of the board.
 pub(crate) type BoardKey = (ScopeKey, usize);
-
-/// The boards.
-#[derive(Default)]
-pub(crate) struct Leaderboards {
-    epoch: AtomicU64,
-    boards: Mutex<BTreeMap<BoardKey, Arc<Board>>>,
-}
 
 /// The top posts as they were at the start of an epoch, or later.
 #[derive(Default)]
@@ -44,32 +33,6 @@ pub(crate) struct Best {
     posts: BinaryHeap<(Place, PostRef)>,
     /// The best place that was left out.
     cut: Option<Place>,
-}
-
-impl Leaderboards {
-    /// A number that each query raises. A writer reads it while the slot is locked.
-    #[inline]
-    pub(crate) fn epoch(&self) -> u64 {
-        self.epoch.load(Ordering::Relaxed)
-    }
-
-    /// Begins the next epoch. A change that is missing in a slot when it is read after this belongs to it, or to a later one.
-    pub(crate) fn begin_epoch(&self) -> u64 {
-        self.epoch.fetch_add(1, Ordering::Relaxed) + 1
-    }
-
-    pub(crate) fn get(&self, key: &BoardKey) -> Option<Arc<Board>> {
-        self.boards.lock().get(key).cloned()
-    }
-
-    pub(crate) fn put(&self, key: BoardKey, board: Board) {
-        let mut boards = self.boards.lock();
-        boards.insert(key, Arc::new(board));
-        if boards.len() > BOARDS_MAX {
-            let oldest = boards.values().map(|board| board.epoch).min();
-            boards.retain(|_, board| Some(board.epoch) > oldest);
-        }
-    }
 }
 
 /// The likes that it takes to pass a cut.

@@ -189,8 +189,8 @@ impl State {
             return read(&self.tally_of(scope, posts));
         }
         self.store.tallies.read(scope.key(), |tally| {
-            let (mut least, epoch) =
-                (scope.changed_since(tally.epoch), self.store.leaderboards.begin_epoch());
+            let mut least = scope.changed_since(tally.epoch);
+            let epoch = self.store.epoch.begin_next();
             match self.posts_in(scope.prefix, self.work_to_reach(least) as usize / 2) {
                 Some(posts) => *tally = self.tally_of(scope, posts),
                 None => {

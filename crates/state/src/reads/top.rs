@@ -11,6 +11,7 @@
 
 use std::cmp::Reverse;
 use std::ops::RangeInclusive;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
@@ -92,11 +93,12 @@ impl State {
             None => search(len, &Board::default()).in_slots(&Board::default()),
         };
         let Some(key) = ranking.board_key() else { return first(limit).finish(limit, 0).0 };
-        let epoch = leaderboards.begin_epoch();
+        let epoch = self.store.epoch.begin_next();
         let updated = leaderboards.get(&key).map(|board| search(key.1, &board).in_slots(&board));
         let best = updated.filter(|best| best.has(limit)).unwrap_or_else(|| first(key.1));
         let (top, board) = best.finish(limit, epoch);
-        leaderboards.put(key, board);
+        let bytes = size_of_val(board.posts.as_slice());
+        leaderboards.put(key, Arc::new(board), epoch, bytes);
         top
     }
 

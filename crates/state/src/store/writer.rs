@@ -283,7 +283,7 @@ impl Writer<'_> {
         let (before, were_many) = (SlotTotals::of(likers, kind), likers.are_many());
         change(&mut slot.posts);
         let after = SlotTotals::of(slot.posts.likers(number), kind);
-        let (kinds, changed) = (kind_bits(target.kind), self.store.leaderboards.epoch());
+        let (kinds, changed) = (kind_bits(target.kind), self.store.epoch.current());
         slot.count(
             (number, target.default),
             before,

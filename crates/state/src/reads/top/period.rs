@@ -100,7 +100,7 @@ impl State {
     fn update(&self, tree: &mut Ladders, mut search: Search<'_>) {
         let (store, ranking) = (&self.store, search.ranking);
         let mut least = Bound { newest: tree.since, ..ranking.least(tree.epoch, tree.likes_min) };
-        tree.epoch = store.leaderboards.begin_epoch();
+        tree.epoch = store.epoch.begin_next();
         let mut likes = Likes::new();
         if let Some(scope) = self.candidates_of(ranking, || self.work_to_reach(least)) {
             return search.for_each_of(&scope, |search, posts, post| {
