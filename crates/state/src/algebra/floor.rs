@@ -188,45 +188,57 @@ impl FloorTarget {
 }
 
 impl FloorChange {
+    /// The length to which this change raises a floor, or `None` if the change has nothing to do.
+    ///
+    /// Only the node that gets the request runs this. The result travels as an entry, which all other nodes merge by taking the
+    /// maximum. So the result must be above every like that the change is meant to remove, even one that this node has not seen.
     fn target(self, floor: Floor<'_>, known: Known, now: u64, rule: Rule) -> Option<CausalLength> {
         mistake!("a deletion is a floor at the clock" => let rule = Rule::Clock);
         let owner = known.owner.parts();
-        let (next_generation, ahead) = match floor.post() {
-            Some(_) => (
-                LengthParts {
-                    post_generation: owner.post_generation + 1,
-                    ..LengthParts::default()
-                },
-                0,
-            ),
-            None => (
-                LengthParts {
-                    user_generation: owner.user_generation + 1,
-                    ..LengthParts::default()
-                },
-                CLOCKS_AHEAD,
-            ),
-        };
-        let has_end = rule == Rule::Generations
+        let is_of_user = floor.post().is_none();
+        // No generation follows the last one, so a deletion at its end could never be reopened.
+        let can_end_generation = rule == Rule::Generations
             && owner.post_generation.max(owner.user_generation) < LAST_GENERATION;
-        let covered = owner.position.max(known.position);
+        let highest_known = owner.position.max(known.position);
         let clear_step =
             if known.owner.needs_generations() { CLEAR_POSITIONS_MAX } else { CLEAR_STEP_MIN };
-        let floor_above = |now: u64, step: u64| {
-            let highest = now.min(CLOCK_MAX).max(covered + step);
-            LengthParts { position: (highest / 4 * 4 + 4).min(LIMIT), ..owner }.floor()
+        // The next open floor above the clock and above the known likes. The clock covers the likes that this node has not seen.
+        // The known likes count too, because an earlier clear by a faster clock may have lifted them above this clock.
+        let floor_above = |clock: u64, step: u64| {
+            let highest = clock.min(CLOCK_MAX).max(highest_known + step);
+            let next_multiple_of_4 = highest / 4 * 4 + 4;
+            LengthParts { position: next_multiple_of_4.min(LIMIT), ..owner }.floor()
         };
         match (self, is_closed(known.owner)) {
+            // A clear must not reopen what is deleted, and what is open needs no reopening.
+            //
+            // A node that has missed a reopening still sees a deleted post, and so ignores a clear. A deletion on that node only
+            // ends the old generation again. In both cases the reopening wins when it arrives.
             (Self::Clear, true) | (Self::Open, false) => None,
             (Self::Clear, false) if rule == Rule::Clock => Some(floor_above(now, 0)),
             (Self::Clear, false) => Some(floor_above(now, clear_step)),
+            // One kind of a post can be cleared, but not deleted or reopened.
             _ if matches!(floor, Floor::Kind(..)) => None,
-            (Self::Close, _) if has_end => Some(LengthParts { position: END, ..owner }.floor()),
-            (Self::Open, true) if has_end => Some(next_generation.floor()),
-            // Deleting again removes what has beaten the first deletion.
+
+            // The usual deletion. No like and no clear of this generation can pass `LIMIT`, and `END` is above `LIMIT`. So the
+            // deletion needs neither the clock nor the known likes to beat all of them.
+            (Self::Close, _) if can_end_generation => {
+                Some(LengthParts { position: END, ..owner }.floor())
+            }
+            // The usual reopening. The next generation begins above the end of this one, so the old likes stay void.
+            (Self::Open, true) if can_end_generation => {
+                let post_generation = owner.post_generation + 1;
+                let user_generation = owner.user_generation + 1;
+                let next = LengthParts { post_generation, user_generation, position: 0 };
+                Some(if is_of_user { next.start_of_user() } else { next.start_of_post() })
+            }
+
+            // The other arms follow `Rule::Clock`, where adding 2 turns an open floor into a closed one, and back. A like can beat
+            // such a deletion. Deleting again removes that like, and does nothing if there is none.
             (Self::Close, true) if known.position <= owner.position => None,
             (Self::Close, _) => {
-                CausalLength::new(floor_above(now.saturating_add(ahead), 0).value() + 2)
+                let clock = if is_of_user { now.saturating_add(CLOCKS_AHEAD) } else { now };
+                CausalLength::new(floor_above(clock, 0).value() + 2)
             }
             (Self::Open, true) => CausalLength::new(known.owner.value() + 2),
         }

@@ -95,7 +95,7 @@ impl State {
     fn raise_like<T: Into<Value>>(
         &self,
         like: Like<'_>,
-        is_write: bool,
+        is_from_client: bool,
         target: impl FnOnce(Value) -> Option<T>,
         mut on_change: impl OnChange,
     ) -> Raised {
@@ -114,7 +114,7 @@ impl State {
             _ => None,
         };
         let floors = Floors { user: user_floor, ..floors };
-        let deleted = if is_write { floors.deleted() } else { None };
+        let deleted = if is_from_client { floors.deleted() } else { None };
         mistake!("an entry under a floor is merged" => let floors = Floors::default());
         // An entry is under its floors until an erasure has reached it.
         let held = entry.or_else(|| rival.map(|rival| rival.implied));
