@@ -53,9 +53,10 @@ use likewise_state::slot::SLOTS;
 use crate::cluster::health::CatchUp;
 use crate::cluster::identities::VoterIdentities;
 use crate::cluster::member::Direction;
+use crate::limits::{CONTEXTS_MAX, QUORUM_MESSAGE_ITEMS_MAX};
 use crate::message::moving::MoveMessage;
 use crate::message::voter::{VoterReply, VoterRequest};
-use crate::request::trace::{TraceContext, put_contexts, read_contexts};
+use crate::request::trace::{TraceContext, put_contexts};
 
 pub mod voter;
 pub mod moving;
@@ -66,7 +67,7 @@ mod forwarded;
 pub use forwarded::Numbered;
 
 use forwarded::{numbered, put_numbered};
-use quorum::{copy_state, identities, items, state_copied, voters_hash};
+use quorum::{copy_state, identities, state_copied, voters_hash};
 use repair::{compare, put_ascending, put_slots, sketch, sketch_slots, slots, want};
 
 /// Comparisons begin with so many groups of slots.
@@ -207,7 +208,7 @@ pub enum Message {
     Contexts {
         /// The number of the frame on this link.
         frame: u64,
-        /// At most [`CONTEXTS_MAX`](crate::limits::CONTEXTS_MAX).
+        /// At most [`CONTEXTS_MAX`].
         contexts: Vec<TraceContext>,
     },
     /// Questions of the sender's clients about posts that the receiver's shard holds.
@@ -416,16 +417,16 @@ impl Message {
             13 => Self::TransferSlots { missing: reader.varint()? },
             14 => Self::VoterRequests {
                 voters_hash: voters_hash(&mut reader)?,
-                requests: items(&mut reader, VoterRequest::read)?,
+                requests: items(&mut reader, QUORUM_MESSAGE_ITEMS_MAX, VoterRequest::read)?,
             },
             15 => Self::VoterReplies {
                 voters_hash: voters_hash(&mut reader)?,
-                replies: items(&mut reader, VoterReply::read)?,
+                replies: items(&mut reader, QUORUM_MESSAGE_ITEMS_MAX, VoterReply::read)?,
             },
             16 => identities(&mut reader)?,
             17 => copy_state(&mut reader)?,
             18 => state_copied(&mut reader)?,
-            19 => Self::Contexts { frame: reader.varint()?, contexts: read_contexts(&mut reader)? },
+            19 => Self::Contexts { frame: reader.varint()?, contexts: contexts(&mut reader)? },
             20 => Self::Forward { questions: numbered(&mut reader)? },
             21 => Self::Forwarded { replies: numbered(&mut reader)? },
             23 if cfg!(feature = "shards") => {
@@ -445,4 +446,24 @@ impl Message {
             Err(reader.error(DecodeCause::NumberTooLarge))
         }
     }
+}
+
+/// Reads items up to the end of a message. More than `items_max` are an error.
+fn items<T>(
+    reader: &mut Reader<'_>,
+    items_max: usize,
+    read: impl Fn(&mut Reader<'_>) -> Result<T, DecodeError>,
+) -> Result<Vec<T>, DecodeError> {
+    let mut items = Vec::new();
+    while !reader.is_at_end() {
+        if items.len() >= items_max {
+            return Err(reader.error(DecodeCause::NumberTooLarge));
+        }
+        items.push(read(reader)?);
+    }
+    Ok(items)
+}
+
+fn contexts(reader: &mut Reader<'_>) -> Result<Vec<TraceContext>, DecodeError> {
+    items(reader, CONTEXTS_MAX, |reader| reader.array().map(TraceContext::from_bytes))
 }

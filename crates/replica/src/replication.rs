@@ -245,27 +245,14 @@ impl Replication {
         let repair = self.repair.next_deadline(&self.peers);
         let sweep = self.sweeping.next_deadline(&self.state);
         let copies = self.pending_copies.first().map(|first| {
-            self.peers
-                .next_write_sets_at(&self.pending_copies)
-                .map_or(first.deadline, |at| at.min(first.deadline))
+            let send_at = self.peers.next_write_sets_at(&self.pending_copies);
+            send_at.map_or(first.deadline, |at| at.min(first.deadline))
         });
-        let timers = [
-            repair,
-            pause,
-            frame,
-            sweep,
-            copies,
-            self.forget_ids_at,
-            self.old_deletions.next_deadline(),
-        ]
-        .into_iter()
-        .flatten();
-        self.peers
-            .next_deadline()
-            .into_iter()
-            .chain(self.commit.next_deadline())
-            .chain(timers)
-            .min()
+        let (peers, disk) = (self.peers.next_deadline(), self.commit.next_deadline());
+        let deletions = self.old_deletions.next_deadline();
+        let timers =
+            [peers, disk, repair, pause, frame, sweep, copies, deletions, self.forget_ids_at];
+        timers.into_iter().flatten().min()
     }
 
     /// Frames that have not been merged yet.

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use likewise_state::codec::{DecodeCause, DecodeError, Reader, put_varint};
+use likewise_state::codec::{DecodeError, Reader, put_varint};
 
+use super::items;
 use crate::limits::FORWARDED_MAX;
 
 /// Questions or replies, each with the number of its question.
@@ -18,13 +19,8 @@ pub(super) fn put_numbered(bytes: &mut Vec<u8>, items: &Numbered) {
 }
 
 pub(super) fn numbered(reader: &mut Reader<'_>) -> Result<Numbered, DecodeError> {
-    let mut items = Numbered::new();
-    while !reader.is_at_end() {
-        if items.len() >= FORWARDED_MAX {
-            return Err(reader.error(DecodeCause::NumberTooLarge));
-        }
+    items(reader, FORWARDED_MAX, |reader| {
         let (number, len) = (reader.varint()?, reader.varint()?);
-        items.push((number, reader.bytes(len)?.into()));
-    }
-    Ok(items)
+        Ok((number, reader.bytes(len)?.into()))
+    })
 }

@@ -1,29 +1,14 @@
 //! Encoding of the messages between voters and coordinators.
 
-use likewise_state::codec::{DecodeCause, DecodeError, Reader};
+use likewise_state::codec::{DecodeError, Reader};
 use likewise_state::digest::Digest;
 use likewise_state::slot::SLOTS;
 
 use super::Message;
 use crate::cluster::identities::VoterIdentities;
-use crate::limits::QUORUM_MESSAGE_ITEMS_MAX;
 
 pub(super) fn voters_hash(reader: &mut Reader<'_>) -> Result<u64, DecodeError> {
     Ok(u64::from_le_bytes(reader.array()?))
-}
-
-pub(super) fn items<T>(
-    reader: &mut Reader<'_>,
-    read: impl Fn(&mut Reader<'_>) -> Result<T, DecodeError>,
-) -> Result<Vec<T>, DecodeError> {
-    let mut items = Vec::new();
-    while !reader.is_at_end() {
-        if items.len() >= QUORUM_MESSAGE_ITEMS_MAX {
-            return Err(reader.error(DecodeCause::NumberTooLarge));
-        }
-        items.push(read(reader)?);
-    }
-    Ok(items)
 }
 
 pub(super) fn identities(reader: &mut Reader<'_>) -> Result<Message, DecodeError> {

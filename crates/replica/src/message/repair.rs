@@ -4,7 +4,7 @@ use likewise_state::codec::{DecodeCause, DecodeError, Reader, put_varint};
 use likewise_state::digest::Digest;
 use likewise_state::slot::SLOTS;
 
-use super::{GROUP_SLOTS, GROUPS, Message};
+use super::{GROUP_SLOTS, GROUPS, Message, items};
 use crate::limits::SYMBOLS_MAX;
 
 /// Appends ascending numbers as gaps, their count first.
@@ -76,10 +76,7 @@ pub(super) fn sketch_slots(reader: &mut Reader<'_>, is_push: bool) -> Result<Mes
 
 pub(super) fn sketch(reader: &mut Reader<'_>) -> Result<Message, DecodeError> {
     let first = reader.varint()?;
-    let mut symbols = Vec::new();
-    while !reader.is_at_end() {
-        symbols.push(u64::from_le_bytes(reader.array()?));
-    }
+    let symbols = items(reader, usize::MAX, |reader| reader.array().map(u64::from_le_bytes))?;
     if first.saturating_add(symbols.len() as u64) > SYMBOLS_MAX as u64 {
         return Err(reader.error(DecodeCause::NumberTooLarge));
     }
@@ -88,9 +85,6 @@ pub(super) fn sketch(reader: &mut Reader<'_>) -> Result<Message, DecodeError> {
 
 pub(super) fn want(reader: &mut Reader<'_>) -> Result<Message, DecodeError> {
     let missing = reader.varint()?;
-    let mut elements = Vec::new();
-    while !reader.is_at_end() {
-        elements.push(u32::from_le_bytes(reader.array()?));
-    }
+    let elements = items(reader, usize::MAX, |reader| reader.array().map(u32::from_le_bytes))?;
     Ok(Message::Want { elements, missing })
 }

@@ -28,10 +28,8 @@ impl Replica {
     #[must_use]
     pub fn health_report(&self) -> HealthReport {
         let routes = self.role.forwarding().map(|forwarding| &forwarding.asking.routes);
-        self.replication
-            .peers
-            .readiness
-            .report(routes.is_some_and(|routes| routes.asks_doubtful_node))
+        let asks_doubtful_node = routes.is_some_and(|routes| routes.asks_doubtful_node);
+        self.replication.peers.readiness.report(asks_doubtful_node)
     }
 
     /// When the replica reviews its health next. `None` if it has no peers, so that its health does not depend on time.
@@ -138,6 +136,7 @@ impl Replica {
     pub fn backlog(&self) -> Backlog {
         let Replication { commit, peers, pauses, recent, .. } = &self.replication;
         let outboxes = peers.receivers.values().map(|receiver| &receiver.outbox);
+        let forwarding = self.role.forwarding();
         Backlog {
             links: peers.links.len(),
             batch_bytes: commit.bytes(),
@@ -150,10 +149,7 @@ impl Replica {
             paused_writes: pauses.waiting().0,
             voter_replies: commit.voter_replies(),
             recent_changes: recent.as_ref().map_or(0, RecentChanges::len),
-            forwarded: self
-                .role
-                .forwarding()
-                .map_or([0; 2], |forwarding| [forwarding.asking.len(), forwarding.serving.len()]),
+            forwarded: forwarding.map_or([0; 2], |both| [both.asking.len(), both.serving.len()]),
         }
     }
 }

@@ -69,10 +69,8 @@ impl Backlogs {
         if let Some(backlog) = self.backlogs.remove(&Recipient::Peer(node)) {
             return backlog.entries;
         }
-        self.backlogs
-            .get(&Recipient::Any)
-            .map(|backlog| backlog.entries.clone())
-            .unwrap_or_default()
+        let for_all = self.backlogs.get(&Recipient::Any);
+        for_all.map(|backlog| backlog.entries.clone()).unwrap_or_default()
     }
 
     /// Drops the backlogs of peers that have been absent for too long.

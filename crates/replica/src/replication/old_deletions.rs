@@ -80,16 +80,12 @@ impl OldDeletions {
     /// Whether this node has what all members have.
     fn is_in_sync(&self, peers: &Peers) -> bool {
         let mut in_sync = peers.statuses();
-        in_sync.retain(|status| {
-            status.outgoing && !status.repair_pending && status.in_sync != Some(false)
-        });
+        in_sync.retain(|peer| peer.outgoing && !peer.repair_pending && peer.in_sync != Some(false));
+        let in_sync = Vec::from_iter(in_sync.iter().map(|status| status.peer.node));
         self.knows_members
             && peers.readiness.has_caught_up()
             && !peers.readiness.is_stalled()
-            && peers
-                .members
-                .iter()
-                .all(|node| in_sync.iter().any(|status| status.peer.node == *node))
+            && peers.members.iter().all(|node| in_sync.contains(node))
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Duration> {

@@ -224,20 +224,14 @@ impl Outbox {
     ) -> u64 {
         self.in_flight_bytes += bytes;
         self.last_frame += 1;
-        self.in_flight.push_back(SentFrame {
-            number: self.last_frame,
-            after,
-            entries,
-            bytes,
-            since,
-        });
-        self.last_frame
+        let number = self.last_frame;
+        self.in_flight.push_back(SentFrame { number, after, entries, bytes, since });
+        number
     }
 
     fn next_chunk(&mut self, state: &State) -> Option<Vec<u8>> {
         loop {
-            if let Some(chunk) = self.stream.as_mut().and_then(|stream| stream.next_of_slot(state))
-            {
+            if let Some(chunk) = self.stream.as_mut().and_then(|open| open.next_of_slot(state)) {
                 return Some(chunk);
             }
             match self.slots.pop_front() {

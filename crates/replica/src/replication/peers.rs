@@ -295,7 +295,7 @@ impl Peers {
             self.suspend(closed.peer.node);
         }
         if closed.direction == Direction::Incoming {
-            self.schedule.end_transfer_from(closed.peer.node);
+            self.end_transfer_from(closed.peer.node);
         }
         self.readiness.review_soon();
     }

@@ -21,7 +21,7 @@ use likewise_state::floor::Floor;
 use likewise_state::mistake;
 use likewise_state::state::State;
 
-use crate::limits::{Bounds, COPIES_TIMEOUT};
+use crate::limits::Bounds;
 use crate::output::BatchId;
 use crate::request::id::Origin;
 use crate::request::write::{Outcome, Write, Writes};
@@ -88,18 +88,6 @@ pub(super) struct PendingRequest {
     pub(super) deadline: Duration,
 }
 
-impl PendingRequest {
-    /// A request that was merged for this batch at the time `now`. It gets its `end` when it joins the queue.
-    pub(super) fn new(
-        origin: Origin,
-        outcomes: Vec<Outcome>,
-        batch: BatchId,
-        now: Duration,
-    ) -> Self {
-        Self { origin, outcomes, batch, end: 0, deadline: now + COPIES_TIMEOUT }
-    }
-}
-
 impl PendingCopies {
     /// The oldest request.
     #[inline]
@@ -122,13 +110,18 @@ impl PendingCopies {
         self.first_piece + self.pieces.len() as u64
     }
 
-    /// Adds a request with its write set.
-    pub(super) fn push(&mut self, request: PendingRequest, write_set: Delta, frame_entries: usize) {
+    /// Adds the write set of the next request, and returns the [`PendingRequest::end`] for that request.
+    pub(super) fn push_write_set(&mut self, write_set: Delta, frame_entries: usize) -> u64 {
         for piece in split(write_set, frame_entries) {
             self.bytes += piece.as_bytes().len();
             self.pieces.push_back(piece);
         }
-        self.requests.push_back(PendingRequest { end: self.end(), ..request });
+        self.end()
+    }
+
+    /// Adds the request whose write set was added last.
+    pub(super) fn push(&mut self, request: PendingRequest) {
+        self.requests.push_back(request);
     }
 
     /// Removes the oldest request. A link that has not sent its write set yet skips it, so a slow peer can't fill the queue.

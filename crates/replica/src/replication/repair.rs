@@ -250,18 +250,12 @@ impl Repair {
             reply if known.direction == Direction::Outgoing => self.replied(link, reply, peers),
             Message::Compare { salt, root, marks } => compare(link, salt, root, &marks, peers),
             Message::SketchSlots { salt, slots, entries } => {
-                self.begin_response(
-                    link,
-                    RepairRequest { salt, slots, entries, is_push: false },
-                    peers,
-                );
+                let request = RepairRequest { salt, slots, entries, is_push: false };
+                self.begin_response(link, request, peers);
             }
             Message::PushSlots { salt, slots, entries } => {
-                self.begin_response(
-                    link,
-                    RepairRequest { salt, slots, entries, is_push: true },
-                    peers,
-                );
+                let request = RepairRequest { salt, slots, entries, is_push: true };
+                self.begin_response(link, request, peers);
             }
             Message::Sketch { first, symbols } => self.add_symbols(link, first, symbols, peers),
             reply => peers.close(link, format!("{} without a request", reply.name())),
@@ -441,8 +435,9 @@ impl Repair {
     }
 
     fn next_batch(&mut self, mut round: Round, peers: &mut Peers) {
+        let is_push = round.push_repair.is_some();
         let Some(slots) = round.batches.pop_front() else {
-            if round.push_repair.is_some() {
+            if is_push {
                 self.finished_push = round.push_repair;
                 return;
             }
@@ -450,7 +445,7 @@ impl Repair {
             return round.end(peers);
         };
         // Slots may have grown since they were divided, and the other side refuses too many entries at once.
-        let view = view_of(peers, round.link, round.push_repair.is_some());
+        let view = view_of(peers, round.link, is_push);
         let mut parts = batches(peers, view, slots);
         let slots = parts.pop_front().expect("no batch is empty");
         parts.into_iter().rev().for_each(|part| round.batches.push_front(part));
@@ -460,12 +455,12 @@ impl Repair {
         let entries = view.entries_in_all(&peers.state, &slots);
         let differences = round.differences_in(slots.len(), entries);
         let (salt, entries) = (round.salt, entries as u64);
-        let request = match (round.push_repair.is_some(), slots.clone()) {
-            (true, slots) => Message::PushSlots { salt, entries, slots },
-            (false, slots) => Message::SketchSlots { salt, entries, slots },
+        let request = match is_push {
+            true => Message::PushSlots { salt, entries, slots: slots.clone() },
+            false => Message::SketchSlots { salt, entries, slots: slots.clone() },
         };
         peers.send(round.link, &request);
-        let batch = SlotSketch::new(slots, salt, round.push_repair.is_some(), round.link, peers);
+        let batch = SlotSketch::new(slots, salt, is_push, round.link, peers);
         let size = batch.sketch.size_for(differences).min(SYMBOLS_MAX);
         round.stage = Stage::Sketching(batch, size);
         self.round = Some(round);

@@ -1,5 +1,6 @@
 //! The writes of clients: this node admits them, merges them, and answers when they are durable.
 
+use likewise_state::entry::Entry;
 use likewise_state::floor::Floor;
 use likewise_state::id::Like;
 use likewise_state::mistake;
@@ -10,7 +11,7 @@ use super::group_commit::Waiter;
 use super::pending_copies::{PendingRequest, write_set_of};
 use super::shared_batch::Merged;
 use super::write_pause::Paused;
-use crate::limits::{SWEEP_STEP, WRITES_MAX};
+use crate::limits::{COPIES_TIMEOUT, SWEEP_STEP, WRITES_MAX};
 use crate::request::answer::Answer;
 use crate::request::error::RequestError;
 use crate::request::id::Origin;
@@ -128,8 +129,11 @@ impl Replication {
             if !self.commit.is_durable(batch) {
                 self.commit.add_client(batch, Waiter::Copies);
             }
-            let request = PendingRequest::new(origin, outcomes, batch, self.now());
-            return self.pending_copies.push(request, *write_set, self.peers.bounds.frame_entries);
+            let end =
+                self.pending_copies.push_write_set(*write_set, self.peers.bounds.frame_entries);
+            let deadline = self.now() + COPIES_TIMEOUT;
+            let request = PendingRequest { origin, outcomes, batch, end, deadline };
+            return self.pending_copies.push(request);
         }
         if self.commit.is_durable(batch) {
             // The client has merged on its own thread, and the disk was faster than the news of that.
@@ -179,10 +183,8 @@ impl Replication {
         trace: Option<TraceContext>,
     ) {
         let state = self.state.clone();
-        if state
-            .merge_entry(like.into(), target, |entry, value, at| self.changed(entry, value, at))
-            .changed()
-        {
+        let on_change = |entry: Entry<'_>, value, at| self.changed(entry, value, at);
+        if state.merge_entry(like.into(), target, on_change).changed() {
             trace.into_iter().for_each(|context| self.peers.trace(context));
         }
     }

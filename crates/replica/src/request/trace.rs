@@ -6,7 +6,7 @@
 //!
 //! Source: <https://www.w3.org/TR/trace-context/>, which says what the ids and the flags mean.
 
-use likewise_state::codec::{DecodeCause, DecodeError, Reader, put_varint};
+use likewise_state::codec::put_varint;
 
 use crate::limits::CONTEXTS_MAX;
 
@@ -49,18 +49,6 @@ impl TraceContext {
 pub(crate) fn put_contexts(bytes: &mut Vec<u8>, frame: u64, contexts: &[TraceContext]) {
     put_varint(bytes, frame);
     contexts.iter().for_each(|context| bytes.extend_from_slice(&context.to_bytes()));
-}
-
-/// Reads contexts up to the end.
-pub(crate) fn read_contexts(reader: &mut Reader<'_>) -> Result<Vec<TraceContext>, DecodeError> {
-    let mut contexts = Vec::new();
-    while !reader.is_at_end() {
-        if contexts.len() >= CONTEXTS_MAX {
-            return Err(reader.error(DecodeCause::NumberTooLarge));
-        }
-        contexts.push(TraceContext::from_bytes(reader.array()?));
-    }
-    Ok(contexts)
 }
 
 /// The contexts of writes whose entries wait in an outbox.

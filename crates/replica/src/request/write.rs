@@ -131,9 +131,8 @@ impl Change {
         // later time needs a greater length.
         match (at, held.at()) {
             (Some(at), Some(known)) if at > known && seen.is_none() => {
-                let next =
-                    CausalLength::new(length.value() + 2).filter(|&next| length.allows(next));
-                let next = next.ok_or(Refusal::Frozen)?;
+                let next = CausalLength::new(length.value() + 2);
+                let next = next.filter(|&next| length.allows(next)).ok_or(Refusal::Frozen)?;
                 Ok(Value::new(next, Some(at)))
             }
             (Some(at), _) => Ok(Value::new(length, Some(at))),
@@ -176,9 +175,8 @@ impl Writes {
     #[must_use]
     pub fn made_at_micros(mut self, now: u64) -> Self {
         if self.concerns_floors {
-            for write in
-                std::mem::take(&mut self.packed).iter_with_groups().filter_map(Write::decode)
-            {
+            let packed = std::mem::take(&mut self.packed);
+            for write in packed.iter_with_groups().filter_map(Write::decode) {
                 match write {
                     Write::Floor(floor, change, Self::NOW) => self.push_floor(floor, change, now),
                     write => self.add(write),
@@ -334,13 +332,10 @@ impl Writes {
                     Err(Refusal::MemoryFull)
                 }
                 Write::Entry(entry, value) => Ok(state.merge_entry(entry, value, &mut on_change)),
-                Write::Floor(floor, change, now) => Ok(state.change_floor_with(
-                    floor,
-                    change,
-                    now,
-                    Rule::Generations,
-                    &mut on_change,
-                )),
+                Write::Floor(floor, change, now) => {
+                    let rule = Rule::Generations;
+                    Ok(state.change_floor_with(floor, change, now, rule, &mut on_change))
+                }
             };
             has_changed |= raised.is_ok_and(Raised::changed);
             outcomes.push(raised.map(|raised| Written {

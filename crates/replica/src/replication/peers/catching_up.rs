@@ -122,11 +122,7 @@ impl Peers {
     /// Whether the peer can catch up with this node. A peer of another shard can't.
     pub(crate) fn helps_to_catch_up(&self, link: LinkId) -> bool {
         mistake!("a node catches up with another shard" => return self.readiness.is_bootstrapped());
-        self.readiness.is_bootstrapped()
-            && self
-                .links
-                .get(&link)
-                .is_none_or(|known| known.is_same_shard && known.has_all_of_theirs)
+        self.readiness.is_bootstrapped() && self.serves_all_to_copy(link)
     }
 
     pub(crate) fn heard_bootstrapped(&mut self, node: NodeId, bootstrapped: bool) {

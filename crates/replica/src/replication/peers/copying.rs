@@ -97,7 +97,7 @@ impl Peers {
 
     /// Whether enough zones have the pieces before `end`, once this node has their writes on its own disk.
     pub(crate) fn has_enough_copies(&self, end: u64) -> bool {
-        mistake!("a write set counts when peer is sent" =>
+        mistake!("a write set counts when it is sent" =>
             return self.zones_with(|_, peer| peer.copying.sent >= end) >= self.copy_settings.min_copies);
         mistake!("a write set counts one piece too early" => let end = end.max(2) - 1);
         self.zones_with(|_, peer| peer.copying.confirmed >= end) >= self.copy_settings.min_copies

@@ -65,11 +65,6 @@ impl RepairSchedule {
         self.due.remove(&node);
     }
 
-    /// The link from a peer is gone.
-    pub(super) fn end_transfer_from(&mut self, node: NodeId) {
-        self.transfer.take_if(|(from, _)| *from == node);
-    }
-
     /// The peer that is sending whole slots, and until when no states are compared because of that.
     fn running_transfer(&self, now: Duration) -> Option<(NodeId, Duration)> {
         let (from, last_chunk) = self.transfer?;
@@ -142,9 +137,9 @@ impl Peers {
         }
     }
 
-    /// A peer has said that it has sent all its slots. Other peers need not wait for the transfer to time out.
+    /// A peer has sent all its slots, or its link has closed. Other peers need not wait for the transfer to time out.
     pub(crate) fn end_transfer_from(&mut self, node: NodeId) {
-        self.schedule.end_transfer_from(node);
+        self.schedule.transfer.take_if(|(from, _)| *from == node);
     }
 
     /// Whether another peer than this one sends whole slots.

@@ -168,7 +168,7 @@ impl Repair {
 
     /// Does a part of the work on the sketch, and compares after the last part.
     pub(super) fn advance_response(&mut self, peers: &mut Peers) {
-        let Some(response) = self.response.as_mut().filter(|response| response.has_work()) else {
+        let Some(response) = self.response.as_mut().filter(|open| open.has_work()) else {
             return;
         };
         let size =
@@ -176,7 +176,7 @@ impl Repair {
         self.user_hashes_until = Some(peers.now + USER_HASHES_TIME);
         if response.batch.advance(&peers.state, &mut self.user_hashes, size) && size.is_some() {
             let response = self.response.take();
-            self.compare_symbols(response.expect("response has just been looked at"), peers);
+            self.compare_symbols(response.expect("the response has just been used"), peers);
         }
     }
 

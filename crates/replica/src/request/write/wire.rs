@@ -117,15 +117,13 @@ impl<'a> Write<'a> {
             }
             (ANEW..CLEAR, Entry::Like(like)) => {
                 let anew = [Anew::Post, Anew::User, Anew::All][(tag - ANEW) as usize];
-                Self::Like(
-                    like,
-                    Change::Anew { anew, action, seen: CausalLength::new(number >> 1)?, at },
-                )
+                let seen = CausalLength::new(number >> 1)?;
+                Self::Like(like, Change::Anew { anew, action, seen, at })
             }
-            (CONDITIONAL, Entry::Like(like)) if number < 8 => Self::Like(
-                like,
-                Change::Conditional { condition: Condition::from_bits(number), at: at? },
-            ),
+            (CONDITIONAL, Entry::Like(like)) if number < 8 => {
+                let condition = Condition::from_bits(number);
+                Self::Like(like, Change::Conditional { condition, at: at? })
+            }
             (CLEAR, Entry::Floor(floor)) => Self::Floor(floor, FloorChange::Clear, number),
             (CLOSE, Entry::Floor(floor)) => Self::Floor(floor, FloorChange::Close, number),
             (OPEN, Entry::Floor(floor)) => Self::Floor(floor, FloorChange::Open, number),
