@@ -105,7 +105,7 @@ impl Replica {
     /// Sets the zone of the node, how it stores writes, and how many copies it waits for. Call this first.
     #[must_use]
     pub fn with_copies(mut self, settings: CopySettings) -> Self {
-        if settings.min_copies > 1 {
+        if settings.min_copies > 1 && !mistake!("clients merge writes that wait for copies") {
             // A write set is read from the state right after its writes. No other thread may write in between.
             self.replication.commit.shared = None;
         }

@@ -208,10 +208,13 @@ impl GroupCommit {
 
     /// Adds a client to a batch that is not durable yet.
     pub(crate) fn add_client(&mut self, batch: BatchId, client: Waiter) {
+        debug_assert!(self.is_writable(), "no client waits for a journal that has stopped");
         self.waiters_for(batch).push(client);
     }
 
     fn waiters_for(&mut self, batch: BatchId) -> &mut Vec<Waiter> {
+        debug_assert!(!self.is_durable(batch), "only a batch that is not durable gets waiters");
+        debug_assert!(batch <= self.next(), "no batch after the next one gets waiters");
         match &mut self.in_flight {
             Some((id, waiters)) if *id == batch => waiters,
             _ => {

@@ -68,6 +68,7 @@ struct SentFrame {
 impl Outbox {
     /// The outbox of a link that begins with a backlog.
     pub(crate) fn new(bounds: Bounds, backlog: Vec<EntryRef>, now: Duration) -> Self {
+        assert!(backlog.len() <= bounds.outbox_entries, "a backlog fits into an outbox");
         Self {
             bounds,
             backlog: backlog.len(),
@@ -150,6 +151,8 @@ impl Outbox {
         while let Some(first) = self.in_flight.pop_front_if(|first| first.number <= frame) {
             self.in_flight_bytes -= first.bytes;
         }
+        let is_balanced = !self.in_flight.is_empty() || self.in_flight_bytes == 0;
+        assert!(is_balanced, "only unacknowledged frames take room in the window");
     }
 
     /// Whether another frame may be sent before the peer acknowledges one.
@@ -169,9 +172,10 @@ impl Outbox {
         if let Some(frame) = self.after_contexts.take() {
             return Some(frame);
         }
-        if !self.may_send() {
+        if !self.may_send() && !mistake!("an outbox sends beyond its window") {
             return None;
         }
+        debug_assert!(self.backlog <= self.entries.len(), "the backlog is a part of the entries");
         let is_due = self.entries.len() >= self.bounds.frame_entries || now >= self.due;
         if !self.entries.is_empty() && is_due {
             self.due = now + tick;
@@ -222,6 +226,7 @@ impl Outbox {
         bytes: usize,
         since: Duration,
     ) -> u64 {
+        assert!(self.may_send(), "a frame leaves only while the window has room");
         self.in_flight_bytes += bytes;
         self.last_frame += 1;
         let number = self.last_frame;

@@ -375,6 +375,7 @@ impl Peers {
     /// Tells the sender of a frame that it is durable.
     pub(crate) fn acknowledge(&mut self, link: LinkId, frame: u64) {
         let Some(known) = self.links.get_mut(&link) else { return };
+        assert!(known.frames > 0, "each frame is acknowledged only once");
         known.frames -= 1;
         while let Some(traced) = known.traced.pop_front_if(|traced| traced.frame <= frame) {
             let (peer, TracedFrame { contexts, since, .. }) = (known.peer.name.clone(), traced);

@@ -121,6 +121,7 @@ impl PendingCopies {
 
     /// Adds the request whose write set was added last.
     pub(super) fn push(&mut self, request: PendingRequest) {
+        debug_assert!(request.end == self.end(), "requests and write sets have the same order");
         self.requests.push_back(request);
     }
 
@@ -131,6 +132,7 @@ impl PendingCopies {
             self.bytes -= piece.as_bytes().len();
         }
         self.first_piece = request.end;
+        debug_assert!(self.len() > 0 || self.bytes == 0, "a write set leaves with its request");
         Some(request)
     }
 
@@ -146,6 +148,7 @@ impl PendingCopies {
             frame.append(&mut piece.clone());
             end += 1;
         }
+        debug_assert!(!frame.is_empty(), "each piece has entries, and fits into a frame");
         (frame, end)
     }
 }

@@ -435,6 +435,7 @@ impl Repair {
     }
 
     fn next_batch(&mut self, mut round: Round, peers: &mut Peers) {
+        assert!(self.round.is_none(), "a node runs one round of repair at a time");
         let is_push = round.push_repair.is_some();
         let Some(slots) = round.batches.pop_front() else {
             if is_push {
@@ -448,6 +449,7 @@ impl Repair {
         let view = view_of(peers, round.link, is_push);
         let mut parts = batches(peers, view, slots);
         let slots = parts.pop_front().expect("no batch is empty");
+        debug_assert!(slots.is_sorted(), "the slots of a batch ascend, as their encoding requires");
         parts.into_iter().rev().for_each(|part| round.batches.push_front(part));
         if round.entries_done > 0 {
             peers.reached_slot(round.link, slots[0].into(), false);

@@ -151,6 +151,7 @@ impl Peers {
         if let Delivery::Sending(mark) = receiver.delivery
             && receiver.outbox.has_delivered(mark)
         {
+            assert!(receiver.pending_rounds == 0, "a delivery ends only if no repair is pending");
             receiver.delivery = Delivery::Done;
             if receiver.is_same_shard {
                 if receiver.keeps_entries {

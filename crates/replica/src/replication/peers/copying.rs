@@ -36,6 +36,10 @@ impl Copying {
     /// The peer has made all frames up to this one durable.
     pub(super) fn acknowledged(&mut self, frame: u64) {
         while let Some((_, end)) = self.in_flight.pop_front_if(|(number, _)| *number <= frame) {
+            debug_assert!(
+                self.confirmed < end && end <= self.sent,
+                "pieces are confirmed in order"
+            );
             self.confirmed = end;
         }
     }

@@ -131,6 +131,7 @@ impl Readiness {
     }
 
     pub(crate) const fn join_saved(&mut self) {
+        assert!(matches!(self.join, Join::Saving), "a join ends only after its batch");
         self.join = Join::Done;
         self.review_soon();
     }
@@ -241,13 +242,16 @@ impl Peers {
         let sources = in_touch.clone().filter(|peer| peer.is_source_of(&unrelayed, now)).count();
         self.readiness.has_missed_move = sources < in_touch.count();
         let readiness = &self.readiness;
-        self.readiness.health = Health::of(Facts {
+        let health = Health::of(Facts {
             is_new: readiness.expected_peers > 0 || readiness.awaits_shard_peer,
             has_caught_up: readiness.has_caught_up() && readiness.knows_slots,
             has_peer_ahead: self.contacts.values().any(|contact| contact.ahead.is_some()),
             peers: counted.count(),
             peers_in_touch: sources,
         });
+        let has_gone_back = readiness.health.has_caught_up() && !health.has_caught_up();
+        debug_assert!(!has_gone_back, "a node that has caught up never starts again");
+        self.readiness.health = health;
         self.readiness.catch_up = self.catch_up();
         self.count_copies();
         self.send_statuses_if_due();

@@ -62,6 +62,7 @@ impl RepairSchedule {
 
     /// The link to a peer is gone.
     pub(super) fn cancel(&mut self, node: NodeId) {
+        mistake!("a repair stays due after its link has closed" => return);
         self.due.remove(&node);
     }
 
@@ -156,7 +157,8 @@ impl Peers {
     #[inline]
     pub(crate) fn take_due_repair(&mut self) -> Option<DueRound> {
         let node = self.next_to_repair()?;
-        let receiver = self.receivers.get(&node)?;
+        assert!(self.receivers.contains_key(&node), "a repair is due only for a peer with a link");
+        let receiver = &self.receivers[&node];
         // Repair would only find what is on its way.
         if receiver.outbox.is_transferring() {
             self.repair_again(node, REPAIR_RETRY_INTERVAL);

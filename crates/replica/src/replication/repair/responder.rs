@@ -182,6 +182,7 @@ impl Repair {
 
     /// Replies with the difference if the symbols show it, or else asks for more of them.
     fn compare_symbols(&mut self, mut response: Response, peers: &mut Peers) {
+        assert!(response.batch.is_read(), "a sketch is compared only when it has all its slots");
         let (link, ours) = (response.link, response.batch.len() as u64);
         let sketch = &mut response.batch.sketch;
         let found = match sketch.decode(&response.received.take().unwrap_or_default()) {
