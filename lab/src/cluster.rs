@@ -1,6 +1,7 @@
 //! The simulated cluster: replicas, with links, disks and a clock that exist only in memory.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,14 +16,16 @@ use likewise_state::delta::Delta;
 use likewise_state::id::{Like, PostId};
 use likewise_state::length::Action;
 use likewise_state::state::{Keys, State};
+use rand::rngs::SmallRng;
+use rand::{RngExt, SeedableRng};
 
 use crate::view::{Details, Link, Node as NodeView, Repair, Sent, View};
 
 /// The post that all users like.
 const POST: &str = "hello";
 
-/// The shortest time that a message takes to another node, and how much longer it may take, in microseconds.
-const LATENCY_MICROS: (u64, u64) = (30_000, 30_000);
+/// The time that a message takes to another node, in microseconds.
+const LATENCY_MICROS: Range<u64> = 30_000..60_000;
 
 /// How long the disk takes to make a batch durable.
 const SYNC_TIME: Duration = Duration::from_millis(2);
@@ -49,7 +52,7 @@ pub struct Cluster {
     events: BTreeMap<(Duration, u64), Event>,
     /// How many events, links and requests there have been.
     numbers: u64,
-    random: u64,
+    random: SmallRng,
     sent: Vec<Sent>,
     healed: Duration,
     repair: Repair,
@@ -129,7 +132,7 @@ impl Cluster {
             cuts: BTreeSet::new(),
             events: BTreeMap::new(),
             numbers: 0,
-            random: seed,
+            random: SmallRng::seed_from_u64(seed),
             sent: Vec::new(),
             healed: Duration::ZERO,
             repair: Repair::default(),
@@ -302,7 +305,7 @@ impl Cluster {
     }
 
     fn send(&mut self, from: usize, link: LinkId, message: Vec<u8>) {
-        let latency = Duration::from_micros(LATENCY_MICROS.0 + self.draw(LATENCY_MICROS.1));
+        let latency = Duration::from_micros(self.random.random_range(LATENCY_MICROS));
         let Some((to, there, last)) = self.nodes[from].links.get_mut(&link) else { return };
         // Like TCP, a link keeps the order.
         let arrives = (self.now + latency).max(*last + Duration::from_micros(1));
@@ -335,15 +338,6 @@ impl Cluster {
         }
         let event = Event::Arrival { node, link, message };
         self.plan(arrives - self.now, event);
-    }
-
-    /// A random number below `end` (SplitMix64).
-    const fn draw(&mut self, end: u64) -> u64 {
-        self.random = self.random.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.random;
-        z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (z ^ (z >> 31)) % end
     }
 
     /// Whether all running nodes have the same likes.
@@ -479,7 +473,7 @@ mod tests {
     fn a_seed_repeats_a_run() {
         let run = |seed| {
             let mut cluster = divided();
-            cluster.random = seed;
+            cluster.random = SmallRng::seed_from_u64(seed);
             heal(&mut cluster);
             cluster.advance(SECOND);
             serde_json::to_string(&cluster.view(0)).unwrap()

@@ -1,25 +1,35 @@
 //! Pseudorandom numbers that are the same in each run.
 
-/// A xorshift generator.
+use rand::rngs::SmallRng;
+use rand::seq::SliceRandom;
+use rand::{RngExt, SeedableRng};
+
+/// A seeded generator.
 #[derive(Debug)]
-pub struct Random(u64);
+pub struct Random(SmallRng);
 
 impl Random {
-    /// Creates a generator. Each stream has different numbers.
-    pub const fn new(stream: u64) -> Self {
-        Self(0x2545_f491_4f6c_dd1d ^ stream.wrapping_mul(0x9e37_79b9_7f4a_7c15))
+    /// Creates a generator. Each seed gives different numbers.
+    pub fn new(seed: u64) -> Self {
+        Self(SmallRng::seed_from_u64(seed))
     }
 
     /// The next number.
-    pub const fn next(&mut self) -> u64 {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        self.0
+    #[expect(
+        clippy::should_implement_trait,
+        reason = "the numbers never end, so there is no `None`"
+    )]
+    pub fn next(&mut self) -> u64 {
+        self.0.random()
     }
 
     /// The next number, below `end`.
-    pub const fn below(&mut self, end: usize) -> usize {
-        (self.next() % end as u64) as usize
+    pub fn below(&mut self, end: usize) -> usize {
+        self.0.random_range(0..end)
+    }
+
+    /// Puts the items into a random order.
+    pub fn shuffle<T>(&mut self, items: &mut [T]) {
+        items.shuffle(&mut self.0);
     }
 }

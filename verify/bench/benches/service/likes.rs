@@ -39,7 +39,8 @@ pub(crate) fn hash(number: u64) -> u64 {
 }
 
 /// The generator splitmix64: G. L. Steele, D. Lea and C. H. Flood, "Fast splittable pseudorandom number generators",
-/// OOPSLA 2014.
+/// OOPSLA 2014. The benchmarks compute each like from its number with a new generator, so seeding must cost nothing, and
+/// the data must be the same in each release.
 pub(crate) struct Random(u64);
 
 impl Random {

@@ -37,6 +37,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
+use clap::Parser;
+
 use options::Options;
 use tally::Tally;
 
@@ -90,14 +92,8 @@ fn main() -> ExitCode {
     if std::env::args().nth(1).is_some_and(|word| word == "serve") {
         return next_release::serve();
     }
-    let options = match Options::parse(std::env::args().skip(1)) {
-        Ok(options) => options,
-        Err(problem) => {
-            eprintln!("error: {problem}");
-            return ExitCode::from(2);
-        }
-    };
-    if options.lists {
+    let options = Options::parse();
+    if options.list {
         let lines: String =
             DRILLS.iter().map(|drill| format!("{}: {}\n", drill.name, drill.fault)).collect();
         print(&lines);

@@ -1,61 +1,37 @@
 //! The command line of the drills.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-/// The default number of rounds, which is small because every change runs the drills.
-const ROUNDS: usize = 2;
+use clap::builder::RangedU64ValueParser;
 
-/// The parsed command line.
-#[derive(Debug)]
+/// Runs failure drills.
+#[derive(Debug, clap::Parser)]
+#[command(args_override_self = true)]
 pub(crate) struct Options {
+    /// The rounds of each drill. The default is small, because every change runs the drills.
+    #[arg(long, default_value_t = 2, value_parser = RangedU64ValueParser::<usize>::new().range(1..))]
     pub(crate) rounds: usize,
+    /// The seed of the random choices.
+    #[arg(long, default_value_t = 1)]
     pub(crate) seed: u64,
-    pub(crate) lists: bool,
+    /// Lists the drills, and runs none.
+    #[arg(long)]
+    pub(crate) list: bool,
     /// The binary of an earlier release, for the rolling update.
+    #[arg(long, value_name = "BINARY", value_parser = |path: &str| std::fs::canonicalize(path))]
     pub(crate) old: Option<PathBuf>,
+    /// Parts of the names of the drills to run. Without any, all drills run.
     pub(crate) names: Vec<String>,
+    // Cargo passes the options of libtest to all test programs, so the drills accept and ignore them.
+    #[arg(long = "test-threads", hide = true)]
+    _threads: Option<usize>,
+    #[arg(long = "quiet", short = 'q', aliases = ["nocapture", "no-capture", "show-output"], hide = true)]
+    _output: bool,
 }
 
 impl Options {
-    /// Whether to run the drill with this name. Each option matches a part of the name. Without options, all drills
-    /// run.
+    /// Whether to run the drill with this name.
     pub(crate) fn includes(&self, name: &str) -> bool {
         self.names.is_empty() || self.names.iter().any(|part| name.contains(part.as_str()))
-    }
-
-    /// Parses the command line. Options of libtest, which cargo passes to all test programs, are ignored.
-    pub(crate) fn parse(mut words: impl Iterator<Item = String>) -> Result<Self, String> {
-        let mut options =
-            Self { rounds: ROUNDS, seed: 1, lists: false, old: None, names: Vec::new() };
-        while let Some(word) = words.next() {
-            if word == "--old" {
-                let file = words.next().filter(|file| Path::new(file).is_file());
-                let file = file.ok_or("--old needs the binary of an earlier release")?;
-                options.old = Some(PathBuf::from(file));
-                continue;
-            }
-            let mut number = || {
-                let value = words.next().ok_or_else(|| format!("{word} needs a number"))?;
-                let number = value.parse::<u64>().ok().filter(|&number| number > 0);
-                number.ok_or_else(|| {
-                    format!("invalid value {value:?} for {word}; use a number of at least 1")
-                })
-            };
-            match word.as_str() {
-                "--rounds" => options.rounds = number()? as usize,
-                "--seed" => options.seed = number()?,
-                "--list" => options.lists = true,
-                "--test-threads" => drop(number()?),
-                "--nocapture" | "--no-capture" | "--quiet" | "-q" | "--show-output" => {}
-                _ if word.starts_with("--test-threads=") => {}
-                _ if word.starts_with('-') => {
-                    return Err(format!(
-                        "unknown option {word:?}; use --list, --rounds N, --seed N, --old BINARY, or parts of the names of drills"
-                    ));
-                }
-                _ => options.names.push(word),
-            }
-        }
-        Ok(options)
     }
 }

@@ -2,7 +2,6 @@
 //!
 //! `LIKEWISE_DRILL_CHANGES` is the number of written lines that must change a like, 30,000 by default.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Duration;
 
 use likewise_harness::client::agent;
@@ -10,6 +9,7 @@ use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::mirror::{self, Mirror};
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::postgres::Postgres;
+use likewise_harness::random::Random;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::Value;
 use tempfile::TempDir;
@@ -40,7 +40,7 @@ struct Drill {
     /// The lines of all bulk writes, and those that have changed a like.
     written: u64,
     changed: u64,
-    draws: u64,
+    random: Random,
     /// The paths of the deleted posts and the erased users.
     deleted: Vec<String>,
 }
@@ -99,7 +99,7 @@ impl Drill {
             changes,
             written: 0,
             changed: 0,
-            draws: 0,
+            random: Random::new(1),
             deleted: vec![],
         }
     }
@@ -164,7 +164,7 @@ impl Drill {
 
     fn line(&mut self) -> String {
         let (post, user) = self.pair();
-        let kind = ["like", "like", "🎉", "vote:up", "vote:down"][self.below(5) as usize];
+        let kind = ["like", "like", "🎉", "vote:up", "vote:down"][self.random.below(5)];
         let liked = self.below(6) > 0;
         format!(
             "{{\"post\":\"{post}\",\"user\":\"{user}\",\"kind\":\"{kind}\",\"liked\":{liked}}}\n"
@@ -191,8 +191,8 @@ impl Drill {
                 ("DELETE", path)
             }
             _ => {
-                let which = self.below(self.deleted.len() as u64);
-                ("PUT", self.deleted.swap_remove(which as usize))
+                let which = self.random.below(self.deleted.len());
+                ("PUT", self.deleted.swap_remove(which))
             }
         };
         self.send(method, &path, "");
@@ -216,7 +216,7 @@ impl Drill {
         // Comparing large tables takes the time that the mirror needs, so that waits until it has caught up after this like.
         let now = self.postgres.query("SELECT now()").remove(0);
         let has_caught_up = format!("SELECT caught_up_at > '{now}' FROM likewise_cursor");
-        self.send("PUT", &format!("posts/marker/likes/{}", self.draws), "");
+        self.send("PUT", &format!("posts/marker/likes/{}", self.written), "");
         wait_until("the nodes of each shard are equal", timeout, || {
             let digest = |node: &Node| node.view().map(|view| view.digest);
             let mut shards = self.nodes.chunks(2).filter(|it| it.iter().all(Node::is_running));
@@ -235,9 +235,6 @@ impl Drill {
 
     /// The next number of a fixed random sequence.
     fn below(&mut self, bound: u64) -> u64 {
-        self.draws += 1;
-        let mut hasher = DefaultHasher::new();
-        self.draws.hash(&mut hasher);
-        hasher.finish() % bound
+        self.random.next() % bound
     }
 }

@@ -47,9 +47,7 @@ impl Likes {
                 let like = self.next_new();
                 self.shuffled.extend((1..=last_version(like)).flat_map(|it| [(like, it); 2]));
             }
-            for at in (1..self.shuffled.len()).rev() {
-                self.shuffled.swap(at, random.below(at + 1));
-            }
+            random.shuffle(&mut self.shuffled);
         }
         self.shuffled.pop().expect("a batch is never empty")
     }

@@ -1,4 +1,5 @@
-//! Random numbers from a seed, the same on every machine.
+//! Random numbers from a seed, the same on every machine. The tests have recorded rare seeds, so the sequence must never
+//! change, which a library does not promise.
 //!
 //! Source: G. Steele, D. Lea and C. Flood, "Fast splittable pseudorandom number generators" (SplitMix), 2014.
 

@@ -88,9 +88,7 @@ impl World {
                 deck.extend(std::iter::repeat_n(operation, repeats_max.min(*count)));
             }
         }
-        for last in (1..deck.len()).rev() {
-            deck.swap(last, self.random.below(last + 1));
-        }
+        self.random.shuffle(&mut deck);
         deck
     }
 
