@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_replica::cluster::member::{Direction, LinkId, NodeId, PROTOCOL, Peer};
+use likewise_replica::cluster::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::input::Input;
 use likewise_replica::message::Message;
 use likewise_replica::output::{BatchId, Output};
@@ -80,19 +80,7 @@ fn name(node: usize) -> String {
 }
 
 fn peer(node: usize, incarnation: u64) -> Peer {
-    let (http, takes_contexts) = (String::new(), false);
-    Peer {
-        node: NodeId(node as u64),
-        name: name(node),
-        http,
-        incarnation,
-        takes_contexts,
-        shard: Default::default(),
-        can_move: false,
-        started_empty: false,
-        protocol: PROTOCOL,
-        copies: Default::default(),
-    }
+    Peer { incarnation, can_move: false, ..Peer::named(NodeId(node as u64), name(node)) }
 }
 
 const fn pair(a: usize, b: usize) -> (usize, usize) {

@@ -9,7 +9,7 @@ use likewise_node::cluster::link_error::LinkError;
 use likewise_node::cluster::secret::Secret;
 use likewise_node::cluster::stream::FRAME_BYTES_MAX;
 use likewise_node::fuzz::{self, Noise};
-use likewise_replica::cluster::member::{NodeId, PROTOCOL, Peer};
+use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_state::digest::DigestKey;
 use tokio::io::{AsyncRead, ReadBuf};
 use tokio::runtime::{Builder, Runtime};
@@ -195,16 +195,11 @@ pub fn hello(data: &[u8]) {
 
 fn hello_seeds() -> Vec<Vec<u8>> {
     let peer = |node, name: &str| Peer {
-        node: NodeId(node),
-        name: name.to_owned(),
         http: "127.0.0.1:8080".to_owned(),
         incarnation: node,
         takes_contexts: node == 7,
-        shard: Default::default(),
         can_move: false,
-        started_empty: false,
-        protocol: PROTOCOL,
-        copies: Default::default(),
+        ..Peer::named(NodeId(node), name)
     };
     let key = DigestKey::of_cluster("fuzz");
     let peers = [peer(1, "a"), peer(u64::MAX, "\u{1f600}\\\""), peer(7, &"n".repeat(512))];

@@ -8,7 +8,7 @@ use std::time::Duration;
 use likewise_replica::cluster::copies::CopySettings;
 use likewise_replica::cluster::identities::PersistedIdentities;
 use likewise_replica::cluster::member::{Direction, LinkId, NodeId, PROTOCOL, Peer};
-use likewise_replica::cluster::shard::Shard;
+use likewise_replica::cluster::shard::{OwnShard, Shard, Shards};
 use likewise_replica::cluster::voters::Voters;
 use likewise_replica::input::Input;
 use likewise_replica::limits::Bounds;
@@ -23,6 +23,7 @@ use likewise_replica::request::id::RequestId;
 use likewise_replica::request::majority::{Agreed, Operation};
 use likewise_replica::request::trace::TraceContext;
 use likewise_replica::request::write::{Outcome, Writes};
+use likewise_replica::shards::moving::placement::Saved;
 use likewise_replica::shards::query;
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
@@ -37,6 +38,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(crate) type WriteResult = Result<Vec<Outcome>, RequestError>;
 
+#[derive(Default)]
 pub(crate) struct Cluster {
     pub(crate) nodes: Vec<TestNode>,
     pub(crate) now: Duration,
@@ -105,25 +107,7 @@ impl Cluster {
 
     pub(crate) fn with_bounds(nodes: usize, bounds: Bounds) -> Self {
         let nodes = (0..nodes).map(|number| TestNode::new(number, bounds)).collect();
-        Self {
-            nodes,
-            now: Duration::ZERO,
-            closed: Vec::new(),
-            wire: BTreeMap::new(),
-            sent: 0,
-            comparisons: 0,
-            repair_requests: 0,
-            sketched_slots: 0,
-            repair_bytes: 0,
-            frame_bytes: 0,
-            other_bytes: 0,
-            contexts_to: Vec::new(),
-            protocol: PROTOCOL,
-            latency: LATENCY,
-            links: 0,
-            bounds,
-            voters: None,
-        }
+        Self { nodes, protocol: PROTOCOL, latency: LATENCY, bounds, ..Self::default() }
     }
 
     /// A connected cluster whose first `voters` nodes are voters. Runs until they are active.
@@ -133,11 +117,8 @@ impl Cluster {
 
     pub(crate) fn voting_with_bounds(nodes: usize, voters: usize, bounds: Bounds) -> Self {
         let mut cluster = Self::unlinked(nodes, voters, bounds);
-        for a in 0..nodes {
-            cluster.handle(a, Input::Alone);
-            (0..a).for_each(|b| cluster.connect(a, b));
-        }
-        cluster.run_until("active", |cluster| (0..voters).all(|voter| cluster.is_active(voter)));
+        cluster.form();
+        cluster.run_until_active(0..voters);
         cluster
     }
 
@@ -171,19 +152,23 @@ impl Cluster {
         it.unpersisted.clear();
     }
 
+    /// Starts a node of a shard with its current state, its settings for copies and its last placement.
+    pub(crate) fn start_in_shard(&mut self, number: usize, list: Option<Shards>) {
+        let (node, me) = (&mut self.nodes[number], NodeId(number as u64));
+        let saved = node.placement.as_ref().map(|bytes| Saved::decode(bytes, &node.state).unwrap());
+        let own = OwnShard { list, shard: node.shard.clone() };
+        let replica = Replica::with_bounds(me, node.state.clone(), self.bounds);
+        node.replica = replica.with_copies(node.copies.clone()).with_shard(me, &own, saved);
+    }
+
     /// Kills and restarts a node, with or without its data.
     pub(crate) fn restart(&mut self, node: usize, restarts: u64, is_wiped: bool) {
-        for other in 0..self.nodes.len() {
-            self.disconnect(node, other);
-        }
+        self.disconnect_from(node, 0..self.nodes.len());
         let id = self.peer(node).node.0;
-        let it = &mut self.nodes[node];
-        let identities = it
-            .identities
-            .take()
-            .map(|identities| PersistedIdentities::decode(&identities).unwrap());
+        let saved = self.nodes[node].identities.take();
+        let identities = saved.map(|bytes| PersistedIdentities::decode(&bytes).unwrap());
         if is_wiped {
-            it.state = Arc::new(State::new(Keys::for_tests()));
+            self.nodes[node].state = Arc::new(State::new(Keys::for_tests()));
             return self.start_voting(node, id + 100, 1, None);
         }
         self.start_voting(node, id, restarts, identities);
@@ -202,6 +187,16 @@ impl Cluster {
 
     pub(crate) fn is_active(&self, node: usize) -> bool {
         self.nodes[node].replica.voter_status() == Some(VoterStatus::Active)
+    }
+
+    /// Runs until all these voters are active, and returns the time that it took.
+    pub(crate) fn run_until_active(
+        &mut self,
+        voters: impl IntoIterator<Item = usize> + Clone,
+    ) -> Duration {
+        self.run_until("active", |cluster| {
+            voters.clone().into_iter().all(|voter| cluster.is_active(voter))
+        })
     }
 
     /// Submits a read from the voters to a node, and returns its number.
@@ -233,16 +228,24 @@ impl Cluster {
     /// A cluster with links between all pairs, in both directions.
     pub(crate) fn connected(nodes: usize) -> Self {
         let mut cluster = Self::new(nodes);
-        for a in 0..nodes {
-            // The node has found no peer to catch up with.
-            cluster.handle(a, Input::Alone);
-        }
-        for a in 0..nodes {
-            for b in 0..a {
-                cluster.connect(a, b);
-            }
-        }
+        cluster.form();
         cluster
+    }
+
+    /// Tells each node that it has found no peer to catch up with, and connects all pairs.
+    pub(crate) fn form(&mut self) {
+        for node in 0..self.nodes.len() {
+            self.handle(node, Input::Alone);
+            self.connect_to(node, 0..node);
+        }
+    }
+
+    pub(crate) fn connect_to(&mut self, node: usize, others: impl IntoIterator<Item = usize>) {
+        others.into_iter().for_each(|other| self.connect(node, other));
+    }
+
+    pub(crate) fn disconnect_from(&mut self, node: usize, others: impl IntoIterator<Item = usize>) {
+        others.into_iter().for_each(|other| self.disconnect(node, other));
     }
 
     pub(crate) fn connect(&mut self, a: usize, b: usize) {
@@ -369,6 +372,13 @@ impl Cluster {
             self.nodes[node].unpersisted.clear();
             self.nodes[node].replica.handle(Input::Persisted { batch }, self.now);
         }
+    }
+
+    /// Ends the pause of a disk. The tick lets the node send what has waited for the disk.
+    pub(crate) fn resume_disk(&mut self, node: usize) {
+        self.nodes[node].disk_is_paused = false;
+        self.persist(node);
+        self.handle(node, Input::Tick);
     }
 
     pub(crate) fn write(&mut self, node: usize, like: Like<'_>, action: Action) -> u64 {

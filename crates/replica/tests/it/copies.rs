@@ -1,7 +1,7 @@
 //! Writes wait for copies in other zones. The simulator destroys zones at any moment; these tests show single rules.
 
 use likewise_replica::cluster::copies::{CopySettings, Storage};
-use likewise_replica::cluster::shard::{OwnShard, Shards};
+use likewise_replica::cluster::shard::Shards;
 use likewise_replica::limits::{Bounds, COPIES_TIMEOUT};
 use likewise_replica::request::memory::Memory;
 use likewise_state::id::PostId;
@@ -21,20 +21,14 @@ pub(crate) fn start(settings: &[CopySettings], shards: &[&str], bounds: Bounds) 
     let mut cluster = Cluster::with_bounds(settings.len(), bounds);
     // A single name stands for a cluster without shards.
     let list = Shards::new(shards.iter().map(|&name| name.to_owned())).ok();
-    for (number, node) in cluster.nodes.iter_mut().enumerate() {
-        let me = NodeId(number as u64);
-        node.copies = settings[number].clone();
+    for (node, copies) in settings.iter().enumerate() {
+        cluster.nodes[node].copies = copies.clone();
         if list.is_some() {
-            node.shard = shards[number % shards.len()].into();
+            cluster.nodes[node].shard = shards[node % shards.len()].into();
         }
-        let own = OwnShard { list: list.clone(), shard: node.shard.clone() };
-        let replica = Replica::with_bounds(me, node.state.clone(), bounds);
-        node.replica = replica.with_copies(node.copies.clone()).with_shard(me, &own, None);
+        cluster.start_in_shard(node, list.clone());
     }
-    for one in 0..settings.len() {
-        cluster.handle(one, Input::Alone);
-        (0..one).for_each(|other| cluster.connect(one, other));
-    }
+    cluster.form();
     cluster.run_for(MOMENT);
     cluster
 }
@@ -53,12 +47,6 @@ fn waits(cluster: &mut Cluster, node: usize, request: u64) -> bool {
     !cluster.nodes[node].answers.contains_key(&request)
 }
 
-fn resume_disk(cluster: &mut Cluster, node: usize) {
-    cluster.nodes[node].disk_is_paused = false;
-    cluster.persist(node);
-    cluster.handle(node, Input::Tick);
-}
-
 #[test]
 fn a_like_waits_for_the_own_disk_and_for_one_in_another_zone() {
     for slow in [0, 2] {
@@ -66,7 +54,7 @@ fn a_like_waits_for_the_own_disk_and_for_one_in_another_zone() {
         cluster.nodes[slow].disk_is_paused = true;
         let request = cluster.write_all(0, like_of("ann"));
         assert!(waits(&mut cluster, 0, request), "node {slow} has not synced");
-        resume_disk(&mut cluster, slow);
+        cluster.resume_disk(slow);
         assert!(matches!(cluster.answer(0, request), Answer::Write(Ok(_))));
     }
 }
@@ -80,7 +68,7 @@ fn a_retry_that_changes_nothing_waits_for_the_copies_of_the_first_attempt() {
     assert_eq!(cluster.now - began, COPIES_TIMEOUT);
     let retry = cluster.write_all(0, like_of("ann"));
     assert!(waits(&mut cluster, 0, retry));
-    resume_disk(&mut cluster, 1);
+    cluster.resume_disk(1);
     assert!(matches!(cluster.answer(0, retry), Answer::Write(Ok(_))));
 }
 
@@ -182,7 +170,7 @@ fn a_forwarded_write_stays_in_its_zone() {
 #[test]
 fn a_forwarded_write_goes_to_a_node_that_reaches_enough_zones() {
     let (mut cluster, post) = two_shards();
-    [3, 5].into_iter().for_each(|other| cluster.disconnect(1, other));
+    cluster.disconnect_from(1, [3, 5]);
     assert_ne!(forward(&mut cluster, 0, &post).unwrap(), NodeId(1));
     cluster.disconnect(3, 5);
     assert_eq!(forward(&mut cluster, 0, &post), Err(RequestError::ShardReadOnly("b".to_owned())));

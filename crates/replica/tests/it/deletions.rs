@@ -289,8 +289,7 @@ fn other_likes_are_answered_during_a_large_erasure_and_the_erasure_when_it_is_do
     let node = &cluster.nodes[0];
     assert!(node.answers.contains_key(&other) && !node.answers.contains_key(&erasure));
     assert!(node.state.totals().likes > 1_000);
-    cluster.nodes[0].disk_is_paused = false;
-    cluster.persist(0);
+    cluster.resume_disk(0);
     let Answer::Write(Ok(erased)) = cluster.answer(0, erasure) else { panic!("it has failed") };
     assert_eq!(erased.outcomes[0].clone().map(|written| written.likes), Ok(20_000));
     assert_eq!(cluster.nodes[0].state.totals().likes, 1);

@@ -44,7 +44,7 @@ fn asked(cluster: &mut Cluster) -> u64 {
 #[test]
 fn a_node_that_returns_takes_no_write_until_it_has_the_likes_that_it_missed() {
     let mut cluster = recipe(&["a"]);
-    (0..2).for_each(|other| cluster.disconnect(2, other));
+    cluster.disconnect_from(2, 0..2);
     cluster.commit(0, Writes::one(like("ann"), Action::Like, None)).unwrap();
     cluster.run_for(SILENCE);
     assert_eq!([0, 2].map(|node| health(&cluster, node)), [Health::Current, Health::Unsure]);
@@ -69,11 +69,11 @@ fn a_member_that_has_just_appeared_is_no_reason_for_doubt() {
 fn another_shard_leaves_an_unsure_node_and_marks_its_answers_if_no_other_is_left() {
     let mut cluster = recipe(&["a", "b"]);
     assert_eq!(asked(&mut cluster), 1);
-    [3, 5].into_iter().for_each(|other| cluster.disconnect(1, other));
+    cluster.disconnect_from(1, [3, 5]);
     cluster.run_for(SILENCE + DOUBT_TIME + STATUS_INTERVAL);
     assert_ne!(asked(&mut cluster), 1);
     assert!(!cluster.nodes[0].replica.health_report().is_stale);
-    [3, 5].into_iter().for_each(|other| cluster.disconnect(0, other));
+    cluster.disconnect_from(0, [3, 5]);
     assert_eq!(asked(&mut cluster), 1);
     let report = cluster.nodes[0].replica.health_report();
     assert!(report.is_stale && report.health == Health::Current, "{report:?}");

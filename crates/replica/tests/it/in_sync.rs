@@ -45,8 +45,7 @@ fn changes_are_missing_until_they_are_on_the_disk_of_the_peer() {
     // The peer has merged the likes, but has not acknowledged them, because they are not on its disk.
     assert!(cluster.nodes[0].replica.peers()[0].lag > Duration::from_secs(2));
     assert_eq!(missing(&cluster, 1), Some(100));
-    cluster.nodes[1].disk_is_paused = false;
-    cluster.persist(1);
+    cluster.resume_disk(1);
     cluster.run_until_equal();
     cluster.run_for(START_TIME);
     assert_eq!((in_sync(&cluster), missing(&cluster, 1)), (vec![Some(true)], Some(0)));
@@ -82,8 +81,7 @@ fn a_link_alone_does_not_share_the_likes_from_before_the_start() {
     cluster.connect(0, 1);
     cluster.run_for(START_TIME);
     assert!(!cluster.nodes[0].replica.own_changes().has_shared_older);
-    cluster.nodes[1].disk_is_paused = false;
-    cluster.persist(1);
+    cluster.resume_disk(1);
     cluster.run_until("shared", |it| it.nodes[0].replica.own_changes().has_shared_older);
 }
 

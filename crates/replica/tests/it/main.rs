@@ -39,7 +39,7 @@ use likewise_replica::replica::Replica;
 use likewise_replica::request::answer::Answer;
 use likewise_replica::request::error::RequestError;
 use likewise_replica::request::id::RequestId;
-use likewise_replica::request::write::Writes;
+use likewise_replica::request::write::{Outcome, Writes};
 use likewise_state::delta::Delta;
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
@@ -107,6 +107,12 @@ impl Harness {
             self.persists.clear();
             self.persisted(batch.0);
         }
+    }
+
+    /// Persists all batches, and returns the outcomes of a request, which must have succeeded.
+    fn outcomes(&mut self, request: u64) -> Vec<Outcome> {
+        self.persist_all();
+        self.answers.remove(&request).expect("the request has an answer").unwrap()
     }
 
     fn length(&self, user: &str) -> u64 {

@@ -7,7 +7,7 @@ use likewise_replica::membership::{
     Event, EventKind, ForgetError, Identity, Member, MemberState, Membership, Output,
 };
 
-use likewise_replica::cluster::member::{PROTOCOL, Peer};
+use likewise_replica::cluster::member::Peer;
 use proptest::prelude::*;
 
 use super::*;
@@ -22,6 +22,7 @@ mod renewal;
 const LATENCY: Duration = Duration::from_millis(1);
 
 /// Nodes by number. The address of a node contains its number, unless a test sets another one.
+#[derive(Default)]
 struct World {
     nodes: BTreeMap<u64, TestNode>,
     /// The addresses of the seeds.
@@ -48,17 +49,7 @@ fn address(number: u64) -> SocketAddr {
 
 impl World {
     fn new(seeds: &[u64]) -> Self {
-        Self {
-            nodes: BTreeMap::new(),
-            seeds: seeds.iter().map(|&number| address(number)).collect(),
-            now: Duration::ZERO,
-            wire: BTreeMap::new(),
-            notices: Vec::new(),
-            cut: BTreeSet::new(),
-            sent: 0,
-            duplicate_ids: 0,
-            duplicate_names: 0,
-        }
+        Self { seeds: seeds.iter().map(|&number| address(number)).collect(), ..Self::default() }
     }
 
     /// Nodes 1 to `count`, after all of them have joined.
@@ -180,20 +171,16 @@ impl World {
     fn introduce(&mut self, to: u64, of: u64, name: &str) {
         let incarnation = self.nodes.get(&of).map_or(1, |of| of.membership.me().incarnation);
         let http = "10.0.0.9:8080".to_owned();
-        let peer = Peer {
-            node: NodeId(of),
-            name: name.to_owned(),
-            http,
-            incarnation,
-            takes_contexts: false,
-            shard: Default::default(),
-            can_move: false,
-            started_empty: false,
-            protocol: PROTOCOL,
-            copies: Default::default(),
-        };
-        let now = self.now;
-        self.nodes.get_mut(&to).unwrap().membership.handle_introduction(&peer, now);
+        let peer = Peer { http, incarnation, can_move: false, ..Peer::named(NodeId(of), name) };
+        self.nodes.get_mut(&to).unwrap().membership.handle_introduction(&peer, self.now);
+    }
+
+    fn notify(&mut self, to: u64, notice: &[u8]) {
+        self.nodes.get_mut(&to).unwrap().membership.handle_notice(notice, self.now).unwrap();
+    }
+
+    fn forget(&mut self, at: u64, member: u64) -> Result<(), ForgetError> {
+        self.nodes.get_mut(&at).unwrap().membership.forget(NodeId(member), self.now)
     }
 }
 
@@ -321,14 +308,8 @@ fn a_node_with_an_old_incarnation_takes_a_newer_one() {
 fn a_duplicate_node_id_is_reported() {
     let mut world = World::formed(3);
     let me = Identity { node: NodeId(3), incarnation: 1, address: address(99) };
-    world.nodes.insert(
-        99,
-        TestNode {
-            membership: Membership::new(me, 99, world.now),
-            events: Vec::new(),
-            paused: false,
-        },
-    );
+    let membership = Membership::new(me, 99, world.now);
+    world.nodes.insert(99, TestNode { membership, events: Vec::new(), paused: false });
     world.run_until("reported", |world| world.duplicate_ids > 0);
 }
 
@@ -336,14 +317,11 @@ fn a_duplicate_node_id_is_reported() {
 fn only_a_dead_member_can_be_forgotten() {
     let mut world = World::formed(3);
     world.nodes.remove(&3);
-    let now = world.now;
-    let forget =
-        |world: &mut World, now| world.nodes.get_mut(&1).unwrap().membership.forget(NodeId(3), now);
-    assert_eq!(forget(&mut world, now), Err(ForgetError::Active));
+
+    assert_eq!(world.forget(1, 3), Err(ForgetError::Active));
     world.run_until("down", |world| world.all_see_active(1));
-    let now = world.now;
-    assert_eq!(forget(&mut world, now), Ok(()));
-    assert_eq!(forget(&mut world, now), Err(ForgetError::Unknown));
+    assert_eq!(world.forget(1, 3), Ok(()));
+    assert_eq!(world.forget(1, 3), Err(ForgetError::Unknown));
     world.run_until("forgotten", |world| {
         world.member(2, 3).is_none() && world.member(1, 3).is_none()
     });
@@ -376,8 +354,7 @@ fn a_forgotten_member_that_opens_a_link_is_dialled_again_and_replaces_its_predec
     world.introduce(1, 2, "likes-2");
     world.cut_between(&[1], &[2, 3]);
     world.run_until("down", |world| world.nodes_see_active(&[1], 0));
-    let now = world.now;
-    world.nodes.get_mut(&1).unwrap().membership.forget(NodeId(3), now).unwrap();
+    world.forget(1, 3).unwrap();
     world.introduce(1, 3, "likes-2");
     let targets = world.nodes[&1].membership.targets();
     assert_eq!(Vec::from_iter(targets.keys().copied()), [NodeId(3)]);
@@ -403,17 +380,15 @@ fn an_old_view_does_not_bring_back_a_forgotten_member() {
     world.nodes.get_mut(&4).unwrap().paused = true;
     world.nodes.remove(&3);
     world.run_until("down", |world| world.nodes_see_active(&[1, 2], 1));
-    let now = world.now;
-    world.nodes.get_mut(&1).unwrap().membership.forget(NodeId(3), now).unwrap();
+    world.forget(1, 3).unwrap();
     // Node 4 has missed the change, so its view still has the member as alive.
     let view = world.nodes[&4].membership.view();
-    world.nodes.get_mut(&1).unwrap().membership.handle_notice(&view, now).unwrap();
+    world.notify(1, &view);
     assert!(world.member(1, 3).is_none());
     world.run_for(Duration::from_secs(3));
     world.nodes.get_mut(&4).unwrap().paused = false;
     let view = world.nodes[&4].membership.view();
-    let now = world.now;
-    world.nodes.get_mut(&1).unwrap().membership.handle_notice(&view, now).unwrap();
+    world.notify(1, &view);
     assert!(world.member(1, 3).is_none());
     world.run_for(Duration::from_secs(20));
     assert!(world.member(1, 3).is_none() && world.member(2, 3).is_none());
@@ -428,8 +403,7 @@ fn views_from_links_add_members_that_gossip_missed() {
     world.start(4, 1, address(4));
     world.run_until("seen by node 1", |world| world.state(1, 4) == Some(MemberState::Alive));
     let view = world.nodes[&1].membership.view();
-    let now = world.now;
-    world.nodes.get_mut(&3).unwrap().membership.handle_notice(&view, now).unwrap();
+    world.notify(3, &view);
     assert_eq!(world.state(3, 4), Some(MemberState::Alive));
 }
 
@@ -464,8 +438,7 @@ fn dead_members_are_limited_and_expire() {
             member.extend([4, 10, 1, 1, 1, 1, 1, 0, 0, state, 0]);
             notice.truncate(2);
             notice.extend(member);
-            let now = world.now;
-            world.nodes.get_mut(&1).unwrap().membership.handle_notice(&notice, now).unwrap();
+            world.notify(1, &notice);
         }
     }
     world.run_for(Duration::from_secs(5));

@@ -3,13 +3,12 @@
 use std::cell::Cell;
 
 use likewise_replica::cluster::copies::{CopySettings, Storage};
+use likewise_replica::cluster::shard::Shard;
 use likewise_replica::cluster::shard::map::ShardMap;
-use likewise_replica::cluster::shard::{OwnShard, Shard};
 use likewise_replica::limits::Bounds;
 use likewise_replica::request::answer::Lookup;
 use likewise_replica::request::memory::Memory;
 use likewise_replica::shards::forwarding::Question;
-use likewise_replica::shards::moving::placement::Saved;
 use likewise_replica::shards::moving::status::{MoveStatus, Obstacle};
 use likewise_replica::shards::query::entries::CountAll;
 use likewise_state::floor::{Floor, FloorChange};
@@ -45,16 +44,6 @@ fn grown() -> ShardMap {
     ShardMap::default().completed(|_| 2).opened(&b(), 2)
 }
 
-/// Starts a node with its state and its last placement.
-fn start(cluster: &mut Cluster, number: usize, bounds: Bounds) {
-    let (node, me) = (&mut cluster.nodes[number], NodeId(number as u64));
-    let saved = node.placement.as_ref().map(|bytes| Saved::decode(bytes, &node.state).unwrap());
-    let own = OwnShard { list: None, shard: node.shard.clone() };
-    let replica =
-        Replica::with_bounds(me, node.state.clone(), bounds).with_copies(node.copies.clone());
-    node.replica = replica.with_shard(me, &own, saved);
-}
-
 /// Nodes 0 and 1 have a like of each post. Nodes 2 and 3 are of shard b, which is not open.
 fn cluster(bounds: Bounds) -> Cluster {
     cluster_with(Default::default(), bounds)
@@ -64,9 +53,9 @@ fn cluster_with(settings: [CopySettings; 4], bounds: Bounds) -> Cluster {
     let mut cluster = Cluster::with_bounds(4, bounds);
     cluster.nodes.iter_mut().zip(settings).for_each(|(node, copies)| node.copies = copies);
     cluster.nodes[2..].iter_mut().for_each(|node| node.shard = b());
-    (0..4).for_each(|node| start(&mut cluster, node, bounds));
+    (0..4).for_each(|node| cluster.start_in_shard(node, None));
     (0..2).for_each(|node| cluster.handle(node, Input::Alone));
-    (0..4).for_each(|one| (0..one).for_each(|other| cluster.connect(one, other)));
+    (0..4).for_each(|node| cluster.connect_to(node, 0..node));
     cluster.run_until("writable", |cluster| {
         cluster.nodes[0].replica.copy_status().shortage().is_none()
     });
@@ -124,7 +113,7 @@ fn other_copies_never_undo_a_closing() {
 /// Node 3 is missing, so the slots stay outgoing.
 fn stuck() -> Cluster {
     let mut cluster = cluster(Bounds::default());
-    (0..3).for_each(|other| cluster.disconnect(3, other));
+    cluster.disconnect_from(3, 0..3);
     cluster.handle(0, Input::Map(grown()));
     cluster.run_for(Duration::from_secs(30));
     cluster
@@ -136,7 +125,7 @@ fn without_enough_copies_nothing_is_dropped_and_the_status_says_why() {
     assert_eq!(likes(&cluster)[..2], [POSTS as u64; 2]);
     let obstacle = Obstacle::TooFewNodes { shard: b(), linked: 1, copies: 2 };
     assert_eq!(status(&cluster, 0).obstacle, Some(obstacle));
-    (0..3).for_each(|other| cluster.connect(3, other));
+    cluster.connect_to(3, 0..3);
     settle(&mut cluster, &grown());
 }
 
@@ -214,8 +203,7 @@ fn a_confirmation_ends_with_its_link() {
     cluster.nodes[3].disk_is_paused = true;
     cluster.run_for(Duration::from_secs(1));
     cluster.disconnect(0, 2);
-    cluster.nodes[3].disk_is_paused = false;
-    cluster.persist(3);
+    cluster.resume_disk(3);
     cluster.run_for(Duration::from_secs(10));
     assert_eq!(likes(&cluster)[0], POSTS as u64);
     cluster.connect(0, 2);
@@ -236,13 +224,13 @@ fn a_like_goes_at_once_to_all_that_serve_its_slot_whoever_owns_it() {
 fn a_node_that_was_away_hands_over_what_only_it_has_and_serves_no_old_counts() {
     let mut cluster = cluster(Bounds::default());
     let (post, moved) = (posts_of_b(&cluster)[0], posts_of_b(&cluster).len() as u64);
-    [0, 2, 3].into_iter().for_each(|other| cluster.disconnect(1, other));
+    cluster.disconnect_from(1, [0, 2, 3]);
     cluster.like(1, post, 1);
     cluster.handle(0, Input::Map(grown()));
     cluster.run_for(Duration::from_secs(10));
     cluster.like(2, post, 2);
-    start(&mut cluster, 1, Bounds::default());
-    [0, 2, 3].into_iter().for_each(|other| cluster.connect(1, other));
+    cluster.start_in_shard(1, None);
+    cluster.connect_to(1, [0, 2, 3]);
     cluster.run_until("ready", |it| {
         it.nodes[1].replica.has_caught_up() && !it.nodes[1].replica.is_starting()
     });
@@ -257,12 +245,12 @@ fn a_node_that_has_missed_a_move_is_unsure_until_it_reaches_the_new_shard() {
         let mut cluster = cluster(Bounds::default());
         let members = || Input::ShardMembers([NodeId(0)].into());
         cluster.handle(1, members());
-        [0, 2, 3].into_iter().for_each(|other| cluster.disconnect(1, other));
+        cluster.disconnect_from(1, [0, 2, 3]);
         cluster.handle(0, Input::Map(grown()));
         cluster.run_for(Duration::from_secs(15));
         assert_eq!(status(&cluster, 0).outgoing, Slots::NONE);
         if restarts {
-            start(&mut cluster, 1, Bounds::default());
+            cluster.start_in_shard(1, None);
             cluster.handle(1, members());
         }
         cluster.connect(1, 0);
@@ -271,7 +259,7 @@ fn a_node_that_has_missed_a_move_is_unsure_until_it_reaches_the_new_shard() {
         assert_eq!(report.health, Health::Unsure);
         assert!(report.cause().unwrap().contains("has missed a move"));
 
-        [2, 3].into_iter().for_each(|other| cluster.connect(1, other));
+        cluster.connect_to(1, [2, 3]);
         cluster.run_until("current", |it| it.nodes[1].replica.health() == Health::Current);
         assert_eq!(status(&cluster, 1).outgoing, Slots::NONE);
     }
@@ -281,27 +269,26 @@ fn a_node_that_has_missed_a_move_is_unsure_until_it_reaches_the_new_shard() {
 fn after_a_move_a_new_node_is_ready_only_with_the_likes_of_each_peer() {
     let mut cluster = Cluster::new(4);
     cluster.nodes[3].shard = b();
-    (0..4).for_each(|node| start(&mut cluster, node, Bounds::default()));
+    (0..4).for_each(|node| cluster.start_in_shard(node, None));
     (0..3).for_each(|node| cluster.handle(node, Input::Alone));
-    (0..4).for_each(|one| (0..one).for_each(|other| cluster.connect(one, other)));
+    (0..4).for_each(|node| cluster.connect_to(node, 0..node));
     let map = ShardMap::default().completed(|_| 2).opened(&b(), 1);
     cluster.handle(0, Input::Map(map.clone()));
     settle(&mut cluster, &map);
 
     // Only node 0 gets a like, and node 2 is replaced.
-    [(0, 1), (2, 0), (2, 1), (2, 3)]
-        .into_iter()
-        .for_each(|(one, other)| cluster.disconnect(one, other));
+    cluster.disconnect(0, 1);
+    cluster.disconnect_from(2, [0, 1, 3]);
     let post = (0..).find(|post| !posts_of_b(&cluster).contains(post)).unwrap();
     cluster.like(0, post, 0);
     cluster.nodes[2].placement = None;
-    start(&mut cluster, 2, Bounds::default());
+    cluster.start_in_shard(2, None);
     cluster.handle(2, Input::Joining { peers: 2 });
 
     // The new node serves no slot yet, so it is equal to node 0 in all that both serve. Then node 1 gives it the slots.
     cluster.open(2, 0);
     cluster.run_for(Duration::from_secs(2));
-    [1, 3].into_iter().for_each(|other| cluster.connect(2, other));
+    cluster.connect_to(2, [1, 3]);
     cluster.run_for(Duration::from_secs(30));
     assert_eq!(cluster.nodes[2].replica.health(), Health::Joining);
     cluster.open(0, 2);
@@ -340,7 +327,7 @@ fn a_whole_question_goes_to_one_node_although_other_reads_stay_at_two() {
 fn a_node_that_waits_for_its_slots_asks_those_who_will_hand_them_over() {
     let mut cluster = stuck();
     cluster.nodes[3].disk_is_paused = true;
-    (0..3).for_each(|other| cluster.connect(3, other));
+    cluster.connect_to(3, 0..3);
     cluster.run_for(Duration::from_secs(1));
     let slots = status(&cluster, 3).incoming;
     assert!(!slots.is_empty() && status(&cluster, 2).held == slots);
@@ -358,7 +345,7 @@ fn more_missing_entries_than_an_outbox_holds_are_handed_over() {
     cluster.handle(0, Input::Map(grown()));
     settle(&mut cluster, &grown());
     // An old copy of a disk has nearly what shard b has, and floors of users that nobody knows.
-    [0, 2, 3].into_iter().for_each(|other| cluster.disconnect(1, other));
+    cluster.disconnect_from(1, [0, 2, 3]);
     let state = cluster.nodes[1].state.clone();
     let recover = |post: usize, user| {
         state.raise(Like::new(&format!("post-{post}"), "like", user).unwrap(), |_| {
@@ -372,8 +359,8 @@ fn more_missing_entries_than_an_outbox_holds_are_handed_over() {
         let floor = Floor::User(UserId::new(&user).unwrap());
         state.change_floor(floor, FloorChange::Close, 0);
     }
-    start(&mut cluster, 1, bounds);
-    [0, 2, 3].into_iter().for_each(|other| cluster.connect(1, other));
+    cluster.start_in_shard(1, None);
+    cluster.connect_to(1, [0, 2, 3]);
     settle(&mut cluster, &grown());
     assert_eq!(likes(&cluster)[2..], [posts.len() as u64 + 9; 2]);
     assert!(cluster.nodes[2].state.is_erased(UserId::new("erased-9").unwrap()));

@@ -95,8 +95,7 @@ fn an_uncontended_count_takes_one_round_trip_and_constant_bytes() {
 #[test]
 fn a_request_without_a_majority_names_the_unreachable_voters() {
     let mut cluster = Cluster::voting(4, 3);
-    cluster.disconnect(3, 1);
-    cluster.disconnect(3, 2);
+    cluster.disconnect_from(3, [1, 2]);
     let began = cluster.now;
     let read = cluster.execute(3, count()).unwrap_err();
     let write = cluster.agree(3, set("ann", Action::Like, Some(0))).unwrap_err();
@@ -117,8 +116,7 @@ fn a_request_without_a_majority_names_the_unreachable_voters() {
     );
     // The other voters have a majority, and receive the write after the links are back.
     assert!(cluster.execute(1, count()).is_ok());
-    cluster.connect(3, 1);
-    cluster.connect(3, 2);
+    cluster.connect_to(3, [1, 2]);
     cluster.run_until_equal();
     assert_eq!(cluster.execute(1, count()).unwrap().likes, 1);
 }
@@ -126,8 +124,7 @@ fn a_request_without_a_majority_names_the_unreachable_voters() {
 #[test]
 fn a_request_completes_when_a_majority_is_reachable_again() {
     let mut cluster = Cluster::voting(4, 3);
-    cluster.disconnect(3, 1);
-    cluster.disconnect(3, 2);
+    cluster.disconnect_from(3, [1, 2]);
     let write = cluster.write_all(3, set("ann", Action::Like, Some(0)));
     let read = cluster.submit(3, count());
     cluster.run_for(Duration::from_millis(700));
@@ -155,9 +152,7 @@ fn a_voter_reports_only_what_is_on_its_disk() {
         !cluster.nodes[2].answers.contains_key(&read),
         "the read returned a write that is not durable"
     );
-    cluster.nodes[0].disk_is_paused = false;
-    cluster.persist(0);
-    cluster.handle(0, Input::Tick);
+    cluster.resume_disk(0);
     for request in [write, read] {
         cluster.run_until("answered", |it| it.nodes[2].answers.contains_key(&request));
     }
@@ -194,9 +189,7 @@ fn replies_that_wait_for_a_stalled_disk_are_bounded() {
         let replies = cluster.nodes[0].replica.backlog().voter_replies;
         let limit = if is_stalled { 0 } else { 60 };
         assert!(replies <= limit, "{replies} replies, stalled: {is_stalled}");
-        cluster.nodes[0].disk_is_paused = false;
-        cluster.persist(0);
-        cluster.handle(0, Input::Tick);
+        cluster.resume_disk(0);
         cluster.disconnect(1, 2);
         assert_eq!(cluster.execute(2, count()).unwrap().likes, 3, "the voter must reply again");
     }
@@ -304,10 +297,8 @@ fn a_read_waits_for_repair_of_large_differences() {
             let _ = cluster.nodes[node].state.raise(like(&user), |_| CausalLength::new(1));
         }
     }
-    for a in 0..4 {
-        (0..a).for_each(|b| cluster.connect(a, b));
-    }
-    cluster.run_until("active", |it| (0..3).all(|voter| it.is_active(voter)));
+    (0..4).for_each(|node| cluster.connect_to(node, 0..node));
+    cluster.run_until_active(0..3);
     assert_eq!(cluster.execute(3, count()).unwrap().likes, 10_000);
 }
 
@@ -317,8 +308,7 @@ fn nodes_with_different_voter_lists_form_no_majority() {
     let names = ["node-0", "node-1"].map(str::to_owned);
     cluster.use_voters(names);
     cluster.restart(0, 2, false);
-    cluster.connect(0, 1);
-    cluster.connect(0, 2);
+    cluster.connect_to(0, [1, 2]);
     let Err(RequestError::NoMajority(missing)) = cluster.execute(0, count()) else {
         panic!("a request without a majority succeeded")
     };

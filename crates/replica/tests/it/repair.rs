@@ -249,8 +249,7 @@ fn two_new_nodes_do_not_catch_up_with_each_other() {
         assert_eq!(cluster.nodes[node].replica.peers()[0].bootstrapped, Some(false));
     }
     (0..100).for_each(|user| cluster.recover(0, user / 10, user));
-    cluster.connect(0, 1);
-    cluster.connect(0, 2);
+    cluster.connect_to(0, [1, 2]);
     cluster.run_until("caught up", |it| it.nodes[1..].iter().all(|it| it.replica.has_caught_up()));
     cluster.assert_equal();
 }
@@ -264,9 +263,7 @@ fn only_one_peer_sends_a_bulk_transfer() {
                 cluster.recover(node, like / 10, like);
             }
         }
-        for node in (0..5).filter(|&node| node != empty) {
-            cluster.connect(empty, node);
-        }
+        cluster.connect_to(empty, (0..5).filter(|&node| node != empty));
         cluster.run_until("caught up", |it| it.nodes[empty].replica.has_caught_up());
         cluster.assert_equal();
         let bytes = cluster.frame_bytes / 100_000;
@@ -278,17 +275,13 @@ fn only_one_peer_sends_a_bulk_transfer() {
 fn both_sides_of_a_partition_converge_after_it() {
     let mut cluster = Cluster::connected(5);
     cluster.run_for(Duration::from_secs(1));
-    for (minority, majority) in [(0, 2), (0, 3), (0, 4), (1, 2), (1, 3), (1, 4)] {
-        cluster.disconnect(minority, majority);
-    }
+    (0..2).for_each(|minority| cluster.disconnect_from(minority, 2..5));
     for user in 0..500 {
         cluster.like(user % 5, user / 10, user);
     }
     cluster.run_for(Duration::from_secs(30));
     assert!(cluster.nodes[0].likes() < 500 && cluster.nodes[4].likes() < 500);
-    for (minority, majority) in [(0, 2), (0, 3), (0, 4), (1, 2), (1, 3), (1, 4)] {
-        cluster.connect(minority, majority);
-    }
+    (0..2).for_each(|minority| cluster.connect_to(minority, 2..5));
     let took = cluster.run_until_equal();
     cluster.assert_equal();
     assert_eq!(cluster.nodes[0].likes(), 500);
@@ -377,9 +370,7 @@ proptest::proptest! {
             }
         }
         for node in 0..3 {
-            cluster.nodes[node].disk_is_paused = false;
-            cluster.persist(node);
-            cluster.handle(node, Input::Tick);
+            cluster.resume_disk(node);
         }
         for (one, other) in [(0, 1), (0, 2), (1, 2)] {
             if cut[one][other] {
@@ -403,8 +394,7 @@ fn repair_queues_an_entry_once_however_slow_the_peer_is() {
     let replica = &cluster.nodes[0].replica;
     assert!(replica.repair_metrics().repaired > 3, "{:?}", replica.repair_metrics());
     assert_eq!(replica.backlog().outbox, 29, "one entry has arrived");
-    cluster.nodes[1].disk_is_paused = false;
-    cluster.persist(1);
+    cluster.resume_disk(1);
     cluster.run_until_equal();
 }
 

@@ -15,10 +15,16 @@ use super::*;
 /// Within this time no repair runs, so entries arrive only by replication.
 const BEFORE_REPAIR: Duration = Duration::from_millis(900);
 
+/// A connected cluster that has run for [`BEFORE_REPAIR`].
+fn started(nodes: usize) -> Cluster {
+    let mut cluster = Cluster::connected(nodes);
+    cluster.run_for(BEFORE_REPAIR);
+    cluster
+}
+
 #[test]
 fn a_like_reaches_all_nodes_within_a_tick() {
-    let mut cluster = Cluster::connected(5);
-    cluster.run_for(BEFORE_REPAIR);
+    let mut cluster = started(5);
     cluster.like(2, 1, 1);
     let took = cluster.run_until_equal();
     assert!(took <= TICK_MIN, "{took:?}");
@@ -29,8 +35,7 @@ fn a_like_reaches_all_nodes_within_a_tick() {
 
 #[test]
 fn likes_of_one_tick_share_a_frame() {
-    let mut cluster = Cluster::connected(2);
-    cluster.run_for(BEFORE_REPAIR);
+    let mut cluster = started(2);
     let before = cluster.frame_bytes;
     cluster.like(0, 1, 0);
     for user in 1..1_000 {
@@ -43,8 +48,7 @@ fn likes_of_one_tick_share_a_frame() {
 
 #[test]
 fn changes_of_one_like_in_the_outbox_are_sent_as_one_entry() {
-    let mut cluster = Cluster::connected(2);
-    cluster.run_for(BEFORE_REPAIR);
+    let mut cluster = started(2);
     cluster.like(0, 1, 1);
     let before = cluster.frame_bytes;
     for toggle in 0..100 {
@@ -57,24 +61,20 @@ fn changes_of_one_like_in_the_outbox_are_sent_as_one_entry() {
 
 #[test]
 fn a_frame_is_acknowledged_when_it_is_durable_at_the_peer() {
-    let mut cluster = Cluster::connected(2);
-    cluster.run_for(BEFORE_REPAIR);
+    let mut cluster = started(2);
     cluster.nodes[1].disk_is_paused = true;
     cluster.like(0, 1, 1);
     cluster.run_for(Duration::from_secs(1));
     assert_eq!(cluster.nodes[1].likes(), 1);
     assert!(!cluster.nodes[0].replica.is_flushed());
-    cluster.nodes[1].disk_is_paused = false;
-    cluster.persist(1);
-    cluster.handle(1, Input::Tick);
+    cluster.resume_disk(1);
     cluster.run_for(Duration::from_millis(10));
     assert!(cluster.nodes[0].replica.is_flushed());
 }
 
 #[test]
 fn a_slow_peer_does_not_delay_others_or_lose_likes() {
-    let mut cluster = Cluster::connected(3);
-    cluster.run_for(BEFORE_REPAIR);
+    let mut cluster = started(3);
     cluster.nodes[1].disk_is_paused = true;
     for user in 0..20_000 {
         cluster.like(0, user / 10, user);
@@ -89,8 +89,7 @@ fn a_slow_peer_does_not_delay_others_or_lose_likes() {
     assert_eq!(views[1].outbox, 0, "{views:?}");
     let arrived = cluster.nodes[1].likes();
     assert!(arrived < 20_000, "{arrived} likes in {FRAMES_IN_FLIGHT_MAX} frames");
-    cluster.nodes[1].disk_is_paused = false;
-    cluster.persist(1);
+    cluster.resume_disk(1);
     cluster.run_until_equal();
 }
 
@@ -111,8 +110,7 @@ fn repair_sends_the_entries_of_an_overflowed_outbox() {
         assert!(user < 2 * OUTBOX_ENTRIES_MAX, "the outbox is unbounded");
         cluster.handle(0, Input::Write { request: RequestId(user as u64), writes });
     }
-    cluster.nodes[1].disk_is_paused = false;
-    cluster.persist(1);
+    cluster.resume_disk(1);
     // An overflow triggers a repair at once, not at the next interval.
     let took = cluster.run_until_equal();
     assert!(took < REPAIR_INTERVAL / 2, "{took:?}");
@@ -121,8 +119,7 @@ fn repair_sends_the_entries_of_an_overflowed_outbox() {
 
 #[test]
 fn a_peer_with_a_full_disk_catches_up_after_space_is_freed() {
-    let mut cluster = Cluster::connected(2);
-    cluster.run_for(BEFORE_REPAIR);
+    let mut cluster = started(2);
     cluster.nodes[1].disk_is_paused = true;
     cluster.like(1, 0, 0);
     // More frames than the window allows, some of them before the stall is reported.
@@ -144,9 +141,7 @@ fn a_peer_with_a_full_disk_catches_up_after_space_is_freed() {
         cluster.comparisons - comparisons < 12,
         "a full disk must not cause repairs at its peers"
     );
-    cluster.nodes[1].disk_is_paused = false;
-    cluster.persist(1);
-    cluster.handle(1, Input::Tick);
+    cluster.resume_disk(1);
     cluster.run_until_equal();
     assert_eq!(cluster.nodes[1].likes(), 1 + 2 * FRAMES_IN_FLIGHT_MAX as u64);
     cluster.run_for(Duration::from_secs(10));
@@ -156,8 +151,7 @@ fn a_peer_with_a_full_disk_catches_up_after_space_is_freed() {
 
 #[test]
 fn frames_received_before_a_stall_are_acknowledged_after_it() {
-    let mut cluster = Cluster::connected(2);
-    cluster.run_for(BEFORE_REPAIR);
+    let mut cluster = started(2);
     cluster.nodes[1].disk_is_paused = true;
     cluster.like(1, 0, 0);
     // The window is full, so no later frame can acknowledge these.
@@ -167,9 +161,7 @@ fn frames_received_before_a_stall_are_acknowledged_after_it() {
     }
     cluster.handle(1, Input::JournalStalled);
     cluster.run_for(Duration::from_secs(1));
-    cluster.nodes[1].disk_is_paused = false;
-    cluster.persist(1);
-    cluster.handle(1, Input::Tick);
+    cluster.resume_disk(1);
     cluster.run_until_equal();
     cluster.run_for(Duration::from_secs(10));
     assert!(cluster.nodes[0].replica.is_flushed());
@@ -187,16 +179,13 @@ fn frames_of_closed_links_are_dropped() {
     }
     let backlog = cluster.nodes[1].replica.backlog();
     assert!(backlog.waiting <= FRAMES_IN_FLIGHT_MAX, "{backlog:?}");
-    cluster.nodes[1].disk_is_paused = false;
-    cluster.persist(1);
-    cluster.handle(1, Input::Tick);
+    cluster.resume_disk(1);
     cluster.run_until_equal();
 }
 
 #[test]
 fn a_peer_with_a_failed_disk_does_not_affect_others() {
-    let mut cluster = Cluster::connected(3);
-    cluster.run_for(BEFORE_REPAIR);
+    let mut cluster = started(3);
     cluster.handle(1, Input::JournalFailed);
     for user in 0..1_000 {
         cluster.like(0, user / 10, user);
@@ -247,8 +236,7 @@ fn a_peer_that_exceeds_its_window_is_disconnected() {
 
 #[test]
 fn entries_that_wait_for_the_disk_are_bounded() {
-    let mut cluster = Cluster::connected(4);
-    cluster.run_for(BEFORE_REPAIR);
+    let mut cluster = started(4);
     cluster.nodes[0].disk_is_paused = true;
     let long = "u".repeat(480);
     for node in 1..4 {
@@ -266,9 +254,7 @@ fn entries_that_wait_for_the_disk_are_bounded() {
     assert!(held < 2 * (BATCH_BYTES_FROM_PEERS as u64 + (2 << 20)), "{held} bytes");
     let request = cluster.write(0, like("a-client"), Action::Like);
     assert!(!cluster.nodes[0].answers.contains_key(&request), "the write of a client was refused");
-    cluster.nodes[0].disk_is_paused = false;
-    cluster.persist(0);
-    cluster.handle(0, Input::Tick);
+    cluster.resume_disk(0);
     cluster.run_until_equal();
     assert_eq!(cluster.nodes[0].likes(), 3 * 10 * 4_096 + 1);
 }

@@ -21,7 +21,7 @@ fn settled(nodes: usize, bounds: Bounds) -> Cluster {
     let mut cluster = Cluster::with_bounds(nodes, bounds);
     for node in 0..nodes {
         (0..OLD_LIKES).for_each(|user| cluster.recover(node, user, user));
-        (0..node).for_each(|other| cluster.connect(node, other));
+        cluster.connect_to(node, 0..node);
     }
     cluster.run_for(2 * SECOND);
     cluster
@@ -94,7 +94,7 @@ fn after_a_kill_only_the_slots_of_its_unsent_likes_are_sketched() {
     (0..3).for_each(|post| cluster.like(0, post, 1_000_000));
     kill(&mut cluster, 0);
     like_for(&mut cluster, &[1, 2], 10 * SECOND);
-    (1..3).for_each(|other| cluster.connect(0, other));
+    cluster.connect_to(0, 1..3);
     let took = like_until_caught_up(&mut cluster, &[0, 1, 2], 0);
     assert!(took < 700 * MILLISECOND, "{took:?}");
     like_for(&mut cluster, &[0, 1, 2], 3 * SECOND);

@@ -13,13 +13,7 @@ fn restore(harness: &mut Harness, lengths: &[(&str, u64)]) -> Vec<bool> {
     }
     let request = harness.write(writes);
     assert!(!harness.answers.contains_key(&request), "acknowledged before it is durable");
-    harness.persist_all();
-    match harness.answers.remove(&request) {
-        Some(Ok(outcomes)) => {
-            outcomes.into_iter().map(|outcome| outcome.unwrap().changed).collect()
-        }
-        other => panic!("{other:?}"),
-    }
+    harness.outcomes(request).into_iter().map(|outcome| outcome.unwrap().changed).collect()
 }
 
 #[test]
@@ -69,8 +63,7 @@ fn a_request_applies_lengths_likes_and_unlikes_in_order() {
     writes.push(like("ann"), Like, CausalLength::new(6), None);
     writes.push(like("bob"), Unlike, CausalLength::new(SEEN_AHEAD_MAX), None);
     let request = harness.write(writes);
-    harness.persist_all();
-    let Some(Ok(outcomes)) = harness.answers.remove(&request) else { panic!("no response") };
+    let outcomes = harness.outcomes(request);
     let lengths: Vec<u64> =
         outcomes.into_iter().map(|outcome| outcome.unwrap().value.length().value()).collect();
     assert_eq!(lengths, [1, 6, 7, SEEN_AHEAD_MAX]);

@@ -9,11 +9,7 @@ use proptest::prelude::*;
 use super::*;
 
 fn length_of(harness: &mut Harness, request: u64) -> u64 {
-    harness.persist_all();
-    match harness.answers.remove(&request) {
-        Some(Ok(outcomes)) => outcomes[0].clone().unwrap().value.length().value(),
-        other => panic!("{other:?}"),
-    }
+    harness.outcomes(request).remove(0).unwrap().value.length().value()
 }
 
 #[test]
@@ -60,8 +56,7 @@ fn a_write_with_seen_too_far_ahead_is_refused_without_affecting_others() {
     writes.push(like("ann"), Like, seen(SEEN_AHEAD_MAX + 1), None);
     writes.push(like("bob"), Like, seen(SEEN_AHEAD_MAX), None);
     let request = harness.write(writes);
-    harness.persist_all();
-    let Some(Ok(outcomes)) = harness.answers.remove(&request) else { panic!("no response") };
+    let outcomes = harness.outcomes(request);
     let refusal = outcomes[0].clone().unwrap_err();
     assert_eq!(
         refusal,

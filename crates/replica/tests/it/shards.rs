@@ -4,10 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use likewise_replica::cluster::member::NodeId;
-use likewise_replica::cluster::shard::{OwnShard, Shard, Shards};
+use likewise_replica::cluster::shard::{Shard, Shards};
 use likewise_replica::input::Input;
 use likewise_replica::limits::{Bounds, FORWARDED_WRITE_TIMEOUT, NOT_READY_TIME};
-use likewise_replica::replica::Replica;
 use likewise_replica::request::answer::{Answer, Lookup};
 use likewise_replica::request::error::RequestError::{self, *};
 use likewise_replica::request::write::{Refusal, Writes, Written};
@@ -50,17 +49,11 @@ impl Sharded {
         let names = (0..count).map(|number| format!("shard-{number}"));
         let shards = Shards::new(names).unwrap();
         let mut cluster = Cluster::with_bounds(count * NODES, bounds);
-        for (number, node) in cluster.nodes.iter_mut().enumerate() {
-            node.shard = shard(number / NODES);
-            let me = NodeId(number as u64);
-            let replica = Replica::with_bounds(me, node.state.clone(), bounds);
-            let own = OwnShard { list: Some(shards.clone()), shard: node.shard.clone() };
-            node.replica = replica.with_shard(me, &own, None);
+        for node in 0..count * NODES {
+            cluster.nodes[node].shard = shard(node / NODES);
+            cluster.start_in_shard(node, Some(shards.clone()));
         }
-        for one in 0..count * NODES {
-            cluster.handle(one, Input::Alone);
-            (0..one).for_each(|other| cluster.connect(one, other));
-        }
+        cluster.form();
         Self { cluster, shards }
     }
 
@@ -76,11 +69,10 @@ impl Sharded {
 
     /// Restarts a node without data and without links.
     fn wipe(&mut self, number: usize) {
-        (0..self.cluster.nodes.len()).for_each(|other| self.cluster.disconnect(number, other));
-        let (node, me) = (&mut self.cluster.nodes[number], NodeId(number as u64));
-        node.state = Arc::new(State::new(Keys::for_tests()));
-        let own = OwnShard { list: Some(self.shards.clone()), shard: node.shard.clone() };
-        node.replica = Replica::new(me, node.state.clone()).with_shard(me, &own, None);
+        self.cluster.disconnect_from(number, 0..self.cluster.nodes.len());
+        self.cluster.nodes[number].state = Arc::new(State::new(Keys::for_tests()));
+        self.cluster.nodes[number].placement = None;
+        self.cluster.start_in_shard(number, Some(self.shards.clone()));
     }
 
     /// A post of a shard.
@@ -230,8 +222,7 @@ fn if_a_disk_hangs_writes_go_to_another_node() {
     assert_eq!(it.asked(0, 1)[0], other);
     it.like(0, &post, "dan").unwrap();
     // The late replies of the first node are not an error.
-    it.cluster.nodes[asked].disk_is_paused = false;
-    it.cluster.persist(asked);
+    it.cluster.resume_disk(asked);
     it.cluster.run_for(Duration::from_secs(1));
     assert!(it.cluster.closed.is_empty(), "{:?}", it.cluster.closed);
     assert_eq!(it.count(0, &post), Ok(4));
@@ -342,8 +333,7 @@ fn a_node_catches_up_only_with_its_own_shard() {
     it.like(0, &post, "ann").unwrap();
     it.cluster.run_for(Duration::from_secs(1));
     it.wipe(3);
-    it.cluster.connect(3, 0);
-    it.cluster.connect(3, 1);
+    it.cluster.connect_to(3, [0, 1]);
     it.cluster.run_for(Duration::from_secs(20));
     let node = &it.cluster.nodes[3].replica;
     assert!(!node.has_caught_up() && node.is_bootstrapped(NodeId(0)) == Some(false));
@@ -409,9 +399,7 @@ fn a_user_is_erased_in_all_shards_also_in_one_that_was_away() {
     for post in &posts {
         it.like(0, post, "ann").unwrap();
     }
-    for (one, other) in [(0, 2), (0, 3), (1, 2), (1, 3)] {
-        it.cluster.disconnect(one, other);
-    }
+    (0..2).for_each(|node| it.cluster.disconnect_from(node, 2..4));
     assert_eq!(it.change(0, "ann", FloorChange::Close), Err(Refusal::OutcomeUnknown.into()));
     let ann = UserId::new("ann").unwrap();
     let erased =

@@ -17,8 +17,7 @@ fn write_at(harness: &mut Harness, now: u32, action: Action, seen: Option<u64>, 
     let mut writes = Writes::default();
     writes.push(like("ann"), action, seen.and_then(CausalLength::new), Time::new(at));
     let request = harness.write(writes.made_at(Time::new(now)));
-    harness.persist_all();
-    let Some(Ok(outcomes)) = harness.answers.remove(&request) else { panic!("no response") };
+    let outcomes = harness.outcomes(request);
     assert_eq!(outcomes[0].clone().unwrap().value, harness.state.value(like("ann")));
     harness.state.value(like("ann"))
 }

@@ -20,11 +20,8 @@ fn context(number: u8) -> TraceContext {
 /// Four nodes. Only the last two accept contexts.
 fn cluster() -> Cluster {
     let mut cluster = Cluster::new(4);
-    for node in 0..4 {
-        cluster.nodes[node].takes_contexts = node >= 2;
-        cluster.handle(node, Input::Alone);
-        (0..node).for_each(|other| cluster.connect(node, other));
-    }
+    cluster.nodes[2..].iter_mut().for_each(|node| node.takes_contexts = true);
+    cluster.form();
     cluster.run_for(BEFORE_REPAIR);
     cluster
 }
@@ -65,9 +62,7 @@ fn a_write_is_reported_when_it_is_durable() {
     cluster.run_for(Duration::from_millis(100));
     assert_eq!(cluster.nodes[2].likes(), 1);
     assert_eq!((applied(&cluster, 2), applied(&cluster, 3)), (vec![], vec![context(1)]));
-    cluster.nodes[2].disk_is_paused = false;
-    cluster.persist(2);
-    cluster.handle(2, Input::Tick);
+    cluster.resume_disk(2);
     assert_eq!(applied(&cluster, 2), [context(1)]);
     let took = cluster.nodes[2].applied[0].1;
     assert!(took > Duration::from_millis(90) && took < Duration::from_millis(100), "{took:?}");
@@ -76,12 +71,9 @@ fn a_write_is_reported_when_it_is_durable() {
 #[test]
 fn quorum_writes_replicate_their_context() {
     let mut cluster = Cluster::unlinked_voting(3, 3);
-    for node in 0..3 {
-        cluster.nodes[node].takes_contexts = true;
-        cluster.handle(node, Input::Alone);
-        (0..node).for_each(|other| cluster.connect(node, other));
-    }
-    cluster.run_until("active", |cluster| (0..3).all(|voter| cluster.is_active(voter)));
+    cluster.nodes.iter_mut().for_each(|node| node.takes_contexts = true);
+    cluster.form();
+    cluster.run_until_active(0..3);
     let write = Writes::one(like("ann"), Action::Like, CausalLength::new(0)).traced(context(1));
     let request = cluster.write_all(0, by_majority(Level::Quorum, write));
     assert!(matches!(cluster.answer(0, request), Answer::Write(Ok(it)) if it.rounds == 1));

@@ -1,10 +1,13 @@
 //! Replicas with links between them, and clients.
+//!
+//! The cluster in the tests of `likewise-replica` can't serve here. It asks every node for its deadline at each step, because
+//! tests change replicas behind its back, and its disks take no time. With a thousand nodes, each turn must be an event.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_replica::cluster::member::{Direction, LinkId, NodeId, PROTOCOL, Peer};
+use likewise_replica::cluster::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::cluster::shard::{OwnShard, Shard, Shards};
 use likewise_replica::input::Input;
 use likewise_replica::output::{BatchId, Output};
@@ -53,6 +56,7 @@ struct Node {
     synced_at: Duration,
 }
 
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Event {
     Arrival { node: usize, link: LinkId, purpose: Purpose, message: Vec<u8> },
     Persisted { node: usize, batch: BatchId },
@@ -251,20 +255,8 @@ impl Cluster {
     }
 
     fn peer(&self, node: usize) -> Peer {
-        let (name, http) = (format!("n{node}"), format!("n{node}:7000"));
-        let shard = self.nodes[node].shard.clone();
-        Peer {
-            node: id(node),
-            name,
-            http,
-            incarnation: 1,
-            takes_contexts: false,
-            shard,
-            can_move: true,
-            started_empty: false,
-            protocol: PROTOCOL,
-            copies: Default::default(),
-        }
+        let (http, shard) = (format!("n{node}:7000"), self.nodes[node].shard.clone());
+        Peer { http, shard, ..Peer::named(id(node), format!("n{node}")) }
     }
 
     /// Counts the keep-alives on all links until now.

@@ -1,55 +1,29 @@
 //! A queue of events, ordered by time and then by creation.
 
-use std::cmp::Ordering;
+use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::time::Duration;
 
 /// A heap, because there are millions of messages at the same time.
 pub(super) struct EventQueue<T> {
-    entries: BinaryHeap<Entry<T>>,
+    /// The time, the number and the event. The numbers are unique, so the order of the events themselves never decides.
+    entries: BinaryHeap<Reverse<(Duration, u64, T)>>,
     made: u64,
 }
 
-struct Entry<T> {
-    at: Duration,
-    number: u64,
-    what: T,
-}
-
-impl<T> EventQueue<T> {
+impl<T: Ord> EventQueue<T> {
     pub(super) const fn new() -> Self {
         Self { entries: BinaryHeap::new(), made: 0 }
     }
 
-    pub(super) fn add(&mut self, at: Duration, what: T) {
+    pub(super) fn add(&mut self, at: Duration, event: T) {
         self.made += 1;
-        self.entries.push(Entry { at, number: self.made, what });
+        self.entries.push(Reverse((at, self.made, event)));
     }
 
     /// Removes the next event, if it is due by then.
     pub(super) fn next(&mut self, until: Duration) -> Option<(Duration, T)> {
-        self.entries.peek().filter(|first| first.at <= until)?;
-        self.entries.pop().map(|entry| (entry.at, entry.what))
+        self.entries.peek().filter(|Reverse((at, ..))| *at <= until)?;
+        self.entries.pop().map(|Reverse((at, _, event))| (at, event))
     }
 }
-
-impl<T> Ord for Entry<T> {
-    /// Reversed, because a heap returns the greatest entry first.
-    fn cmp(&self, other: &Self) -> Ordering {
-        (other.at, other.number).cmp(&(self.at, self.number))
-    }
-}
-
-impl<T> PartialOrd for Entry<T> {
-    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
-impl<T> PartialEq for Entry<T> {
-    fn eq(&self, other: &Self) -> bool {
-        self.cmp(other).is_eq()
-    }
-}
-
-impl<T> Eq for Entry<T> {}

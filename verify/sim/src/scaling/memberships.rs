@@ -33,6 +33,7 @@ struct Node {
     links: usize,
 }
 
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Event {
     Packet { node: usize, packet: Vec<u8> },
     Wake { node: usize },

@@ -64,7 +64,7 @@ fn inherit(world: &mut World, name: &str) {
     world.start(4, 1, address(4));
     let (now, peer) = (world.now, Peer { started_empty: true, ..Peer::named(NodeId(4), name) });
     for notice in world.nodes[&1].membership.first_notices(&peer, &Default::default(), now) {
-        world.nodes.get_mut(&4).unwrap().membership.handle_notice(&notice, now).unwrap();
+        world.notify(4, &notice);
     }
 }
 

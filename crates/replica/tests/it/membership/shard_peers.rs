@@ -17,7 +17,7 @@ fn join(world: &mut World, number: u64, name: &str) {
     let teller = &mut world.nodes.get_mut(&1).unwrap().membership;
     teller.handle_introduction(&peer, now);
     let notice = teller.view_for(&peer, &"a".into());
-    world.nodes.get_mut(&number).unwrap().membership.handle_notice(&notice, now).unwrap();
+    world.notify(number, &notice);
 }
 
 /// Node 1 is a0. The nodes b0 and b1, with the numbers 2 and 3, have died `ago`, and b1 is back as the empty node 4.
@@ -51,8 +51,7 @@ fn an_empty_node_waits_until_its_shard_peer_is_forgotten() {
         let mut world = after_loss(ago);
         assert_eq!(world.state(4, 2), Some(MemberState::Down));
         assert!(waits(&world, 4));
-        let now = world.now;
-        world.nodes.get_mut(&1).unwrap().membership.forget(NodeId(2), now).unwrap();
+        world.forget(1, 2).unwrap();
         world.run_for(Duration::from_secs(1));
         assert!(!waits(&world, 4));
     }

@@ -1,5 +1,6 @@
 //! Voter identities: a voter that lost its data becomes active only after it has caught up.
 
+use likewise_replica::cluster::identities::PersistedIdentities;
 use likewise_replica::quorum::status::VoterStatus;
 
 use super::*;
@@ -25,7 +26,7 @@ fn the_first_start_requires_all_voters() {
     );
     cluster.connect(0, 2);
     cluster.connect(1, 2);
-    cluster.run_until("active", |it| (0..3).all(|voter| it.is_active(voter)));
+    cluster.run_until_active(0..3);
 }
 
 #[test]
@@ -41,9 +42,8 @@ fn a_voter_restarted_with_its_data_becomes_active_again() {
     cluster.agree(0, set("ann", Action::Like, Some(0))).unwrap();
     cluster.restart(1, 2, false);
     assert!(!cluster.is_active(1));
-    cluster.connect(1, 0);
-    cluster.connect(1, 2);
-    let took = cluster.run_until("active", |it| it.is_active(1));
+    cluster.connect_to(1, [0, 2]);
+    let took = cluster.run_until_active([1]);
     assert!(took < Duration::from_secs(2), "{took:?}");
 }
 
@@ -55,7 +55,7 @@ fn two_of_three_voters_are_enough_after_a_power_loss() {
     cluster.restart(1, 2, false);
     cluster.restart(2, 2, false);
     cluster.connect(0, 1);
-    cluster.run_until("active", |it| it.is_active(0) && it.is_active(1));
+    cluster.run_until_active([0, 1]);
     assert_eq!(cluster.execute(0, count()).unwrap().likes, 1);
 }
 
@@ -63,9 +63,7 @@ fn two_of_three_voters_are_enough_after_a_power_loss() {
 #[test]
 fn a_wiped_voter_does_not_lose_confirmed_writes() {
     let mut cluster = Cluster::voting(3, 3);
-    for other in [0, 1] {
-        cluster.disconnect(2, other);
-    }
+    cluster.disconnect_from(2, [0, 1]);
     cluster.agree(0, set("ann", Action::Like, Some(0))).unwrap();
     cluster.disconnect(0, 1);
     cluster.restart(1, 1, true);
@@ -75,7 +73,7 @@ fn a_wiped_voter_does_not_lose_confirmed_writes() {
     cluster.run_for(Duration::from_secs(30));
     assert!(!cluster.is_active(1), "it has copied the state of only one voter");
     cluster.connect(1, 0);
-    cluster.run_until("active", |it| it.is_active(1));
+    cluster.run_until_active([1]);
     assert_eq!(cluster.execute(2, count()).unwrap().likes, 1);
 }
 
@@ -85,26 +83,22 @@ fn a_voter_restored_from_an_older_copy_is_detected() {
     let (old, persisted) = (cluster.nodes[1].state.clone(), cluster.nodes[1].identities.clone());
     assert_eq!(old.totals().likes, 0);
     cluster.restart(1, 2, false);
-    cluster.connect(1, 0);
-    cluster.connect(1, 2);
-    cluster.run_until("active", |it| it.is_active(1));
-    cluster.disconnect(2, 0);
-    cluster.disconnect(2, 1);
+    cluster.connect_to(1, [0, 2]);
+    cluster.run_until_active([1]);
+    cluster.disconnect_from(2, [0, 1]);
     cluster.agree(0, set("ann", Action::Like, Some(0))).unwrap();
     // The copy was made after the first start, so this is a second start with restart count 1.
     cluster.restart(1, 2, false);
     cluster.disconnect(0, 1);
     cluster.nodes[1].state = Arc::new(State::new(Keys::for_tests()));
-    let persisted = persisted.map(|persisted| {
-        likewise_replica::cluster::identities::PersistedIdentities::decode(&persisted).unwrap()
-    });
+    let persisted = persisted.map(|bytes| PersistedIdentities::decode(&bytes).unwrap());
     cluster.start_voting(1, 1, 1, persisted);
     cluster.connect(1, 2);
     cluster.run_for(Duration::from_secs(30));
     assert!(!cluster.is_active(1), "node 2 knows a later restart of this voter");
     cluster.connect(1, 0);
     cluster.connect(0, 2);
-    cluster.run_until("active", |it| it.is_active(1));
+    cluster.run_until_active([1]);
     assert_eq!(cluster.execute(2, count()).unwrap().likes, 1);
 }
 
@@ -113,15 +107,13 @@ fn a_voter_restored_from_an_older_copy_is_detected() {
 fn a_voter_that_has_lost_its_restart_count_syncs() {
     let mut cluster = Cluster::voting(3, 3);
     cluster.restart(1, 5, false);
-    cluster.connect(1, 0);
-    cluster.connect(1, 2);
-    cluster.run_until("active", |it| it.is_active(1));
+    cluster.connect_to(1, [0, 2]);
+    cluster.run_until_active([1]);
     for (restarts, expected) in [(5, VoterStatus::Syncing), (6, VoterStatus::Resuming)] {
         cluster.restart(1, restarts, false);
         assert_eq!(cluster.nodes[1].replica.voter_status(), Some(expected), "restarts {restarts}");
-        cluster.connect(1, 0);
-        cluster.connect(1, 2);
-        cluster.run_until("active", |it| it.is_active(1));
+        cluster.connect_to(1, [0, 2]);
+        cluster.run_until_active([1]);
     }
 }
 
@@ -129,19 +121,16 @@ fn a_voter_that_has_lost_its_restart_count_syncs() {
 fn a_syncing_voter_copies_again_from_voters_that_have_become_active() {
     let mut cluster = Cluster::voting(5, 5);
     // Voter 0 is lost permanently. Voter 1 is wiped, and copies from voter 2, which was just restarted itself.
-    for other in 1..5 {
-        cluster.disconnect(0, other);
-    }
+    cluster.disconnect_from(0, 1..5);
     cluster.restart(2, 2, false);
     cluster.restart(1, 1, true);
     cluster.connect(1, 2);
     cluster.run_for(Duration::from_secs(10));
     assert!(!cluster.is_active(1) && !cluster.is_active(2));
-    for (one, other) in [(1, 3), (1, 4), (2, 3), (2, 4)] {
-        cluster.connect(one, other);
-    }
-    cluster.run_until("active", |it| it.is_active(2));
-    cluster.run_until("active", |it| it.is_active(1));
+    cluster.connect_to(1, [3, 4]);
+    cluster.connect_to(2, [3, 4]);
+    cluster.run_until_active([2]);
+    cluster.run_until_active([1]);
 }
 
 /// Only one other voter knows a new identity, and has sent it to a node that is not a voter. Then both voters are
@@ -150,9 +139,8 @@ fn a_syncing_voter_copies_again_from_voters_that_have_become_active() {
 fn an_identity_that_only_one_node_knows_does_not_block_a_voter_forever() {
     let mut cluster = Cluster::voting(6, 5);
     let persisted = cluster.nodes[1].identities.clone().unwrap();
-    let persisted =
-        likewise_replica::cluster::identities::PersistedIdentities::decode(&persisted).unwrap();
-    (0..6).for_each(|other| cluster.disconnect(1, other));
+    let persisted = PersistedIdentities::decode(&persisted).unwrap();
+    cluster.disconnect_from(1, 0..6);
     for other in [0, 3, 4] {
         cluster.disconnect(2, other);
         cluster.disconnect(5, other);
@@ -169,8 +157,8 @@ fn an_identity_that_only_one_node_knows_does_not_block_a_voter_forever() {
         cluster.connect(1, other);
         cluster.connect(2, other);
     }
-    [0, 3, 4].into_iter().for_each(|other| cluster.connect(5, other));
-    cluster.run_until("active", |it| it.is_active(1) && it.is_active(2));
+    cluster.connect_to(5, [0, 3, 4]);
+    cluster.run_until_active([1, 2]);
     cluster.run_for(Duration::from_secs(10));
     for other in [1, 3, 4, 5] {
         cluster.disconnect(0, other);
@@ -188,23 +176,21 @@ fn an_identity_that_only_one_node_knows_does_not_block_a_voter_forever() {
 #[test]
 fn an_outdated_identity_does_not_block_its_successor() {
     let mut cluster = Cluster::voting(4, 3);
-    (0..3).for_each(|other| cluster.disconnect(3, other));
+    cluster.disconnect_from(3, 0..3);
     cluster.restart(1, 1, true);
     // Both replacements start with an empty disk, and the first one has the greater identity.
     for (id, others) in [(500, [3].as_slice()), (400, &[0, 2])] {
-        (0..4).for_each(|other| cluster.disconnect(1, other));
+        cluster.disconnect_from(1, 0..4);
         cluster.nodes[1].state = Arc::new(State::new(Keys::for_tests()));
         cluster.start_voting(1, id, 1, None);
         others.iter().for_each(|&other| cluster.connect(1, other));
         cluster.run_for(Duration::from_secs(10));
     }
     assert!(cluster.is_active(1), "both other voters know its identity");
-    (0..3).for_each(|other| cluster.connect(3, other));
+    cluster.connect_to(3, 0..3);
     cluster.run_for(Duration::from_secs(10));
     assert!(cluster.is_active(1), "an outdated identity replaced the active one");
-    for other in [0, 1, 3] {
-        cluster.disconnect(2, other);
-    }
+    cluster.disconnect_from(2, [0, 1, 3]);
     assert_eq!(cluster.execute(3, count()).unwrap().likes, 0, "two of three voters are a majority");
 }
 
@@ -212,19 +198,15 @@ fn an_outdated_identity_does_not_block_its_successor() {
 fn replies_of_a_replaced_identity_do_not_count() {
     let mut cluster = Cluster::voting(4, 3);
     // Node 3 coordinates a write. Only voter 1 replies, and then it is wiped.
-    cluster.disconnect(3, 0);
-    cluster.disconnect(3, 2);
+    cluster.disconnect_from(3, [0, 2]);
     let write = cluster.write_all(3, set("ann", Action::Like, Some(0)));
     cluster.run_for(Duration::from_millis(50));
     assert!(cluster.nodes[3].answers.is_empty());
-    for other in [0, 2] {
-        cluster.disconnect(1, other);
-    }
+    cluster.disconnect_from(1, [0, 2]);
     cluster.nodes[3].disk_is_paused = true;
     cluster.restart(1, 1, true);
-    cluster.connect(1, 0);
-    cluster.connect(1, 2);
-    cluster.run_until("active", |it| it.is_active(1));
+    cluster.connect_to(1, [0, 2]);
+    cluster.run_until_active([1]);
     assert_eq!(cluster.execute(1, count()).unwrap().likes, 0, "no other voter has the write");
     cluster.connect(3, 0);
     cluster.run_until("answered", |it| it.nodes[3].answers.contains_key(&write));
@@ -241,12 +223,9 @@ fn at_most_one_voter_list_has_a_majority_during_a_change() {
     let mut cluster = Cluster::voting(4, 3);
     cluster.agree(2, set("ann", Action::Like, Some(0))).unwrap();
     cluster.use_voters(["node-0", "node-1", "node-3"].map(str::to_owned));
-    let connect_all = |cluster: &mut Cluster, node| {
-        let others = (0..4).filter(|&other| other != node);
-        others.for_each(|other| cluster.connect(node, other));
-    };
+
     cluster.restart(0, 2, false);
-    connect_all(&mut cluster, 0);
+    cluster.connect_to(0, [1, 2, 3]);
     cluster.run_for(Duration::from_secs(20));
     assert!(!cluster.is_active(0), "nodes 1 and 3 have the old list");
     assert_eq!(
@@ -255,16 +234,15 @@ fn at_most_one_voter_list_has_a_majority_during_a_change() {
         "two voters of the old list are a majority"
     );
     cluster.restart(1, 2, false);
-    connect_all(&mut cluster, 1);
+    cluster.connect_to(1, [0, 2, 3]);
     cluster.run_for(Duration::from_secs(20));
     for node in 0..3 {
         assert!(cluster.execute(node, count()).is_err(), "neither list has a majority");
     }
     cluster.restart(3, 2, false);
-    connect_all(&mut cluster, 3);
-    cluster.run_until("active", |it| [0, 1, 3].iter().all(|&voter| it.is_active(voter)));
-    cluster.disconnect(3, 0);
-    cluster.disconnect(3, 2);
+    cluster.connect_to(3, [0, 1, 2]);
+    cluster.run_until_active([0, 1, 3]);
+    cluster.disconnect_from(3, [0, 2]);
     assert_eq!(cluster.execute(3, count()).unwrap().likes, 1);
 }
 
@@ -272,21 +250,17 @@ fn at_most_one_voter_list_has_a_majority_during_a_change() {
 #[test]
 fn a_late_reply_of_a_replaced_identity_does_not_count() {
     let mut cluster = Cluster::voting(5, 3);
-    for (a, b) in [(1, 0), (1, 2), (1, 4), (3, 0), (3, 2), (3, 4)] {
-        cluster.disconnect(a, b);
-    }
+    cluster.disconnect_from(1, [0, 2, 4]);
+    cluster.disconnect_from(3, [0, 2, 4]);
     cluster.nodes[1].disk_is_paused = true;
     let write = cluster.write_all(3, set("ann", Action::Like, Some(0)));
     cluster.run_for(Duration::from_millis(50));
     cluster.start_with_name_of(4, 1);
-    cluster.connect(4, 0);
-    cluster.connect(4, 2);
-    cluster.run_until("active", |it| it.is_active(4));
+    cluster.connect_to(4, [0, 2]);
+    cluster.run_until_active([4]);
     cluster.connect(3, 0);
     cluster.run_for(Duration::from_millis(50));
-    cluster.nodes[1].disk_is_paused = false;
-    cluster.persist(1);
-    cluster.handle(1, Input::Tick);
+    cluster.resume_disk(1);
     cluster.run_for(Duration::from_millis(50));
     let answer = cluster.nodes[3].answers.get(&write);
     assert_eq!(answer, None, "only voter 0 has confirmed the write");
@@ -298,13 +272,10 @@ fn a_late_reply_of_a_replaced_identity_does_not_count() {
 /// A cluster in which node 4 has replaced the disconnected voter 1 under its name.
 fn cluster_with_replaced_voter() -> Cluster {
     let mut cluster = Cluster::voting(5, 3);
-    for other in [0, 2, 3, 4] {
-        cluster.disconnect(1, other);
-    }
+    cluster.disconnect_from(1, [0, 2, 3, 4]);
     cluster.start_with_name_of(4, 1);
-    cluster.connect(4, 0);
-    cluster.connect(4, 2);
-    cluster.run_until("active", |it| it.is_active(4));
+    cluster.connect_to(4, [0, 2]);
+    cluster.run_until_active([4]);
     assert!(cluster.is_active(1), "voter 1 does not know that it was replaced");
     cluster
 }
@@ -312,30 +283,24 @@ fn cluster_with_replaced_voter() -> Cluster {
 #[test]
 fn a_replaced_voter_stays_inactive_until_it_is_restarted() {
     let mut cluster = cluster_with_replaced_voter();
-    for other in [0, 2, 4] {
-        cluster.connect(1, other);
-    }
+    cluster.connect_to(1, [0, 2, 4]);
     for _ in 0..60 {
         cluster.run_for(Duration::from_secs(1));
         assert!(cluster.is_active(4) && !cluster.is_active(1));
     }
-    for other in 0..4 {
-        cluster.disconnect(4, other);
-    }
+    cluster.disconnect_from(4, 0..4);
     cluster.run_for(Duration::from_secs(60));
     assert!(!cluster.is_active(1), "its replacement may have replied since");
     cluster.restart(1, 2, false);
-    cluster.connect(1, 0);
-    cluster.connect(1, 2);
-    cluster.run_until("active", |it| it.is_active(1));
+    cluster.connect_to(1, [0, 2]);
+    cluster.run_until_active([1]);
 }
 
 /// Voter 0 loses its data, and must not count a copy of the state of a replaced voter.
 #[test]
 fn a_copy_from_a_replaced_voter_does_not_count() {
     let mut cluster = cluster_with_replaced_voter();
-    cluster.disconnect(2, 0);
-    cluster.disconnect(2, 4);
+    cluster.disconnect_from(2, [0, 4]);
     cluster.agree(0, set("ann", Action::Like, Some(0))).unwrap();
     cluster.restart(0, 1, true);
     cluster.connect(0, 1);
@@ -344,7 +309,7 @@ fn a_copy_from_a_replaced_voter_does_not_count() {
     cluster.run_for(Duration::from_secs(30));
     assert!(!cluster.is_active(0), "no voter that has the like is connected");
     cluster.connect(0, 4);
-    cluster.run_until("active", |it| it.is_active(0));
+    cluster.run_until_active([0]);
     cluster.disconnect(0, 4);
     assert_eq!(cluster.execute(2, count()).unwrap().likes, 1);
 }
@@ -352,9 +317,7 @@ fn a_copy_from_a_replaced_voter_does_not_count() {
 #[test]
 fn two_empty_nodes_with_one_name_are_one_voter() {
     let mut cluster = Cluster::voting(5, 3);
-    for other in [0, 1, 3, 4] {
-        cluster.disconnect(2, other);
-    }
+    cluster.disconnect_from(2, [0, 1, 3, 4]);
     cluster.restart(0, 1, true);
     cluster.start_with_name_of(4, 0);
     for (a, b) in [(0, 1), (4, 1), (0, 4)] {
