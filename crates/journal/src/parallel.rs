@@ -26,20 +26,17 @@ pub(crate) fn sum<T, E: Send>(
             sum += work(item).map_err(|error| (at, error))?;
         }
     };
-    let sums = thread::scope(|scope| {
-        let others = (1..threads).map(|_| scope.spawn(take));
-        let others: Vec<_> = others.collect();
+    let mut sums = thread::scope(|scope| {
+        let others: Vec<_> = (1..threads).map(|_| scope.spawn(take)).collect();
         let mut sums = vec![take()];
-        sums.extend(others.into_iter().map(|it| it.join().unwrap_or_else(|it| resume_unwind(it))));
+        for other in others {
+            sums.push(other.join().unwrap_or_else(|panic| resume_unwind(panic)));
+        }
         sums
     });
-    let failed = |sum: &Result<u64, (usize, E)>| sum.as_ref().err().map_or(usize::MAX, |it| it.0);
-    let (mut total, mut sums) = (0, sums);
-    sums.sort_unstable_by_key(failed);
-    for sum in sums {
-        total += sum.map_err(|(_, error)| error)?;
-    }
-    Ok(total)
+    // The error of the earliest item comes first, and ends the sum.
+    sums.sort_unstable_by_key(|sum| sum.as_ref().err().map_or(usize::MAX, |(at, _)| *at));
+    sums.into_iter().map(|sum| sum.map_err(|(_, error)| error)).sum()
 }
 
 #[cfg(test)]

@@ -226,10 +226,10 @@ impl Excerpt {
         for part in record.parts() {
             let (entries, removals) = match part? {
                 RecordPart::Entries(bytes) => {
-                    Delta::decode(bytes.to_vec()).map(|it| (it, Removals::default()))
+                    Delta::decode(bytes.to_vec()).map(|entries| (entries, Removals::default()))
                 }
                 RecordPart::Removals(bytes) => {
-                    Removals::decode(bytes.to_vec()).map(|it| (Delta::default(), it))
+                    Removals::decode(bytes.to_vec()).map(|removals| (Delta::default(), removals))
                 }
             }
             .map_err(Corruption::Content)?;

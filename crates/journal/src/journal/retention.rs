@@ -37,11 +37,12 @@ impl<D: Disk> Journal<D> {
     /// [`JournalError::Io`] if one can't be removed. This is harmless, and the next call tries again.
     pub fn expire(&mut self) -> Result<(), JournalError> {
         let retained = self.retained();
+        let now = self.options.now;
         let keep = u32::try_from(self.options.keep_changes.as_secs()).unwrap_or(u32::MAX);
         // A time in the future is that of a wrong clock, and must not keep an erased id on the disk.
-        let is_recent =
-            |it: &Segment| self.options.now.checked_sub(it.closed).is_some_and(|age| age < keep);
-        let expired = retained.iter().rposition(|it| !is_recent(it)).map_or(0, |last| last + 1);
+        let is_expired =
+            |segment: &Segment| now.checked_sub(segment.closed).is_none_or(|age| age >= keep);
+        let expired = retained.iter().rposition(is_expired).map_or(0, |last| last + 1);
         let bytes: u64 = retained.iter().map(|segment| segment.bytes).sum();
         let mut surplus = bytes.saturating_sub(RETAINED_BYTES_MAX).max(self.missing_space());
         let makes_room = |segment: &&Segment| {
@@ -63,7 +64,8 @@ impl<D: Disk> Journal<D> {
     pub(crate) fn remove_surplus(&mut self) -> Result<(), JournalError> {
         let mut extent = self.extent.lock();
         for snapshot in &self.snapshots {
-            let later = extent.segments.iter_mut().filter(|it| it.number >= snapshot.first_segment);
+            let is_later = |segment: &&mut Segment| segment.number >= snapshot.first_segment;
+            let later = extent.segments.iter_mut().filter(is_later);
             later.for_each(|segment| segment.snapshot = snapshot.number);
         }
         let first_listed = extent.segments[0].number;
@@ -75,10 +77,12 @@ impl<D: Disk> Journal<D> {
         }
         let oldest = self.snapshots[0].number;
         let names = self.disk.list().map_err(not_removed)?;
-        let is_old = |name: &&String| snapshot::number_of_any(name).is_some_and(|it| it < oldest);
+        let is_old =
+            |name: &&String| snapshot::number_of_any(name).is_some_and(|number| number < oldest);
         // Segments before a missing or damaged one are of no use to readers.
         let first_useful = first_listed.min(self.snapshots[0].first_segment);
-        let is_useless = |name: &&String| segment::number(name).is_some_and(|it| it < first_useful);
+        let is_useless =
+            |name: &&String| segment::number(name).is_some_and(|number| number < first_useful);
         self.remove_files(names.iter().filter(is_old).chain(names.iter().filter(is_useless)))?;
         self.stats.oldest_snapshot = oldest;
         self.expire()
@@ -86,7 +90,8 @@ impl<D: Disk> Journal<D> {
 
     /// The segments that no snapshot needs, the oldest first.
     fn retained(&self) -> Vec<Segment> {
-        let oldest = self.snapshots.first().filter(|it| it.number == self.stats.oldest_snapshot);
+        let oldest =
+            self.snapshots.first().filter(|first| first.number == self.stats.oldest_snapshot);
         let first_needed = oldest.map_or(0, |snapshot| snapshot.first_segment);
         let extent = self.extent.lock();
         extent

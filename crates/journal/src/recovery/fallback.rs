@@ -67,8 +67,7 @@ pub(super) fn set_aside<D: Disk>(
             file: crate::segment::name(header.first_segment),
         });
     }
-    let renamed = disk.rename(&name, &snapshot::damaged_name(number));
-    renamed
-        .and_then(|()| disk.sync_folder())
-        .map_err(|it| JournalError::failed("rename", &name, it))
+    let new_name = snapshot::damaged_name(number);
+    let renamed = disk.rename(&name, &new_name).and_then(|()| disk.sync_folder());
+    renamed.map_err(|error| JournalError::failed("rename", &name, error))
 }

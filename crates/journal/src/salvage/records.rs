@@ -24,7 +24,8 @@ pub(super) fn merge<D: Disk>(
     let first_needed = base.map_or(1, |base| base.first_segment);
     // The first segment of a snapshot had its header before the snapshot began.
     let snapshots = folder.numbers(snapshot::number).into_iter();
-    let snapshots = snapshots.filter_map(|it| snapshot::peek(folder.disk, it, folder.store).ok());
+    let snapshots =
+        snapshots.filter_map(|number| snapshot::peek(folder.disk, number, folder.store).ok());
     let last_begun = snapshots.map(|snapshot| snapshot.first_segment).max().unwrap_or(0);
     let next = base.map_or(1, |base| base.first_sequence);
     let mut replay = Replay { state, next, time: None, is_end_lost: false, losses: Vec::new() };
@@ -86,7 +87,7 @@ impl Replay<'_> {
         let mut previous = 0;
         while offset < used {
             let found = decode(&bytes[offset..], seed);
-            if let Some((record, deltas)) = found.filter(|(it, _)| it.sequence > previous) {
+            if let Some((record, deltas)) = found.filter(|(record, _)| record.sequence > previous) {
                 self.record(record.sequence, &deltas);
                 previous = record.sequence;
                 offset += record.size();
@@ -109,7 +110,8 @@ impl Replay<'_> {
             self.state.merge_deltas(deltas);
             self.next = sequence.saturating_add(1);
         }
-        let time = deltas.iter().flat_map(Delta::entries).filter_map(|(_, it)| it.at()).last();
+        let time =
+            deltas.iter().flat_map(Delta::entries).filter_map(|(_, value)| value.at()).last();
         if time.is_some() {
             self.time = time;
             for loss in self.losses.iter_mut().rev().take_while(|loss| loss.before.is_none()) {

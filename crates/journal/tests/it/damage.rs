@@ -287,8 +287,7 @@ fn newer_formats_are_rejected() {
         newer[8] = 9;
         disk.put(name, &newer);
         let (error, text) = open_error(&disk);
-        let is_newer =
-            matches!(error, JournalError::NewerFormat { found: 9, known: it, .. } if it == known);
+        let is_newer = matches!(error, JournalError::NewerFormat { found: 9, known: newest, .. } if newest == known);
         assert!(is_newer, "{text}");
         disk.put(name, &whole);
     }

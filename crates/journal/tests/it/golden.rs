@@ -171,7 +171,7 @@ fn a_large_image_of_version_3_opens_whole() {
             let (scope, page) =
                 (Scope::everywhere(like.kind), PageRequest::first(Order::Newest, 100));
             let [posts, expected_posts] =
-                [&state, &expected].map(|it| it.likes_of_user(like.user, scope, &page));
+                [&state, &expected].map(|state| state.likes_of_user(like.user, scope, &page));
             assert_eq!(posts, expected_posts, "{like:?}");
         }
         for user in ["erased", "erased meanwhile"] {

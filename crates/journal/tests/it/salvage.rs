@@ -214,7 +214,7 @@ proptest! {
         let salvage = checked(history);
         prop_assert!(!flips.is_empty() || salvage.damage.is_empty());
         if flips.len() < 2 {
-            let lost = salvage.losses.iter().map(|it| it.records.unwrap_or(RECORDS as u64 + 1 - it.first));
+            let lost = salvage.losses.iter().map(|loss| loss.records.unwrap_or(RECORDS as u64 + 1 - loss.first));
             prop_assert!(lost.sum::<u64>() <= flips.len() as u64, "{:?}", salvage.losses);
         }
     }
