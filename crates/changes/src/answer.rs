@@ -220,7 +220,8 @@ fn within(excerpt: Excerpt, state: &State, slots: &Slots) -> Excerpt {
     let (mut entries, mut removals) = (Delta::default(), Removals::default());
     let kept = excerpt.entries.entries().filter(|(entry, _)| entry.post().is_none_or(is_within));
     kept.for_each(|(entry, value)| entries.push(entry, value));
-    excerpt.removals.iter().filter(|it| is_within(it.post)).for_each(|it| removals.push(it));
+    let kept = excerpt.removals.iter().filter(|removal| is_within(removal.post));
+    kept.for_each(|removal| removals.push(removal));
     Excerpt { entries, removals, ..excerpt }
 }
 

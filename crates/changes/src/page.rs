@@ -7,7 +7,7 @@ use likewise_state::mistake;
 use likewise_state::removals::Removal;
 use likewise_state::value::Value;
 
-use crate::answer::Answer;
+use crate::answer::{Answer, Changes};
 use crate::cursor::{Cursor, Rows};
 use crate::question::{FeedProgress, Followed, Source};
 
@@ -64,16 +64,16 @@ impl FeedPage {
     /// How many items there are, without the sweep. O(shards).
     #[must_use]
     pub fn items_len(&self) -> usize {
-        let changes = self.answers.iter().map(|answer| &answer.changes);
-        changes
-            .map(|it| it.logged.len() + it.replayed.len() + it.removals.len() + it.counts.len())
-            .sum()
+        let len = |Changes { logged, replayed, removals, counts }: &Changes| {
+            logged.len() + replayed.len() + removals.len() + counts.len()
+        };
+        self.answers.iter().map(|answer| len(&answer.changes)).sum()
     }
 
     /// The entries for a backup.
     pub fn entries(&self) -> impl Iterator<Item = (Entry<'_>, Value)> {
         let changes = self.answers.iter().map(|answer| &answer.changes);
-        changes.flat_map(|it| it.logged.entries().chain(it.replayed.entries()))
+        changes.flat_map(|shard| shard.logged.entries().chain(shard.replayed.entries()))
     }
 
     /// Whether a replay has begun whose sweep is still to come.
@@ -92,7 +92,7 @@ impl FeedPage {
     pub fn followed(&self) -> impl Iterator<Item = (usize, Followed, FeedProgress)> {
         let answered = self.cursor.shards.iter().enumerate();
         let answered = answered.filter(|(shard, _)| !self.unavailable.contains(shard));
-        answered.filter_map(|(shard, it)| it.map(|it| (shard, it.node, it.progress)))
+        answered.filter_map(|(shard, &follower)| Some((shard, follower?.node, follower?.progress)))
     }
 }
 

@@ -37,7 +37,7 @@ impl Request {
     #[must_use]
     pub fn question(&self, shard: usize) -> (Option<Followed>, Read) {
         match self.cursor.shards[shard] {
-            Some(it) => (Some(it.node), self.read(shard, Start::After(it.progress))),
+            Some(last) => (Some(last.node), self.read(shard, Start::After(last.progress))),
             None if self.cursor.rows == Rows::Partial => (None, self.read(shard, Start::Now)),
             None => (None, self.read(shard, Start::Replay)),
         }
@@ -62,12 +62,14 @@ impl Request {
         for (shard, (follower, answer)) in cursor.shards.iter_mut().zip(answers).enumerate() {
             let Some(answer @ Answer { head, .. }) = answer else {
                 unavailable.push(shard);
-                follower.iter_mut().for_each(|it| _ = it.unavailable_since.get_or_insert(now));
+                if let Some(follower) = follower {
+                    follower.unavailable_since.get_or_insert(now);
+                }
                 continue;
             };
             let source = head.progress.source;
-            let is_new =
-                follower.map_or(cursor.rows != Rows::Partial, |it| it.progress.source != source);
+            let is_new = follower
+                .map_or(cursor.rows != Rows::Partial, |last| last.progress.source != source);
             replaying.extend(is_new.then_some(shard));
             *follower = Some(Follower {
                 node: head.node,
@@ -80,8 +82,9 @@ impl Request {
         if !replaying.is_empty() {
             if cursor.rows == Rows::Partial {
                 // The sweep would take the rows of other shards that the consumer has from elsewhere.
-                let others = cursor.shards.iter_mut().enumerate();
-                others.filter(|(shard, _)| !replaying.contains(shard)).for_each(|it| *it.1 = None);
+                let shards = cursor.shards.iter_mut().enumerate();
+                let others = shards.filter(|(shard, _)| !replaying.contains(shard));
+                others.for_each(|(_, follower)| *follower = None);
             }
             cursor.rows = Rows::Unswept;
         }
@@ -103,8 +106,9 @@ impl Request {
 
 /// The sources to keep, if the last replay has just ended.
 fn sweep(cursor: &mut Cursor) -> Option<Vec<Source>> {
-    let is_done = |it: &Follower| it.progress.scan.is_none() || mistake!("the sweep comes early");
-    let source = |it: &Option<Follower>| Some(it.filter(is_done)?.progress.source);
+    let is_done =
+        |follower: &Follower| follower.progress.scan.is_none() || mistake!("the sweep comes early");
+    let source = |follower: &Option<Follower>| Some(follower.filter(is_done)?.progress.source);
     let sources = cursor.shards.iter().map(source).collect::<Option<_>>();
     let sources = sources.filter(|_| cursor.rows == Rows::Unswept)?;
     cursor.rows = Rows::Complete;

@@ -47,7 +47,7 @@ impl Consumer {
         assert_each_once(&page);
         if self.cursor.wanted() == WantedItems::Entries {
             page.entries()
-                .for_each(|(it, value)| _ = self.backup.merge_entry(it, value, |_, _, _| {}));
+                .for_each(|(entry, value)| _ = self.backup.merge_entry(entry, value, |_, _, _| {}));
         } else {
             page.items().for_each(|item| self.apply(item));
         }
@@ -98,7 +98,7 @@ impl Consumer {
         }
         let found = self.counts.iter().filter(|(_, count)| count.0 > 0);
         assert_eq!(
-            BTreeMap::from_iter(found.map(|(key, it)| (key.clone(), it.0))),
+            BTreeMap::from_iter(found.map(|(key, row)| (key.clone(), row.0))),
             counts,
             "seed {seed}"
         );
