@@ -183,8 +183,7 @@ impl Membership {
     pub fn announce(&mut self, addresses: impl IntoIterator<Item = SocketAddr>, now: Duration) {
         self.now = now;
         for address in addresses {
-            let mut active = self.roster.seen().filter(|member| member.state.is_active());
-            let is_known = active.any(|member| member.identity.address == address);
+            let is_known = self.roster.active().any(|member| member.identity.address == address);
             if address == self.me().address || is_known && self.connected {
                 continue;
             }
@@ -232,8 +231,8 @@ impl Membership {
         let Timer::ChangeSuspectToDown { member_id, incarnation, .. } = timer else { return false };
         let mut members = self.foca.iter_membership_state();
         !members.any(|member| {
-            let is_it = member.id() == member_id && member.incarnation() == *incarnation;
-            is_it && member.state() == State::Suspect
+            let is_same = member.id() == member_id && member.incarnation() == *incarnation;
+            is_same && member.state() == State::Suspect
         })
     }
 
@@ -339,8 +338,8 @@ impl Membership {
     pub fn handle_introduction(&mut self, peer: &Peer, now: Duration) {
         self.now = now;
         let known = self.roster.find(peer.node);
-        let is_new =
-            known.is_some_and(|it| it.shard.is_none() || it.name.as_ref() != Some(&peer.name));
+        let is_new = known
+            .is_some_and(|known| known.shard.is_none() || known.name.as_ref() != Some(&peer.name));
         if let Some(member) = self.roster.find_mut(peer.node)
             && member.is_forgotten
             && member.state == MemberState::Down
@@ -350,8 +349,7 @@ impl Membership {
             self.outputs.push_back(Output::Event(Event { kind: EventKind::Down, member }));
         }
         let others = self.roster.introduce(peer);
-        let is_active =
-            |node: &NodeId| self.roster.find(*node).is_some_and(|it| it.state.is_active());
+        let is_active = |&node: &NodeId| self.roster.is_active(node);
         let (others, replaced): (Vec<_>, Vec<_>) = others.into_iter().partition(is_active);
         replaced.into_iter().for_each(|node| self.hide(node));
         if let Some(member) = self.roster.find(peer.node).filter(|_| is_new).cloned() {
@@ -373,8 +371,7 @@ impl Membership {
 
     fn check_same_names(&mut self) {
         for (since, [one, other]) in std::mem::take(&mut self.same_names) {
-            let active = |node| self.roster.find(node).is_some_and(|it| it.state.is_active());
-            match (active(one), active(other)) {
+            match (self.roster.is_active(one), self.roster.is_active(other)) {
                 (true, true) if self.now < since + DUPLICATE_NAME_TIMEOUT => {
                     self.same_names.push_back((since, [one, other]));
                 }
@@ -477,8 +474,7 @@ impl Membership {
         // It fails only for the same identity, or if a packet does not fit.
         let _ = self.foca.change_identity(renewed, &mut self.runtime);
         // A member that has a new incarnation too can't be probed by its old one, but takes an announcement.
-        let active = self.roster.seen().filter(|member| member.state.is_active());
-        for member in active.take(LOST_ANNOUNCED_MAX) {
+        for member in self.roster.active().take(LOST_ANNOUNCED_MAX) {
             let anyone = Identity::anyone_at(member.identity.address);
             let _ = self.foca.announce(anyone, &mut self.runtime);
         }
@@ -497,7 +493,7 @@ impl Membership {
         }
         self.compared.clear();
         self.compared.extend(self.foca.iter_membership_state().cloned());
-        let before = self.roster.seen().filter(|member| member.state.is_active()).count();
+        let before = self.roster.active().count();
         let mut events = Vec::new();
         for member in self.foca.iter_membership_state() {
             let what = compare_one(&mut self.roster, member, self.now);
@@ -507,7 +503,7 @@ impl Membership {
             let Some(member) = self.roster.find(node).cloned() else { continue };
             self.outputs.push_back(Output::Event(Event { kind: what, member }));
         }
-        let active = self.roster.seen().filter(|member| member.state.is_active()).count();
+        let active = self.roster.active().count();
         if active != before {
             // It refuses only a change of the probe interval.
             let _ = self.foca.set_config(config(active + 1));

@@ -123,7 +123,7 @@ impl Quorum {
         let (voters_hash, count) = (voters.hash(), voters.names().len());
         // Under another list of voters the saved identities are those of other voters.
         let persisted = persisted
-            .filter(|it| it.voters_hash == voters_hash && it.identities.len() == count)
+            .filter(|saved| saved.voters_hash == voters_hash && saved.identities.len() == count)
             .unwrap_or_else(|| PersistedIdentities {
                 voters_hash,
                 is_complete: false,

@@ -21,10 +21,11 @@ impl Membership {
     pub fn first_notices(&self, peer: &Peer, own: &Shard, now: Duration) -> Vec<Vec<u8>> {
         let mut notices = vec![self.view_for(peer, own)];
         let mut members = self.remembered(now);
-        members.retain(|it| it.name.is_some() && it.identity.node != peer.node);
+        members.retain(|member| member.name.is_some() && member.identity.node != peer.node);
         // Release 0.4.0 logs a warning about this notice, so it is sent only if a member is gone or replaced.
-        let matters =
-            |it: &Remembered| it.gone_for.is_some() || it.name.as_ref() == Some(&peer.name);
+        let matters = |member: &Remembered| {
+            member.gone_for.is_some() || member.name.as_ref() == Some(&peer.name)
+        };
         if peer.started_empty && members.iter().any(matters) {
             notices.push(Notice::MemberNames { receiver: peer.name.clone(), members }.encode());
         }
@@ -37,12 +38,12 @@ impl Membership {
             let node = told.identity.node;
             let known = self.roster.find(node);
             if node == self.me().node
-                || known.is_some_and(|it| it.is_forgotten || it.name.is_some())
+                || known.is_some_and(|known| known.is_forgotten || known.name.is_some())
             {
                 continue;
             }
             let others = self.roster.others_named(told.name.as_deref().unwrap_or_default(), node);
-            if let Some(known) = self.roster.find_mut(node).filter(|it| it.was_seen) {
+            if let Some(known) = self.roster.find_mut(node).filter(|known| known.was_seen) {
                 (known.name, known.http) = (told.name, told.http);
             } else if told.gone_for.is_some() && told.name.as_ref() != Some(&own_name) {
                 let kind = if told.has_left { EventKind::Left } else { EventKind::Down };

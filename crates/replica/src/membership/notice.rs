@@ -69,13 +69,13 @@ fn read_text(bytes: &mut &[u8]) -> Result<String, GossipError> {
     Ok(String::from_utf8_lossy(text).into_owned())
 }
 
-fn put_inherited(bytes: &mut Vec<u8>, it: &Remembered) {
-    let state = if it.gone_for.is_some() { State::Down } else { State::Alive };
-    put_member(bytes, &Member::new(it.identity, 0, state));
-    bytes.push(u8::from(it.has_left));
-    bytes.put_u32_le(it.gone_for.unwrap_or_default().as_secs() as u32);
-    put_text(bytes, it.name.as_deref().unwrap_or_default());
-    put_text(bytes, it.http.as_deref().unwrap_or_default());
+fn put_inherited(bytes: &mut Vec<u8>, member: &Remembered) {
+    let state = if member.gone_for.is_some() { State::Down } else { State::Alive };
+    put_member(bytes, &Member::new(member.identity, 0, state));
+    bytes.push(u8::from(member.has_left));
+    bytes.put_u32_le(member.gone_for.unwrap_or_default().as_secs() as u32);
+    put_text(bytes, member.name.as_deref().unwrap_or_default());
+    put_text(bytes, member.http.as_deref().unwrap_or_default());
 }
 
 fn read_inherited(bytes: &mut &[u8]) -> Result<Remembered, GossipError> {
@@ -122,7 +122,9 @@ impl Notice {
             Self::MemberNames { receiver, members } => {
                 bytes.push(5);
                 put_text(&mut bytes, receiver);
-                members.iter().take(MEMBERS_MAX).for_each(|it| put_inherited(&mut bytes, it));
+                for member in members.iter().take(MEMBERS_MAX) {
+                    put_inherited(&mut bytes, member);
+                }
             }
         }
         bytes

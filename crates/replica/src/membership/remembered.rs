@@ -52,10 +52,8 @@ impl Membership {
             has_left: member.state == MemberState::Left,
             gone_for: (!member.state.is_active()).then(|| member.time_in_state(now)),
         };
-        self.members()
-            .filter(|it| !it.is_only_gossiped() || it.name.is_some())
-            .map(remember)
-            .collect()
+        let is_kept = |member: &&Member| !member.is_only_gossiped() || member.name.is_some();
+        self.members().filter(is_kept).map(remember).collect()
     }
 
     /// Adds the members that the node knew before its start. Call it before any input.
@@ -91,20 +89,20 @@ impl Membership {
     }
 
     /// Adds a member that this node has not seen active since its start, unless the member has been gone for too long.
-    pub(super) fn add_gone(&mut self, it: Remembered) -> Option<Member> {
-        let gone_for = it.gone_for.unwrap_or_default();
-        if it.identity.node == self.me().node || gone_for > LOST_AFTER {
+    pub(super) fn add_gone(&mut self, gone: Remembered) -> Option<Member> {
+        let gone_for = gone.gone_for.unwrap_or_default();
+        if gone.identity.node == self.me().node || gone_for > LOST_AFTER {
             return None;
         }
-        let state = if it.has_left { MemberState::Left } else { MemberState::Down };
+        let state = if gone.has_left { MemberState::Left } else { MemberState::Down };
         let member = Member {
-            name: it.name,
-            http: it.http,
-            shard: it.shard,
-            leaving: it.has_left.then_some(it.identity.incarnation),
+            name: gone.name,
+            http: gone.http,
+            shard: gone.shard,
+            leaving: gone.has_left.then_some(gone.identity.incarnation),
             was_seen: true,
             gone_before_start: Some(gone_for),
-            ..Member::new(it.identity, state, self.now)
+            ..Member::new(gone.identity, state, self.now)
         };
         self.roster.insert(member.clone());
         Some(member)
@@ -113,9 +111,10 @@ impl Membership {
     /// The other members of this node's shard that have not left. An active member that has not told its shard yet counts too.
     #[must_use]
     pub fn shard_members(&self, own: &Shard) -> BTreeSet<NodeId> {
-        let staying =
-            self.members().filter(|it| it.state != MemberState::Left && !it.is_only_gossiped());
-        let of_shard = staying.filter(|member| member.shard.as_ref().is_none_or(|it| it == own));
+        let met = self.members().filter(|member| !member.is_only_gossiped());
+        let staying = met.filter(|member| member.state != MemberState::Left);
+        let of_shard =
+            staying.filter(|member| member.shard.as_ref().is_none_or(|shard| shard == own));
         of_shard.map(|member| member.identity.node).collect()
     }
 }

@@ -126,6 +126,15 @@ impl Roster {
         self.0.values().filter(|member| member.was_seen)
     }
 
+    /// The members that take part in the cluster at present.
+    pub(super) fn active(&self) -> impl Iterator<Item = &Member> {
+        self.seen().filter(|member| member.state.is_active())
+    }
+
+    pub(super) fn is_active(&self, node: NodeId) -> bool {
+        self.find(node).is_some_and(|member| member.state.is_active())
+    }
+
     /// The members that are down, and may come back at their addresses.
     pub(super) fn lost(&self) -> impl Iterator<Item = &Member> {
         self.seen().filter(|member| member.state == MemberState::Down)
@@ -143,23 +152,21 @@ impl Roster {
 
     /// The members with this name, apart from `node`.
     pub(super) fn others_named(&self, name: &str, node: NodeId) -> Vec<NodeId> {
-        let has_name =
-            |it: &&Member| it.name.as_deref().or(it.name_as_shard_peer.as_deref()) == Some(name);
-        self.0
-            .values()
-            .filter(has_name)
-            .map(|it| it.identity.node)
-            .filter(|&it| it != node)
-            .collect()
+        let has_name = |member: &&Member| {
+            member.name.as_deref().or(member.name_as_shard_peer.as_deref()) == Some(name)
+        };
+        let named = self.0.values().filter(has_name).map(|member| member.identity.node);
+        named.filter(|&other| other != node).collect()
     }
 
     /// The members that have been gone for too long, or are too many: first those that this node has never met, then
     /// those that have been gone the longest.
     pub(super) fn expired(&self, now: Duration) -> Vec<NodeId> {
         let gone = self.0.values().filter(|member| !member.state.is_active());
-        let mut gone: Vec<_> = gone
-            .map(|it| (it.was_seen, Reverse(it.time_in_state(now)), it.identity.node))
-            .collect();
+        let rank = |member: &Member| {
+            (member.was_seen, Reverse(member.time_in_state(now)), member.identity.node)
+        };
+        let mut gone: Vec<_> = gone.map(rank).collect();
         gone.sort_unstable();
         let kept = gone.split_off(gone.len().saturating_sub(LOST_MAX));
         let expired = kept.into_iter().filter(|&(_, Reverse(gone_for), _)| gone_for > LOST_AFTER);

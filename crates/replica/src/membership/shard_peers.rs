@@ -16,8 +16,8 @@ impl Membership {
     pub fn view_for(&self, peer: &Peer, own: &Shard) -> Vec<u8> {
         let mut shard_peers = Vec::new();
         if peer.started_empty && peer.shard != *own {
-            let seen = self.members().filter(|it| it.gone_before_start.is_none());
-            for member in seen.filter(|it| it.shard.as_ref() == Some(&peer.shard)) {
+            let seen = self.members().filter(|member| member.gone_before_start.is_none());
+            for member in seen.filter(|member| member.shard.as_ref() == Some(&peer.shard)) {
                 // This leaves out the peer itself, and the node that it replaces.
                 if let Some(name) = member.name.clone().filter(|name| *name != peer.name) {
                     shard_peers.push(ShardPeer { node: member.identity.node, name });

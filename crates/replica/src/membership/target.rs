@@ -57,8 +57,7 @@ impl Membership {
     pub fn targets(&self) -> LinkTargets {
         let targets = self.members().filter(|member| member.state != MemberState::Left);
         let mine = self.me().address;
-        let active = self.members().filter(|member| member.state.is_active());
-        let taken = BTreeSet::from_iter(active.map(|member| member.identity.address));
+        let taken = BTreeSet::from_iter(self.roster.active().map(|member| member.identity.address));
         let targets = targets.map(|member| {
             let (identity, is_down) = (member.identity, !member.state.is_active());
             let is_replaced =
@@ -81,8 +80,9 @@ impl Membership {
     fn too_many(&self, targets: &LinkTargets) -> Vec<NodeId> {
         let me = self.me().node.0;
         let dialled = targets.iter().filter(|(_, target)| target.dial);
-        let lots =
-            dialled.map(|(&node, it)| (it.is_down, !self.is_voter(node), salted(node.0, me), node));
+        let lots = dialled.map(|(&node, target)| {
+            (target.is_down, !self.is_voter(node), salted(node.0, me), node)
+        });
         let mut lots: Vec<_> = lots.collect();
         lots.sort_unstable();
         lots.into_iter().skip(PEERS_MAX).map(|(.., node)| node).collect()
@@ -130,7 +130,7 @@ impl JoinTimeout {
         now: Duration,
     ) -> bool {
         let mut is_awaiting = membership.absent_shard_peers().next().is_some();
-        for member in membership.members().filter(|member| member.state.is_active()) {
+        for member in membership.roster.active() {
             let node = member.identity.node;
             let is_elsewhere = member.shard.as_ref().is_some_and(|shard| shard != own);
             match is_bootstrapped(node) {

@@ -175,8 +175,9 @@ impl Quorum {
         }
         let asked = self.send_to_voters(&request, &BTreeSet::new(), replication);
         // This node's own reply may have ended the round already.
-        let is_open =
-            |read: &&mut QuorumRead| read.request.as_ref().is_some_and(|it| it.0 == round_id);
+        let is_open = |read: &&mut QuorumRead| {
+            read.request.as_ref().is_some_and(|(open, _)| *open == round_id)
+        };
         if let Some(read) = self.reads.get_mut(&id).filter(is_open) {
             read.asked = asked;
             self.check_round(id, replication);
@@ -264,7 +265,8 @@ impl Quorum {
             self.resume_writes(&post, round, replication);
         }
         for reader in answered {
-            let at = reader.user.as_ref().and_then(|user| users.iter().position(|it| it == user));
+            let at =
+                reader.user.as_ref().and_then(|user| users.iter().position(|asked| asked == user));
             let length = at.map_or(CausalLength::UNTOUCHED, |at| lengths[at]);
             let listing = reader.lists.then(|| listing.clone()).flatten();
             let kinds = (reader.lists && post.kind().is_group()).then(|| {
@@ -365,7 +367,8 @@ impl Quorum {
         read.round += 1;
         let round = read.round;
         if round >= ROUNDS_MAX {
-            let readers: Vec<RequestId> = read.readers.iter().map(|it| it.request).collect();
+            let readers: Vec<RequestId> =
+                read.readers.iter().map(|reader| reader.request).collect();
             let post = read.post.clone();
             readers.into_iter().for_each(|request| self.give_up(request, true, replication));
             self.resume_writes(&post, round, replication);

@@ -24,7 +24,9 @@ impl Quorum {
         replication: &mut Replication,
     ) {
         if self.is_active() {
-            requests.into_iter().for_each(|it| self.execute(Some(link), it, replication));
+            for request in requests {
+                self.execute(Some(link), request, replication);
+            }
         }
     }
 
@@ -105,7 +107,7 @@ impl Quorum {
         // To confirm a void entry would be to promise a like that no reader finds. The coordinator gets the floors instead.
         let mut likes = entries.likes();
         if let Some((like, _)) =
-            likes.find(|(like, it)| !state.floors_of(*like).counts(it.length()))
+            likes.find(|(like, value)| !state.floors_of(*like).counts(value.length()))
         {
             state.search_ahead(like.post, like.kind);
             let PostSummary { likes, digest } = state.post(like.post, like.kind);

@@ -313,9 +313,11 @@ impl Quorum {
     fn write_again_if_void(&mut self, id: RoundId, replication: &mut Replication) {
         let Some(write) = self.writes.get(&id) else { return };
         let state = &replication.state;
+        let is_void =
+            |(like, value): (Like<'_>, Value)| value.length() <= state.floors_of(like).length();
         // Without room, the write stays open: an error would tell the client that it had no effect.
         if replication.takes_entries()
-            && write.entries.likes().any(|(like, it)| it.length() <= state.floors_of(like).length())
+            && write.entries.likes().any(is_void)
             && let Some(target) = self.writes.remove(&id).and_then(|write| write.target)
         {
             self.write(target, replication);
@@ -399,7 +401,7 @@ impl Quorum {
             Step::Write(id) => match self.writes.remove(&id) {
                 Some(write) => (
                     write.replies.into_keys().collect(),
-                    write.target.is_none_or(|it| it.is_change),
+                    write.target.is_none_or(|target| target.is_change),
                 ),
                 None => (BTreeSet::new(), false),
             },

@@ -49,7 +49,9 @@ impl Replica {
             let answer = Answer::Quorum(Err(RequestError::NoVoters));
             return self.replication.answer(Origin::Client(request), answer);
         }
-        self.with_quorum(|quorum, it| quorum.begin(request, operation, timeout, it));
+        self.with_quorum(|quorum, replication| {
+            quorum.begin(request, operation, timeout, replication)
+        });
     }
 
     /// Begins the only write of a request.
@@ -93,7 +95,7 @@ impl Replica {
             Answer::Quorum(Ok(agreed)) => self.agreed(request, &agreed),
             Answer::Write(copied) if let Some(written) = written => {
                 // The voters have the like, so no error may say that nothing was done.
-                let has_copies = copied.is_ok_and(|it| it.outcomes[0].is_ok());
+                let has_copies = copied.is_ok_and(|durable| durable.outcomes[0].is_ok());
                 let result =
                     if has_copies { Ok(written) } else { Err(RequestError::CopiesUnconfirmed) };
                 self.end_by_majority(request, result);

@@ -170,7 +170,7 @@ impl Question {
             writes.are_repeatable() || mistake!("a write without a version is sent again");
         // Posts imply their slots, and the floor of a user does not.
         let names_slots =
-            writes.concerns_floors() && writes.iter().any(|it| it.entry().post().is_none());
+            writes.concerns_floors() && writes.iter().any(|write| write.entry().post().is_none());
         let slots = Box::new(slots);
         let needs_version_4 = writes.has_unlike_of_group();
         Self {

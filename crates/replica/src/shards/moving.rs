@@ -159,10 +159,8 @@ impl Moving {
         &'a self,
         peers: &'a Peers,
     ) -> impl Iterator<Item = (LinkId, &'a PeerPlacement)> {
-        peers
-            .receivers
-            .values()
-            .filter_map(|it| Some((it.link, self.peer_placements.get(&it.link)?)))
+        let links = peers.receivers.values().map(|receiver| receiver.link);
+        links.filter_map(|link| Some((link, self.peer_placements.get(&link)?)))
     }
 
     /// The map has changed, or what a node holds.
@@ -221,10 +219,8 @@ impl Moving {
         message: MoveMessage,
         replication: &mut Replication,
     ) {
-        let Some(direction) = replication.peers.links.get(&link).map(|it| it.direction) else {
-            return;
-        };
-        match (direction, message) {
+        let Some(known) = replication.peers.links.get(&link) else { return };
+        match (known.direction, message) {
             (_, MoveMessage::Holding { map, held }) => self.holding(link, &map, held, replication),
             (Direction::Incoming, MoveMessage::Offer { number, map, slots, digests, floors }) => {
                 let offer = Offer { slots, digests, floors };
@@ -359,7 +355,7 @@ impl Moving {
                 continue;
             }
             peer.is_told = true;
-            if peers.links.get(&link).is_some_and(|it| it.peer.can_move) {
+            if peers.links.get(&link).is_some_and(|known| known.peer.can_move) {
                 send(peers, link, MoveMessage::Holding { map: map.clone(), held });
             } else {
                 peers.close(link, CANNOT_MOVE.to_owned());

@@ -96,9 +96,8 @@ impl Asking {
     /// Lets questions follow the slots that have left a node, once that node has answered the earlier questions.
     fn drain(&mut self, now: Duration) {
         let slots_asked_on = |link| -> Slots {
-            let open =
-                self.open.values().filter(|it| it.question.is_counted() && it.link == Some(link));
-            open.map(|it| it.slots).collect()
+            let on_link = self.open.values().filter(|open| open.link == Some(link));
+            on_link.filter(|open| open.question.is_counted()).map(|open| open.slots).collect()
         };
         self.routes.drain(slots_asked_on, now);
         self.unpark(now);
@@ -383,7 +382,8 @@ impl Asking {
     /// The other shards that this node has a link to, or has asked.
     pub(crate) fn shards(&self, now: Duration) -> BTreeMap<Shard, ShardStatus> {
         let mut shards = self.by_shard.clone();
-        for route in self.routes.links.values().filter(|it| it.recent_refusal(now).is_none()) {
+        let routes = self.routes.links.values();
+        for route in routes.filter(|route| route.recent_refusal(now).is_none()) {
             shards.entry(route.peer.shard.clone()).or_default().is_reachable = true;
         }
         shards.remove(&self.routes.own);

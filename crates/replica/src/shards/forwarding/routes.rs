@@ -195,7 +195,7 @@ impl Routes {
 
     /// Whether a node has stopped serving slots that it is still chosen for.
     pub(super) fn is_draining(&self, link: LinkId) -> bool {
-        self.links.get(&link).is_some_and(|it| !it.held.serving.includes(&it.chosen))
+        self.links.get(&link).is_some_and(|route| !route.held.serving.includes(&route.chosen))
     }
 
     /// Ends the choice of a node for slots that it no longer serves. The choice stays while the node is still `asked` about
@@ -231,8 +231,8 @@ impl Routes {
             }
         }
         let is_second_best = |route: &Route| !route.is_current || !self.is_near(route);
-        let doubted =
-            self.links.iter().filter(|(_, it)| !it.chosen.is_empty() && is_second_best(it));
+        let chosen = self.links.iter().filter(|(_, route)| !route.chosen.is_empty());
+        let doubted = chosen.filter(|(_, route)| is_second_best(route));
         for link in Vec::from_iter(doubted.map(|(&link, _)| link)) {
             let slots = self.better_served_elsewhere(link, now);
             self.links.get_mut(&link).expect("it was just found").chosen -= slots;
@@ -269,7 +269,7 @@ impl Routes {
 
     /// Whether a node may have old likes of some slots, while another node that serves them is current.
     fn has_current_rival(&self, route: &Route, slots: &Slots, now: Duration) -> bool {
-        let is_rival = |it: &Route| it.is_current && it.held.serving.includes(slots);
+        let is_rival = |other: &Route| other.is_current && other.held.serving.includes(slots);
         route.is_given_up(now) && !slots.is_empty() && self.links.values().any(is_rival)
     }
 
@@ -403,9 +403,10 @@ impl Routes {
 
     /// A question about these slots goes to a link. That chooses the node, for all slots that the plan gives it.
     pub(super) fn choose(&mut self, link: LinkId, slots: &Slots, now: Duration) {
-        mistake!("a node asks another one each time" => self.links.values_mut().for_each(|it| it.chosen = Slots::NONE));
+        mistake!("a node asks another one each time" => self.links.values_mut().for_each(|route| route.chosen = Slots::NONE));
         if !self.links[&link].chosen.includes(slots) {
-            let planned = self.plan(Slots::ALL, now).into_iter().find(|it| it.0 == Way::Link(link));
+            let planned =
+                self.plan(Slots::ALL, now).into_iter().find(|(way, _)| *way == Way::Link(link));
             let route = self.links.get_mut(&link).expect("only open links are chosen");
             route.chosen = planned.map_or(route.chosen, |(_, slots)| slots);
             self.publish(now);

@@ -109,7 +109,7 @@ impl Moving {
     /// The slots that this node owns, and that neither this node nor any linked node serves.
     pub(super) fn unserved(&self) -> Slots {
         let served_by_peers: Slots =
-            self.peer_placements.values().map(|it| it.held.serving).collect();
+            self.peer_placements.values().map(|peer| peer.held.serving).collect();
         self.placement.awaited() - served_by_peers
     }
 
@@ -160,10 +160,10 @@ impl Moving {
         let mut shards = placement.owners.iter().map(|(shard, _)| shard).chain(placement.sources());
         self.starting.is_none()
             && placement.saved_hash().is_some()
-            && linked.iter().all(|it| it.map == placement.saved_hash())
-            && peers.members.iter().all(|&node| linked.iter().any(|it| it.node == node))
+            && linked.iter().all(|peer| peer.map == placement.saved_hash())
+            && peers.members.iter().all(|&node| linked.iter().any(|peer| peer.node == node))
             && shards.all(|shard| {
-                *shard == placement.shard || linked.iter().any(|it| it.shard == *shard)
+                *shard == placement.shard || linked.iter().any(|peer| peer.shard == *shard)
             })
     }
 }

@@ -38,11 +38,12 @@ impl Moving {
         let placement = &self.placement;
         // A confirmation is about the slot as it was. If a late entry has arrived since, the destinations may lack that
         // entry.
-        let is_same = |it: &Digest| {
-            *it == digest || mistake!("a confirmation counts although something came since")
+        let is_same = |confirmed: &Digest| {
+            *confirmed == digest || mistake!("a confirmation counts although something came since")
         };
+        let migrations = self.migrations.iter();
         let confirmed =
-            self.migrations.iter().filter(|(_, it)| it.confirmed.get(&slot).is_some_and(is_same));
+            migrations.filter(|(_, migration)| migration.confirmed.get(&slot).is_some_and(is_same));
         let destinations = Vec::from_iter(confirmed.map(|(&node, _)| node));
         let has_copies =
             self.are_enough(placement.owners.holder(slot), destinations.iter().copied(), peers);

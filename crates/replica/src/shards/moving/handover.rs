@@ -41,7 +41,7 @@ impl Moving {
         peers: &'a Peers,
     ) -> Vec<&'a PeerPlacement> {
         let linked = self.receivers(peers).map(|(_, peer)| peer);
-        linked.filter(|it| it.shard == *shard && !it.held.is_stalled).collect()
+        linked.filter(|peer| peer.shard == *shard && !peer.held.is_stalled).collect()
     }
 
     /// Whether these linked nodes of a shard are enough to take over slots of this node.
@@ -72,7 +72,7 @@ impl Moving {
             return [zones, own.min_copies];
         }
         [
-            settings.into_iter().filter(|it| it.can_replace(own)).count(),
+            settings.into_iter().filter(|theirs| theirs.can_replace(own)).count(),
             self.placement.map().copies(owner),
         ]
     }
@@ -82,7 +82,7 @@ impl Moving {
     fn ready_for(&self, owner: &Shard, peers: &Peers) -> Slots {
         let destinations = self.destinations(owner, peers);
         if *owner == self.placement.shard
-            || !self.are_enough(owner, destinations.iter().map(|it| it.node), peers)
+            || !self.are_enough(owner, destinations.iter().map(|peer| peer.node), peers)
         {
             return Slots::NONE;
         }
@@ -117,7 +117,7 @@ impl Moving {
             return self.changed();
         }
         let mut is_delivered = true;
-        for node in Vec::from_iter(self.destinations(&owner, peers).iter().map(|it| it.node)) {
+        for node in Vec::from_iter(self.destinations(&owner, peers).iter().map(|peer| peer.node)) {
             let new_mark = || peers.mark(node).expect("a destination has an outbox");
             let mark = *self.handover.marks.entry(node).or_insert_with(new_mark);
             is_delivered &= peers.has_delivered(node, mark);

@@ -174,7 +174,7 @@ impl Placement {
 
     /// The slots that this node might serve again after a crash now.
     pub(super) fn served_on_disk(&self) -> Slots {
-        self.saved.serving | self.saving.as_ref().map_or(Slots::NONE, |(_, it)| it.serving)
+        self.saved.serving | self.saving.as_ref().map_or(Slots::NONE, |(_, file)| file.serving)
     }
 
     pub(super) const fn sources(&self) -> &BTreeSet<Shard> {

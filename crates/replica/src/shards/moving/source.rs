@@ -185,20 +185,26 @@ impl Moving {
         (served | stranded) & placement.owners.slots(&peer.shard)
     }
 
+    /// The migration to the peer at the other end of a link.
+    fn migration_on(&mut self, link: LinkId) -> Option<&mut Migration> {
+        self.migrations.values_mut().find(|migration| migration.link == link)
+    }
+
     /// Ends the migrations whose link is gone, or whose outbox has missed an entry.
     pub(super) fn end_broken_migrations(&mut self, peers: &Peers) {
         self.migrations.retain(|node, migration| {
             let receiver = peers.receivers.get(node);
             mistake!("a confirmation outlives its link" => if receiver.is_none() { return true });
-            receiver.is_some_and(|it| {
-                it.link == migration.link && it.outbox_gaps == migration.outbox_gaps
+            receiver.is_some_and(|receiver| {
+                receiver.link == migration.link && receiver.outbox_gaps == migration.outbox_gaps
             })
         });
     }
 
     /// Begins and ends migrations, so that each peer has one for what is due to it.
     pub(super) fn begin_migrations(&mut self, peers: &mut Peers) {
-        let due = self.receivers(peers).map(|(link, it)| (link, it.node, self.due_to(it, peers)));
+        let due =
+            self.receivers(peers).map(|(link, peer)| (link, peer.node, self.due_to(peer, peers)));
         for (link, node, slots) in Vec::from_iter(due) {
             let is_kept = mistake!("a confirmation counts under another map")
                 && self.migrations.contains_key(&node);
@@ -223,13 +229,11 @@ impl Moving {
 
     /// Takes the next step of each migration. An idle migration goes on only if the node `is_polling` for work.
     pub(super) fn advance_migrations(&mut self, is_polling: bool, replication: &mut Replication) {
-        if let Some(push_repair) = replication.repair.take_finished_push() {
-            let mut migrations = self.migrations.values_mut();
-            if let Some(migration) = migrations
-                .find(|it| it.link == push_repair.link && matches!(it.stage, Stage::Pushing))
-            {
-                migration.push_repair_ended(push_repair, replication.now());
-            }
+        if let Some(push_repair) = replication.repair.take_finished_push()
+            && let Some(migration) = self.migration_on(push_repair.link)
+            && matches!(migration.stage, Stage::Pushing)
+        {
+            migration.push_repair_ended(push_repair, replication.now());
         }
         // A request names its map, and a map may be named only once it is saved.
         let Some(map) = self.placement.saved_hash() else { return };
@@ -339,8 +343,8 @@ impl Moving {
         else {
             return peers.close(link, format!("{} in the wrong direction", reply.name()));
         };
-        let mut migrations = self.migrations.values_mut();
-        let Some(migration) = migrations.find(|it| it.link == link && it.request == number) else {
+        let Some(migration) = self.migration_on(link).filter(|found| found.request == number)
+        else {
             return;
         };
         match (std::mem::replace(&mut migration.stage, Stage::Idle(peers.now)), reply) {

@@ -48,8 +48,8 @@ impl Moving {
 
         // 1. Collect what the peers that are ready serve, in this shard and in the others.
         let (mut nearby, mut elsewhere, mut has_heard) = (Slots::NONE, Slots::NONE, false);
-        for peer in self.peer_placements.values().filter(|it| it.map.is_some() && it.held.is_ready)
-        {
+        let linked = self.peer_placements.values();
+        for peer in linked.filter(|peer| peer.map.is_some() && peer.held.is_ready) {
             has_heard = true;
             if peer.shard == self.placement.shard {
                 nearby |= peer.held.serving;
@@ -97,9 +97,10 @@ impl Moving {
     fn has_heard_all(&self, served: Slots) -> bool {
         let placement = &self.placement;
         let has_told = |shard: &Shard| {
-            self.peer_placements.values().any(|it| it.shard == *shard && it.map.is_some())
+            self.peer_placements.values().any(|peer| peer.shard == *shard && peer.map.is_some())
         };
-        let mut owners = placement.owners.iter().filter(|it| it.1.intersects(&placement.serving));
+        let mut owners =
+            placement.owners.iter().filter(|(_, slots)| slots.intersects(&placement.serving));
         (served | placement.serving) == Slots::ALL
             && owners.all(|(shard, _)| *shard == placement.shard || has_told(shard))
     }

@@ -105,7 +105,8 @@ impl Moving {
             return Some(Obstacle::Disk);
         }
         let leaving = status.outgoing | status.orphaned;
-        let mut owners = self.placement.owners.iter().filter(|it| it.1.intersects(&leaving));
+        let mut owners =
+            self.placement.owners.iter().filter(|(_, slots)| slots.intersects(&leaving));
         owners.find_map(|(owner, _)| self.obstacle_at(owner, peers)).or_else(|| {
             match self.unserved().len() {
                 0 if !status.incoming.is_empty() && peers.readiness.is_stalled() => {
@@ -119,19 +120,21 @@ impl Moving {
 
     /// Why the nodes of an owner don't take its slots.
     fn obstacle_at(&self, owner: &Shard, peers: &Peers) -> Option<Obstacle> {
-        let nodes = Vec::from_iter(self.receivers(peers).filter(|(_, it)| it.shard == *owner));
+        let nodes = Vec::from_iter(self.receivers(peers).filter(|(_, peer)| peer.shard == *owner));
         let shard = owner.clone();
         let name = |link| peers.links[&link].peer.name.clone();
-        let [linked, copies] = self.count_copies(owner, nodes.iter().map(|(_, it)| it.node), peers);
+        let [linked, copies] =
+            self.count_copies(owner, nodes.iter().map(|(_, peer)| peer.node), peers);
         if linked < copies {
             return Some(Obstacle::TooFewNodes { shard, linked, copies });
         }
-        if !self.are_enough(owner, self.destinations(owner, peers).iter().map(|it| it.node), peers)
-        {
-            let &(link, _) = nodes.iter().find(|(_, it)| it.held.is_stalled)?;
+        let destinations = self.destinations(owner, peers);
+        if !self.are_enough(owner, destinations.iter().map(|peer| peer.node), peers) {
+            let &(link, _) = nodes.iter().find(|(_, peer)| peer.held.is_stalled)?;
             return Some(Obstacle::NoRoom { shard, node: name(link) });
         }
-        let &(link, _) = nodes.iter().find(|(_, it)| !it.held.is_ready && !it.held.is_stalled)?;
+        let &(link, _) =
+            nodes.iter().find(|(_, peer)| !peer.held.is_ready && !peer.held.is_stalled)?;
         Some(Obstacle::NotReady { shard, node: name(link) })
     }
 }

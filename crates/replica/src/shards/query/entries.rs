@@ -141,10 +141,10 @@ impl Query for CountAll {
 impl GlobalQuery for CountAll {
     /// A user can have likes in several shards: the number of users is that of the shard with the most.
     fn combine(&self, answers: Vec<Totals>) -> Totals {
-        answers.into_iter().fold(Totals::default(), |sum, it| Totals {
-            posts: sum.posts + it.posts,
-            likes: sum.likes + it.likes,
-            users: sum.users.max(it.users),
+        answers.into_iter().fold(Totals::default(), |sum, shard| Totals {
+            posts: sum.posts + shard.posts,
+            likes: sum.likes + shard.likes,
+            users: sum.users.max(shard.users),
         })
     }
 }

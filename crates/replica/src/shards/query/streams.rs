@@ -144,8 +144,8 @@ impl Cursor {
         let (log, offset) = text.split_once('-')?;
         // Rust would also parse signs and capital letters, which no id has.
         let is_hex =
-            log.len() == 8 && log.bytes().all(|it| matches!(it, b'0'..=b'9' | b'a'..=b'f'));
-        if !is_hex || !offset.bytes().all(|it| it.is_ascii_digit()) {
+            log.len() == 8 && log.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'));
+        if !is_hex || !offset.bytes().all(|byte| byte.is_ascii_digit()) {
             return None;
         }
         Some(Self { log: u32::from_str_radix(log, 16).ok()?, offset: offset.parse().ok()? })
