@@ -32,7 +32,6 @@ use crate::snapshot::Snapshot;
 use crate::stats::Stats;
 use crate::store::StoreId;
 use crate::tail::{Position, SharedExtent, Tail};
-use crate::voter_state;
 
 mod snapshots;
 mod retention;
@@ -207,16 +206,6 @@ impl<D: Disk> Journal<D> {
         written
     }
 
-    /// Replaces the voter state and makes it durable. After a power cut during the call, the old or the new state
-    /// exists. This doesn't sync earlier commits.
-    ///
-    /// # Errors
-    /// Those of [`Journal::commit`].
-    pub fn write_voter_state(&mut self, state: &[u8]) -> Result<(), JournalError> {
-        self.check()?;
-        voter_state::write(&self.disk, self.store, state).map_err(|error| self.poison_with(error))
-    }
-
     fn append(&mut self, record: &mut Builder) -> Result<(), JournalError> {
         let size = record.size();
         if size > RECORD_BYTES_MAX {
@@ -358,25 +347,23 @@ impl<D: Disk> Journal<D> {
             }
             Err(error) => return Err(self.poison("rename", &name, error)),
         }
-        let Spare { mut file, bytes, .. } = spare;
+        let Spare { file, bytes, .. } = spare;
         if let Err(error) = self.disk.sync_folder() {
             return Err(self.poison("sync the folder of", &name, error));
         }
         let snapshot = self.snapshots.last().map_or(0, |snapshot| snapshot.number);
         let segment = Segment { number, first: self.sequence, bytes, closed: 0, snapshot };
-        begin(&mut file, self.store, segment, self.options.now)
+        self.active = begin(file, self.store, segment, self.options.now)
             .map_err(|error| self.poison("begin", &name, error))?;
         let mut extent = self.extent.lock();
         extent.segments.back_mut().expect("it has the active segment").closed = self.options.now;
         extent.segments.push_back(segment);
         drop(extent);
         self.stats.segments += 1;
-        let (version, offset) = (SEGMENT.version, HEADER_BYTES as u64);
-        self.active = Active { file, version, number, bytes, offset };
         Ok(())
     }
 
-    fn check(&self) -> Result<(), JournalError> {
+    pub(crate) fn check(&self) -> Result<(), JournalError> {
         self.poison.clone().map_or(Ok(()), Err)
     }
 
@@ -403,13 +390,14 @@ impl<D: Disk> Journal<D> {
 
 /// Writes the header of a new segment and makes it durable.
 pub(crate) fn begin<F: DiskFile>(
-    file: &mut F,
+    mut file: F,
     store: StoreId,
     Segment { number, first, bytes, snapshot, .. }: Segment,
     now: u32,
-) -> std::io::Result<()> {
+) -> std::io::Result<Active<F>> {
     let begun = Begun { time: now, snapshot: u32::try_from(snapshot).unwrap_or(u32::MAX) };
     let header = Header { version: SEGMENT.version, store, number, first, second: bytes, begun };
     file.write_at(0, &header.encode(&SEGMENT))?;
-    file.sync()
+    file.sync()?;
+    Ok(Active { file, version: header.version, number, bytes, offset: HEADER_BYTES as u64 })
 }

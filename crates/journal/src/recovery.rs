@@ -11,7 +11,7 @@ use likewise_state::state::State;
 
 use crate::disk::{Disk, DiskFile};
 use crate::error::{Corruption, JournalError};
-use crate::header::{HEADER_BYTES, u32_at};
+use crate::header::{self, u32_at};
 use crate::incarnation;
 use crate::journal::{Active, Journal, Options, begin};
 use crate::limits::{PIECE_BYTES, SEGMENT_BYTES_MAX, SEGMENT_BYTES_MIN, SNAPSHOTS_KEPT};
@@ -187,7 +187,7 @@ fn open_store<D: Disk>(
         records: 0,
         record_entries: 0,
         journal_bytes: 0,
-        voter_state: voter_state::read(disk, store)?,
+        voter_state: voter_state::FILE.read_opaque(disk, store)?,
         placement: placement::FILE.read_opaque(disk, store)?,
         torn: None,
         damaged: None,
@@ -195,7 +195,8 @@ fn open_store<D: Disk>(
     Ok((names, report))
 }
 
-fn list<D: Disk>(disk: &D) -> Result<Vec<String>, JournalError> {
+/// The names of all files in the data folder.
+pub(crate) fn list<D: Disk>(disk: &D) -> Result<Vec<String>, JournalError> {
     disk.list().map_err(|error| JournalError::failed("list", "the data folder", error))
 }
 
@@ -306,31 +307,27 @@ impl<D: Disk> Replay<'_, D> {
         let missing = || JournalError::MissingSegment { file: segment::name(self.first_segment) };
         Ok((active.ok_or_else(missing)?, self.sequence))
     }
-}
 
-impl<D: Disk> Replay<'_, D> {
     /// Whether the last file was renamed to a segment, but has no header because of a power cut. This can't be the
     /// first file that a snapshot needs, because its header was durable before the snapshot began.
     fn is_unused(&self, bytes: &[u8], number: u64) -> bool {
         let may_be = number > self.first_segment || !self.from_snapshot;
-        let Some((head, rest)) = bytes.split_at_checked(HEADER_BYTES) else { return false };
-        let torn = crc32c::crc32c(&head[..60]) != u32_at(head, 60);
+        let Some((head, rest)) = bytes.split_first_chunk() else { return false };
+        let torn = !header::is_intact(head);
         let whole = bytes.len() as u64 >= SEGMENT_BYTES_MIN;
         may_be && whole && segment::is_zero(rest) && (torn || segment::is_zero(head))
     }
 
     fn begin(
         &self,
-        mut file: D::File,
+        file: D::File,
         number: u64,
         bytes: u64,
         store: StoreId,
     ) -> Result<Active<D::File>, JournalError> {
         let segment = Segment { number, first: self.sequence, bytes, closed: 0, snapshot: 0 };
-        begin(&mut file, store, segment, self.now)
-            .map_err(|error| JournalError::failed("begin", &segment::name(number), error))?;
-        let (version, offset) = (SEGMENT.version, HEADER_BYTES as u64);
-        Ok(Active { file, version, number, bytes, offset })
+        begin(file, store, segment, self.now)
+            .map_err(|error| JournalError::failed("begin", &segment::name(number), error))
     }
 
     /// Merges the records of one segment.
@@ -366,7 +363,7 @@ impl<D: Disk> Replay<'_, D> {
                 return Err(contents.corrupt(end.offset, found));
             }
             let offset = end.offset as u64;
-            let bytes = used(contents.bytes) as u64 - offset;
+            let bytes = segment::used(contents.bytes) as u64 - offset;
             report.torn = Some(Torn { file: contents.file.to_owned(), offset, bytes, found });
         }
         Ok(end)
@@ -399,11 +396,6 @@ fn merge(
     let deltas = decoded.collect::<Result<Vec<Delta>, _>>()?;
     state.merge_deltas(&deltas);
     Ok(deltas.iter().map(|delta| delta.len() as u64).sum())
-}
-
-/// The length without the zeros at the end.
-fn used(bytes: &[u8]) -> usize {
-    bytes.iter().rposition(|&byte| byte != 0).map_or(0, |last| last + 1)
 }
 
 /// Rewrites the last segment and makes it durable, so that it can take new records.

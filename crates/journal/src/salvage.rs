@@ -18,7 +18,7 @@ use crate::error::JournalError;
 use crate::header::{self, HEADER_BYTES};
 use crate::snapshot::{self, Snapshot};
 use crate::store::{self, STORE_NAME, StoreId};
-use crate::{incarnation, placement, segment, voter_state};
+use crate::{incarnation, placement, recovery, segment, voter_state};
 
 mod records;
 mod chunks;
@@ -66,9 +66,7 @@ impl Salvage {
         keys: Keys,
         threads: NonZeroUsize,
     ) -> Result<Option<Self>, JournalError> {
-        let names = disk.list();
-        let mut names =
-            names.map_err(|error| JournalError::failed("list", "the data folder", error))?;
+        let mut names = recovery::list(disk)?;
         names.retain(|name| segment::number(name).or_else(|| snapshot::number(name)).is_some());
         if names.is_empty() {
             return Ok(None);
@@ -140,7 +138,7 @@ impl<'a, D: Disk> Folder<'a, D> {
         };
         let errors = [
             incarnation::read(disk).err(),
-            voter_state::read(disk, store).err(),
+            voter_state::FILE.read_opaque(disk, store).err(),
             placement::FILE.read_opaque(disk, store).err(),
         ];
         damage.extend(errors.iter().flatten().map(ToString::to_string));

@@ -211,6 +211,11 @@ pub(crate) fn header(
     Ok(header)
 }
 
+/// The length without the zeros at the end.
+pub(crate) fn used(bytes: &[u8]) -> usize {
+    bytes.iter().rposition(|&byte| byte != 0).map_or(0, |last| last + 1)
+}
+
 /// Whether all bytes are zero.
 pub(crate) fn is_zero(bytes: &[u8]) -> bool {
     let (chunks, rest) = bytes.as_chunks::<64>();

@@ -5,27 +5,33 @@
 
 use crate::disk::Disk;
 use crate::error::JournalError;
+use crate::journal::Journal;
 use crate::limits::VOTER_STATE_BYTES_MAX;
 use crate::small_file::SmallFile;
-use crate::store::StoreId;
 
 /// The name of the file.
 pub const VOTER_STATE_NAME: &str = "seats";
 
-const FILE: SmallFile = SmallFile {
+pub(crate) const FILE: SmallFile = SmallFile {
     name: VOTER_STATE_NAME,
-    // Two digits for each byte, and as much again for the lines around them.
     format: 1,
+    // Two digits for each byte, and as much again for the lines around them.
     bytes_max: 4 * VOTER_STATE_BYTES_MAX as u64,
     remedy: "remove the file: the node copies from the other voters before it votes again",
 };
 
-pub(crate) fn write<D: Disk>(disk: &D, store: StoreId, state: &[u8]) -> Result<(), JournalError> {
-    assert!(state.len() <= VOTER_STATE_BYTES_MAX, "a voter state of {} bytes", state.len());
-    FILE.write_opaque(disk, store, state)
-}
-
-/// The state that was last written, or `None` if there is none.
-pub(crate) fn read<D: Disk>(disk: &D, store: StoreId) -> Result<Option<Vec<u8>>, JournalError> {
-    FILE.read_opaque(disk, store)
+impl<D: Disk> Journal<D> {
+    /// Replaces the voter state and makes it durable. After a power cut during the call, the old or the new state
+    /// exists. This doesn't sync earlier commits.
+    ///
+    /// # Errors
+    /// Those of [`Journal::commit`].
+    ///
+    /// # Panics
+    /// If the state is larger than [`VOTER_STATE_BYTES_MAX`].
+    pub fn write_voter_state(&mut self, state: &[u8]) -> Result<(), JournalError> {
+        self.check()?;
+        assert!(state.len() <= VOTER_STATE_BYTES_MAX, "a voter state of {} bytes", state.len());
+        FILE.write_opaque(&self.disk, self.store, state).map_err(|error| self.poison_with(error))
+    }
 }

@@ -81,7 +81,7 @@ struct Replay<'a> {
 impl Replay<'_> {
     /// Merges the valid records of a segment. Returns the ranges that hold something else.
     fn segment(&mut self, bytes: &[u8], seed: Seed) -> Vec<Range<usize>> {
-        let used = bytes.iter().rposition(|&byte| byte != 0).map_or(0, |last| last + 1);
+        let used = segment::used(bytes);
         let mut skipped: Vec<Range<usize>> = Vec::new();
         let mut offset = HEADER_BYTES;
         let mut previous = 0;

@@ -7,7 +7,8 @@ use likewise_journal::journal::{Journal, Options};
 use likewise_journal::store::StoreId;
 
 use crate::{
-    assert_holds_exactly, commit, names, open, open_error, options, state, take_snapshot, written,
+    assert_holds_exactly, commit, flipped, names, open, open_error, options, state, take_snapshot,
+    with_snapshots, written,
 };
 
 const FIRST: &str = "journal-0000000001.log";
@@ -37,9 +38,7 @@ fn every_flipped_bit_of_a_middle_record_is_detected() {
     };
     for at in records[2]..records[3] {
         for bit in [0x01, 0x80] {
-            let mut bytes = whole.clone();
-            bytes[at] ^= bit;
-            disk.put(FIRST, &bytes);
+            disk.put(FIRST, &flipped(&whole, at, bit));
             if padding(at) {
                 assert_holds_exactly(&open(&disk).unwrap().1, 4);
                 continue;
@@ -109,20 +108,11 @@ fn records_of_full(bytes: &[u8]) -> usize {
 
 #[test]
 fn every_flipped_byte_of_a_snapshot_is_detected_and_the_older_snapshot_can_replace_it() {
-    let disk = MemoryDisk::default();
-    let (mut journal, likes, _) = open(&disk).unwrap();
-    commit(&mut journal, &likes, 0..20);
-    take_snapshot(&mut journal, &likes);
-    commit(&mut journal, &likes, 20..40);
-    take_snapshot(&mut journal, &likes);
-    commit(&mut journal, &likes, 40..50);
-    drop(journal);
+    let disk = with_snapshots(2, 20, 50);
     let name = "snapshot-0000000002.snap";
     let whole = disk.bytes(name).unwrap();
     for at in 0..whole.len() {
-        let mut bytes = whole.clone();
-        bytes[at] ^= 0x10;
-        disk.put(name, &bytes);
+        disk.put(name, &flipped(&whole, at, 0x10));
         let (_, text) = open_error(&disk);
         assert!(text.contains(name), "byte {at}: {text}");
     }
@@ -140,18 +130,10 @@ fn every_flipped_byte_of_a_snapshot_is_detected_and_the_older_snapshot_can_repla
 
 /// A store with 50 likes and so many snapshots, of which the newest has a flipped bit.
 fn with_damaged_snapshot(snapshots: usize) -> MemoryDisk {
-    let disk = MemoryDisk::default();
-    let (mut journal, state, _) = open(&disk).unwrap();
-    for number in 0..snapshots {
-        commit(&mut journal, &state, 10 * number..10 * (number + 1));
-        take_snapshot(&mut journal, &state);
-    }
-    commit(&mut journal, &state, 10 * snapshots..50);
+    let disk = with_snapshots(snapshots, 10, 50);
     let name = names(&disk, ".snap").pop().unwrap();
-    let mut bytes = disk.bytes(&name).unwrap();
-    let middle = bytes.len() / 2;
-    bytes[middle] ^= 4;
-    disk.put(&name, &bytes);
+    let bytes = disk.bytes(&name).unwrap();
+    disk.put(&name, &flipped(&bytes, bytes.len() / 2, 4));
     disk
 }
 
@@ -232,11 +214,7 @@ fn missing_segments_are_detected() {
 
 #[test]
 fn missing_segments_after_a_snapshot_are_detected() {
-    let disk = MemoryDisk::default();
-    let (mut journal, state, _) = open(&disk).unwrap();
-    commit(&mut journal, &state, 0..20);
-    take_snapshot(&mut journal, &state);
-    drop(journal);
+    let disk = with_snapshots(1, 20, 20);
     let last = names(&disk, ".log").pop().unwrap();
     let whole = disk.bytes(&last).unwrap();
     disk.put(&last, &vec![0; whole.len()]);
@@ -276,11 +254,7 @@ fn files_of_another_store_are_rejected() {
 
 #[test]
 fn newer_formats_are_rejected() {
-    let disk = MemoryDisk::default();
-    let (mut journal, state, _) = open(&disk).unwrap();
-    commit(&mut journal, &state, 0..3);
-    take_snapshot(&mut journal, &state);
-    drop(journal);
+    let disk = with_snapshots(1, 3, 3);
     for (name, known) in [("journal-0000000002.log", 4), ("snapshot-0000000001.snap", 5)] {
         let whole = disk.bytes(name).unwrap();
         let mut newer = whole.clone();
@@ -301,9 +275,7 @@ fn a_damaged_or_missing_store_file_is_detected() {
     let disk = written(3);
     let whole = disk.bytes("store").unwrap();
     for at in 0..whole.len() {
-        let mut bytes = whole.clone();
-        bytes[at] ^= 1;
-        disk.put("store", &bytes);
+        disk.put("store", &flipped(&whole, at, 1));
         assert!(!open_error(&disk).1.is_empty());
     }
     disk.put("store", &whole);
@@ -324,9 +296,7 @@ fn every_flipped_byte_of_a_header_is_detected_if_records_follow() {
     for name in [&segments[0], &segments[segments.len() - 1]] {
         let whole = disk.bytes(name).unwrap();
         for at in 0..HEADER {
-            let mut bytes = whole.clone();
-            bytes[at] ^= 1;
-            disk.put(name, &bytes);
+            disk.put(name, &flipped(&whole, at, 1));
             assert!(open_error(&disk).1.contains(name.as_str()), "byte {at}");
         }
         disk.put(name, &whole);

@@ -13,18 +13,17 @@ fn with(disk: &MemoryDisk, durability: Durability) -> Journal<MemoryDisk> {
     Journal::open(disk.clone(), Options { durability, ..options() }, &state()).unwrap().0
 }
 
+/// Commits one entry after the other. Returns how many commits have succeeded, and the error of the next one.
+fn commit_until_error(journal: &mut Journal<MemoryDisk>) -> (usize, JournalError) {
+    (0..).find_map(|number| Some((number, journal.commit([&delta(number)]).err()?))).unwrap()
+}
+
 #[test]
 fn a_commit_fails_on_a_full_disk_and_can_be_retried() {
     let disk = MemoryDisk::default();
     let (mut journal, _, _) = open(&disk).unwrap();
     disk.set_faults(Faults { bytes_max: Some(6000), ..Faults::default() });
-    let mut persisted = 0;
-    let error = loop {
-        match journal.commit([&delta(persisted)]) {
-            Ok(()) => persisted += 1,
-            Err(error) => break error,
-        }
-    };
+    let (persisted, error) = commit_until_error(&mut journal);
     assert!(error.is_no_space(), "{error:?}");
     assert!(persisted > 10, "the segment was filled first");
     assert!(journal.commit([&delta(persisted)]).unwrap_err().is_no_space());
@@ -40,13 +39,7 @@ fn a_commit_fails_with_too_many_open_files_and_can_be_retried() {
     let disk = MemoryDisk::default();
     let (mut journal, _, _) = open(&disk).unwrap();
     disk.set_faults(Faults { descriptors: true, ..Faults::default() });
-    let mut persisted = 0;
-    let error = loop {
-        match journal.commit([&delta(persisted)]) {
-            Ok(()) => persisted += 1,
-            Err(error) => break error,
-        }
-    };
+    let (persisted, error) = commit_until_error(&mut journal);
     assert!(error.is_transient() && !error.is_no_space(), "{error:?}");
     let message = error.to_string();
     assert!(message.contains("ulimit -n") && message.contains("spare-"), "{message}");
@@ -116,13 +109,7 @@ fn a_failed_sync_of_the_folder_poisons_the_journal() {
     let disk = MemoryDisk::default();
     let (mut journal, _, _) = open(&disk).unwrap();
     disk.set_faults(Faults { sync_folder: true, ..Faults::default() });
-    let mut persisted = 0;
-    let error = loop {
-        match journal.commit([&delta(persisted)]) {
-            Ok(()) => persisted += 1,
-            Err(error) => break error,
-        }
-    };
+    let (persisted, error) = commit_until_error(&mut journal);
     assert!(matches!(error, JournalError::Poisoned { .. }), "{error:?}");
     assert_holds_exactly(&open(&all_lost(&disk)).unwrap().1, persisted);
     disk.set_faults(Faults::default());
@@ -137,9 +124,7 @@ fn only_with_durability_always_each_commit_is_synced() {
         let disk = MemoryDisk::default();
         let mut journal = with(&disk, durability);
         let before = disk.syncs();
-        for number in 0..10 {
-            journal.commit([&delta(number)]).unwrap();
-        }
+        commit(&mut journal, &state(), 0..10);
         assert_eq!(disk.syncs() - before, 10 * per_commit);
         assert_eq!(journal.is_unsynced(), per_commit == 0);
         journal.sync().unwrap();
@@ -171,13 +156,9 @@ fn with_durability_never_a_power_cut_loses_at_most_the_last_segment() {
 fn a_missing_record_is_damage_only_if_a_later_one_was_written_after_its_sync() {
     let disk = MemoryDisk::default();
     let mut journal = with(&disk, Durability::Interval);
-    for number in 0..3 {
-        journal.commit([&delta(number)]).unwrap();
-    }
+    commit(&mut journal, &state(), 0..3);
     journal.sync().unwrap();
-    for number in 3..8 {
-        journal.commit([&delta(number)]).unwrap();
-    }
+    commit(&mut journal, &state(), 3..8);
     let name = "journal-0000000001.log";
     let whole = disk.bytes(name).unwrap();
     let size = (whole.iter().rposition(|&byte| byte != 0).unwrap() + 1 - 64)

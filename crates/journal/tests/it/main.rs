@@ -89,10 +89,7 @@ fn open_error<D: Disk>(disk: &D) -> (JournalError, String) {
 
 /// A disk with `records` records of one entry each.
 fn written(records: usize) -> MemoryDisk {
-    let disk = MemoryDisk::default();
-    let (mut journal, state, _) = open(&disk).unwrap();
-    commit(&mut journal, &state, 0..records);
-    disk
+    with_snapshots(0, 0, records)
 }
 
 fn commit<D: Disk>(journal: &mut Journal<D>, state: &State, numbers: std::ops::Range<usize>) {
@@ -107,6 +104,25 @@ fn take_snapshot<D: Disk>(journal: &mut Journal<D>, state: &State) {
     let job = journal.begin_snapshot().unwrap();
     let snapshot = job.run(state, || true).unwrap();
     journal.snapshot_written(snapshot).unwrap();
+}
+
+/// A disk with `records` records of one entry each, and so many `snapshots`: one after every `interval` records.
+fn with_snapshots(snapshots: usize, interval: usize, records: usize) -> MemoryDisk {
+    let disk = MemoryDisk::default();
+    let (mut journal, state, _) = open(&disk).unwrap();
+    for number in 0..snapshots {
+        commit(&mut journal, &state, interval * number..interval * (number + 1));
+        take_snapshot(&mut journal, &state);
+    }
+    commit(&mut journal, &state, interval * snapshots..records);
+    disk
+}
+
+/// A copy of the bytes in which some bits of one byte are flipped.
+fn flipped(bytes: &[u8], at: usize, bits: u8) -> Vec<u8> {
+    let mut bytes = bytes.to_vec();
+    bytes[at] ^= bits;
+    bytes
 }
 
 fn names(disk: &MemoryDisk, suffix: &str) -> Vec<String> {

@@ -36,28 +36,11 @@ fn history(snapshots: usize, version: u8) -> History {
         let post = format!("post-{}{}", step % 53, ["", "x"][step % 2]);
         let user = format!("user-{}{}", step % 3 + step / 150 * 2, ["", "x"][step % 2]);
         let like = Like::new(&post, ["like", "like", "heart"][step % 3], &user).unwrap();
+        let raise_floor = |floor, change| change_floor(&state, version, floor, change, step as u64);
         let raised = match step % 97 {
-            10 => change_floor(
-                &state,
-                version,
-                Floor::Post(like.post),
-                FloorChange::Close,
-                step as u64,
-            ),
-            30 => change_floor(
-                &state,
-                version,
-                Floor::Post(like.post),
-                FloorChange::Clear,
-                step as u64,
-            ),
-            90 => change_floor(
-                &state,
-                version,
-                Floor::User(like.user),
-                FloorChange::Close,
-                step as u64,
-            ),
+            10 => raise_floor(Floor::Post(like.post), FloorChange::Close),
+            30 => raise_floor(Floor::Post(like.post), FloorChange::Clear),
+            90 => raise_floor(Floor::User(like.user), FloorChange::Close),
             _ => state.write(like, |before| {
                 let length =
                     CausalLength::new(before.length().value() + 1 + u64::from(step % 7 == 0))?;

@@ -5,7 +5,9 @@ use likewise_journal::disk::memory::{Faults, MemoryDisk};
 use likewise_journal::error::JournalError;
 use likewise_journal::journal::{Journal, Options};
 
-use crate::{assert_holds_exactly, commit, names, open, options, state, take_snapshot};
+use crate::{
+    assert_holds_exactly, commit, names, open, options, state, take_snapshot, with_snapshots,
+};
 
 #[test]
 fn two_snapshots_are_kept_with_all_segments_since_the_older_one() {
@@ -149,14 +151,7 @@ fn files_that_could_not_be_removed_are_removed_later() {
 /// If it were used, segments that the newest snapshot needs would be removed.
 #[test]
 fn an_older_snapshot_that_begins_after_the_newest_is_ignored() {
-    let disk = MemoryDisk::default();
-    let (mut journal, state, _) = open(&disk).unwrap();
-    for round in 0..2 {
-        commit(&mut journal, &state, round * 100..(round + 1) * 100);
-        take_snapshot(&mut journal, &state);
-    }
-    commit(&mut journal, &state, 200..210);
-    drop(journal);
+    let disk = with_snapshots(2, 100, 210);
     let mut older = disk.bytes("snapshot-0000000001.snap").unwrap();
     older[40] = 100;
     let sum = crc32c::crc32c(&older[..60]);

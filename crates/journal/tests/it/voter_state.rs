@@ -1,8 +1,9 @@
 //! Tests that the voter state is replaced atomically, and that damage is detected.
 
 use likewise_journal::disk::memory::Faults;
-use likewise_journal::writer::{Batch, BatchId, Event, Writer};
+use likewise_journal::writer::{Batch, BatchId};
 
+use super::writer::Node;
 use super::*;
 
 fn write(disk: &MemoryDisk, state: &[u8]) {
@@ -57,9 +58,7 @@ fn damage_and_the_file_of_another_store_are_detected() {
     write(&disk, &[7; 20]);
     let good = disk.bytes("seats").unwrap();
     for at in 0..good.len() {
-        let mut bytes = good.clone();
-        bytes[at] ^= 1;
-        disk.put("seats", &bytes);
+        disk.put("seats", &flipped(&good, at, 1));
         let (_, text) = open_error(&disk);
         assert!(text.contains("seats"), "byte {at}: {text}");
     }
@@ -74,28 +73,14 @@ fn damage_and_the_file_of_another_store_are_detected() {
 #[test]
 fn the_voter_state_of_a_batch_is_durable_before_the_batch_is_reported() {
     let disk = MemoryDisk::default();
-    let (journal, likes, _) = open(&disk).unwrap();
-    let (sender, events) = std::sync::mpsc::channel();
-    let writer = Writer::spawn(
-        journal,
-        std::sync::Arc::new(likes),
-        || true,
-        move |event| {
-            let _ = sender.send(event);
-        },
-    );
+    let node = Node::start(&disk, options());
     for batch in 1..=3u64 {
         let (id, voter_state) = (BatchId(batch), Some(vec![batch as u8]));
         let (delta, removals) = Default::default();
-        writer.submit_batch(Batch { id, delta, removals, voter_state, placement: None });
-        loop {
-            let event = events.recv_timeout(std::time::Duration::from_secs(30)).unwrap();
-            if matches!(event, Event::Persisted(BatchId(persisted)) if persisted == batch) {
-                break;
-            }
-        }
+        node.writer.submit_batch(Batch { id, delta, removals, voter_state, placement: None });
+        node.wait_persisted(batch as usize);
         // A power cut at this moment must not lose the state.
         assert_eq!(read(&all_lost(&disk)), Some(vec![batch as u8]));
     }
-    writer.close().unwrap();
+    node.writer.close().unwrap();
 }

@@ -17,14 +17,14 @@ use likewise_state::state::{Raised, State};
 
 use crate::{all_lost, assert_holds_exactly, delta, delta_of, names, open, options, state};
 
-struct Node {
-    writer: Writer,
+pub(crate) struct Node {
+    pub(crate) writer: Writer,
     state: Arc<State>,
     events: Receiver<Event>,
 }
 
 impl Node {
-    fn start<D: Disk>(disk: &D, options: Options) -> Self {
+    pub(crate) fn start<D: Disk>(disk: &D, options: Options) -> Self {
         let state = Arc::new(state());
         let (journal, _) = Journal::open(disk.clone(), options, &state).unwrap();
         let (sender, events) = mpsc::channel();
@@ -50,7 +50,7 @@ impl Node {
         }
     }
 
-    fn wait_persisted(&self, number: usize) {
+    pub(crate) fn wait_persisted(&self, number: usize) {
         self.wait(|event| match event {
             Event::Persisted(batch) if batch.0 >= number as u64 => Some(()),
             Event::Failed { error } => panic!("{error}"),
