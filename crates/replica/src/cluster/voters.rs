@@ -85,21 +85,19 @@ mod tests {
 
     #[test]
     fn only_the_order_of_the_names_makes_no_difference() {
-        let voters_hash = voters(&["a", "b", "c"]).unwrap();
-        assert_eq!(voters(&["c", "a", "b"]).unwrap().hash(), voters_hash.hash());
+        let list = voters(&["a", "b", "c"]).unwrap();
+        assert_eq!(voters(&["c", "a", "b"]).unwrap().hash(), list.hash());
         for other in [&["a", "b"][..], &["a", "b", "d"], &["ab", "c"], &["a", "b", "c", "d"]] {
-            assert_ne!(voters(other).unwrap().hash(), voters_hash.hash(), "{other:?}");
+            assert_ne!(voters(other).unwrap().hash(), list.hash(), "{other:?}");
         }
-        assert_eq!((voters_hash.number("b"), voters_hash.number("d")), (Some(1), None));
+        assert_eq!((list.number("b"), list.number("d")), (Some(1), None));
     }
 
     #[test]
     fn two_majorities_always_share_a_voter() {
         for count in 1..=VOTERS_MAX {
-            let voters_hash = Voters::new((0..count).map(|n| format!("v{n:02}"))).unwrap();
-            assert!(
-                2 * voters_hash.majority() > count && 2 * (voters_hash.majority() - 1) <= count
-            );
+            let list = Voters::new((0..count).map(|n| format!("v{n:02}"))).unwrap();
+            assert!(2 * list.majority() > count && 2 * (list.majority() - 1) <= count);
         }
     }
 

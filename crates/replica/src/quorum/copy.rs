@@ -83,7 +83,9 @@ impl Quorum {
             numbered.filter(|&(slot, &theirs)| compared(&replication.state, slot.into()) != theirs);
         let slots: Vec<u16> = differing.map(|(slot, _)| slot).collect();
         if slots.is_empty() {
-            return self.send_copied(link, generation, is_active, replication);
+            let copied =
+                Message::StateCopied { voters_hash: self.voters_hash, generation, is_active };
+            return self.send(link, &copied, replication);
         }
         // Without a link to it there is no way to send anything: it asks again.
         let Some(receiver) = replication.peers.receivers.get(&node) else { return };
@@ -127,21 +129,11 @@ impl Quorum {
         for (link, is_complete) in done {
             let copy = self.copies.remove(&link).filter(|_| is_complete);
             if let Some(StateCopy { generation, is_active, .. }) = copy {
-                self.send_copied(link, generation, is_active, replication);
+                let copied =
+                    Message::StateCopied { voters_hash: self.voters_hash, generation, is_active };
+                self.send(link, &copied, replication);
             }
         }
-    }
-
-    fn send_copied(
-        &mut self,
-        link: LinkId,
-        generation: u64,
-        is_active: bool,
-        replication: &mut Replication,
-    ) {
-        let voters_hash = self.voters_hash;
-        let message = Message::StateCopied { voters_hash, generation, is_active };
-        self.send(link, &message, replication);
     }
 
     /// This node has copied everything that a voter held when it was asked.

@@ -318,10 +318,8 @@ impl Quorum {
             (Err(refusal), _) => self.finish(request, Err(refusal.into()), replication),
             (Ok(length), Some(user)) if length != agreed.length || !is_everywhere => {
                 let is_change = action.is_some();
-                self.write(
-                    WriteTarget { request, post: post.clone(), user, length, is_change },
-                    replication,
-                );
+                let target = WriteTarget { request, post: post.clone(), user, length, is_change };
+                self.write(target, replication);
             }
             _ => {
                 self.metrics.reads += 1;

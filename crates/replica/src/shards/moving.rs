@@ -224,21 +224,13 @@ impl Moving {
             (_, MoveMessage::Holding { map, held }) => self.holding(link, &map, held, replication),
             (Direction::Incoming, MoveMessage::Offer { number, map, slots, digests, floors }) => {
                 let offer = Offer { slots, digests, floors };
-                let reply = self.offered(
-                    link,
-                    MigrationRequest { number, map },
-                    &offer,
-                    &replication.peers,
-                );
+                let request = MigrationRequest { number, map };
+                let reply = self.offered(link, request, &offer, &replication.peers);
                 send(&mut replication.peers, link, reply);
             }
             (Direction::Incoming, MoveMessage::Delivered { number, map, served }) => {
-                self.delivered(
-                    link,
-                    MigrationRequest { number, map },
-                    served,
-                    &mut replication.peers,
-                );
+                let request = MigrationRequest { number, map };
+                self.delivered(link, request, served, &mut replication.peers);
             }
             (Direction::Outgoing, reply) => self.replied(link, &reply, &mut replication.peers),
             (Direction::Incoming, reply) => {

@@ -129,11 +129,9 @@ impl Moving {
         let mut slots = self.unserved();
         // A peer may still have some entries of such a slot. The slot waits until the peer has sent them.
         for (_, peer) in self.receivers(peers) {
-            let from_peer = self
-                .as_destination
-                .delivered
-                .iter()
-                .filter(|(link, _)| self.peer_placements[link].node == peer.node);
+            let delivered = self.as_destination.delivered.iter();
+            let from_peer =
+                delivered.filter(|(link, _)| self.peer_placements[link].node == peer.node);
             let received: Slots = from_peer.map(|(_, &slots)| slots).collect();
             slots -= peer.held.orphans - received;
         }

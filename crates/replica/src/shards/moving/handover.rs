@@ -71,10 +71,8 @@ impl Moving {
         {
             return [zones, own.min_copies];
         }
-        [
-            settings.into_iter().filter(|theirs| theirs.can_replace(own)).count(),
-            self.placement.map().copies(owner),
-        ]
+        let copies = settings.into_iter().filter(|theirs| theirs.can_replace(own)).count();
+        [copies, self.placement.map().copies(owner)]
     }
 
     /// The slots that can be handed over to a shard: this node serves them, and each destination serves them too and was sent

@@ -212,16 +212,11 @@ impl Moving {
                 self.migrations.remove(&node);
             } else {
                 let outbox_gaps = peers.receivers[&node].outbox_gaps;
-                let migration = self
-                    .migrations
-                    .entry(node)
-                    .or_insert_with(|| Migration::new(link, outbox_gaps));
+                let new_migration = || Migration::new(link, outbox_gaps);
+                let migration = self.migrations.entry(node).or_insert_with(new_migration);
                 // A destination that refuses may have no room, so nothing is relayed to it until the next offer.
-                migration.relay(if migration.is_backing_off(peers.now) {
-                    Slots::NONE
-                } else {
-                    slots
-                });
+                let is_refused = migration.is_backing_off(peers.now);
+                migration.relay(if is_refused { Slots::NONE } else { slots });
             }
             self.adapt_outbox(&self.peer_placements[&link], peers);
         }
@@ -275,12 +270,8 @@ impl Moving {
                 self.next_request(node, migration, request, replication)
             }
             Stage::Differing(slots) => {
-                let has_begun = replication.repair.begin_push_repair(
-                    (node, migration.link),
-                    slots,
-                    number,
-                    peers,
-                );
+                let to = (node, migration.link);
+                let has_begun = replication.repair.begin_push_repair(to, slots, number, peers);
                 has_begun.then_some(Stage::Pushing)
             }
             Stage::Delivering(mark, digests)
