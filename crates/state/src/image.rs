@@ -23,7 +23,6 @@
 use parking_lot::MutexGuard;
 
 use crate::encoding::codec::{DecodeCause, DecodeError, Reader, put_varint};
-use crate::encoding::delta::Delta;
 use crate::state::State;
 use crate::storage::holds::Hold;
 use crate::storage::names::GROUPS;
@@ -122,7 +121,9 @@ pub fn try_write_for_peer(state: &State) -> Option<ImageWriter<'_>> {
 
 fn note_changes(state: &State, is_on: bool) {
     for names in [&state.store.ids.users, &state.store.ids.folders] {
-        (0..GROUPS).for_each(|group| drop(names.note_changes(group, is_on)));
+        for group in 0..GROUPS {
+            let _earlier_changes = names.note_changes(group, is_on);
+        }
     }
 }
 
@@ -202,10 +203,7 @@ impl<'a> ImageWriter<'a> {
             ImagePart::Folders(group) => names::write(&store.ids.folders, group, &mut 0, bytes),
             ImagePart::Prefixes => store.ids.prefixes.write(self.used, bytes),
             ImagePart::UserFloors => {
-                let mut delta = Delta::default();
-                for (pseudonym, floor) in user_floors.read().iter() {
-                    pseudonym.with_entry(None, |entry| delta.push(entry, floor));
-                }
+                let delta = self.state.some_user_floors(0, usize::MAX);
                 bytes.extend_from_slice(if delta.is_empty() { &[] } else { delta.as_bytes() });
             }
             ImagePart::CleanSnapshots => {

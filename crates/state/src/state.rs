@@ -14,7 +14,6 @@
 //! | [`entries`], [`entry_ref`] | reading entries, and references to them |
 //! | `older` | the deletions of earlier releases |
 
-use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use parking_lot::{Mutex, RwLock};
@@ -422,9 +421,8 @@ impl Lattice for State {
     fn merge(&mut self, other: &Self) -> Changed {
         let mut changed = false;
         for slot in 0..SLOTS {
-            let _: ControlFlow<()> = other.try_for_each_entry(slot, |entry, value| {
+            other.for_each_entry(slot, |entry, value| {
                 self.merge_entry(entry, value, |_, _, _| changed = true);
-                ControlFlow::Continue(())
             });
         }
         self.settle();

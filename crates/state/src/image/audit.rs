@@ -81,11 +81,8 @@ impl Audit {
                 if let (_, true) = last_post {
                     of_posts -= digests;
                 }
-                self.add_link(link_hash(
-                    USERS,
-                    entry.user,
-                    PostRef::new(number, entry.post).to_link(),
-                ));
+                let link = PostRef::new(number, entry.post).to_link();
+                self.add_link(link_hash(USERS, entry.user, link));
             });
         }
         let is_sound = is_whole && of_slot == slot.digests && of_posts == Digests::default();

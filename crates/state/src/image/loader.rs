@@ -1,7 +1,6 @@
 //! Loads an [image](super) into a state: first the parts, and then what has changed while they were written.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 
 use parking_lot::Mutex;
 
@@ -165,7 +164,9 @@ impl LoadedImage<'_> {
     /// Makes the state whole after it was linked. Call [`State::settle`] after this.
     pub fn finish(self) {
         let ImageLoader { state, other, found, .. } = self.loader;
-        other.into_iter().for_each(|other| move_entries(&other, state));
+        if let Some(other) = other {
+            move_entries(&other, state);
+        }
         let (found, mut floors) = (found.into_inner(), state.user_floors.write());
         for ((entry, _), snapshot) in found.user_floors.entries().zip(found.clean_snapshots) {
             let Entry::Floor(Floor::Pseudonym(text, _)) = entry else { continue };
@@ -231,9 +232,8 @@ pub fn salvage(state: &State, parts: &[&[u8]], format: Format) {
     let _ = older.number_users(state, &image.store.ids.prefixes);
     let _ = older.merge(state, &image.store.ids.prefixes, format, false);
     for slot in 0..SLOTS {
-        let _: ControlFlow<()> = image.try_for_each_entry(slot, |entry, value| {
+        image.for_each_entry(slot, |entry, value| {
             state.merge_entry(entry, value, |_, _, _| {});
-            ControlFlow::Continue(())
         });
         *image.store.slots[slot].write() = Slot::default();
     }

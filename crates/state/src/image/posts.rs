@@ -64,10 +64,8 @@ fn write_likes(likers: Likers<'_>, bytes: &mut Vec<u8>) {
     let [post, kind] =
         [floors.post, floors.kind].map(|floor| Some(floor.value()).filter(|&it| it > 0));
     let has = [digests.is_some(), kind.is_some(), post.is_some()];
-    put_varint(
-        bytes,
-        has.into_iter().fold(likers.entries_len(), |head, has| head << 1 | u64::from(has)),
-    );
+    let head = has.into_iter().fold(likers.entries_len(), |head, has| head << 1 | u64::from(has));
+    put_varint(bytes, head);
     post.into_iter().chain(kind).for_each(|floor| put_varint(bytes, floor));
     digests.iter().for_each(|digests| bytes.extend(digests.to_bytes()));
     likers.write(bytes);
@@ -106,12 +104,8 @@ pub(super) fn read(
         posts.push(&stored, likes);
         *used |= prefix;
         let totals = SlotTotals::new(likes, stored.entries, stored.floors, kind);
-        slot.count(
-            (record, Name::read(name).default()),
-            SlotTotals::default(),
-            totals,
-            Bound { newest, kinds: kind_bits(kind), ..Bound::default() },
-        );
+        let bound = Bound { newest, kinds: kind_bits(kind), ..Bound::default() };
+        slot.count((record, Name::read(name).default()), SlotTotals::default(), totals, bound);
         slot.position_max = slot.position_max.max(position_max);
         floor_entries(stored.floors, kind).for_each(|(_, floor)| state.seen_floors.add(floor));
         empty.extend((stored.entries + totals.floors == 0).then(|| PostRef::new(number, record)));

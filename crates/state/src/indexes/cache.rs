@@ -6,6 +6,7 @@
 //!
 //! The [orders](super::orders) don't use this cache. Writers must find an order to log their changes, and would queue up
 //! at the one lock of a cache.
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};

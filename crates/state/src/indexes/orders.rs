@@ -95,7 +95,8 @@ impl<N: Copy + Ord> Orders<N> {
     pub(crate) fn note_all(&self, owner: u64, like: Timed<N>, is_present: bool) {
         if self.is_used.load(Ordering::Relaxed) {
             let kept = self.kept.read();
-            kept.orders.range(keys_of(owner)).for_each(|(_, it)| it.0.note(like, is_present));
+            let orders = kept.orders.range(keys_of(owner));
+            orders.for_each(|(_, (order, _))| order.note(like, is_present));
         }
     }
 
@@ -128,7 +129,8 @@ impl<N: Copy + Ord> Orders<N> {
         let log = Mutex::new(Log { changes: Some(Vec::new()), len, is_sorted: false });
         let new = Order { list: Mutex::new(None), log, was_read: AtomicBool::new(true) };
         let mut kept = self.kept.write();
-        let surplus = kept.orders.range(keys_of(key.0)).nth(OWNER_ORDERS_MAX - 1).map(|it| *it.0);
+        let surplus =
+            kept.orders.range(keys_of(key.0)).map(|(&key, _)| key).nth(OWNER_ORDERS_MAX - 1);
         let dropped = surplus.map(|surplus| kept.remove(surplus..=surplus));
         let order = kept.orders.entry(key).or_insert_with(|| (Arc::new(new), 0)).0.clone();
         // Freeing takes time, in which writers should not wait.

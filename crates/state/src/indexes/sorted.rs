@@ -132,10 +132,14 @@ impl<N: Copy + Ord> Sorted<'_, N> {
         changes.reverse();
         changes.sort_by_key(|&(like, _)| like);
         changes.dedup_by_key(|&mut (like, _)| like);
-        let likes =
-            |are_present| changes.iter().filter(move |it| it.1 == are_present).map(|it| it.0);
+        let likes = |are_present| {
+            let wanted = changes.iter().filter(move |&&(_, is_present)| is_present == are_present);
+            wanted.map(|&(like, _)| like)
+        };
         for like in likes(false) {
-            self.find(like).into_iter().for_each(|rank| self.list.remove(rank));
+            if let Ok(rank) = self.find(like) {
+                self.list.remove(rank);
+            }
         }
         // Only removed likes can have lost their ids, and they are found by number too.
         if self.is_lost.take() {
@@ -149,7 +153,9 @@ impl<N: Copy + Ord> Sorted<'_, N> {
             ranks.into_iter().rev().for_each(|(rank, _)| self.list.remove(rank));
         }
         for like in likes(true) {
-            self.find(like).err().into_iter().for_each(|rank| self.list.insert(rank, like));
+            if let Err(rank) = self.find(like) {
+                self.list.insert(rank, like);
+            }
         }
     }
 }

@@ -122,13 +122,14 @@ impl Query for PostBatch<'_, PostBatchKinds<'_>> {
         let mut read = |post| {
             let mut item =
                 (bytes <= ANSWER_BYTES_MAX).then(|| state.kinds_of(post, self.kind.kinds, user))?;
-            for it in &mut item.kinds {
-                let kind = Kind::stored(&it.kind);
+            for likes in &mut item.kinds {
+                let kind = Kind::stored(&likes.kind);
                 if self.kind.newest > 0 {
-                    it.newest = state.newest(post, kind, None, self.kind.newest);
+                    likes.newest = state.newest(post, kind, None, self.kind.newest);
                 }
-                it.among = friends.as_ref().map(|all| state.liked_by(post, kind, all, names_max));
-                bytes += bytes_of(it);
+                likes.among =
+                    friends.as_ref().map(|all| state.liked_by(post, kind, all, names_max));
+                bytes += bytes_of(likes);
                 if bytes > ANSWER_BYTES_MAX {
                     return None;
                 }

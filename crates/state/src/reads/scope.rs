@@ -14,6 +14,7 @@ use crate::indexes::tallies::{Run, Tally};
 use crate::reads::page::{Listed, Merger, Order, PageRequest, overlap};
 use crate::state::State;
 use crate::storage::ids::Ids;
+use crate::storage::kinds::Selected;
 use crate::storage::posts::{Name, Posts};
 use crate::storage::slot::{PostRef, SLOTS, Slots};
 use crate::storage::table_key::TableKey;
@@ -133,7 +134,7 @@ impl State {
                     break;
                 }
                 let slot = self.store.slots[first.slot()].read();
-                let post = slot.posts.ids(&self.store.ids, number, &mut buffer).map(|it| it.0);
+                let post = slot.posts.ids(&self.store.ids, number, &mut buffer).map(|(id, _)| id);
                 drop(slot);
                 if let Some(post) = post.filter(|post| merger.wants(post.as_str(), &run.times)) {
                     self.merge_likes(&mut merger, page, (post, post.as_str()), scope.kinds);
@@ -239,11 +240,11 @@ impl State {
         for number in numbers {
             let is_in_scope = scope.has(posts, ids, number, &mut id);
             let kinds = posts.select(ids, is_in_scope.then_some(number), scope.kinds);
-            for it in kinds.filter(|it| it.likers.count() > 0) {
-                let (from, to) = it.likers.times().into_inner();
+            for Selected { kind, likers, .. } in kinds.filter(|kind| kind.likers.count() > 0) {
+                let (from, to) = likers.times().into_inner();
                 (oldest, newest) = (oldest.min(from), newest.max(to));
                 liked |= 1 << (number - first.number);
-                *likes.entry(it.kind.as_str()).or_default() += it.likers.count();
+                *likes.entry(kind.as_str()).or_default() += likers.count();
             }
         }
         tally.set(first, liked, oldest..=newest, &likes);

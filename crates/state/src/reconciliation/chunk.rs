@@ -278,9 +278,8 @@ impl ChunkLoader {
             Ok(())
         });
         // All likes of a user may turn out to be void.
-        state
-            .sweep_tasks
-            .check_users(self.users[first..].iter().copied().filter(|&it| it != NO_NUMBER));
+        let added = self.users[first..].iter().copied().filter(|&user| user != NO_NUMBER);
+        state.sweep_tasks.check_users(added);
         read?;
         Ok(ResolvedChunk(format, reader))
     }

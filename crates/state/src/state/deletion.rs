@@ -57,11 +57,8 @@ impl State {
         };
         let parts = length.parts();
         if self.store.read(post, Kind::LIKE, |found, _| found.floors.post) < parts.start_of_post() {
-            self.raise_floor(
-                Floor::Post(post),
-                FloorTarget::Length(parts.start_of_post()),
-                &mut on_change,
-            );
+            let target = FloorTarget::Length(parts.start_of_post());
+            self.raise_floor(Floor::Post(post), target, &mut on_change);
         }
         if let Entry::Like(Like { user, .. }) = entry
             && self.user_floor(user) < parts.start_of_user()
@@ -116,11 +113,9 @@ impl State {
         };
         let known = || {
             let covered = number.iter().chain(&others).map(|&it| writer.posts().likers(it));
-            let position = own.max(floors.post).parts().position;
-            Known {
-                owner: floors.post,
-                position: covered.map(highest_position).fold(position, u64::max),
-            }
+            let of_floors = own.max(floors.post).parts().position;
+            let position = covered.map(highest_position).fold(of_floors, u64::max);
+            Known { owner: floors.post, position }
         };
         let to = target.length(floor, known).filter(|&to| to > own);
         mistake!("a deletion that has not heard of another one does nothing" =>
@@ -130,7 +125,7 @@ impl State {
         writer.replace_floor(floor, own, to);
         let holder = writer.target(post, kind, [default, number]);
         let raise =
-            |it| if is_of_post { Floors { post: to, ..it } } else { Floors { kind: to, ..it } };
+            |old| if is_of_post { Floors { post: to, ..old } } else { Floors { kind: to, ..old } };
         let cut = writer.cut(&holder, raise(floors)).inspect(|cut| self.note_cut(post, kind, cut));
         let (mut cuts, mut buffer) = (Vec::from_iter(cut), Vec::new());
         for &other in &others {
@@ -141,8 +136,8 @@ impl State {
             let target = writer.target(post, kind, [default, Some(other)]);
             cuts.extend(writer.cut(&target, floors).inspect(|cut| self.note_cut(post, kind, cut)));
         }
-        self.sweep_tasks
-            .add_deletion(cuts, others.iter().map(|&it| PostRef::new(holder.at.slot(), it)));
+        let emptied = others.iter().map(|&other| PostRef::new(holder.at.slot(), other));
+        self.sweep_tasks.add_deletion(cuts, emptied);
         drop(writer);
         self.unlink_cuts(AT_ONCE_MAX);
         let entry = EntryRef::new(holder.at, if is_of_post { POST_FLOOR } else { KIND_FLOOR });

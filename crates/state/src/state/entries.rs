@@ -62,13 +62,20 @@ impl State {
     #[must_use]
     pub fn entries(&self, slot: usize) -> Vec<(String, String, String, Value)> {
         let mut entries = Vec::new();
-        let _: ControlFlow<()> = self.try_for_each_entry(slot, |entry, value| {
+        self.for_each_entry(slot, |entry, value| {
             let (post, kind, user) = entry.encode();
             let [post, kind, user] = [post.as_str(), kind.as_str(), user.as_str()];
             entries.push((post.to_owned(), kind.to_owned(), user.to_owned(), value));
-            ControlFlow::Continue(())
         });
         entries
+    }
+
+    /// Like [`Self::try_for_each_entry`], for a caller that wants all entries.
+    pub fn for_each_entry(&self, slot: usize, mut visit: impl FnMut(Entry<'_>, Value)) {
+        let _: ControlFlow<()> = self.try_for_each_entry(slot, |entry, value| {
+            visit(entry, value);
+            ControlFlow::Continue(())
+        });
     }
 
     /// Calls `visit` for each entry of a slot until it breaks. `visit` can take its time: it gets entries of a copy,
@@ -142,7 +149,7 @@ impl State {
         which: Visit,
         mut visit: impl FnMut(Entry<'_>, Value) -> ControlFlow<B>,
     ) -> ControlFlow<(Position, B)> {
-        let (ids, slot) = (&self.store.ids, usize::from(from.slot));
+        let (ids, slot) = (&self.store.ids, from.slot());
         let only_floors = which == Visit::Floors;
         if only_floors && self.store.slots[slot].read().totals.floors == 0 {
             return ControlFlow::Continue(());
@@ -160,9 +167,8 @@ impl State {
                 visit(entry, value).map_break(|stop| (next, stop))
             };
             if only_floors {
-                for (floor, length) in
-                    floor_entries(likers.floors(), kind).filter(|it| Some(it.0) > after)
-                {
+                let floors = floor_entries(likers.floors(), kind);
+                for (floor, length) in floors.filter(|&(floor, _)| Some(floor) > after) {
                     visit(floor, floor_of(post, kind, floor).into(), length.into())?;
                 }
             } else if after.is_none() && likers.count() > 0 {
@@ -226,7 +232,7 @@ impl State {
             let likers = posts.likers(at.number);
             for &EntryRef { user, .. } in group {
                 if let Some((floor, length)) =
-                    floor_entries(likers.floors(), kind).find(|it| it.0 == user)
+                    floor_entries(likers.floors(), kind).find(|&(floor, _)| floor == user)
                 {
                     delta.push(floor_of(post, kind, floor), length);
                 } else if let Some((value, user)) =
@@ -251,8 +257,8 @@ impl State {
     #[must_use]
     pub fn some_user_floors(&self, skipped: u32, max: usize) -> Delta {
         let (floors, mut delta) = (self.user_floors.read(), Delta::default());
-        for (pseudonym, floor) in (skipped..floors.len() as u32).take(max).map(|it| floors.get(it))
-        {
+        for number in (skipped..floors.len() as u32).take(max) {
+            let (pseudonym, floor) = floors.get(number);
             pseudonym.with_entry(None, |entry| delta.push(entry, floor));
         }
         delta
@@ -280,8 +286,8 @@ impl State {
             let kinds = Vec::from_iter(posts.select(&self.store.ids, found.post, kind.into()));
             let at = |it: &Selected<'_>| PostRef::new(slot, it.number);
             if kinds.iter().map(|it| it.likers.entries_len()).sum::<u64>() <= entries_max as u64 {
-                for it in &kinds {
-                    it.likers.for_each(|user, _| entries.push(EntryRef::new(at(it), user)));
+                for kind in &kinds {
+                    kind.likers.for_each(|user, _| entries.push(EntryRef::new(at(kind), user)));
                 }
             } else {
                 let is_of_post =

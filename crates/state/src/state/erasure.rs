@@ -79,7 +79,7 @@ impl State {
         let Some((pseudonym, user)) = self.pseudonym(floor) else {
             return Raised::unchanged(Value::default(), 0);
         };
-        let index = user.and_then(|user| self.store.ids.find_user(user)).map(|it| it.number);
+        let number_of_user = user.and_then(|user| Some(self.store.ids.find_user(user)?.number));
         // A request is about all floors of the user. The entry of a pseudonym is merged even if another one is higher.
         let before = match floor {
             Floor::User(user) => self.user_floor(user),
@@ -93,10 +93,8 @@ impl State {
             }
             _ => 0,
         };
-        let known = || Known {
-            owner: before,
-            position: index.map_or(0, |it| self.highest_position(it, least)),
-        };
+        let position = || number_of_user.map_or(0, |user| self.highest_position(user, least));
+        let known = || Known { owner: before, position: position() };
         let Some(to) = target.length(floor, known).filter(|&to| to > before) else {
             return raised;
         };
@@ -106,7 +104,9 @@ impl State {
         let entry = EntryRef::of_user_floor(number);
         if let Some(user) = user {
             self.settled(&[number]);
-            raised.likes = index.map_or(0, |index| self.erase(index, self.user_floor(user), entry));
+            if let Some(number_of_user) = number_of_user {
+                raised.likes = self.erase(number_of_user, self.user_floor(user), entry);
+            }
         }
         if let Floor::User(user) = floor {
             self.user_floors.write().ids.insert(number, user.as_str().to_owned());

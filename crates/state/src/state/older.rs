@@ -88,11 +88,9 @@ impl State {
         }
         // A user who has likes left is known by id, whatever the pseudonyms say.
         for (user, _) in floors.closed().filter(|&(_, it)| is_old_deletion(it)) {
-            self.store
-                .ids
-                .user(user, &mut Vec::new())
-                .into_iter()
-                .for_each(|id| add(Floor::User(id)));
+            if let Some(id) = self.store.ids.user(user, &mut Vec::new()) {
+                add(Floor::User(id));
+            }
         }
     }
 }

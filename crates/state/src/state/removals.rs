@@ -36,11 +36,8 @@ impl State {
     /// The id of a like in the change feed.
     #[must_use]
     pub fn like_id(&self, like: Like<'_>) -> LikeId {
-        LikeId(
-            self.keys
-                .digest
-                .hash(b"like", [like.post.as_str(), like.kind.as_str(), like.user.as_str()]),
-        )
+        let ids = [like.post.as_str(), like.kind.as_str(), like.user.as_str()];
+        LikeId(self.keys.digest.hash(b"like", ids))
     }
 
     /// Whether [`Self::take_removals`] would return any.

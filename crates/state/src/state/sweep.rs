@@ -190,12 +190,9 @@ impl State {
     /// Whether likes of this user, who was erased by id, are still in counts and lists.
     #[must_use]
     pub fn is_erasing_user(&self, user: UserId<'_>) -> bool {
-        self.sweep_tasks.are_left()
-            && self
-                .store
-                .ids
-                .find_user(user)
-                .is_some_and(|it| self.sweep_tasks.has_erasure_of(it.number))
+        let (tasks, ids) = (&self.sweep_tasks, &self.store.ids);
+        tasks.are_left()
+            && ids.find_user(user).is_some_and(|user| tasks.has_erasure_of(user.number))
     }
 
     /// Begins to search for the users of floors that have just come without an id, as far as a step of so many entries goes.
@@ -226,8 +223,9 @@ impl State {
         };
         for (user, value) in entries {
             let is_void =
-                |&(_, user): &(_, _)| !Floors { user, ..Floors::default() }.counts(value.length());
-            if let Some((entry, floor)) = self.floor_of(user, |_| true).filter(is_void)
+                |floor| !Floors { user: floor, ..Floors::default() }.counts(value.length());
+            if let Some((entry, floor)) = self.floor_of(user, |_| true)
+                && is_void(floor)
                 && !self.sweep_tasks.has_erasure_of(user)
             {
                 self.erase(user, floor, entry);
@@ -250,19 +248,17 @@ impl State {
         while let Some(erasure) = next().filter(|_| left > 0) {
             if self.drop_likes(&erasure, &mut left) {
                 tasks.queues.lock().erasures.pop_front();
-                erased.push(Erased {
-                    floor: erasure.entry,
-                    likes: erasure.likes.load(Ordering::Relaxed),
-                });
+                let likes = erasure.likes.load(Ordering::Relaxed);
+                erased.push(Erased { floor: erasure.entry, likes });
             }
         }
         left = self.unlink_cuts(left);
         let ids = &self.store.ids;
         if ids.idle_posts.is_free() {
             let posts = take(&mut tasks.queues.lock().posts, &mut left);
-            posts
-                .into_iter()
-                .for_each(|post| self.remove_post(&mut self.store.write(post.slot()), post));
+            for post in posts {
+                self.remove_post(&mut self.store.write(post.slot()), post);
+            }
         }
         if ids.idle_users.is_free() {
             self.remove_users(left);
@@ -284,7 +280,7 @@ impl State {
             let from = first.load(Ordering::Relaxed);
             match cut.unlink(&self.store, from, left, |user| self.remove_user(user)) {
                 Some(next) => first.store(next, Ordering::Relaxed),
-                None => drop(queues.lock().cuts.pop_front()),
+                None => _ = queues.lock().cuts.pop_front(),
             }
             left = left.saturating_sub(cut.len() as usize);
         }
@@ -351,8 +347,8 @@ impl State {
     }
 
     fn drop_like(&self, erasure: &Erasure, at: PostRef) {
-        let (mut writer, floors) =
-            (self.store.write(at.slot()), Floors { user: erasure.floor, ..Floors::default() });
+        let mut writer = self.store.write(at.slot());
+        let floors = Floors { user: erasure.floor, ..Floors::default() };
         let value = writer.posts().likers(at.number).get(erasure.user);
         let Some(value) = value.filter(|value| !floors.counts(value.length())) else { return };
         let (ids, mut post, mut user) = (&self.store.ids, Vec::new(), Vec::new());
@@ -361,7 +357,9 @@ impl State {
         let target = writer.target(post, kind, [None, Some(at.number)]);
         writer.remove(&target, erasure.user, user.map_or("", |it| it.as_str()).as_bytes(), value);
         mistake!("the floor of a user leaves no removals" => let user = None);
-        user.into_iter().for_each(|user| self.note_removed(Like { post, kind, user }, value));
+        if let Some(user) = user {
+            self.note_removed(Like { post, kind, user }, value);
+        }
         erasure.likes.fetch_add(value.liked().into(), Ordering::Relaxed);
         self.remove_post(&mut writer, at);
     }

@@ -221,7 +221,8 @@ impl<'a> Likers<'a> {
         if let Some(large) = self.large {
             return None..=large.times.newest();
         }
-        let times = || gaps::entries(self.list()).filter(|it| it.1.liked()).map(|it| it.1.at());
+        let likes = || gaps::entries(self.list()).filter(|(_, value)| value.liked());
+        let times = || likes().map(|(_, value)| value.at());
         times().min().flatten()..=times().max().flatten()
     }
 

@@ -62,7 +62,9 @@ impl Cut {
 
     /// Takes the like of one user out of the user's order now, because it is about to be read.
     pub(crate) fn note_ahead(&self, store: &Store, user: u32) {
-        self.taken.likers().get(user).into_iter().for_each(|value| self.note(store, user, value));
+        if let Some(value) = self.taken.likers().get(user) {
+            self.note(store, user, value);
+        }
     }
 
     fn note(&self, store: &Store, user: u32, value: Value) {

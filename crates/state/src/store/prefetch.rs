@@ -42,9 +42,8 @@ impl Store {
                 at = 0;
                 // There is nothing to overlap for a single like.
                 if group[1].is_some() {
-                    self.prefetch_group(
-                        group.iter().flatten().filter_map(|&(it, _)| it.into().like()),
-                    );
+                    let entries = group.iter().flatten();
+                    self.prefetch_group(entries.filter_map(|&(entry, _)| entry.into().like()));
                 }
             }
             at += 1;
@@ -94,9 +93,8 @@ impl Store {
             len += 1;
         }
         let places = &mut places[..len];
-        self.ids
-            .folders
-            .prefetch_hashes(places.iter().filter_map(|it| Some(it.id.folder.as_ref()?.hash)));
+        let hashes = places.iter().filter_map(|place| Some(place.id.folder.as_ref()?.hash));
+        self.ids.folders.prefetch_hashes(hashes);
         for place in &mut *places {
             place.key = place.id.key(&self.ids);
             if let Some(key) = &place.key {

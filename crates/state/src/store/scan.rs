@@ -111,20 +111,17 @@ impl Store {
             let ids = posts.ids(&self.ids, of_post[0].post, &mut post_id);
             let hasher = ids.map(|(post, kind)| (post, kind, self.hasher(post, kind)));
             for entry in entries.by_ref().take(of_post.len()) {
-                let digests =
-                    hasher.as_ref().and_then(|&(post, kind, ref hasher)| {
-                        if entry.is_floor() {
-                            Some(self.floor_digests(
-                                floor_of(post, kind, entry.user),
-                                entry.value.length(),
-                            ))
-                        } else {
-                            users.with_name(entry.user, |name| {
-                                let id = self.ids.prefixes.decode(name, &mut user_id)?;
-                                Some(hasher.digests(id, entry.value))
-                            })?
-                        }
-                    });
+                let digests = hasher.as_ref().and_then(|&(post, kind, ref hasher)| {
+                    if entry.is_floor() {
+                        let floor = floor_of(post, kind, entry.user);
+                        Some(self.floor_digests(floor, entry.value.length()))
+                    } else {
+                        users.with_name(entry.user, |name| {
+                            let id = self.ids.prefixes.decode(name, &mut user_id)?;
+                            Some(hasher.digests(id, entry.value))
+                        })?
+                    }
+                });
                 visit(entry, digests);
             }
         }

@@ -241,12 +241,8 @@ impl Writer<'_> {
     /// Returns false if it has to stay for a reader.
     pub(crate) fn remove_unused(&mut self, number: u32) -> bool {
         let (ids, posts) = (&self.store.ids, &mut self.slot.posts);
-        let Some((name, _)) = posts
-            .get(number)
-            .filter(|_| posts.is_unused(number) && !posts.table.is_short_of_numbers())
-        else {
-            return true;
-        };
+        let can_go = posts.is_unused(number) && !posts.table.is_short_of_numbers();
+        let Some((name, _)) = posts.get(number).filter(|_| can_go) else { return true };
         if !ids.idle_posts.is_free() {
             return false;
         }
@@ -255,9 +251,13 @@ impl Writer<'_> {
             Name::Post(folder, _) => (None, folder),
         };
         posts.remove(ids, number);
-        folder.into_iter().for_each(|folder| self.unlink_folder(folder, number));
+        if let Some(folder) = folder {
+            self.unlink_folder(folder, number);
+        }
         // If a reader has come since, the default kind stays until the next start.
-        default.into_iter().for_each(|default| _ = self.remove_unused(default));
+        if let Some(default) = default {
+            self.remove_unused(default);
+        }
         true
     }
 
@@ -284,12 +284,8 @@ impl Writer<'_> {
         change(&mut slot.posts);
         let after = SlotTotals::of(slot.posts.likers(number), kind);
         let (kinds, changed) = (kind_bits(target.kind), self.store.epoch.current());
-        slot.count(
-            (number, target.default),
-            before,
-            after,
-            Bound { likes: 0, newest, kinds, changed },
-        );
+        let bound = Bound { likes: 0, newest, kinds, changed };
+        slot.count((number, target.default), before, after, bound);
         were_many
     }
 
