@@ -11,18 +11,15 @@ use likewise_state::length::Action;
 use likewise_state::scope::Scope;
 use likewise_state::sketch::Sketch;
 use likewise_state::slot::{SLOTS, Slots};
+use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
-use likewise_state::state::{Keys, State};
-use likewise_state::table_key::TableKey;
 use proptest::prelude::*;
+
+use crate::states::node;
 
 pub(crate) const POSTS: usize = 3;
 pub(crate) const USERS: usize = 5;
 const NODES: usize = 3;
-
-fn node(number: u8) -> State {
-    State::new(Keys { table: TableKey::new([number; 16]), ..Keys::for_tests() })
-}
 
 pub(crate) fn post_name(number: usize) -> String {
     format!("post-{number}")

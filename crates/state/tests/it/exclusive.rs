@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use likewise_state::chunk::ChunkLoader;
 use likewise_state::delta::Delta;
 use likewise_state::floor::Floor;
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
@@ -11,6 +10,7 @@ use likewise_state::state::{Keys, State};
 use proptest::prelude::*;
 
 use crate::image;
+use crate::states::load_chunks;
 
 /// More kinds than a post keeps without entries, so that both ways to find a choice are used.
 const CHOICES: u8 = 12;
@@ -115,8 +115,7 @@ proptest! {
         replayed.merge_delta(&Delta::decode(journal.as_bytes().to_vec()).unwrap());
         // The receiver of a transfer has some losers already.
         merge(&transferred, &shuffled[..shuffled.len() / 2]);
-        let mut loader = ChunkLoader::default();
-        state.chunks().for_each(|chunk| _ = loader.load(&transferred, &chunk).unwrap());
+        load_chunks(&state, &transferred);
         let restarted = image::load(&image::write(&state), Keys::for_tests()).unwrap();
         for copy in [&state, &other, &replayed, &transferred, &restarted] {
             check(copy, &entries);

@@ -1,21 +1,16 @@
 //! Deletion: nothing under a floor comes back, and its memory is freed.
 
-use std::ops::ControlFlow;
-
-use likewise_state::chunk::ChunkLoader;
 use likewise_state::delta::Delta;
 use likewise_state::floor::{Deleted, Floor, FloorChange};
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::scope::Scope;
 use likewise_state::slot::SLOTS;
-use likewise_state::state::{Keys, Raised, State};
+use likewise_state::state::{Raised, State};
+
+use crate::states::{load_chunks, state};
 
 const NOW: u64 = 1_772_352_900_000_000;
-
-fn state() -> State {
-    State::new(Keys::for_tests())
-}
 
 fn post() -> PostId<'static> {
     PostId::new("p").unwrap()
@@ -44,10 +39,8 @@ fn counts(state: &State) -> [u64; 2] {
 
 /// The same state, read from its chunks.
 fn copied(state: &State) -> State {
-    let (copy, mut loader) = (self::state(), ChunkLoader::default());
-    for chunk in state.chunks() {
-        loader.load(&copy, &chunk).unwrap();
-    }
+    let copy = self::state();
+    load_chunks(state, &copy);
     assert_eq!(copy.root_digest(), state.root_digest());
     let (found, expected) = (copy.totals(), state.totals());
     assert_eq!((found.posts, found.likes), (expected.posts, expected.likes));
@@ -58,16 +51,10 @@ fn copied(state: &State) -> State {
 fn merge_all(state: &State, old: &State) {
     let mut delta = Delta::default();
     for slot in 0..SLOTS {
-        let _: ControlFlow<()> = old.try_for_each_entry(slot, |entry, value| {
-            delta.push(entry, value);
-            ControlFlow::Continue(())
-        });
+        old.for_each_entry(slot, |entry, value| delta.push(entry, value));
     }
     state.merge_delta(&delta);
-    let mut loader = ChunkLoader::default();
-    for chunk in old.chunks() {
-        loader.load(state, &chunk).unwrap();
-    }
+    load_chunks(old, state);
 }
 
 #[test]

@@ -6,19 +6,16 @@ use likewise_state::floor::{Deleted, Floor, FloorChange, Rule};
 use likewise_state::generation::LAST_GENERATION;
 use likewise_state::id::Like;
 use likewise_state::length::Action;
-use likewise_state::state::{Keys, State};
+use likewise_state::state::State;
 use likewise_state::value::Value;
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
 
+use crate::states::state;
 use FloorChange::{Clear, Close, Open};
 
 pub(crate) const NOW: u64 = 1_800_000_000_000_000;
 const YEAR: u64 = 31_536_000_000_000;
-
-pub(crate) fn state() -> State {
-    State::new(Keys::for_tests())
-}
 
 pub(crate) fn ann() -> Like<'static> {
     Like::new("p", "heart", "ann").unwrap()

@@ -1,6 +1,5 @@
 //! Images of the memory: read whole while likes come and go, and refused where they are damaged.
 
-use likewise_state::chunk::ChunkLoader;
 use likewise_state::codec::{DecodeError, Format};
 use likewise_state::digest::DigestKey;
 use likewise_state::floor::{Floor, FloorChange};
@@ -13,6 +12,7 @@ use likewise_state::table_key::TableKey;
 use proptest::prelude::*;
 
 use crate::erasure::{self, Model, POSTS, USERS, any_step};
+use crate::states::load_chunks;
 
 pub(crate) fn write(state: &State) -> Vec<Vec<u8>> {
     likewise_state::image::write(state).collect()
@@ -35,10 +35,8 @@ pub(crate) fn load(parts: &[Vec<u8>], keys: Keys) -> Result<State, DecodeError> 
 
 /// Checks that everything that is derived from the likes agrees with them.
 pub(crate) fn check_consistency(state: &State) {
-    let (copy, mut loader) = (State::new(Keys::for_tests()), ChunkLoader::default());
-    for chunk in state.chunks() {
-        loader.load(&copy, &chunk).unwrap();
-    }
+    let copy = State::new(Keys::for_tests());
+    load_chunks(state, &copy);
     assert_eq!(state.root_digest(), copy.root_digest());
     assert_eq!(state.root_digest_without_times(), copy.root_digest_without_times());
     assert_eq!(state.totals().likes, copy.totals().likes);
@@ -101,10 +99,8 @@ fn a_node_whose_secret_has_changed_reads_its_image() {
     };
     let loaded = load(&image, keys).unwrap();
     assert_eq!(loaded.totals(), state.totals());
-    let (copy, mut loader) = (State::new(keys), ChunkLoader::default());
-    for chunk in state.chunks() {
-        loader.load(&copy, &chunk).unwrap();
-    }
+    let copy = State::new(keys);
+    load_chunks(&state, &copy);
     assert_eq!(loaded.root_digest(), copy.root_digest());
     assert!(
         table_key(&image[1]).is_err() && ImageLoader::new(&copy, &image[1], Format::V3).is_err()

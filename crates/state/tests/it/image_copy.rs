@@ -7,16 +7,15 @@ use likewise_state::image::copy::{self, Audit};
 use likewise_state::image::try_write_for_peer;
 use likewise_state::length::CausalLength;
 use likewise_state::state::{Keys, State};
-use likewise_state::table_key::TableKey;
 use proptest::prelude::*;
 
 use crate::erasure::{self, Model, any_step};
 use crate::image::{check_consistency, some_likes, write};
+use crate::states::node;
 
 /// The copy at a node with another table key.
 fn load(parts: &[Vec<u8>]) -> Result<State, DecodeError> {
-    let empty = State::new(Keys { table: TableKey::new([9; 16]), ..Keys::for_tests() });
-    copy::load(&empty, &parts[0], parts[1..].iter().cloned().map(Ok))
+    copy::load(&node(9), &parts[0], parts[1..].iter().cloned().map(Ok))
 }
 
 fn damage(state: &State) -> Option<String> {

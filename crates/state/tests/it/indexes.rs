@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use likewise_state::chunk::ChunkLoader;
 use likewise_state::floor::{Floor, FloorChange, Rule};
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::Action;
@@ -244,8 +243,8 @@ fn check_totals(state: &State) {
     assert_eq!(state.totals(), expected);
     let liked = BTreeSet::from_iter(likes.filter(|entry| entry.1 == "like").map(|entry| &entry.0));
     assert_eq!(state.liked_posts_total(&Slots::ALL), liked.len() as u64);
-    let (copy, mut loader) = (State::new(Keys::for_tests()), ChunkLoader::default());
-    state.chunks().for_each(|chunk| _ = loader.load(&copy, &chunk).unwrap());
+    let copy = State::new(Keys::for_tests());
+    crate::states::load_chunks(state, &copy);
     assert_eq!(state.root_digest(), copy.root_digest());
     for post in (0..5).map(post) {
         let post = PostId::new(&post).unwrap();

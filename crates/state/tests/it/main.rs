@@ -15,6 +15,7 @@ mod image_copy;
 mod indexes;
 mod scopes;
 mod sketches;
+mod states;
 mod sweep;
 mod laws;
 mod lists;

@@ -5,10 +5,10 @@ use likewise_state::floor::{Floor, FloorChange, Rule};
 use likewise_state::id::Like;
 use likewise_state::lattice::Lattice;
 use likewise_state::slot::SLOTS;
-use likewise_state::state::{Keys, State};
-use likewise_state::table_key::TableKey;
+use likewise_state::state::State;
 
-use crate::generations::{NOW, ann, click, state};
+use crate::generations::{NOW, ann, click};
+use crate::states::{node, state};
 use FloorChange::{Clear, Close, Open};
 
 fn by_clock(state: &State, floor: Floor<'_>, change: FloorChange, now: u64) {
@@ -43,8 +43,7 @@ fn repeating_an_old_deletion_removes_the_likes_that_have_beaten_it() {
 fn a_user_who_was_reopened_under_another_pseudonym_is_not_erased_again() {
     // A node prefers the lower key, so one of the two orders changes the pseudonym.
     for keys in [[1, 2], [2, 1]] {
-        let [mut state, peer] = keys
-            .map(|key| State::new(Keys { table: TableKey::new([key; 16]), ..Keys::for_tests() }));
+        let [mut state, peer] = keys.map(node);
         by_clock(&state, Floor::User(ann().user), Close, NOW);
         by_clock(&peer, Floor::User(Like::new("p", "like", "bob").unwrap().user), Clear, NOW);
         let _ = state.merge(&peer);
@@ -56,8 +55,7 @@ fn a_user_who_was_reopened_under_another_pseudonym_is_not_erased_again() {
 
 #[test]
 fn an_old_erasure_is_repeated_once_no_floor_can_be_its_reopening() {
-    let [mut state, peer] =
-        [1, 2].map(|key| State::new(Keys { table: TableKey::new([key; 16]), ..Keys::for_tests() }));
+    let [mut state, peer] = [1, 2].map(node);
     let bob = Floor::User(Like::new("p", "like", "bob").unwrap().user);
     by_clock(&state, Floor::User(ann().user), Close, NOW);
     by_clock(&peer, bob, Clear, 2 * NOW);

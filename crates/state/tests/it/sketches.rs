@@ -6,11 +6,11 @@ use likewise_state::length::CausalLength;
 use likewise_state::sketch::{Sketch, SlotReader, UserHashes};
 use likewise_state::slot::SLOTS;
 use likewise_state::state::{Keys, State};
-use likewise_state::table_key::TableKey;
 use likewise_state::value::{Time, Value};
 use proptest::prelude::*;
 
 use crate::erasure::{self, Model, any_step};
+use crate::states::node;
 
 const VERSIONS: [fn(u64) -> Sketch; 2] = [Sketch::of_version_3, Sketch::new];
 
@@ -50,11 +50,6 @@ fn reconcile(states: [&State; 2], new_sketch: fn(u64) -> Sketch) -> usize {
     found.len()
 }
 
-/// Two nodes give other numbers to the same users.
-fn two_states() -> [State; 2] {
-    [1, 2].map(|key| State::new(Keys { table: TableKey::new([key; 16]), ..Keys::for_tests() }))
-}
-
 fn set(state: &State, [post, kind, user]: [&str; 3], length: u64, seconds: u32) {
     let value = Value::new(CausalLength::new(length).unwrap(), Time::new(seconds));
     assert!(state.raise(Like::new(post, kind, user).unwrap(), |_| Some(value)).changed());
@@ -85,7 +80,7 @@ fn each_part_of_an_entry_makes_a_difference() {
     ];
     for new_sketch in VERSIONS {
         for other in others {
-            let [ours, theirs] = two_states();
+            let [ours, theirs] = [1, 2].map(node);
             for (state, (ids, length, seconds)) in [(&ours, entry), (&theirs, other)] {
                 fill(state);
                 set(state, ids, length, seconds);
@@ -119,7 +114,7 @@ proptest! {
         steps in prop::collection::vec((0..2usize, any_step()), 0..40),
         version in 0..VERSIONS.len(),
     ) {
-        let (states, mut models) = (two_states(), [Model::default(), Model::default()]);
+        let (states, mut models) = ([1, 2].map(node), [Model::default(), Model::default()]);
         for (node, step) in &steps {
             let _ = erasure::change(step, &states[*node], &mut models[*node]);
         }

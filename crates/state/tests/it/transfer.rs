@@ -6,17 +6,13 @@ use likewise_state::delta::Delta;
 use likewise_state::id::{Kind, Like};
 use likewise_state::length::CausalLength;
 use likewise_state::slot::SLOTS;
-use likewise_state::state::{Keys, State};
 use proptest::prelude::*;
 use proptest::sample::Index;
 
 use crate::reference::{Reference, check, raise, value};
+use crate::states::state;
 
 const KINDS: [&str; 2] = ["like", "heart"];
-
-fn state() -> State {
-    State::new(Keys::for_tests())
-}
 
 proptest! {
     #[test]
@@ -89,7 +85,7 @@ fn chunks_with_the_longest_ids_do_not_exceed_the_size_limit() {
         let like = Like::new(&post, "like", &user).unwrap();
         let _ = state.raise(like, |_| Some(value((1 << 51) + 1, u32::MAX)));
     }
-    let (copy, mut loader) = (crate::transfer::state(), ChunkLoader::default());
+    let (copy, mut loader) = (self::state(), ChunkLoader::default());
     for chunk in state.chunks() {
         assert!(chunk.len() <= CHUNK_BYTES_MAX);
         assert!(loader.load(&copy, &chunk).unwrap() > 0);
