@@ -213,118 +213,88 @@ fn hash(shards: &Shards) -> String {
 mod tests {
     use super::*;
 
-    fn peer(node: u64, name: &str, takes_contexts: bool) -> Peer {
+    fn key() -> DigestKey {
+        DigestKey::of_cluster("c")
+    }
+
+    fn peer(node: u64, name: &str) -> Peer {
         let http = "127.0.0.1:8080".to_owned();
-        Peer {
-            node: NodeId(node),
-            name: name.to_owned(),
-            http,
-            incarnation: 7,
-            takes_contexts,
-            shard: Default::default(),
-            can_move: false,
-            started_empty: false,
-            protocol: PROTOCOL,
-            copies: CopySettings::default(),
-        }
+        Peer { http, incarnation: 7, can_move: false, ..Peer::named(NodeId(node), name) }
+    }
+
+    fn hello_of(peer: &Peer) -> Vec<u8> {
+        Hello::new(peer, NodeMetadata::default(), &key(), &OwnShard::default()).encode()
     }
 
     fn hello(node: u64, name: &str) -> Vec<u8> {
-        Hello::new(
-            &peer(node, name, false),
-            NodeMetadata::default(),
-            &DigestKey::of_cluster("c"),
-            &OwnShard::default(),
-        )
-        .encode()
+        hello_of(&peer(node, name))
+    }
+
+    fn read(bytes: &[u8]) -> Result<(Peer, NodeMetadata), HelloError> {
+        Hello::read(bytes, &key(), &OwnShard::default())
     }
 
     fn problem(bytes: &[u8]) -> String {
-        Hello::read(bytes, &DigestKey::of_cluster("c"), &OwnShard::default())
-            .unwrap_err()
-            .to_string()
+        read(bytes).unwrap_err().to_string()
     }
 
     #[test]
     fn a_hello_round_trips_and_unknown_fields_are_ignored() {
-        let key = DigestKey::of_cluster("c");
-        let (peer, metadata) =
-            Hello::read(&hello(0xab, "likes-0"), &key, &OwnShard::default()).unwrap();
+        let (peer, metadata) = read(&hello(0xab, "likes-0")).unwrap();
         assert_eq!((peer.node, &*peer.name, peer.incarnation), (NodeId(0xab), "likes-0", 7));
         let text = String::from_utf8(hello(0xab, "likes-0")).unwrap();
         let later = text.replacen('{', r#"{"colour":"red","#, 1);
-        assert_eq!(
-            Hello::read(later.as_bytes(), &key, &OwnShard::default()).unwrap(),
-            (peer, metadata)
-        );
+        assert_eq!(read(later.as_bytes()).unwrap(), (peer, metadata));
     }
 
     #[test]
     fn an_invalid_version_is_dropped_from_the_metadata() {
-        let key = DigestKey::of_cluster("c");
         let metadata = |version: &str| {
-            let uptime = Some(Duration::from_millis(1_500));
+            let visitor_settings =
+                VisitorSettings { private_kinds: Some(1), anonymous_secrets: None };
             let metadata = NodeMetadata {
                 version: Some(version.to_owned()),
-                uptime,
+                uptime: Some(Duration::from_millis(1_500)),
                 shard: Some(Shard::default()),
                 copies: Some(CopySettings::default()),
-                visitor_settings: VisitorSettings {
-                    private_kinds: Some(1),
-                    anonymous_secrets: None,
-                },
+                visitor_settings,
                 wants_image: true,
             };
-            let hello =
-                Hello::new(&peer(1, "a", false), metadata.clone(), &key, &OwnShard::default())
-                    .encode();
-            (Hello::read(&hello, &key, &OwnShard::default()).unwrap().1, metadata)
+            let hello = Hello::new(&peer(1, "a"), metadata.clone(), &key(), &OwnShard::default());
+            (read(&hello.encode()).unwrap().1, metadata)
         };
-        let (read, sent) = metadata("1.2.3");
-        assert_eq!(read, sent);
+        let (received, sent) = metadata("1.2.3");
+        assert_eq!(received, sent);
         for version in ["a\nb".to_owned(), "1".repeat(600)] {
-            let (read, sent) = metadata(&version);
-            assert_eq!(read, NodeMetadata { version: None, ..sent });
+            let (received, sent) = metadata(&version);
+            assert_eq!(received, NodeMetadata { version: None, ..sent });
         }
     }
 
     /// The release before tracing sent and expected exactly these bytes.
     #[test]
     fn a_hello_without_tracing_is_compatible_with_older_releases() {
-        let key = DigestKey::of_cluster("c");
         let before = format!(
             r#"{{"node":"00000000000000ab","name":"likes-0","http":"127.0.0.1:8080","incarnation":7,"digests":"{}"}}"#,
-            Digest::default().tag(&key)
+            Digest::default().tag(&key())
         );
-        let read = Hello::read(before.as_bytes(), &key, &OwnShard::default()).unwrap();
-        assert_eq!(
-            read,
-            (
-                peer(0xab, "likes-0", false),
-                NodeMetadata {
-                    shard: Some(Shard::default()),
-                    copies: Some(CopySettings::default()),
-                    ..NodeMetadata::default()
-                }
-            )
-        );
+        let (shard, copies) = (Some(Shard::default()), Some(CopySettings::default()));
+        let metadata = NodeMetadata { shard, copies, ..NodeMetadata::default() };
+        assert_eq!(read(before.as_bytes()).unwrap(), (peer(0xab, "likes-0"), metadata));
         assert_eq!(String::from_utf8(hello(0xab, "likes-0")).unwrap(), before);
-        let takes = peer(0xab, "likes-0", true);
-        let hello =
-            Hello::new(&takes, NodeMetadata::default(), &key, &OwnShard::default()).encode();
-        assert_eq!(Hello::read(&hello, &key, &OwnShard::default()).unwrap().0, takes);
+        let takes = Peer { takes_contexts: true, ..peer(0xab, "likes-0") };
+        assert_eq!(read(&hello_of(&takes)).unwrap().0, takes);
     }
 
     #[test]
     fn nodes_link_unless_their_clusters_began_with_other_shards() {
-        let key = DigestKey::of_cluster("c");
         let own = |list: &str, shard: &str| OwnShard {
             list: Shards::new(list.split(',').map(str::to_owned)).ok(),
             shard: shard.into(),
         };
         let shard_of = |theirs: &OwnShard, ours: &OwnShard| {
-            let hello = Hello::new(&peer(1, "a", false), NodeMetadata::default(), &key, theirs);
-            Hello::read(&hello.encode(), &key, ours).ok().map(|(peer, _)| peer.shard)
+            let hello = Hello::new(&peer(1, "a"), NodeMetadata::default(), &key(), theirs);
+            Hello::read(&hello.encode(), &key(), ours).ok().map(|(peer, _)| peer.shard)
         };
         let (plain, listed, later) = (own("", "0"), own("a,b", "a"), own("", "c"));
         for (one, other, fits) in [
@@ -341,17 +311,16 @@ mod tests {
 
     #[test]
     fn the_settings_of_copies_round_trip() {
-        let (key, own) = (DigestKey::of_cluster("c"), OwnShard::default());
         for (zone, min_copies, storage, end) in [
             (Some("z"), 2, Storage::SyncedDisk, r#","zone":"z","min_copies":2,"syncs":true}"#),
             (Some("z"), 1, Storage::Disk, r#","zone":"z"}"#),
             (None, 1, Storage::Memory, r#","in_memory":true}"#),
         ] {
             let copies = CopySettings { zone: zone.map(str::to_owned), min_copies, storage };
-            let sent = Peer { copies, ..peer(1, "a", false) };
-            let hello = Hello::new(&sent, NodeMetadata::default(), &key, &own).encode();
+            let sent = Peer { copies, ..peer(1, "a") };
+            let hello = hello_of(&sent);
             assert!(hello.ends_with(end.as_bytes()), "{}", String::from_utf8_lossy(&hello));
-            assert_eq!(Hello::read(&hello, &key, &own).unwrap().0, sent);
+            assert_eq!(read(&hello).unwrap().0, sent);
         }
     }
 

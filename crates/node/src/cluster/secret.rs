@@ -57,6 +57,15 @@ impl Secret {
         Ok(Self::from_keys(cluster_name, &KeyFile::read(path)?))
     }
 
+    /// The secret of a key file with a `key` line for each of these hexadecimal digits, which is repeated to fill the line.
+    #[cfg(test)]
+    pub(crate) fn for_tests(cluster_name: &str, digits: &[&str]) -> Self {
+        let keys: String =
+            digits.iter().map(|digit| format!("key {}\n", digit.repeat(64))).collect();
+        let text = format!("{keys}digests {}\n", "d".repeat(64));
+        Self::from_keys(cluster_name, &KeyFile::parse(Path::new("FILE"), &text).unwrap())
+    }
+
     pub(crate) fn from_keys(cluster_name: &str, file: &KeyFile) -> Self {
         let mut digests = [0; 16];
         derive(cluster_name, &file.digests, b"likewise digests", &mut digests);

@@ -3,9 +3,7 @@
 use std::time::Instant;
 
 use likewise_journal::disk::file::FileDisk;
-use likewise_state::digest::DigestKey;
 use likewise_state::state::Keys;
-use likewise_state::table_key::TableKey;
 
 use super::*;
 
@@ -22,9 +20,7 @@ fn until_status(node: &Node, detail: &str) {
 
 #[test]
 fn a_node_that_catches_up_reports_what_it_waits_for() {
-    let keys =
-        Keys { digest: DigestKey::of_cluster("c"), table: TableKey::new([0; 16]), instance: 0 };
-    let state = Arc::new(State::new(keys));
+    let state = Arc::new(State::new(Keys::for_tests()));
     let (node, thread) =
         Node::start::<FileDisk>(NodeId(1), "a".to_owned(), state, None, Default::default());
     until_status(&node, "catching up with the cluster: no link to any member yet");

@@ -3,18 +3,14 @@
 use std::path::Path;
 
 use likewise_state::digest::Digest;
+use rand::rngs::SmallRng;
+use rand::{RngExt, SeedableRng};
 use tokio::io::{DuplexStream, duplex};
 
 use super::*;
-use crate::cluster::key_file::{KeyFile, generate};
+use crate::cluster::key_file::{KeyFile, generate, hex};
 
 const ONE: Versions = Versions { oldest: 1, newest: 1 };
-
-fn secret(name: &str, keys: &[&str], digests: &str) -> Secret {
-    let keys: String = keys.iter().map(|key| format!("key {}\n", key.repeat(64))).collect();
-    let text = format!("{keys}digests {}\n", digests.repeat(64));
-    Secret::from_keys(name, &KeyFile::parse(Path::new("FILE"), &text).unwrap())
-}
 
 async fn meet(
     opener: &Secret,
@@ -39,11 +35,11 @@ async fn nodes_of_one_cluster_exchange_hellos() {
 
 #[tokio::test]
 async fn both_sides_report_another_cluster_and_another_secret() {
-    let ours = secret("c", &["1"], "d");
+    let ours = Secret::for_tests("c", &["1"]);
     for (theirs, reason) in [
-        (secret("other", &["1"], "d"), "cluster"),
+        (Secret::for_tests("other", &["1"]), "cluster"),
         (Secret::none("other"), "cluster"),
-        (secret("c", &["2"], "d"), "secret"),
+        (Secret::for_tests("c", &["2"]), "secret"),
         (Secret::none("c"), "secret"),
     ] {
         for (opener, accepter) in [(&ours, &theirs), (&theirs, &ours)] {
@@ -58,7 +54,7 @@ async fn both_sides_report_another_cluster_and_another_secret() {
 async fn two_nodes_can_always_connect_while_keys_are_rotated() {
     let steps = [&["1"][..], &["1", "2"], &["2", "1"], &["2"]];
     for pair in steps.windows(2) {
-        let (before, after) = (secret("c", pair[0], "d"), secret("c", pair[1], "d"));
+        let (before, after) = (Secret::for_tests("c", pair[0]), Secret::for_tests("c", pair[1]));
         for (opener, accepter) in [(&before, &after), (&after, &before)] {
             let (opened, accepted) = meet(opener, accepter).await;
             assert!(opened.is_ok() && accepted.is_ok(), "{pair:?}");
@@ -66,7 +62,8 @@ async fn two_nodes_can_always_connect_while_keys_are_rotated() {
         let tag = |secret: &Secret| Digest::default().tag(&secret.digest_key());
         assert_eq!(tag(&before), tag(&after), "the digest key stays");
     }
-    let (opened, _) = meet(&secret("c", steps[0], "d"), &secret("c", steps[3], "d")).await;
+    let (opened, _) =
+        meet(&Secret::for_tests("c", steps[0]), &Secret::for_tests("c", steps[3])).await;
     assert_eq!(opened.err().unwrap().reason(), "secret");
 }
 
@@ -163,14 +160,11 @@ async fn other_protocols_are_disconnected_without_a_reply() {
 #[tokio::test]
 async fn arbitrary_bytes_after_the_preamble_end_in_an_error() {
     let secret = Secret::none("c");
-    let mut seed = 0x9e37_79b9_u64;
+    let mut random = SmallRng::seed_from_u64(7);
     for length in 0..400 {
         let (mut left, right) = duplex(1 << 12);
         let mut bytes = preamble(ONE, secret.cluster(), secret.first().tag);
-        bytes.extend((0..length).map(|_| {
-            seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
-            (seed >> 33) as u8
-        }));
+        bytes.extend((0..length).map(|_| random.random::<u8>()));
         left.write_all(&bytes).await.unwrap();
         left.shutdown().await.unwrap();
         assert!(accept(right, &secret, b"", ONE).await.is_err());
@@ -186,10 +180,6 @@ fn version_1_of_preamble_and_reply_is_as_it_was() {
 }
 
 const PREAMBLE: &str = "4c576c000101fe031db4e79cae2fadf172fa0973aac4";
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
 
 #[tokio::test]
 async fn a_silent_connection_is_closed_after_the_preamble_timeout() {

@@ -1,19 +1,13 @@
 //! Only nodes with the same secret can open a packet, and a changed packet never opens.
 
-use std::path::Path;
-
 use likewise_replica::limits::GOSSIP_BYTES_MAX;
+use rand::rngs::SmallRng;
+use rand::{RngExt, SeedableRng};
 
 use super::*;
-use crate::cluster::key_file::KeyFile;
+use crate::cluster::key_file::hex;
 
 const NOW: Duration = Duration::from_secs(1_790_000_000);
-
-fn secret(name: &str, keys: &[&str]) -> Secret {
-    let keys: String = keys.iter().map(|key| format!("key {}\n", key.repeat(64))).collect();
-    let text = format!("{keys}digests {}\n", "d".repeat(64));
-    Secret::from_keys(name, &KeyFile::parse(Path::new("FILE"), &text).unwrap())
-}
 
 fn sealed(secret: &Secret) -> Vec<u8> {
     seal(secret, b"gossip", NOW, [7; NONCE_BYTES])
@@ -22,18 +16,21 @@ fn sealed(secret: &Secret) -> Vec<u8> {
 #[test]
 fn a_packet_opens_with_any_key_of_the_file() {
     let [old, both, swapped, new] =
-        [&["1"][..], &["1", "2"], &["2", "1"], &["2"]].map(|keys| secret("c", keys));
+        [&["1"][..], &["1", "2"], &["2", "1"], &["2"]].map(|keys| Secret::for_tests("c", keys));
     for (from, to) in [(&old, &both), (&both, &old), (&both, &swapped), (&swapped, &both)] {
         assert_eq!(open(to, &sealed(from), NOW).unwrap(), b"gossip");
     }
     assert_eq!(open(&new, &sealed(&old), NOW), Err(PacketError::OtherSecret));
     assert_eq!(open(&Secret::none("c"), &sealed(&old), NOW), Err(PacketError::OtherSecret));
-    assert_eq!(open(&secret("d", &["1"]), &sealed(&old), NOW), Err(PacketError::OtherCluster));
+    assert_eq!(
+        open(&Secret::for_tests("d", &["1"]), &sealed(&old), NOW),
+        Err(PacketError::OtherCluster)
+    );
 }
 
 #[test]
 fn a_changed_or_truncated_packet_is_rejected() {
-    let ours = secret("c", &["1"]);
+    let ours = Secret::for_tests("c", &["1"]);
     let packet = sealed(&ours);
     for bit in 0..packet.len() * 8 {
         let mut changed = packet.clone();
@@ -48,7 +45,7 @@ fn a_changed_or_truncated_packet_is_rejected() {
 
 #[test]
 fn an_old_packet_is_rejected_if_the_cluster_has_a_secret() {
-    let (ours, unprotected) = (secret("c", &["1"]), Secret::none("c"));
+    let (ours, unprotected) = (Secret::for_tests("c", &["1"]), Secret::none("c"));
     for (later, earlier) in [(WINDOW, Duration::ZERO), (Duration::ZERO, WINDOW)] {
         assert!(open(&ours, &sealed(&ours), NOW + later - earlier).is_ok());
     }
@@ -72,22 +69,18 @@ fn the_longest_gossip_fits_and_arbitrary_bytes_do_no_harm() {
     let longest = seal(&ours, &[1; BODY_BYTES_MAX], NOW, [0; NONCE_BYTES]);
     assert_eq!(longest.len(), PACKET_BYTES_MAX);
     assert_eq!(open(&ours, &longest, NOW).unwrap().len(), BODY_BYTES_MAX);
-    let mut seed = 7u64;
+    let mut random = SmallRng::seed_from_u64(7);
     for length in 0..3_000 {
         let mut bytes = sealed(&ours);
         bytes.truncate(length % 80);
-        bytes.extend((0..length % 1_500).map(|_| {
-            seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
-            (seed >> 33) as u8
-        }));
+        bytes.extend((0..length % 1_500).map(|_| random.random::<u8>()));
         assert!(open(&ours, &bytes, NOW).is_err());
     }
 }
 
 #[test]
 fn version_1_of_a_packet_is_as_it_was() {
-    let hex: String = sealed(&Secret::none("c")).iter().map(|byte| format!("{byte:02x}")).collect();
-    assert_eq!(hex, PACKET);
+    assert_eq!(hex(&sealed(&Secret::none("c"))), PACKET);
 }
 
 const PACKET: &str = "4c57670001fe031db4e79cae2fadf172fa0973aac4070707070707070707070707070707070707070707070707f4ea7e3187fc9c2f3246eb5bd1387eabeb344d83af9b218941238057fb60";
