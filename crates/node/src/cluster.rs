@@ -265,35 +265,22 @@ impl Cluster {
     /// Starts gossip and links: the node joins through its seeds, and peers can reach it.
     pub fn start(options: StartOptions<'_>, sockets: Sockets, node: Node) -> Self {
         let (commands, queue) = mpsc::channel(COMMANDS_MAX);
-        let StartOptions {
-            cluster,
-            me,
-            advertise,
-            join,
-            join_timeout,
-            data,
-            secret,
-            versions,
-            voters,
-            visitor_settings,
-            seed,
-            faults,
-        } = options;
+        let StartOptions { cluster, me, advertise, data, secret, faults, .. } = options;
         let identity = Identity { node: me.node, incarnation: me.incarnation, address: advertise };
-        let membership = Membership::new(identity, seed, Duration::ZERO)
-            .with_voters(voters)
+        let membership = Membership::new(identity, options.seed, Duration::ZERO)
+            .with_voters(options.voters)
             .with_remembered(data.map(members_file::read).unwrap_or_default());
         let queued = Some(commands.clone());
         let shared = Shared::new(cluster, me, Some(advertise), node, queued, faults);
-        let shared = Arc::new(Shared { visitor_settings, ..shared });
-        let seeds = Seeds::new(join, data);
+        let shared = Arc::new(Shared { visitor_settings: options.visitor_settings, ..shared });
+        let seeds = Seeds::new(options.join, data);
         let knows_others = !seeds.is_empty() || membership.members().next().is_some();
         if !knows_others && shared.node.health() != Health::Joining {
             shared.node.start_alone();
             shared.node.set_members(BTreeSet::new(), BTreeSet::new());
         }
         let targets = shared.targets.subscribe();
-        let links = Links::new(shared.clone(), secret.clone(), versions, commands.clone());
+        let links = Links::new(shared.clone(), secret.clone(), options.versions, commands.clone());
         let saved = data.map(|folder| members_file::keep_saved(folder.to_owned()));
         let gossip = Gossip::new(
             membership,
@@ -301,7 +288,7 @@ impl Cluster {
             secret,
             shared.clone(),
             seeds,
-            join_timeout,
+            options.join_timeout,
             saved,
         );
         tokio::spawn(gossip.run(queue, commands));
@@ -415,10 +402,10 @@ impl Cluster {
     /// # Errors
     /// If there is no such member, or if it is still active.
     pub async fn forget(&self, name: &str) -> Result<(), ForgetError> {
-        let is_it = |member: &MemberView| {
+        let is_named = |member: &MemberView| {
             member.name.as_deref() == Some(name) || member.node.to_string() == name
         };
-        let mut members: Vec<MemberView> = self.members().into_iter().filter(is_it).collect();
+        let mut members: Vec<MemberView> = self.members().into_iter().filter(is_named).collect();
         // A node that lost its data has a new id under the old name. Then the inactive one is meant.
         members.sort_by_key(|member| member.state.is_active());
         let node = members.first().ok_or(ForgetError::Unknown)?.node;
@@ -473,12 +460,14 @@ impl Shared {
 
     /// The metadata that this node sends to its peers.
     fn metadata(&self) -> NodeMetadata {
-        NodeMetadata::of_this_process(
-            &self.me,
-            self.began,
-            Some(self.node.own_shard().shard.clone()),
-            self.visitor_settings.clone(),
-        )
+        NodeMetadata {
+            version: Some(env!("CARGO_PKG_VERSION").to_owned()),
+            uptime: Some(self.began.elapsed()),
+            shard: Some(self.node.own_shard().shard.clone()),
+            copies: Some(self.me.copies.clone()),
+            visitor_settings: self.visitor_settings.clone(),
+            wants_image: false,
+        }
     }
 
     /// Keeps the metadata that a node sent when a link to it opened.
@@ -489,14 +478,14 @@ impl Shared {
             self.visitor_settings.log_differences(&peer.name, &metadata.visitor_settings);
         }
         let members = self.members.lock().clone();
-        self.peer_metadata
-            .keep(node, metadata, |id| members.iter().any(|it| it.identity.node == id));
+        let is_member = |id| members.iter().any(|member| member.identity.node == id);
+        self.peer_metadata.keep(node, metadata, is_member);
     }
 
     /// The cluster address of a member.
     fn address_of(&self, node: NodeId) -> Option<SocketAddr> {
         let members = self.members.lock();
-        members.iter().map(|member| member.identity).find(|it| it.node == node).map(|it| it.address)
+        Some(members.iter().find(|member| member.identity.node == node)?.identity.address)
     }
 
     /// Whether an injected fault cuts this node off from `address`.

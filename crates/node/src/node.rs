@@ -144,7 +144,7 @@ impl Role {
     fn assign(self, replica: Replica, me: NodeId) -> (Replica, OwnShard) {
         match self {
             Self::Shard(own, saved) => (replica.with_shard(me, &own, saved.map(|it| *it)), own),
-            Self::WithVoters(it) => (replica.with_voters(me, it), OwnShard::default()),
+            Self::WithVoters(config) => (replica.with_voters(me, config), OwnShard::default()),
         }
     }
 }

@@ -14,7 +14,7 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant, SystemTime};
 
 use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::limits::VIEW_LINKS;
@@ -30,6 +30,7 @@ use crate::cluster::packet::{self, NONCE_BYTES, PACKET_BYTES_MAX};
 use crate::cluster::secret::Secret;
 use crate::cluster::seeds::{Seeds, canonical};
 use crate::cluster::{MemberEvent, Shared};
+use crate::node::clock::since_1970;
 
 /// Pause after an error of the UDP socket.
 const READ_RETRY_DELAY: Duration = Duration::from_millis(10);
@@ -158,7 +159,7 @@ impl Gossip {
         let metrics = &self.shared.metrics;
         metrics.packets_received.fetch_add(1, Ordering::Relaxed);
         metrics.packet_bytes_received.fetch_add(bytes.len() as u64, Ordering::Relaxed);
-        let opened = packet::open(&self.secret, bytes, unix_now());
+        let opened = packet::open(&self.secret, bytes, since_1970());
         let is_authentic = opened.is_ok();
         let (reason, why) = match opened {
             Ok(body) => match self.membership.handle_packet(&body, self.started.elapsed()) {
@@ -216,12 +217,12 @@ impl Gossip {
         if report.missing_peers > 0 {
             timeout.restart(self.started.elapsed());
         }
-        if let Some(shard_peer) = self.membership.absent_shard_peers().next()
-            && self.awaited_shard_peer.replace(shard_peer.identity.node)
-                != Some(shard_peer.identity.node)
+        let absent = self.membership.absent_shard_peers().next().map(|peer| peer.identity.node);
+        if let Some(member) = absent
+            && self.awaited_shard_peer != absent
         {
+            self.awaited_shard_peer = absent;
             self.shared.node.await_shard_peer();
-            let member = shard_peer.identity.node;
             tracing::warn!(
                 %member,
                 "this node is empty, and waits for a member of its shard that is down and may have the likes; start \
@@ -248,14 +249,17 @@ impl Gossip {
                 Output::FindSeeds => self.resolve_seeds(commands),
                 Output::Broadcast { notice } => {
                     // A link whose queue is full misses the notice. The regular exchange of views repeats it.
-                    self.notices.iter().for_each(|link| drop(link.try_send(notice.clone())));
+                    for link in &self.notices {
+                        let _ = link.try_send(notice.clone());
+                    }
                 }
                 Output::ShareView { notice } => {
                     let links = self.notices.len().min(VIEW_LINKS);
                     self.notices.rotate_left(links);
                     // These are the links that were just moved to the end. The next notice goes to others.
-                    let chosen = self.notices.iter().rev().take(links);
-                    chosen.for_each(|link| drop(link.try_send(notice.clone())));
+                    for link in self.notices.iter().rev().take(links) {
+                        let _ = link.try_send(notice.clone());
+                    }
                 }
                 Output::Event(event) => self.report(event),
                 Output::DuplicateId { address } => self.report_duplicate(address),
@@ -303,13 +307,12 @@ impl Gossip {
             metrics.packets_dropped.fetch_add(1, Ordering::Relaxed);
             return;
         }
-        let packet = packet::seal(&self.secret, body, unix_now(), nonce);
-        match self.socket.try_send_to(&packet, to) {
-            Ok(_) => {
-                metrics.packets_sent.fetch_add(1, Ordering::Relaxed);
-                metrics.packet_bytes_sent.fetch_add(packet.len() as u64, Ordering::Relaxed);
-            }
-            Err(_) => drop(metrics.packets_dropped.fetch_add(1, Ordering::Relaxed)),
+        let packet = packet::seal(&self.secret, body, since_1970(), nonce);
+        if self.socket.try_send_to(&packet, to).is_ok() {
+            metrics.packets_sent.fetch_add(1, Ordering::Relaxed);
+            metrics.packet_bytes_sent.fetch_add(packet.len() as u64, Ordering::Relaxed);
+        } else {
+            metrics.packets_dropped.fetch_add(1, Ordering::Relaxed);
         }
     }
 
@@ -369,10 +372,6 @@ impl Gossip {
             ),
         }
     }
-}
-
-fn unix_now() -> Duration {
-    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -106,7 +106,7 @@ async fn receive(
         let Some(frame) = frame else { return Ok(()) };
         match frame.first() {
             None => {}
-            Some(&NOTICE) => drop(commands.send(Command::Notice(frame[1..].to_vec())).await),
+            Some(&NOTICE) => _ = commands.send(Command::Notice(frame[1..].to_vec())).await,
             // Waits while the node is busy. Nothing is read from the socket meanwhile, so the peer waits too.
             Some(_) => guard.node.link_received(guard.link, frame).await,
         }

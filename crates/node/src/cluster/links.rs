@@ -4,13 +4,13 @@
 //! quorum requests on it; the other one answers. So a link has one flow control and one order of messages, and two
 //! nodes that dial each other at the same time need not agree on which connection to keep.
 //!
-//! The gossip task publishes the [`Targets`]: the members to link to. One task for each target dials it, carries
+//! The gossip task publishes the [`LinkTargets`]: the members to link to. One task for each target dials it, carries
 //! the link, and dials again with a growing pause when it breaks. The table in [`cluster`](super) says what happens
 //! to the link when the state of the member changes.
 
 use std::collections::{BTreeMap, HashMap};
 use std::io;
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -350,13 +350,11 @@ impl Links {
     }
 
     fn warn(&self, direction: Direction, address: SocketAddr, reason: &'static str, text: &str) {
-        let about: IpAddr = address.ip();
         let limiter = match direction {
             Direction::Outgoing => &self.outgoing_log,
             Direction::Incoming => &self.incoming_log,
         };
-        let mut limiter = limiter.lock();
-        if limiter.allows(about, reason, Instant::now()) {
+        if limiter.lock().allows(address.ip(), reason, Instant::now()) {
             tracing::warn!(%address, reason, "{text}");
         }
     }
@@ -367,5 +365,5 @@ async fn until(
     target: &mut watch::Receiver<LinkTarget>,
     condition: impl FnMut(&LinkTarget) -> bool,
 ) {
-    drop(target.wait_for(condition).await);
+    let _ = target.wait_for(condition).await;
 }

@@ -7,7 +7,7 @@ use std::fs::File;
 use std::io::{self, Read, Write};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use likewise_replica::cluster::member::NodeId;
 use likewise_replica::cluster::shard::Shard;
@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use super::seeds::PEERS_NAME;
+use crate::node::clock::since_1970;
 
 const MEMBERS_NAME: &str = "members";
 
@@ -48,7 +49,7 @@ struct Saved {
 pub(super) fn read(folder: &Path) -> Vec<Remembered> {
     let (path, mut bytes) = (folder.join(MEMBERS_NAME), Vec::new());
     let read = File::open(&path).and_then(|file| file.take(BYTES_MAX).read_to_end(&mut bytes));
-    match read.and_then(|_| decode(&bytes, unix_seconds())) {
+    match read.and_then(|_| decode(&bytes, since_1970().as_secs())) {
         Ok(members) => members,
         Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
         Err(error) => {
@@ -86,7 +87,7 @@ fn save(folder: &Path, members: Vec<Remembered>) -> io::Result<()> {
     if !addresses.is_empty() {
         replace(&folder.join(PEERS_NAME), addresses.as_bytes())?;
     }
-    replace(&folder.join(MEMBERS_NAME), &encode(members, unix_seconds()))?;
+    replace(&folder.join(MEMBERS_NAME), &encode(members, since_1970().as_secs()))?;
     File::open(folder)?.sync_all()
 }
 
@@ -133,10 +134,6 @@ fn decode(bytes: &[u8], now: u64) -> io::Result<Vec<Remembered>> {
         gone_for: it.gone_since.map(|since| Duration::from_secs(now.saturating_sub(since))),
     };
     Ok(members.into_iter().map(remembered).collect())
-}
-
-fn unix_seconds() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs()
 }
 
 #[cfg(test)]

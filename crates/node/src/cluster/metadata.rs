@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use likewise_replica::cluster::copies::CopySettings;
-use likewise_replica::cluster::member::{NodeId, Peer};
+use likewise_replica::cluster::member::NodeId;
 use likewise_replica::cluster::shard::Shard;
 use parking_lot::Mutex;
 
@@ -25,26 +25,6 @@ pub(crate) struct NodeMetadata {
     pub(crate) visitor_settings: VisitorSettings,
     /// Whether it is no member yet, and asks for an image.
     pub(crate) wants_image: bool,
-}
-
-impl NodeMetadata {
-    /// The metadata of this process, which is the node `me` and has `started` then.
-    pub(crate) fn of_this_process(
-        me: &Peer,
-        started: Instant,
-        shard: Option<Shard>,
-        visitor_settings: VisitorSettings,
-    ) -> Self {
-        let version = env!("CARGO_PKG_VERSION").to_owned();
-        Self {
-            version: Some(version),
-            uptime: Some(started.elapsed()),
-            shard,
-            copies: Some(me.copies.clone()),
-            visitor_settings,
-            wants_image: false,
-        }
-    }
 }
 
 /// What the peers have reported, and when.

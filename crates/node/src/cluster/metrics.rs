@@ -37,21 +37,11 @@ pub struct ClusterMetrics {
 
 impl ClusterMetrics {
     pub(super) fn new() -> Self {
+        let of_packets = ["cluster", "secret", "stale", "forged", "not_likewise"];
+        let of_links = ["cluster", "secret", "version", "not_likewise", "connect"];
         Self {
-            packets_refused: ReasonCounters::new([
-                "cluster",
-                "secret",
-                "stale",
-                "forged",
-                "not_likewise",
-            ]),
-            links_refused: ReasonCounters::new([
-                "cluster",
-                "secret",
-                "version",
-                "not_likewise",
-                "connect",
-            ]),
+            packets_refused: ReasonCounters::new(of_packets),
+            links_refused: ReasonCounters::new(of_links),
             links_broken: ReasonCounters::new(["connection", "silent", "stuck"]),
             ..Self::default()
         }

@@ -182,7 +182,9 @@ impl Cluster {
         }
         let mut nodes = asked.join_all().await;
         nodes.sort_by(|one, other| one.name.cmp(&other.name));
-        nodes.iter().flat_map(|it| &it.report).for_each(|it| _ = map.merge(&it.status.map));
+        for report in nodes.iter().flat_map(|other| &other.report) {
+            let _ = map.merge(&report.status.map);
+        }
         let shard = Some(node.own_shard().shard.clone());
         nodes.insert(0, Surveyed::new(self.0.me.node, node.name().to_owned(), shard, Some(own)));
         Ok(Survey { owners: map.owners(), map, nodes })
@@ -294,17 +296,14 @@ impl Survey {
     }
 
     fn reports_of(&self, shard: &Shard) -> impl Iterator<Item = &CensusReport> {
-        self.reports().filter(move |it| it.0 == shard).map(|(_, report)| report)
+        self.reports().filter(move |&(other, _)| other == shard).map(|(_, report)| report)
     }
 
     /// The shards that are open or have a node, sorted.
     #[must_use]
     pub fn shards(&self) -> BTreeSet<&Shard> {
-        self.owners
-            .iter()
-            .map(|(shard, _)| shard)
-            .chain(self.nodes.iter().flat_map(|it| &it.shard))
-            .collect()
+        let open = self.owners.iter().map(|(shard, _)| shard);
+        open.chain(self.nodes.iter().flat_map(|node| &node.shard)).collect()
     }
 
     /// The report with the most entries of a slot.
@@ -320,15 +319,24 @@ impl Survey {
             *leaving.entry(shard).or_default() |=
                 (served(report) | report.status.orphaned) - self.owners.slots(shard);
         }
-        let pairs = leaving
-            .into_iter()
-            .flat_map(|(from, all)| self.owners.iter().map(move |(to, it)| (from, to, all & it)));
-        let of = |(from, to, slots): (&Shard, &Shard, Slots)| {
-            let entries =
-                slots.iter().filter_map(|slot| Some(entries(self.fullest(slot)?, slot))).sum();
-            Move { from: from.clone(), to: to.clone(), slots: slots.len(), entries }
-        };
-        pairs.filter(|(.., slots)| !slots.is_empty()).map(of).collect()
+        let mut moves = Vec::new();
+        for (from, leaving) in leaving {
+            for (to, owned) in self.owners.iter() {
+                let slots = leaving & owned;
+                if slots.is_empty() {
+                    continue;
+                }
+                let of_slot = |slot| Some(entries(self.fullest(slot)?, slot));
+                let entries = slots.iter().filter_map(of_slot).sum();
+                moves.push(Move {
+                    from: from.clone(),
+                    to: to.clone(),
+                    slots: slots.len(),
+                    entries,
+                });
+            }
+        }
+        moves
     }
 
     /// The entries that nodes still have to get, and those that they have to drop.

@@ -63,9 +63,15 @@ pub(super) fn stopwatch() -> Duration {
     START.elapsed()
 }
 
+/// The wall clock as it is, without the check of a [`Clock`]. Zero if it shows an earlier year.
+#[inline]
+pub(crate) fn since_1970() -> Duration {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
+}
+
 /// Microseconds since 1970. 0 before that, and after 2106.
 fn read() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    let since = since_1970();
     if since.as_secs() > u64::from(u32::MAX) { 0 } else { since.as_micros() as u64 }
 }
 

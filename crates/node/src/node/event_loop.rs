@@ -93,7 +93,7 @@ pub(super) struct EventLoop {
     /// The counters of repair that were published last.
     repair: RepairMetrics,
     /// The voter status that was published last.
-    standing: Option<VoterStatus>,
+    voter_status: Option<VoterStatus>,
     /// The health and the status of copies that were published last.
     decided: Decided,
     /// The caller who waits for the health that this turn publishes.
@@ -136,7 +136,7 @@ impl EventLoop {
             decided: Decided::assumed(&replica),
             deciding: None,
             replica,
-            standing: None,
+            voter_status: None,
             started: node.0.readiness.started,
             node,
             writer,
@@ -168,13 +168,8 @@ impl EventLoop {
         // No one waits for these changes of peers, but the last snapshot must have nothing that the journal lacks.
         let (batch, delta, removals) = replica.into_last_batch();
         let id = writer::BatchId(batch.0);
-        writer.submit_batch(writer::Batch {
-            id,
-            delta,
-            removals,
-            voter_state: None,
-            placement: None,
-        });
+        let last = writer::Batch { id, delta, removals, voter_state: None, placement: None };
+        writer.submit_batch(last);
         writer.close()
     }
 
@@ -273,11 +268,13 @@ impl EventLoop {
                 let _ = done.send(());
             }
         }
-        let (now, standing) = (self.started.elapsed(), self.replica.voter_status());
+        let (now, voter_status) = (self.started.elapsed(), self.replica.voter_status());
         // A new voter status is published at once: a client whose quorum request succeeded must not then read that
         // there is no quorum.
         // The same goes for an operator who has changed the map.
-        if now >= self.next_view || self.standing != standing || self.moves != self.replica.moves()
+        if now >= self.next_view
+            || self.voter_status != voter_status
+            || self.moves != self.replica.moves()
         {
             (self.next_view, self.moves) = (now + VIEW_INTERVAL, self.replica.moves());
             let moves = self.replica.move_status();
@@ -292,10 +289,10 @@ impl EventLoop {
                 moves,
             };
         }
-        if self.standing != standing {
-            self.standing = standing;
-            if let Some(standing) = standing {
-                tracing::info!(standing = standing.as_str(), "voter status changed");
+        if self.voter_status != voter_status {
+            self.voter_status = voter_status;
+            if let Some(voter_status) = voter_status {
+                tracing::info!(standing = voter_status.as_str(), "voter status changed");
             }
         }
     }
@@ -431,13 +428,8 @@ impl EventLoop {
                     has_shrunk: it.has_shrunk,
                     is_filling: it.is_filling,
                 });
-                writer.submit_batch(writer::Batch {
-                    id,
-                    delta,
-                    removals,
-                    voter_state: identities,
-                    placement,
-                });
+                let voter_state = identities;
+                writer.submit_batch(writer::Batch { id, delta, removals, voter_state, placement });
             }
             Output::Send { link, message } => {
                 self.publish_repair();
@@ -455,8 +447,9 @@ impl EventLoop {
             }
             Output::Applied { peer, since, contexts } => {
                 let took = self.started.elapsed().saturating_sub(since);
-                let traces = self.node.traces();
-                traces.into_iter().for_each(|it| it.applied(&peer, took, &contexts));
+                if let Some(traces) = self.node.traces() {
+                    traces.applied(&peer, took, &contexts);
+                }
             }
             Output::Read { request, query, slots } => {
                 self.node.read_for_other_shard(request, query, *slots)

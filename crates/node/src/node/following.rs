@@ -60,16 +60,15 @@ impl Node {
     pub async fn wait_after(&self, layout: &Layout, page: &FeedPage, time: Duration) {
         let (mut waits, time) = (JoinSet::new(), time.min(WAIT_STEP));
         for (shard, followed, progress) in page.followed() {
-            let (node, slots) = (self.clone(), layout.shards.iter().nth(shard).map(|it| it.1));
+            let node = self.clone();
+            let slots = layout.shards.iter().nth(shard).map_or(Slots::NONE, |(_, slots)| slots);
             waits.spawn(async move {
                 let question = Question::Wait(progress, time);
                 if followed == node.0.me {
                     node.wait_here(progress, time).await;
-                } else if node
-                    .ask_node(followed, question, slots.unwrap_or_default())
-                    .await
-                    .is_none()
-                {
+                    return;
+                }
+                if node.ask_node(followed, question, slots).await.is_none() {
                     sleep(time).await;
                 }
             });

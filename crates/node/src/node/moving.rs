@@ -87,10 +87,10 @@ impl Node {
         &self,
         node: NodeId,
         request: NodeRequest<'static>,
-        patience: Duration,
+        time_max: Duration,
     ) -> Option<Vec<u8>> {
         let question = Question::request(&request, Slots::NONE).to(node);
-        match timeout(patience, self.forward(question).lookup()).await {
+        match timeout(time_max, self.forward(question).lookup()).await {
             Ok(Ok(Lookup::Answered(read))) => Some(read.answer),
             _ => None,
         }

@@ -179,9 +179,8 @@ impl Node {
         }
         let (name, was, health) = (self.name(), before.report, now.report.health);
         // The journal reports all other problems of the disk itself.
-        if let Some(hang) =
-            self.0.persisting.hang().filter(|_| now.report.is_stalled && !was.is_stalled)
-        {
+        let has_just_stalled = now.report.is_stalled && !was.is_stalled;
+        if has_just_stalled && let Some(hang) = self.0.persisting.hang() {
             tracing::error!("writes are refused, and reads go on: {hang}");
         }
         match now.report.cause() {
@@ -191,9 +190,9 @@ impl Node {
             None => {}
         }
         // One line for each tenth of a pass, and at most one for each review.
-        let tenth = |it: CatchUp| (it.is_copying, it.percent / 10);
-        if let Some(catch_up) =
-            now.report.catch_up.filter(|&it| was.catch_up.map(tenth) != Some(tenth(it)))
+        let tenth = |catch_up: CatchUp| (catch_up.is_copying, catch_up.percent / 10);
+        if let Some(catch_up) = now.report.catch_up
+            && was.catch_up.map(tenth) != Some(tenth(catch_up))
         {
             tracing::info!("catching up with the cluster: {catch_up}");
         }

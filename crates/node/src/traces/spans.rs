@@ -57,9 +57,10 @@ impl Traces {
         if !is_wanted {
             return None;
         }
-        let within = Context::new();
-        let within =
-            parent.into_iter().fold(within, |it, parent| it.with_remote_span_context(parent));
+        let within = match parent {
+            Some(parent) => Context::new().with_remote_span_context(parent),
+            None => Context::new(),
+        };
         // The name is only built if the span is recorded.
         let builder = SpanBuilder::from_name("").with_kind(SpanKind::Server);
         let mut span = self.0.tracer.build_with_context(builder, &within);
@@ -71,7 +72,9 @@ impl Traces {
             template.map_or_else(|| shown.to_owned(), |route| format!("{shown} {route}")),
         );
         span.set_attribute(KeyValue::new(METHOD, method));
-        template.into_iter().for_each(|route| span.set_attribute(KeyValue::new(ROUTE, route)));
+        if let Some(route) = template {
+            span.set_attribute(KeyValue::new(ROUTE, route));
+        }
         Some(RequestSpan(Context::new().with_span(span)))
     }
 

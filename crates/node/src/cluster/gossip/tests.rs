@@ -35,7 +35,7 @@ fn announcement(of: &mut Gossip, to: SocketAddr) -> Vec<u8> {
     of.membership.announce([to], Duration::ZERO);
     loop {
         if let Output::Packet { packet, .. } = of.membership.poll_output().unwrap() {
-            return packet::seal(&of.secret, &packet, unix_now(), [7; NONCE_BYTES]);
+            return packet::seal(&of.secret, &packet, since_1970(), [7; NONCE_BYTES]);
         }
     }
 }

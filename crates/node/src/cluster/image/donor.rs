@@ -75,9 +75,8 @@ fn reply_to(newcomer: &Peer, shared: &Shared) -> Message<'static> {
         let of_shard = members.iter().filter(|member| {
             member.state == MemberState::Alive && member.shard.as_ref() == Some(&newcomer.shard)
         });
-        return Message::Refusal(
-            of_shard.map(|member| member.identity.address).take(REFERRALS_MAX).collect(),
-        );
+        let addresses = of_shard.map(|member| member.identity.address);
+        return Message::Refusal(addresses.take(REFERRALS_MAX).collect());
     }
     if (0..SLOTS).map(|slot| node.state().entries_in(slot)).sum::<usize>() < ENTRIES_MIN {
         return Message::Refusal(Vec::new());
@@ -101,10 +100,8 @@ async fn donate(
 ) -> Result<(), Stopped> {
     let listed = shared.newcomers.add(newcomer).ok_or(Stopped::TooMany)?;
     let commands = shared.commands.as_ref().ok_or(Stopped::Unfit)?;
-    commands
-        .send(Command::Newcomer { peer: newcomer.clone(), address })
-        .await
-        .map_err(|_| Stopped::Unfit)?;
+    let command = Command::Newcomer { peer: newcomer.clone(), address };
+    commands.send(command).await.map_err(|_| Stopped::Unfit)?;
     tracing::info!(newcomer = newcomer.name, "sending an image to a new node");
     let ((sender, mut frames), node) = (mpsc::channel(QUEUED_FRAMES_MAX), shared.node.clone());
     let writing = tokio::task::spawn_blocking(move || write_image(&node, &sender));

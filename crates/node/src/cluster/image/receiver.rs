@@ -133,13 +133,13 @@ pub(crate) fn load(
 fn audit(state: &State) -> Audit {
     let shares = thread::available_parallelism().map_or(1, NonZeroUsize::get);
     thread::scope(|scope| {
-        let others = Vec::from_iter(
-            (1..shares).map(|share| scope.spawn(move || Audit::of(state, share, shares))),
-        );
-        let own = Audit::of(state, 0, shares);
-        others
-            .into_iter()
-            .fold(own, |sum, other| sum + other.join().expect("a panic aborts the process"))
+        let spawn = |share| scope.spawn(move || Audit::of(state, share, shares));
+        let others = Vec::from_iter((1..shares).map(spawn));
+        let mut sum = Audit::of(state, 0, shares);
+        for other in others {
+            sum = sum + other.join().expect("a panic aborts the process");
+        }
+        sum
     })
 }
 

@@ -101,10 +101,8 @@ impl Newcomer {
         }
         let stream = TcpStream::connect(address).await.ok()?;
         stream.set_nodelay(true).ok()?;
-        let (key, metadata) = (
-            self.secret.digest_key(),
-            NodeMetadata { wants_image: true, ..NodeMetadata::default() },
-        );
+        let key = self.secret.digest_key();
+        let metadata = NodeMetadata { wants_image: true, ..NodeMetadata::default() };
         let hello = Hello::new(&self.me, metadata, &key, &self.own_shard).encode();
         let mut channel =
             handshake::open(stream, &self.secret, &hello, self.versions).await.ok()?;
@@ -116,12 +114,9 @@ impl Newcomer {
         }
         match Message::decode(&channel.reader.next().await.ok()??).ok()? {
             Message::Offer { memory_bytes } if donor.shard == self.me.shard => {
-                Some(Found::Offer(Box::new(ImageOffer {
-                    donor: donor.name,
-                    memory_bytes,
-                    own_address: self.address,
-                    channel,
-                })))
+                let own_address = self.address;
+                let offer = ImageOffer { donor: donor.name, memory_bytes, own_address, channel };
+                Some(Found::Offer(Box::new(offer)))
             }
             Message::Refusal(addresses) => Some(Found::Addresses(addresses)),
             _ => None,
