@@ -25,29 +25,20 @@ pub(crate) const BLOCK_BYTES: usize = 256 << 10;
 /// If the node can't be reached, the connection is lost, or the file can't be written.
 pub(crate) fn export(args: &ExportArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
-    let mut input = client.export()?;
-    let bar = progress(None);
+    let input = client.export()?;
     if is_dash(&args.file) {
-        copy(&client, &mut input, &bar, |block| print(block))?;
-    } else {
-        to_file(&client, &mut input, &bar, &args.file)?;
+        return copy(&client, input, |block| print(block));
     }
-    bar.finish_and_clear();
-    Ok(())
+    to_file(&client, input, &args.file)
 }
 
-fn to_file(
-    client: &Client,
-    input: &mut impl Read,
-    bar: &ProgressBar,
-    path: &Path,
-) -> Result<(), ClientError> {
+fn to_file(client: &Client, input: impl Read, path: &Path) -> Result<(), ClientError> {
     let mut partial = path.as_os_str().to_owned();
     partial.push(".partial");
     let partial = PathBuf::from(partial);
     let failed = || ClientError::file(format!("write {}", partial.display()));
     let mut file = File::create(&partial).map_err(failed())?;
-    let copied = copy(client, input, bar, |block| file.write_all(block).map_err(failed()));
+    let copied = copy(client, input, |block| file.write_all(block).map_err(failed()));
     let whole = copied.and_then(|()| {
         file.sync_all().map_err(failed())?;
         let renamed = std::fs::rename(&partial, path).and_then(|()| sync_folder(path));
@@ -66,13 +57,13 @@ pub(crate) fn sync_folder(file: &Path) -> io::Result<()> {
     File::open(folder.unwrap_or_else(|| Path::new(".")))?.sync_all()
 }
 
-/// Passes an answer to `write` in blocks.
+/// Passes an answer to `write` in blocks, and shows the progress.
 pub(crate) fn copy(
     client: &Client,
-    input: &mut impl Read,
-    bar: &ProgressBar,
+    mut input: impl Read,
     mut write: impl FnMut(&[u8]) -> Result<(), ClientError>,
 ) -> Result<(), ClientError> {
+    let bar = progress(None);
     let mut block = vec![0; BLOCK_BYTES];
     loop {
         let bytes = input.read(&mut block).map_err(|error| client.disconnected(error))?;
@@ -88,7 +79,7 @@ pub(crate) fn is_dash(path: &Path) -> bool {
     path.as_os_str() == "-"
 }
 
-/// A progress bar on standard error, which is invisible if that is not a terminal.
+/// A progress bar on standard error, which is invisible if that is not a terminal. Dropping the bar clears it.
 pub(crate) fn progress(bytes: Option<u64>) -> ProgressBar {
     let (bar, template) = match bytes {
         Some(bytes) => (

@@ -8,12 +8,12 @@ use std::fmt;
 
 use jiff::{SignedDuration, Timestamp};
 use likewise_backup::origin::Origin;
-use likewise_backup::reader::{Content, Part};
+use likewise_backup::reader::{Content, Reader};
 use likewise_state::entry::Entry;
 use likewise_state::value::Value;
 
 use crate::backup::piece::{Piece, compact, id_of};
-use crate::backup::restore::for_each_part;
+use crate::backup::reading::{for_each_entry, for_each_part};
 use crate::backup::s3::is_denied;
 use crate::backup::target::Target;
 use crate::error::ClientError;
@@ -138,25 +138,27 @@ impl<'a> Series<'a> {
     pub(super) fn for_each_entry(
         &self,
         piece: &Piece,
-        mut bytes: &[u8],
-        mut visit: impl FnMut(Entry<'_>, Value) -> Result<(), ClientError>,
+        bytes: &[u8],
+        visit: impl FnMut(Entry<'_>, Value) -> Result<(), ClientError>,
     ) -> Result<(), ClientError> {
-        for_each_part(&format!("{self}/{piece}"), &mut bytes, |part| match part.content {
-            Content::Block(block) => block.entries().try_for_each(|(it, value)| visit(it, value)),
-            Content::Header(_) | Content::Footer(_) => Ok(()),
-        })
+        for_each_entry(&format!("{self}/{piece}"), bytes, visit)
     }
 
     pub(super) fn ending(&self, piece: &Piece) -> Result<Ending, ClientError> {
         let mut ending = Ending::default();
-        for_each_part(&format!("{self}/{piece}"), &mut &self.read(piece)?[..], |part: Part| {
-            if let Content::Header(header) = &part.content {
-                ending.node.clone_from(&header.node);
-            }
-            ending.cursor.push_str(part.cursor().unwrap_or_default());
-            ending.origin = part.origin().unwrap_or_default();
-            Ok(())
-        })?;
+        for_each_part(
+            Reader::default(),
+            &format!("{self}/{piece}"),
+            &self.read(piece)?[..],
+            |part| {
+                if let Content::Header(header) = &part.content {
+                    ending.node.clone_from(&header.node);
+                }
+                ending.cursor.push_str(part.cursor().unwrap_or_default());
+                ending.origin = part.origin().unwrap_or_default();
+                Ok(())
+            },
+        )?;
         Ok(ending)
     }
 

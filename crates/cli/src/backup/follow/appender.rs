@@ -6,15 +6,18 @@ use std::time::{Duration, Instant};
 use jiff::Timestamp;
 use likewise_api::headers::{MORE, NEXT, REPLAYING, UNAVAILABLE};
 use likewise_backup::origin::Origin;
-use likewise_backup::reader::Content;
+use likewise_backup::reader::{Content, Reader};
 use likewise_backup::writer::Writer;
+use parking_lot::Mutex;
+use ureq::http::StatusCode;
 
-use super::{Follower, is_invalid, log};
+use super::follower::Follower;
+use super::log::log;
 use crate::args::backup::FollowArgs;
 use crate::backup::anonymous::{Anonymous, REMINDER};
 use crate::backup::members::Members;
 use crate::backup::piece::{Piece, id_of, is_future, millisecond};
-use crate::backup::restore::for_each_part;
+use crate::backup::reading::for_each_part;
 use crate::backup::series::{Series, SeriesName};
 use crate::client::downloads::{Fetched, stale_warning};
 use crate::client::{Client, encoded};
@@ -38,6 +41,9 @@ const UNAVAILABLE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The cursor that begins with a replay of everything.
 const START: &str = "start";
+
+/// The series that gets the changes. There is none before the first full backup, or if the series can't be continued.
+pub(super) type CurrentSeries = Mutex<Option<Appender>>;
 
 /// The end of a series.
 pub(super) struct Appender {
@@ -146,7 +152,9 @@ impl Appender {
                 Ok(page) => draft.add(&mut writer, &page)?,
                 // The pages so far may be the last that the cluster gives. The next fetch reports the error.
                 Err(_) if writer.is_some() => break,
-                Err(error) if is_invalid(&error) && self.cursor != START => {
+                Err(error @ ClientError::Refused { status: StatusCode::BAD_REQUEST, .. })
+                    if self.cursor != START =>
+                {
                     log(format!("the series {} ends: {error}", self.series));
                     return Ok(None);
                 }
@@ -248,7 +256,7 @@ impl Draft {
         self.time = Timestamp::now();
         self.stale_at = page.is_stale().then(|| page.url.clone());
         self.unavailable = header(UNAVAILABLE).unwrap_or_default().to_owned();
-        for_each_part(&format!("from {}", page.url), &mut &page.body[..], |part| {
+        for_each_part(Reader::default(), &format!("from {}", page.url), &page.body[..], |part| {
             self.anonymous.look_into(&part.content);
             match (part.content, writer.as_mut()) {
                 (Content::Header(header), None) => {

@@ -5,8 +5,10 @@ use std::time::{Duration, Instant};
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::appender::Appender;
-use super::{Failures, Follower, log, others, sample};
+use super::appender::{Appender, CurrentSeries};
+use super::follower::{Failures, Follower};
+use super::log::log;
+use super::{others, sample};
 use crate::backup::catalog::{Catalog, Cluster};
 use crate::backup::members::Members;
 use crate::backup::piece::is_future;
@@ -30,6 +32,7 @@ const SILENCE_MIN: Duration = Duration::from_secs(300);
 
 pub(super) struct FullBackups {
     follower: Arc<Follower>,
+    current: Arc<CurrentSeries>,
     nodes: Client,
     /// The latest series of this cluster whose full backup is complete.
     complete: Option<SeriesName>,
@@ -45,6 +48,7 @@ impl FullBackups {
     /// Continues a full backup that an earlier process has begun, if there is one.
     pub(super) fn new(
         follower: Arc<Follower>,
+        current: Arc<CurrentSeries>,
         catalog: &Catalog<'_>,
         members: &Members,
     ) -> Result<Self, ClientError> {
@@ -60,6 +64,7 @@ impl FullBackups {
         Ok(Self {
             nodes: Client::of(&follower.node)?,
             follower,
+            current,
             complete,
             is_broken: false,
             next,
@@ -129,7 +134,7 @@ impl FullBackups {
         sample::compare(follower, &self.nodes, self.reference)?;
         next.store(draft, follower)?;
         let series = next.series;
-        *follower.current.lock() = self.next.take();
+        *self.current.lock() = self.next.take();
         (self.complete, self.is_broken) = (Some(series), false);
         follower.metrics.complete_full_backup(Timestamp::now());
         log(format!("the full backup {}/{series} is complete", follower.target));
@@ -140,7 +145,7 @@ impl FullBackups {
         let due = ago(self.follower.settings.full_every);
         self.is_broken
             || self.complete.is_none_or(|series| series.begun <= due)
-            || self.follower.current.lock().as_ref().is_none_or(|it| it.is_foreign || it.is_ahead())
+            || self.current.lock().as_ref().is_none_or(|it| it.is_foreign || it.is_ahead())
     }
 
     /// Deletes the series that ended more than `--keep` ago, but only if a later one is complete and has all its pieces.

@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 
-use super::log;
+use super::log::log;
 use crate::backup::piece::{Piece, is_future};
 use crate::backup::series::Series;
 use crate::error::ClientError;

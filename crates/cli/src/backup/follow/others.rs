@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::{Follower, log};
+use super::follower::Follower;
+use super::log::log;
 use crate::backup::catalog::{Catalog, Cluster};
 use crate::backup::members::Members;
 

@@ -10,7 +10,7 @@ use likewise_api::feed::FeedAnswer;
 use likewise_state::id::Like;
 use serde_json::json;
 
-use super::Follower;
+use super::follower::Follower;
 use crate::args::NodeArgs;
 use crate::backup::series::{Series, SeriesName};
 use crate::client::Client;

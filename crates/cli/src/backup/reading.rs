@@ -1,0 +1,136 @@
+//! Reads and checks the bytes of one backup, which may be a file, a download or a piece of a continuous backup.
+
+use std::io::{self, Read};
+
+use likewise_backup::error::BackupError;
+use likewise_backup::format::{Footer, Header};
+use likewise_backup::reader::{Content, Part, Reader};
+use likewise_state::entry::Entry;
+use likewise_state::value::Value;
+use serde_json::json;
+
+use crate::backup::anonymous::Anonymous;
+use crate::error::ClientError;
+use crate::transfer::BLOCK_BYTES;
+
+/// Checks a backup while its bytes arrive, using little memory.
+#[derive(Default)]
+pub(super) struct Checker {
+    reader: Reader,
+    header: Header,
+    pub(super) anonymous: Anonymous,
+}
+
+/// What a complete backup says about itself.
+pub(super) struct Summary {
+    header: Header,
+    pub(super) footer: Footer,
+}
+
+impl Checker {
+    /// Checks the next bytes. Don't continue after an error.
+    pub(super) fn push(&mut self, bytes: &[u8]) -> Result<(), BackupError> {
+        self.reader.push(bytes);
+        while let Some(part) = self.reader.next_part()? {
+            self.anonymous.look_into(&part.content);
+            if let Content::Header(header) = part.content {
+                self.header = header;
+            }
+        }
+        Ok(())
+    }
+
+    /// Fails unless the bytes so far are a complete backup.
+    pub(super) fn finish(&self) -> Result<Summary, BackupError> {
+        Ok(Summary { header: self.header.clone(), footer: self.reader.finish()? })
+    }
+}
+
+impl Summary {
+    pub(super) fn json(&self) -> serde_json::Value {
+        let Self { header, footer } = self;
+        json!({
+            "cluster": header.cluster, "node": header.node,
+            "begun": moment(header.begun), "ended": moment(footer.ended),
+            "blocks": footer.blocks, "entries": footer.entries, "likes": footer.likes,
+        })
+    }
+
+    pub(super) fn sentence(&self) -> String {
+        let Self { header, footer } = self;
+        let (likes, others) = (footer.likes, footer.entries.saturating_sub(footer.likes));
+        format!(
+            "{likes} likes and {others} unlikes from node {} of cluster {}, started {}, finished {}",
+            // The file is untrusted, and terminals interpret control characters.
+            header.node.escape_debug(),
+            header.cluster.escape_debug(),
+            moment(header.begun),
+            moment(footer.ended)
+        )
+    }
+}
+
+/// Checks a whole backup, which errors call `name`. Tells the user if a restore would also need a secret.
+pub(super) fn check(name: &str, input: impl Read) -> Result<Summary, ClientError> {
+    let mut checker = Checker::default();
+    read_to_end(name, input, |bytes| checker.push(bytes).map_err(damaged(name)))?;
+    let summary = checker.finish().map_err(damaged(name))?;
+    checker.anonymous.remind();
+    Ok(summary)
+}
+
+/// Passes each part of a backup to `visit`. Only the end shows whether the backup is complete, so `visit` may have got
+/// some parts of a backup for which this function fails.
+pub(super) fn for_each_part(
+    mut reader: Reader,
+    name: &str,
+    input: impl Read,
+    mut visit: impl FnMut(Part) -> Result<(), ClientError>,
+) -> Result<(), ClientError> {
+    read_to_end(name, input, |bytes| {
+        reader.push(bytes);
+        while let Some(part) = reader.next_part().map_err(damaged(name))? {
+            visit(part)?;
+        }
+        Ok(())
+    })?;
+    reader.finish().map(drop).map_err(damaged(name))
+}
+
+/// Like [`for_each_part`], for the entries of all blocks.
+pub(super) fn for_each_entry(
+    name: &str,
+    input: impl Read,
+    mut visit: impl FnMut(Entry<'_>, Value) -> Result<(), ClientError>,
+) -> Result<(), ClientError> {
+    for_each_part(Reader::default(), name, input, |part| match part.content {
+        Content::Block(block) => block.entries().try_for_each(|(entry, value)| visit(entry, value)),
+        Content::Header(_) | Content::Footer(_) => Ok(()),
+    })
+}
+
+fn read_to_end(
+    name: &str,
+    mut input: impl Read,
+    mut take: impl FnMut(&[u8]) -> Result<(), ClientError>,
+) -> Result<(), ClientError> {
+    let mut buffer = vec![0; BLOCK_BYTES];
+    loop {
+        match input.read(&mut buffer) {
+            Ok(0) => return Ok(()),
+            Ok(bytes) => take(&buffer[..bytes])?,
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            Err(error) => return Err(ClientError::file(format!("read {name}"))(error)),
+        }
+    }
+}
+
+fn damaged(name: &str) -> impl FnOnce(BackupError) -> ClientError {
+    move |error| ClientError::Damaged { file: name.to_owned(), error }
+}
+
+/// Formats milliseconds since 1970 as a date. The maximum is the end of the year 9999.
+fn moment(millis: u64) -> String {
+    let time = std::time::Duration::from_millis(millis.min(253_402_300_799_000));
+    humantime::format_rfc3339_millis(std::time::UNIX_EPOCH + time).to_string()
+}
