@@ -155,12 +155,6 @@ impl Reader {
         Err(self.error(Cause::Truncated(what)))
     }
 
-    /// The totals of the blocks returned so far.
-    #[must_use]
-    pub const fn totals(&self) -> &Footer {
-        &self.totals
-    }
-
     fn rest(&self) -> &[u8] {
         &self.bytes[self.consumed..]
     }

@@ -66,7 +66,7 @@ pub enum Command {
     /// Check whether a node is ready for requests, and exit with code 0 if it is
     Health(NodeArgs),
     /// List the nodes of a cluster, and show whether they are up and in sync
-    Members(MembersArgs),
+    Members(ListArgs),
     /// Stop the node at --url cleanly, after it has sent its last changes to its peers
     ///
     /// The command fails if no peer has confirmed these changes, unless all peers have left. The node stops in any case.
@@ -208,9 +208,9 @@ pub struct BenchArgs {
     pub node: NodeArgs,
 }
 
-/// `likewise members`
+/// `likewise members` and `likewise shard list`
 #[derive(Debug, clap::Args)]
-pub struct MembersArgs {
+pub struct ListArgs {
     /// Print the node's answer as JSON
     #[arg(long)]
     pub json: bool,

@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::body::{Body, to_bytes};
-use axum::extract::{Path, Request, State};
+use axum::extract::{Path, Query, Request, State};
 use axum::http::header::{CONTENT_TYPE, HOST, ORIGIN};
 use axum::http::{HeaderMap, HeaderValue, Method, Response, StatusCode, Uri};
 use axum::middleware::{self, Next};
@@ -194,10 +194,7 @@ struct StateQuery {
     kind: Option<String>,
 }
 
-async fn state(
-    State(app): State<App>,
-    axum::extract::Query(query): axum::extract::Query<StateQuery>,
-) -> Response<Body> {
+async fn state(State(app): State<App>, Query(query): Query<StateQuery>) -> Response<Body> {
     let (post, kind) = (query.post.as_deref(), query.kind.as_deref());
     let shown = app.playground.state(post.unwrap_or(POST), kind.unwrap_or("like")).await;
     json_of(StatusCode::OK, "application/json", &shown)

@@ -133,16 +133,21 @@ impl Cluster {
     /// Waits until each node says that the cluster is as it should be, and lists the nodes.
     fn connect(&self, is_formed: impl Fn(&ClusterAnswer<'_>) -> bool) -> Result<(), ClientError> {
         let began = Instant::now();
-        wait(|| {
-            let mut views = self.nodes.iter().map(|node| node.client.get("/v1/cluster"));
-            views.try_fold(true, |formed, view| Ok(formed && is_formed(&view?.read()?)))
-        })?;
+        self.wait_for_all(is_formed)?;
         let all = counted(self.nodes.len() as u64, "node");
         print(format!("{all} connected in {:.1?}\n\n", began.elapsed()))?;
         for node in &self.nodes {
             print(format!("  {}  {}  cluster {}\n", node.name(), node.client.url(), node.address))?;
         }
         Ok(())
+    }
+
+    /// Waits until the view that each node has of the cluster passes a test.
+    fn wait_for_all(&self, test: impl Fn(&ClusterAnswer<'_>) -> bool) -> Result<(), ClientError> {
+        wait(|| {
+            let mut views = self.nodes.iter().map(|node| node.client.get("/v1/cluster"));
+            views.try_fold(true, |passes, view| Ok(passes && test(&view?.read()?)))
+        })
     }
 
     /// Sends likes to one of the nodes and shows that all have them.
@@ -177,10 +182,7 @@ impl Cluster {
     /// Waits until all voters are active. Then adds a like on the first node, and immediately counts on the last one.
     fn show_quorum(&self) -> Result<(), ClientError> {
         let (first, last) = (&self.nodes[0], &self.nodes[self.nodes.len() - 1]);
-        wait(|| {
-            let mut views = self.nodes.iter().map(|node| node.client.get("/v1/cluster"));
-            views.try_fold(true, |active, view| Ok(active && voters_are_active(&view?.read()?)))
-        })?;
+        self.wait_for_all(voters_are_active)?;
         first.client.put("/v1/posts/hello/likes/one-more?consistency=linearizable")?;
         let began = Instant::now();
         let count = last.client.get("/v1/posts/hello?consistency=linearizable")?;

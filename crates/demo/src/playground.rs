@@ -172,23 +172,17 @@ impl Playground {
                 let pair = |(one, other): &(String, String)| {
                     let (a, b) = (self.index(one)?, self.index(other)?);
                     if a == b {
-                        Err(Refused::OneNode(one.clone()))
-                    } else {
-                        Ok((a.min(b), a.max(b)))
+                        return Err(Refused::OneNode(one.clone()));
                     }
+                    Ok((a.min(b), a.max(b)))
                 };
                 names.iter().map(pair).collect::<Result<_, _>>()?
             }
         };
-        {
-            let mut cuts = self.cuts.lock();
-            for pair in wanted {
-                if is_cut {
-                    cuts.insert(pair)
-                } else {
-                    cuts.remove(&pair)
-                };
-            }
+        if is_cut {
+            self.cuts.lock().extend(wanted);
+        } else {
+            self.cuts.lock().retain(|pair| !wanted.contains(pair));
         }
         let apply = |node: &Arc<Node>| node.cut_off(&self.cut_from(node)).map_err(failed(node));
         let results: Vec<Result<(), Refused>> = self.nodes.iter().map(apply).collect();

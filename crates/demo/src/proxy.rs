@@ -52,14 +52,13 @@ pub(crate) async fn forward(
     mut request: Request<Body>,
 ) -> Response<Body> {
     let name = node.name();
-    let condition = node.condition();
-    if condition != Condition::Running {
-        let state = match condition {
-            Condition::Paused => "is paused; resume it",
-            Condition::Killed => "was killed; restart it",
-            Condition::Starting | Condition::Running => "is starting; try again",
-        };
-        return problem(StatusCode::BAD_GATEWAY, "Node unavailable", &format!("{name} {state}"));
+    let unavailable =
+        |detail: String| problem(StatusCode::BAD_GATEWAY, "Node unavailable", &detail);
+    match node.condition() {
+        Condition::Running => {}
+        Condition::Paused => return unavailable(format!("{name} is paused; resume it")),
+        Condition::Killed => return unavailable(format!("{name} was killed; restart it")),
+        Condition::Starting => return unavailable(format!("{name} is starting; try again")),
     }
     let Ok(uri) = format!("http://{}{path}", node.authority()).parse::<Uri>() else {
         return problem(StatusCode::BAD_REQUEST, "Invalid path", "the path can't be part of a URL");
@@ -70,14 +69,8 @@ pub(crate) async fn forward(
     request.headers_mut().remove(HOST);
     let answered = match timeout(HEADER_TIMEOUT, client.request(request)).await {
         Ok(Ok(answer)) => answer,
-        Ok(Err(error)) => {
-            let detail = format!("can't reach {name}: {error}");
-            return problem(StatusCode::BAD_GATEWAY, "Node unavailable", &detail);
-        }
-        Err(_) => {
-            let detail = format!("{name} did not answer within {HEADER_TIMEOUT:?}");
-            return problem(StatusCode::BAD_GATEWAY, "Node unavailable", &detail);
-        }
+        Ok(Err(error)) => return unavailable(format!("can't reach {name}: {error}")),
+        Err(_) => return unavailable(format!("{name} did not answer within {HEADER_TIMEOUT:?}")),
     };
     let mut answer = answered.map(Body::new);
     remove_hop_by_hop(answer.headers_mut());

@@ -204,10 +204,7 @@ pub(crate) fn is_removal(value: &str) -> Option<bool> {
     words::flag(value).or_else(|| {
         let written = date::read_in_any_order(value).ok()?;
         // Unique indexes need a value for "never": the first second that a column can hold, or one in the future.
-        Some(
-            written.is_some_and(|it| {
-                !value.starts_with("1970-01-01") && !it.is_future(Timestamp::now())
-            }),
-        )
+        let is_past = written.is_some_and(|time| !time.is_future(Timestamp::now()));
+        Some(is_past && !value.starts_with("1970-01-01"))
     })
 }

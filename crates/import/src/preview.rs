@@ -85,11 +85,8 @@ fn form(analysis: &Analysis, source: &Source) -> Result<String, Fault> {
         Layout::Values => "objects of JSON".to_owned(),
     };
     let text = source.text()?;
-    Ok(format!(
-        "{layout}, in {}{}",
-        text.encoding.name(),
-        if text.is_compressed { ", gzip" } else { "" }
-    ))
+    let compression = if text.is_compressed { ", gzip" } else { "" };
+    Ok(format!("{layout}, in {}{compression}", text.encoding.name()))
 }
 
 /// The use of each column.
@@ -150,12 +147,8 @@ fn effect_of_unlikes(analysis: &Analysis) -> Option<String> {
 
 fn example(like: &Value) -> String {
     let at = like["at"].as_str().map_or_else(|| "today".to_owned(), |at| format!("at {at}"));
-    format!(
-        "{} of post {} by user {} {at}",
-        like["kind"].as_str().unwrap_or_default(),
-        like["post"],
-        like["user"]
-    )
+    let kind = like["kind"].as_str().unwrap_or_default();
+    format!("{kind} of post {} by user {} {at}", like["post"], like["user"])
 }
 
 fn kinds(summary: &Summary) -> String {

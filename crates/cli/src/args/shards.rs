@@ -2,7 +2,7 @@
 
 use clap::Subcommand;
 
-use super::NodeArgs;
+use super::{ListArgs, NodeArgs};
 
 /// `likewise shard`
 #[derive(Debug, Subcommand)]
@@ -30,17 +30,6 @@ pub struct CheckArgs {
     /// Names of the shards that you want to keep
     #[arg(required = true, value_delimiter = ',')]
     pub names: Vec<String>,
-    /// The node.
-    #[command(flatten)]
-    pub node: NodeArgs,
-}
-
-/// `likewise shard list`
-#[derive(Debug, clap::Args)]
-pub struct ListArgs {
-    /// Print the node's answer as JSON
-    #[arg(long)]
-    pub json: bool,
     /// The node.
     #[command(flatten)]
     pub node: NodeArgs,

@@ -30,6 +30,7 @@ pub(super) struct Catalog<'a> {
 }
 
 /// The series of one cluster. Those that record no origin have the id 0 and the era 0.
+#[derive(Default)]
 pub(super) struct Cluster<'a> {
     pub(super) id: u64,
     pub(super) since: Timestamp,
@@ -67,15 +68,8 @@ impl<'a> Catalog<'a> {
         let is_same = |it: &Cluster<'_>| it.id == origin.cluster || it.has_any(&origin.nodes);
         let index = self.clusters.iter().position(is_same).unwrap_or(self.clusters.len());
         if index == self.clusters.len() {
-            let (nodes, names) = (BTreeSet::new(), BTreeSet::new());
-            self.clusters.push(Cluster {
-                id: origin.cluster,
-                since: begun.min(recorded_since),
-                recorded_since,
-                nodes,
-                names,
-                series: Vec::new(),
-            });
+            let (id, since) = (origin.cluster, begun.min(recorded_since));
+            self.clusters.push(Cluster { id, since, recorded_since, ..Cluster::default() });
         }
         let cluster = &mut self.clusters[index];
         if origin.era >= cluster.end().0 {

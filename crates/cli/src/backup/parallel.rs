@@ -12,13 +12,10 @@ pub(super) fn map<T: Sync, R: Send>(
 ) -> impl Iterator<Item = R> {
     items.chunks(IN_FLIGHT_MAX).flat_map(move |items| {
         thread::scope(|scope| {
-            let threads =
-                Vec::from_iter(items.iter().map(|item| scope.spawn(move || request(item))));
-            Vec::from_iter(
-                threads
-                    .into_iter()
-                    .map(|thread| thread.join().expect("a panic aborts the process")),
-            )
+            let spawn = |item| scope.spawn(move || request(item));
+            let threads = Vec::from_iter(items.iter().map(spawn));
+            let results = threads.into_iter().map(|thread| thread.join());
+            Vec::from_iter(results.map(|result| result.expect("a panic aborts the process")))
         })
     })
 }

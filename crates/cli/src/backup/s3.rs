@@ -116,9 +116,8 @@ impl S3 {
     /// Deletes objects in `folder`, a few at a time.
     pub(super) fn delete(&self, folder: &str, names: &[String]) -> Result<(), ClientError> {
         let delete = |name: &String| {
-            optional(
-                self.runtime.block_on(self.store.delete(&self.at(&format!("{folder}/{name}")))),
-            )
+            let key = self.at(&format!("{folder}/{name}"));
+            optional(self.runtime.block_on(self.store.delete(&key)))
         };
         let deleted = parallel::map(names, &delete).try_for_each(|result| result.map(drop));
         deleted.map_err(self.failed("delete", folder))

@@ -23,7 +23,7 @@ use crate::error::target::TargetError;
 const UNREADABLE_PIECES_MAX: usize = 8;
 
 /// The folder of a series, such as `20260301T081500.123Z_9f2c41e0`. Names are ordered by time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct SeriesName {
     pub(super) begun: Timestamp,
     /// A random number, for two followers that begin at once.

@@ -26,7 +26,7 @@ const ROUNDS_MAX: u32 = 30;
 /// The longest time between two rounds, whatever the answers ask for.
 const WAIT_MAX: Duration = Duration::from_secs(5);
 
-/// The first wait of a [`Backoff`]. Each further wait is twice as long, up to [`WAIT_MAX`].
+/// The first wait of the default [`Backoff`]. Each further wait is twice as long, up to [`WAIT_MAX`].
 const BACKOFF_MIN: Duration = Duration::from_millis(100);
 
 /// The time between two searches for a current node. A search may take the timeouts of dead nodes.
@@ -160,19 +160,27 @@ const fn significance(error: &ClientError) -> (bool, bool) {
 }
 
 /// Growing waits between the attempts of a command that outlasts its nodes.
-pub struct Backoff(Duration);
+pub struct Backoff {
+    next: Duration,
+    longest: Duration,
+}
 
 impl Default for Backoff {
     fn default() -> Self {
-        Self(BACKOFF_MIN)
+        Self::between(BACKOFF_MIN, WAIT_MAX)
     }
 }
 
 impl Backoff {
+    /// Waits that double from `first` up to `longest`.
+    pub(crate) const fn between(first: Duration, longest: Duration) -> Self {
+        Self { next: first, longest }
+    }
+
     /// How long to wait before the next attempt.
     pub fn next_wait(&mut self) -> Duration {
-        let wait = self.0;
-        self.0 = WAIT_MAX.min(wait * 2);
+        let wait = self.next;
+        self.next = self.longest.min(wait * 2);
         wait
     }
 }

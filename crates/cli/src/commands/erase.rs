@@ -10,12 +10,13 @@ use likewise_api::writes::ClearedUserAnswer;
 use serde::Deserialize;
 
 use crate::args::{EraseArgs, NodeArgs};
+use crate::client::failover::Backoff;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
 use crate::output::{note, print_and_go_on};
 
-/// The time between two questions to all members grows from the first to the second.
-const INTERVALS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(60)];
+/// The time between two rounds of requests to all members.
+const BACKOFF: Backoff = Backoff::between(Duration::from_secs(1), Duration::from_secs(60));
 
 /// `likewise erase`
 pub(super) fn run(args: &EraseArgs) -> Result<(), ClientError> {
@@ -44,7 +45,7 @@ pub(super) fn run(args: &EraseArgs) -> Result<(), ClientError> {
 /// whenever that changes.
 fn wait(client: &Client, node: &NodeArgs, path: &str) -> Result<(), ClientError> {
     let mut erasure = Erasure { client, node, path, members: BTreeMap::new() };
-    let mut interval = INTERVALS[0];
+    let mut backoff = BACKOFF;
     let mut waiting_for = String::new();
     loop {
         let left = match erasure.unconfirmed() {
@@ -56,11 +57,10 @@ fn wait(client: &Client, node: &NodeArgs, path: &str) -> Result<(), ClientError>
         };
         if left != waiting_for {
             note(&format!("waiting for {left}"));
-            interval = INTERVALS[0];
+            backoff = BACKOFF;
             waiting_for = left;
         }
-        sleep(interval);
-        interval = (interval * 2).min(INTERVALS[1]);
+        sleep(backoff.next_wait());
     }
     print_and_go_on("no member has the id any more\n")?;
     let names: BTreeSet<&str> = erasure.members.values().map(Member::name).collect();

@@ -3,7 +3,7 @@
 use likewise_api::cluster::{ClusterAnswer, CopiesAnswer, LeaveAnswer, MemberAnswer, VoterAnswer};
 use likewise_api::wording::sanitized;
 
-use crate::args::{ForgetArgs, MembersArgs, NodeArgs};
+use crate::args::{ForgetArgs, ListArgs, NodeArgs};
 use crate::client::{Client, check_one_node, encoded};
 use crate::error::ClientError;
 use crate::output::print;
@@ -12,7 +12,7 @@ use crate::output::print;
 const HEADINGS: [&str; 5] = ["NAME", "STATE", "SYNC", "SINCE (UTC)", "ADDRESS"];
 
 /// `likewise members`
-pub(super) fn show(args: &MembersArgs) -> Result<(), ClientError> {
+pub(super) fn show(args: &ListArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let answer = client.get("/v1/cluster")?;
     if args.json {
@@ -172,14 +172,8 @@ mod tests {
         let table = listing(&members);
         assert!(table.lines().all(|line| line.len() <= 80), "{table}");
         let cells = |line: usize| {
-            table
-                .lines()
-                .nth(line)
-                .unwrap()
-                .split("  ")
-                .map(str::trim)
-                .filter(|cell| !cell.is_empty())
-                .collect::<Vec<_>>()
+            let cells = table.lines().nth(line).unwrap().split("  ").map(str::trim);
+            Vec::from_iter(cells.filter(|cell| !cell.is_empty()))
         };
         assert_eq!(
             cells(1),

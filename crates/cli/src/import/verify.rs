@@ -110,10 +110,8 @@ fn add_cluster(
 
 impl Parts {
     fn new() -> io::Result<Self> {
-        (0..PARTS)
-            .map(|_| tempfile::tempfile().map(BufWriter::new))
-            .collect::<Result<_, _>>()
-            .map(Self)
+        let files = (0..PARTS).map(|_| tempfile::tempfile().map(BufWriter::new));
+        files.collect::<Result<_, _>>().map(Self)
     }
 
     fn add(&mut self, side: Side, line: &Line<'_>) -> Result<(), ClientError> {

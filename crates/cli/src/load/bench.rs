@@ -150,19 +150,12 @@ impl Work {
                 request_with(lines, to, "PUT", &path, b"");
             }
             Self::Count => {
-                request_with(
-                    lines,
-                    to,
-                    "GET",
-                    &format!("/v1/posts/{post}-{}", number % POSTS),
-                    b"",
-                );
+                let path = format!("/v1/posts/{post}-{}", number % POSTS);
+                request_with(lines, to, "GET", &path, b"");
             }
             Self::Feed => {
-                let posts = (number..number + FEED_POSTS)
-                    .map(|number| format!("\"{post}-{}\"", number % POSTS))
-                    .collect::<Vec<_>>()
-                    .join(",");
+                let quoted = |number: u64| format!("\"{post}-{}\"", number % POSTS);
+                let posts = Vec::from_iter((number..number + FEED_POSTS).map(quoted)).join(",");
                 let body = format!("{{\"posts\":[{posts}],\"user\":\"user-{number}\"}}");
                 request_with(lines, to, "POST", "/v1/query", body.as_bytes());
             }

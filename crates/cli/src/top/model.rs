@@ -128,17 +128,11 @@ impl Model {
             if before.kind == snapshot.kind {
                 let earlier: BTreeMap<&str, u64> =
                     before.posts.iter().map(|(post, likes)| (post.as_str(), *likes)).collect();
-                self.changes = snapshot
-                    .posts
-                    .iter()
-                    .filter_map(|(post, likes)| {
-                        let earlier = *earlier.get(post.as_str())?;
-                        Some((
-                            post.clone(),
-                            likes.cast_signed().wrapping_sub(earlier.cast_signed()),
-                        ))
-                    })
-                    .collect();
+                for (post, likes) in &snapshot.posts {
+                    let Some(earlier) = earlier.get(post.as_str()) else { continue };
+                    let change = likes.cast_signed().wrapping_sub(earlier.cast_signed());
+                    self.changes.insert(post.clone(), change);
+                }
             }
             let time = snapshot.at.saturating_duration_since(before.at);
             self.rates = Rates::between(&before.metrics, &snapshot.metrics, time);

@@ -8,9 +8,9 @@ use likewise_api::cluster::{ClusterAnswer, MemberAnswer};
 use likewise_api::posts::{LikersAnswer, PostAnswer};
 use likewise_api::scopes::TopAnswer;
 
-use crate::args::NodeArgs;
 use crate::args::reads::TopArgs;
 use crate::client::answer::Answer;
+use crate::client::failover::Backoff;
 use crate::client::trust::Trust;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
@@ -32,8 +32,8 @@ const MEMBERS_MAX: usize = 1_000;
 /// Likes of an open post.
 const NEWEST_MAX: usize = 20;
 
-/// The first and the longest wait before a retry. It doubles in between.
-const BACKOFF: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(10));
+/// The waits before the retries after a failed request.
+const BACKOFF: Backoff = Backoff::between(Duration::from_secs(1), Duration::from_secs(10));
 
 /// The result of polling the node once.
 #[derive(Debug)]
@@ -123,10 +123,9 @@ impl Sampler {
     /// # Errors
     /// If the URL, the certificates or the token are invalid.
     pub(super) fn new(args: &TopArgs, limit: u32) -> Result<Self, ClientError> {
-        let node: &NodeArgs = &args.node;
         Ok(Self {
-            client: Client::of(node)?,
-            trust: Trust::of(node),
+            client: Client::of(&args.node)?,
+            trust: Trust::of(&args.node),
             peers: BTreeMap::new(),
             kind: args.kind.clone(),
             prefix: String::new(),
@@ -143,18 +142,17 @@ impl Sampler {
 
     /// Polls and reports until the receiver is dropped.
     pub(super) fn run(mut self, actions: &Receiver<Action>, reports: &SyncSender<Report>) {
-        let mut failures = 0;
+        let mut backoff = BACKOFF;
         loop {
             let began = Instant::now();
             let (report, wait) = match self.snapshot() {
                 Ok(snapshot) => {
-                    failures = 0;
+                    backoff = BACKOFF;
                     let wait = self.interval.saturating_sub(began.elapsed());
                     (Report::Snapshot(Box::new(snapshot)), wait)
                 }
                 Err(error) => {
-                    let retry = backoff(failures);
-                    failures += 1;
+                    let retry = backoff.next_wait();
                     (Report::Lost { why: error.to_string(), retry }, retry)
                 }
             };
@@ -237,31 +235,22 @@ impl Sampler {
                 self.peers.extend(client.ok().map(|client| (address.clone(), client)));
             }
         }
-        let likes: BTreeMap<&str, Option<u64>> = std::thread::scope(|scope| {
-            let ask = |client: &Client| {
-                let text = client.within(PEER_TIMEOUT, "/metrics").ok()?;
-                Some(Metrics::parse(&text).likes as u64)
-            };
-            let ask = |(address, client)| (address, scope.spawn(move || ask(client)));
-            let requests: Vec<(&String, _)> = self.peers.iter().map(ask).collect();
-            let answer =
-                |thread: std::thread::ScopedJoinHandle<'_, _>| thread.join().ok().flatten();
-            requests
-                .into_iter()
-                .map(|(address, thread)| (address.as_str(), answer(thread)))
-                .collect()
+        let likes_of = |client: &Client| {
+            let text = client.within(PEER_TIMEOUT, "/metrics").ok()?;
+            Some(Metrics::parse(&text).likes as u64)
+        };
+        let likes: BTreeMap<&String, Option<u64>> = std::thread::scope(|scope| {
+            let ask = |client| scope.spawn(move || likes_of(client));
+            let requests = Vec::from_iter(self.peers.values().map(ask));
+            let answers = requests.into_iter().map(|thread| thread.join().ok().flatten());
+            self.peers.keys().zip(answers).collect()
         });
         for member in &mut snapshot.members {
-            let of = |address: &String| likes.get(address.as_str()).copied().flatten();
+            let of = |address: &String| likes.get(address).copied().flatten();
             let of_other = || member.http.as_ref().and_then(of);
             member.likes = if member.is_self { Some(own as u64) } else { of_other() };
         }
     }
-}
-
-/// The wait before the next attempt, after this many earlier failures.
-fn backoff(failures: u32) -> Duration {
-    BACKOFF.0.saturating_mul(1 << failures.min(10)).min(BACKOFF.1)
 }
 
 fn member(entry: MemberAnswer<'_>) -> Member {
@@ -285,7 +274,8 @@ mod tests {
 
     #[test]
     fn retries_back_off_to_ten_seconds_and_never_stop() {
-        let waits = [0, 1, 2, 3, 4, 1_000].map(|failures| backoff(failures).as_secs());
-        assert_eq!(waits, [1, 2, 4, 8, 10, 10]);
+        let mut backoff = BACKOFF;
+        let waits = [(); 1_000].map(|()| backoff.next_wait().as_secs());
+        assert_eq!((&waits[..5], waits[999]), (&[1, 2, 4, 8, 10][..], 10));
     }
 }

@@ -18,7 +18,7 @@ use crate::backup::anonymous::{Anonymous, REMINDER};
 use crate::backup::members::Members;
 use crate::backup::piece::{Piece, id_of, is_future, millisecond};
 use crate::backup::reading::for_each_part;
-use crate::backup::series::{Series, SeriesName};
+use crate::backup::series::{Ending, Series, SeriesName};
 use crate::client::downloads::{Fetched, stale_warning};
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
@@ -46,6 +46,7 @@ const START: &str = "start";
 pub(super) type CurrentSeries = Mutex<Option<Appender>>;
 
 /// The end of a series.
+#[derive(Default)]
 pub(super) struct Appender {
     pub(super) series: SeriesName,
     origin: Origin,
@@ -84,25 +85,7 @@ impl Appender {
     pub(super) fn begin(origin: Origin) -> Self {
         let begun = millisecond(Timestamp::now().as_millisecond());
         let series = SeriesName { begun, random: RandomState::new().hash_one(()) as u32 };
-        Self::after(series, origin, None, START.into())
-    }
-
-    const fn after(
-        series: SeriesName,
-        origin: Origin,
-        last: Option<Piece>,
-        cursor: String,
-    ) -> Self {
-        Self {
-            series,
-            origin,
-            is_foreign: false,
-            last,
-            cursor,
-            written: None,
-            unavailable: String::new(),
-            was_stale: false,
-        }
+        Self { series, origin, cursor: START.into(), ..Self::default() }
     }
 
     /// Continues after the last piece. `None` if the series is broken.
@@ -110,9 +93,10 @@ impl Appender {
         let Some(&last) = series.pieces.last() else { return Ok(None) };
         let checked = series.check(Timestamp::MAX).map_err(ClientError::from);
         match checked.and_then(|()| series.ending(&last)) {
-            Ok(ending) => {
+            Ok(Ending { cursor, .. }) => {
                 log(format!("continuing {series} from {:.3}", last.time));
-                Ok(Some(Self::after(series.name, origin, Some(last), ending.cursor)))
+                let (series, last) = (series.name, Some(last));
+                Ok(Some(Self { series, origin, last, cursor, ..Self::default() }))
             }
             Err(error @ ClientError::Target(TargetError::Broken { .. })) => {
                 log(format!("a new full backup is needed: {error}"));

@@ -20,6 +20,9 @@ use crate::backup::piece::{Piece, is_future};
 use crate::backup::series::Series;
 use crate::error::ClientError;
 
+/// The text format of Prometheus.
+const MEDIA_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
+
 /// Open connections. Further ones wait.
 const CONNECTIONS_MAX: usize = 16;
 
@@ -120,12 +123,9 @@ impl Metrics {
                 "/metrics" => (StatusCode::OK, self.text()),
                 _ => (StatusCode::NOT_FOUND, "not found; use /metrics\n".to_owned()),
             };
-            let response = Response::builder().status(status);
-            let response =
-                response.header(CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8");
-            std::future::ready(Ok::<_, Infallible>(
-                response.body(text).expect("the header is valid"),
-            ))
+            let response = Response::builder().status(status).header(CONTENT_TYPE, MEDIA_TYPE);
+            let response = response.body(text).expect("the header is valid");
+            std::future::ready(Ok::<_, Infallible>(response))
         });
         let connection =
             http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service);
