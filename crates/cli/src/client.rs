@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use likewise_api::problem::ProblemDocument;
 use likewise_api::writes::BulkAnswer;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use ureq::http::{Response, StatusCode};
+use ureq::http::{HeaderMap, Response, StatusCode};
 use ureq::typestate::WithoutBody;
 use ureq::{Agent, Body, BodyReader, RequestBuilder};
 
@@ -268,6 +268,11 @@ pub fn encoded(id: &str) -> String {
     utf8_percent_encode(id, ENCODED).to_string()
 }
 
+/// The value of a header, if the header is there and is text.
+pub(crate) fn header_text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+    headers.get(name)?.to_str().ok()
+}
+
 /// The error for a refusal whose body is `text`.
 fn refused(url: &str, response: &Response<Body>, text: &str) -> ClientError {
     let (status, headers) = (response.status(), response.headers());
@@ -277,7 +282,7 @@ fn refused(url: &str, response: &Response<Body>, text: &str) -> ClientError {
         Err(_) => (String::new(), detail_of_page(url, status, text)),
     };
     let is_busy = matches!(status, StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS);
-    let header = headers.get("retry-after").filter(|_| is_busy).and_then(|it| it.to_str().ok());
+    let header = header_text(headers, "retry-after").filter(|_| is_busy);
     let retry_after = header.and_then(|text| retry_after::parse(text, Timestamp::now()));
     ClientError::Refused { status, detail, problem, retry_after }
 }

@@ -68,7 +68,7 @@ fn open(args: &ImportArgs) -> Result<Source, ClientError> {
     } else {
         let name = args.file.display().to_string();
         let file = File::open(&args.file).map_err(ClientError::file(format!("open {name}")))?;
-        let is_pipe = file.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir());
+        let is_pipe = file.metadata().is_ok_and(|found| !found.is_file() && !found.is_dir());
         (name, if is_pipe { kept(file)? } else { file })
     };
     let unread = ClientError::file(format!("read {name}"));

@@ -154,7 +154,8 @@ impl Node {
     fn signal(&self, signal: Signal, then: Condition) -> io::Result<()> {
         let mut process = self.process.lock();
         // The id of a process that has ended may belong to another one now.
-        let Some(process) = process.as_mut().and_then(|it| (!it.has_ended()).then_some(it)) else {
+        let is_running = process.as_mut().is_some_and(|process| !process.has_ended());
+        let Some(process) = process.as_ref().filter(|_| is_running) else {
             return Err(io::Error::new(io::ErrorKind::NotFound, "the node is not running"));
         };
         kill_process(Pid::from_child(&process.child), signal)?;

@@ -82,7 +82,7 @@ pub(crate) async fn sample(
     let running = conditions.iter().filter(|(condition, _)| *condition == Condition::Running);
     let mut digests: Vec<_> = running.map(|(_, state)| state.digest.as_ref()).collect();
     digests.dedup();
-    let is_starting = conditions.iter().any(|(it, _)| *it == Condition::Starting);
+    let is_starting = conditions.iter().any(|(condition, _)| *condition == Condition::Starting);
     let is_equal = matches!(digests[..], [Some(_)]) && !is_starting;
     let repair = repair.lock().report(is_equal, began, Instant::now());
     let shown = nodes.iter().zip(conditions).map(|(node, (condition, state))| {

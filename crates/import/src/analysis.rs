@@ -55,7 +55,7 @@ impl Analysis {
         let first = Pass::over(source, &layout, None, FIRST_ROWS)?;
         let tried = (first.survey.rows > 0).then(|| plan_for(&first).ok()).flatten();
         let tried = tried.map(|(plan, _)| plan);
-        let mut pass = Pass::over(source, &layout, tried.as_ref().map(|it| (it, now)), u64::MAX)?;
+        let mut pass = Pass::over(source, &layout, tried.as_ref().zip(Some(now)), u64::MAX)?;
         if pass.survey.rows == 0 {
             return Err(pass.summary.without_likes(layout.unit()));
         }

@@ -74,7 +74,8 @@ pub(crate) fn read(text: &str, order: DateOrder) -> Result<Option<Written>, Stri
         return Ok(None);
     }
     // Databases add a fraction to seconds since 1970. Times of likes are whole seconds.
-    let whole = text.split_once('.').filter(|(_, it)| is_digits(it)).map_or(text, |it| it.0);
+    let whole = text.split_once('.').filter(|(_, fraction)| is_digits(fraction));
+    let whole = whole.map_or(text, |(seconds, _)| seconds);
     let written = match is_digits(whole) {
         true => digits(whole),
         false if is_hijri(text) => None,
@@ -102,15 +103,15 @@ pub(crate) fn read_in_any_order(text: &str) -> Result<Option<Written>, String> {
 
 /// Whether a short text has the numbers of a date, whatever its words are: a year and a day, or a date and a time of day.
 pub(crate) fn looks_like_date(text: &str) -> bool {
-    let numbers = || text.split(|it: char| !it.is_numeric());
+    let numbers = || text.split(|c: char| !c.is_numeric());
     let is_year = |number: &str| match number.is_ascii() {
         true => matches!(number.parse(), Ok(1990..=2099)),
         false => number.chars().count() == 4,
     };
     let small = numbers().filter(|number| matches!(number.chars().count(), 1 | 2)).count();
     // Only a weekday with its comma and one word precede the numbers of a date. A title or a note has more words there.
-    let start = text.split(char::is_numeric).next().and_then(|it| it.rsplit(',').next());
-    let is_prose = start.is_some_and(|it| it.split_whitespace().count() > 1) && small < 3;
+    let start = text.split(char::is_numeric).next().and_then(|start| start.rsplit(',').next());
+    let is_prose = start.is_some_and(|start| start.split_whitespace().count() > 1) && small < 3;
     // Paths, versions and addresses have such numbers too, but no spaces.
     let has_words = text.contains(' ') || !text.is_ascii();
     let has_numbers = small >= if numbers().any(is_year) { 1 } else { 4 };
@@ -183,17 +184,16 @@ fn in_parts(text: &str, order: DateOrder) -> Option<Written> {
     let text = text.split(" (").next()?;
     let text = match text.split_once('T') {
         Some((date, rest))
-            if date.ends_with(|it: char| it.is_ascii_digit()) && !date.contains(' ') =>
+            if date.ends_with(|c: char| c.is_ascii_digit()) && !date.contains(' ') =>
         {
             &format!("{date} {rest}")
         }
         _ => text,
     };
+    let words = text.split(|c: char| c.is_whitespace() || c == ',').filter(|word| !word.is_empty());
     let (mut date, mut clock, mut zones) = (Vec::new(), String::new(), Vec::new());
-    for word in text.split(|it: char| it.is_whitespace() || it == ',').filter(|it| !it.is_empty()) {
-        if word.starts_with(|it: char| it.is_ascii_digit())
-            && word.contains(':')
-            && clock.is_empty()
+    for word in words {
+        if word.starts_with(|c: char| c.is_ascii_digit()) && word.contains(':') && clock.is_empty()
         {
             let (time, zone) =
                 word.split_at(word.find(['+', '-', 'Z', 'U', 'G']).unwrap_or(word.len()));
@@ -203,7 +203,7 @@ fn in_parts(text: &str, order: DateOrder) -> Option<Written> {
             clock += word;
         } else if (!clock.is_empty() && !is_digits(word)) || zone(word).is_some() {
             zones.push(word);
-        } else if word != "at" && !WEEKDAY.iter().any(|it| strtime::parse(it, word).is_ok()) {
+        } else if word != "at" && !WEEKDAY.iter().any(|form| strtime::parse(form, word).is_ok()) {
             date.push(word);
         }
     }
@@ -264,8 +264,8 @@ impl Evidence {
         if !text.bytes().take(3).any(|byte| matches!(byte, b'/' | b'-')) {
             return;
         }
-        let mut numbers = text.split(|it: char| !it.is_ascii_digit());
-        let [first, second] = [(); 2].map(|()| numbers.next().and_then(|it| it.parse::<u8>().ok()));
+        let mut numbers = text.split(|c: char| !c.is_ascii_digit());
+        let [first, second] = [(); 2].map(|()| numbers.next().and_then(|n| n.parse::<u8>().ok()));
         let place = match (first, second, numbers.next().map(str::len)) {
             (Some(_), Some(_), Some(2)) => &mut self.short,
             (Some(13..=31), Some(1..=12), Some(4)) => &mut self.day_first,

@@ -136,7 +136,8 @@ pub(crate) fn refusal(doubts: &[Doubt], command: &[String]) -> Fault {
 
 /// A command with these flags in place of its own, as a shell takes it.
 fn typed(command: &[String], flags: &[Flag]) -> String {
-    let is_replaced = |name: &str| !REPEATED.contains(&name) && flags.iter().any(|it| it.0 == name);
+    let is_replaced =
+        |name: &str| !REPEATED.contains(&name) && flags.iter().any(|(flag, _)| *flag == name);
     let (mut words, mut given) = (Vec::new(), command.iter());
     while let Some(word) = given.next() {
         if is_replaced(word) {
@@ -156,7 +157,7 @@ fn typed(command: &[String], flags: &[Flag]) -> String {
 
 /// A word that stays text in a shell.
 fn quoted(word: &str) -> Cow<'_, str> {
-    let is_plain = |it: char| it.is_ascii_alphanumeric() || "-_./:,=@+".contains(it);
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:,=@+".contains(c);
     match word.chars().all(is_plain) && !word.is_empty() && !word.starts_with('=') {
         true => word.into(),
         false => format!("'{}'", word.replace('\'', r"'\''")).into(),

@@ -74,7 +74,7 @@ mod tests {
     #[test]
     fn a_filter_knows_all_its_hashes_and_few_others() {
         let hashes =
-            (0..20_000_u64).map(|it| BuildHasherDefault::<DefaultHasher>::new().hash_one(it));
+            (0..20_000_u64).map(|n| BuildHasherDefault::<DefaultHasher>::new().hash_one(n));
         for (rows, mistakes_max) in [(Some(20_000), 0), (None, 20)] {
             let mut filter = Filter::new(140_001, rows);
             filter.prefetch(hashes.clone());

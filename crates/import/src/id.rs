@@ -107,7 +107,7 @@ impl Evidence {
     fn add_long(&mut self, text: &str) {
         if text.parse::<f64>().is_ok_and(|float| float.to_string() != text) || text.len() > 20 {
             self.has_exact = true;
-        } else if self.rounded.len() < ROUNDED_MIN && self.rounded.iter().all(|it| it != text) {
+        } else if self.rounded.len() < ROUNDED_MIN && self.rounded.iter().all(|id| id != text) {
             self.rounded.push(text.to_owned());
         }
     }

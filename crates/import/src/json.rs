@@ -49,7 +49,7 @@ impl Objects {
             }
         };
         // serde_json counts lines within this line, which would confuse readers.
-        row.problem = read.err().map(|it| it.replace(" at line 1 column ", " at column "));
+        row.problem = read.err().map(|why| why.replace(" at line 1 column ", " at column "));
         row.number = text.number;
         Ok(true)
     }
@@ -172,7 +172,7 @@ pub(crate) fn key_of_rows(columns: &[String]) -> Option<&str> {
 
 /// What to do with likes that are a list under a key. A key that would need quotes in jq or in the shell is not shown.
 pub(crate) fn jq(key: &str) -> String {
-    let is_plain = key.chars().all(|it| it.is_ascii_alphanumeric() || "_.".contains(it));
+    let is_plain = key.chars().all(|c| c.is_ascii_alphanumeric() || "_.".contains(c));
     let key = if is_plain { key } else { "KEY" };
     format!("if it holds a list of likes, give each a line of its own, as with jq -c '.{key}[]'")
 }

@@ -146,7 +146,8 @@ impl Plan {
         });
         let text = text.map(Some).or_else(|problem| problem.map_or(Ok(None), Err))?;
         if self.map.is_empty() {
-            return Ok(text.map(|it| if self.lowers { it.to_ascii_lowercase().into() } else { it }));
+            let lowered = |kind: Cow<'a, str>| kind.to_ascii_lowercase().into();
+            return Ok(if self.lowers { text.map(lowered) } else { text });
         }
         let value = text.as_deref().unwrap_or_default();
         let found = self.map.iter().find(|(known, _)| known == value);

@@ -96,7 +96,7 @@ impl<'a> Names<'a> {
         let plain = simplified(name);
         let similar = || self.plain.iter().position(|found| !plain.is_empty() && *found == plain);
         let numbered =
-            || name.parse::<usize>().ok()?.checked_sub(1).filter(|&it| it < self.all.len());
+            || name.parse::<usize>().ok()?.checked_sub(1).filter(|&index| index < self.all.len());
         let missing =
             || format!("there is no column {name:?}; the columns are {}", listed(self.all));
         Ok(self.take(exact.or_else(numbered).or_else(similar).ok_or_else(missing)?))
@@ -131,7 +131,7 @@ impl<'a> Names<'a> {
     pub(crate) fn typed(&self, column: usize) -> String {
         let name = &self.all[column];
         let is_first = self.all.iter().position(|other| other == name) == Some(column);
-        let is_special = |it: char| it.is_control() || "{}=,".contains(it);
+        let is_special = |c: char| c.is_control() || "{}=,".contains(c);
         match is_first && !name.is_empty() && !name.contains(is_special) {
             true => name.clone(),
             false => (column + 1).to_string(),

@@ -103,9 +103,9 @@ impl<'a> Planner<'a> {
         let [post, user] = names.find_ids(reading, &|columns| survey.are_apart(columns))?;
         let has = |name: &&str| all.iter().any(|found| found == name);
         let is_export =
-            EXPORTED[..4].iter().all(has) && all.iter().all(|it| EXPORTED.contains(&&**it));
+            EXPORTED[..4].iter().all(has) && all.iter().all(|name| EXPORTED.contains(&&**name));
         let deleted =
-            Result::from_iter(reading.deleted.iter().map(|it| Test::given(it, &mut names)));
+            Result::from_iter(reading.deleted.iter().map(|text| Test::given(text, &mut names)));
         let plan = Plan {
             post,
             user,
@@ -134,20 +134,22 @@ impl<'a> Planner<'a> {
         let has_liked = !self.names.called(&["liked"]).is_empty();
         let is_bulk = has_liked || self.names.plain.iter().all(|name| EXPORTED.contains(&&**name));
         // In the table of an application, `seen` is a flag or the time of a notification.
-        self.plan.seen = self.take_if(|name, it| {
-            let is_other = it.has(|value| flag(value).is_some() && !is_digits(value));
-            name == "seen" && is_bulk && !is_other && !it.holds_times()
+        self.plan.seen = self.take_if(|name, profile| {
+            let is_other = profile.has(|value| flag(value).is_some() && !is_digits(value));
+            name == "seen" && is_bulk && !is_other && !profile.holds_times()
         });
         if self.plan.liked.is_none() {
-            let named =
-                self.take_if(|name, it| name == "liked" && !it.has_negative && !it.holds_times());
+            let named = self.take_if(|name, profile| {
+                name == "liked" && !profile.has_negative && !profile.holds_times()
+            });
             self.plan.removes_likes = named.is_some();
             let is_action = |value: &str| is_any(value, &["like", "liked", "unlike", "unliked"]);
             let is_flag = |value: &str| flag(value).is_some();
             let column = named.or_else(|| {
-                self.take_if(|name, it| {
-                    (LIKED.has(name) && it.has_only(is_flag))
-                        || (it.has_only(is_action) && it.has(|value| flag(value) == Some(false)))
+                self.take_if(|name, profile| {
+                    let has_false = profile.has(|value| flag(value) == Some(false));
+                    (LIKED.has(name) && profile.has_only(is_flag))
+                        || (profile.has_only(is_action) && has_false)
                 })
             });
             self.plan.liked = column.map(|column| Test { column, values: None });
@@ -156,9 +158,9 @@ impl<'a> Planner<'a> {
             let values = &self.survey.columns[test.column];
             test.values.is_some() || !values.has_only(|value| flag(value) == Some(true))
         });
-        while let Some(column) = self.take_if(|name, it| {
-            let is_mark =
-                it.may_hold_times() || it.values.iter().all(|value| is_removal(value).is_some());
+        while let Some(column) = self.take_if(|name, profile| {
+            let is_mark = profile.may_hold_times()
+                || profile.values.iter().all(|value| is_removal(value).is_some());
             name == "deletedat" || (DELETED.has(name) && is_mark)
         }) {
             self.plan.deleted.push(Test { column, values: None });
@@ -168,13 +170,13 @@ impl<'a> Planner<'a> {
     fn find_kind(&mut self) {
         let all = self.names.all;
         // In `{"kind":"commit","commit":{…}}`, the kind is that of the object.
-        let is_key =
-            |value: &str| all.iter().filter_map(|it| it.split_once('.')).any(|it| it.0 == value);
-        let is_kind = |name: &str, it: &Profile| name == "kind" && !it.has_only(is_key);
-        let is_reaction = |name: &str, it: &Profile| {
+        let keys = || all.iter().filter_map(|name| name.split_once('.'));
+        let is_key = |value: &str| keys().any(|(key, _)| key == value);
+        let is_kind = |name: &str, profile: &Profile| name == "kind" && !profile.has_only(is_key);
+        let is_reaction = |name: &str, profile: &Profile| {
             let is_name = |value: &str| value.parse::<f64>().is_err() && flag(value) != Some(false);
-            let is_prose = it.has_list || it.has(|value| value.contains(' '));
-            REACTION.has(name) && !name.ends_with("id") && it.has(is_name) && !is_prose
+            let is_prose = profile.has_list || profile.has(|value| value.contains(' '));
+            REACTION.has(name) && !name.ends_with("id") && profile.has(is_name) && !is_prose
         };
         if self.plan.kind.is_none() {
             let column = self.take_if(is_kind).or_else(|| self.take_if(is_reaction));
@@ -205,9 +207,10 @@ impl<'a> Planner<'a> {
         let groups = if is_mixed { vec![&all[..]] } else { AT.to_vec() };
         for group in groups {
             if self.names.called(group).iter().any(has_values) {
-                let column = self.names.known("time", "at", group, &|it| survey.are_apart(it));
                 let column =
-                    column.map_err(|it| it + ", or join them, as in --at '{date} {time}'")?;
+                    self.names.known("time", "at", group, &|found| survey.are_apart(found));
+                let column =
+                    column.map_err(|why| why + ", or join them, as in --at '{date} {time}'")?;
                 self.plan.at = column.map(Template::from);
                 return Ok(());
             }
@@ -227,8 +230,8 @@ impl<'a> Planner<'a> {
         let Self { plan, names, survey, doubts } = self;
         let table = if let Layout::Table(table) = layout { Some(table) } else { None };
         let texts = || [&plan.post, &plan.user].into_iter().chain(&plan.kind);
-        let is_used = |column: usize| texts().flat_map(Template::indexes).any(|it| it == column);
-        let unclear = table.iter().flat_map(|table| &table.doubts).filter(|it| is_used(it.0));
+        let is_used = |column: usize| texts().flat_map(Template::indexes).any(|at| at == column);
+        let unclear = table.iter().flat_map(|table| &table.doubts).filter(|(at, _)| is_used(*at));
         doubts.extend(unclear.map(|(_, doubt)| doubt.clone()));
         let is_padded = table.is_some_and(|table| table.is_padded);
         let given = if plan.is_export { Some(Ids::Exact) } else { reading.ids };
@@ -257,7 +260,8 @@ impl Test {
     fn given(text: &str, names: &mut Names<'_>) -> Result<Self, String> {
         let is_name = names.all.iter().any(|name| name == text);
         let (name, values) = text.split_once('=').filter(|_| !is_name).unzip();
-        let values = values.map(|list| list.split(',').map(|it| it.trim().to_owned()).collect());
+        let values =
+            values.map(|list| list.split(',').map(|value| value.trim().to_owned()).collect());
         Ok(Self { column: names.given(name.unwrap_or(text))?, values })
     }
 }

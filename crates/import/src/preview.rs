@@ -27,7 +27,7 @@ pub fn text(analysis: &Analysis, source: &Source) -> Result<String, Fault> {
     let mut lines = vec![(source.name.as_str(), form(analysis, source)?)];
     lines.extend(columns(analysis));
     let values =
-        with_few_values(analysis).map(|(name, it)| shortened(name) + " has " + &it.shown());
+        with_few_values(analysis).map(|(name, column)| shortened(name) + " has " + &column.shown());
     lines.extend(values.map(|text| ("ignored", text)));
     lines.extend(summary.examples.iter().map(|like| ("for example", example(like))));
     lines.push(("kinds", kinds(summary)));
@@ -53,7 +53,8 @@ pub fn json(analysis: &Analysis, source: &Source) -> Result<Value, Fault> {
     let columns = columns(analysis)
         .into_iter()
         .map(|(label, text)| (label.replace(" columns", ""), text.into()));
-    let values = with_few_values(analysis).map(|(name, it)| (name.clone(), json!(it.values)));
+    let values =
+        with_few_values(analysis).map(|(name, column)| (name.clone(), json!(column.values)));
     Ok(json!({
         "form": form(analysis, source)?,
         "columns": Map::from_iter(columns),
@@ -95,8 +96,8 @@ fn columns(analysis: &Analysis) -> Vec<(&'static str, String)> {
     let names = |columns: &[usize]| listed(columns.iter().map(|&column| &pass.names[column]));
     let typed = |template: &Template| template.typed(|column| names(&column.0));
     let id = |template: &Template| {
-        let notes =
-            template.indexes().filter_map(|it| pass.survey.columns[it].ids.note(plan.styles[it]));
+        let note = |column: usize| pass.survey.columns[column].ids.note(plan.styles[column]);
+        let notes = template.indexes().filter_map(note);
         notes.fold(typed(template), |text, note| format!("{text}, where {note}"))
     };
     let kind = |template: &Template| match &plan.map[..] {
@@ -121,14 +122,15 @@ fn columns(analysis: &Analysis) -> Vec<(&'static str, String)> {
         ("ignored columns", Some(names(&plan.ignored))),
     ];
     uses.into_iter()
-        .filter_map(|(label, text)| Some((label, text.filter(|it| !it.is_empty())?)))
+        .filter_map(|(label, text)| Some((label, text.filter(|text| !text.is_empty())?)))
         .collect()
 }
 
 /// The ignored columns whose values can be listed, so that the user notices one that matters.
 fn with_few_values(analysis: &Analysis) -> impl Iterator<Item = (&String, &Profile)> {
-    let column = |&it: &usize| (&analysis.pass.names[it], &analysis.pass.survey.columns[it]);
-    analysis.plan.ignored.iter().map(column).filter(|(_, it)| it.has_codes()).take(LISTED_MAX)
+    let Analysis { plan, pass, .. } = analysis;
+    let ignored = plan.ignored.iter().map(|&at| (&pass.names[at], &pass.survey.columns[at]));
+    ignored.filter(|(_, column)| column.has_codes()).take(LISTED_MAX)
 }
 
 /// What the rows that say "not liked" do to the likes that the cluster has already. That depends on how the column was found.

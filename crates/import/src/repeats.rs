@@ -48,9 +48,9 @@ pub(crate) fn compare(analysis: &mut Analysis, source: &Source) -> Result<(), Fa
         let is_repeat = *before.last()? == state;
         summary.repeated += u64::from(is_repeat);
         summary.displaced += u64::from(!is_repeat);
-        let differing = (columns.iter().enumerate())
-            .filter(|&(at, &it)| before[at] != last[at] && (line.user == GUEST || !is_key(it)))
-            .map(|(_, &column)| names.typed(column));
+        let changed = (0..columns.len()).filter(|&at| before[at] != last[at]).map(|at| columns[at]);
+        let telling = changed.filter(|&column| line.user == GUEST || !is_key(column));
+        let differing = telling.map(|column| names.typed(column));
         let doubt = match is_repeat {
             true => merged(&line, &Vec::from_iter(differing), plan, &names),
             false => displaced(&line, plan, &names),
@@ -86,7 +86,7 @@ fn merged(line: &Line<'_>, columns: &[String], plan: &Plan, names: &Names<'_>) -
 
 /// The doubt about a choice that displaces another, if its colon is only that of a custom emoji: `mxc://…` or `name:ID`.
 fn displaced(line: &Line<'_>, plan: &Plan, names: &Names<'_>) -> Option<Doubt> {
-    let kind = plan.kind.as_ref().filter(|it| it.is_column() && plan.map.is_empty())?;
+    let kind = plan.kind.as_ref().filter(|kind| kind.is_column() && plan.map.is_empty())?;
     let (group, choice) = line.kind().split_at(line.group().len());
     let is_emoji = choice.starts_with("//") || (is_digits(choice) && choice.len() > 16);
     let problem = format!("it would displace a reaction, because a user has one kind in {group}");

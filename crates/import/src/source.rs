@@ -95,7 +95,7 @@ impl Source {
         let encoding = encoding.unwrap_or(UTF_8);
         let mut decoder = DecodeReaderBytesBuilder::new();
         // A decoder for UTF-8 would replace invalid bytes.
-        decoder.encoding(Some(encoding).filter(|&it| it != UTF_8));
+        decoder.encoding(Some(encoding).filter(|&encoding| encoding != UTF_8));
         decoder.bom_override(true).strip_bom(true).utf8_passthru(true);
         let (mut head, mut text) = peek(Box::new(decoder.build(file)))?;
         if head.contains(&b'\r') && !head.contains(&b'\n') {

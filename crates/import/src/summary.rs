@@ -69,7 +69,8 @@ impl Summary {
         self.likes += 1;
         match line.at.map(|at| at.0) {
             Some(at) => {
-                self.times = Some(self.times.map_or((at, at), |it| (it.0.min(at), it.1.max(at))))
+                let (earliest, latest) = self.times.unwrap_or((at, at));
+                self.times = Some((earliest.min(at), latest.max(at)));
             }
             None => self.undated += 1,
         }

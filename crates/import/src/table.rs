@@ -91,7 +91,7 @@ impl Table {
     fn is_plainly_data(&self, row: &Row) -> bool {
         let first = row.cell(0).text.trim_ascii_end();
         row.len() == self.names.len()
-            && first.starts_with(|it: char| it.is_ascii_digit())
+            && first.starts_with(|c: char| c.is_ascii_digit())
             && self.names.iter().all(|name| name != first)
     }
 
@@ -112,11 +112,12 @@ impl Table {
     fn has_swallowed_rows(&self, row: &Row) -> bool {
         let columns = self.names.len();
         let shape = |text: &str| {
-            (is_digits(text), text.contains(' '), text.contains(|it: char| it.is_ascii_digit()))
+            (is_digits(text), text.contains(' '), text.contains(|c: char| c.is_ascii_digit()))
         };
         let looks_like_rows = |(column, cell): (usize, Cell<'_>)| {
             let Some((first, rest)) = cell.text.split_once('\n') else { return false };
-            let (second, is_last) = rest.split_once('\n').map_or((rest, true), |it| (it.0, false));
+            let (second, is_last) =
+                rest.split_once('\n').map_or((rest, true), |(line, _)| (line, false));
             let texts = || row.cells().map(|cell| cell.text);
             let fields = |line| str::split(line, self.dialect.separator).take(columns + 1);
             let first = Vec::from_iter(texts().take(column).chain(fields(first)));
@@ -192,8 +193,8 @@ fn is_filler(row: &Row) -> bool {
     let text = row.text().trim_ascii();
     let is_line = |byte| matches!(byte, b'-' | b'+' | b':' | b' ');
     // The footer is in the user's language: `(2 rows)`, `(2 rows affected)`, `(2 Zeilen)`.
-    let footer = name(row.cell(0)).strip_prefix('(').filter(|it| it.len() + 1 == text.len());
-    let count = footer.and_then(|it| it.strip_suffix(')')?.split_once(' '));
+    let footer = name(row.cell(0)).strip_prefix('(').filter(|rest| rest.len() + 1 == text.len());
+    let count = footer.and_then(|rest| rest.strip_suffix(')')?.split_once(' '));
     text.is_empty()
         || (text.bytes().all(is_line) && text.contains("---"))
         || count.is_some_and(|(number, _)| is_digits(number))

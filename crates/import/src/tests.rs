@@ -35,7 +35,8 @@ fn analyze(file: &[u8], flags: &str) -> Result<(Source, Analysis), String> {
 /// The warnings about a file that is not refused, apart from the last one about a file without times.
 #[track_caller]
 fn warnings(file: &str, flags: &str) -> String {
-    let (_, analysis) = analyze(file.as_bytes(), flags).unwrap_or_else(|it| panic!("{file}\n{it}"));
+    let (_, analysis) =
+        analyze(file.as_bytes(), flags).unwrap_or_else(|why| panic!("{file}\n{why}"));
     analysis.warnings().split("warning: no row has a time").next().unwrap().to_owned()
 }
 
@@ -77,7 +78,7 @@ fn likes(file: impl AsRef<[u8]>, flags: &str) -> Vec<String> {
     };
     let file = file.as_ref();
     let found =
-        lines(file, flags).unwrap_or_else(|it| panic!("{}\n{it}", String::from_utf8_lossy(file)));
+        lines(file, flags).unwrap_or_else(|why| panic!("{}\n{why}", String::from_utf8_lossy(file)));
     found.into_iter().map(short).collect()
 }
 

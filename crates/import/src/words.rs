@@ -4,7 +4,7 @@
 pub(crate) fn is_null(text: &str) -> bool {
     const WORDS: &str = "NULL null Null (null) <null> [NULL] \\N None nil NA N/A n/a #N/A <NA> NaN nan NaT undefined";
     let is_word = || WORDS.contains(text) && WORDS.split(' ').any(|word| word == text);
-    text.is_empty() || (!text.starts_with(|it: char| it.is_ascii_digit()) && is_word())
+    text.is_empty() || (!text.starts_with(|c: char| c.is_ascii_digit()) && is_word())
 }
 
 /// The meaning of a word for true or false.

@@ -65,7 +65,7 @@ impl<'a> Catalog<'a> {
         let begun = series.name.begun;
         let recorded_since =
             if origin.since == 0 { begun } else { millisecond(origin.since.cast_signed()) };
-        let is_same = |it: &Cluster<'_>| it.id == origin.cluster || it.has_any(&origin.nodes);
+        let is_same = |old: &Cluster<'_>| old.id == origin.cluster || old.has_any(&origin.nodes);
         let index = self.clusters.iter().position(is_same).unwrap_or(self.clusters.len());
         if index == self.clusters.len() {
             let (id, since) = (origin.cluster, begun.min(recorded_since));
@@ -88,11 +88,10 @@ impl<'a> Catalog<'a> {
     /// The latest series that these nodes have probably written. A copy of a cluster may have the same node names, so
     /// no follower appends to a series that only the names point to.
     pub(super) fn previous(&self, members: &Members) -> Option<&Series<'a>> {
-        let is_named = |it: &&Cluster<'_>| {
-            it.is_of_older_release() && members.names.iter().any(|name| it.names.contains(name))
-        };
-        let named = self.clusters.iter().filter(is_named);
-        self.own(members).into_iter().chain(named).find_map(Cluster::latest).map(|(_, it)| it)
+        let older = self.clusters.iter().filter(|cluster| cluster.is_of_older_release());
+        let named = older.filter(|old| members.names.iter().any(|name| old.names.contains(name)));
+        let (_, series) = self.own(members).into_iter().chain(named).find_map(Cluster::latest)?;
+        Some(series)
     }
 
     /// The origin of a series that these nodes begin now.
@@ -118,14 +117,11 @@ impl<'a> Catalog<'a> {
 
     /// The series with the latest restore point, among those of all clusters but the rivals of `of`.
     pub(super) fn latest(&self, of: Option<&Cluster<'_>>) -> Option<&Series<'a>> {
-        let clusters = self.clusters.iter().filter(|it| !of.is_some_and(|of| of.is_rival(it)));
-        let complete = clusters.filter(|it| it.latest().is_some());
-        complete
-            .clone()
-            .filter(|it| !complete.clone().any(|other| other.supersedes(it)))
-            .filter_map(Cluster::latest)
-            .map(|(_, series)| series)
-            .max_by_key(|it| it.point(Timestamp::MAX))
+        let clusters = self.clusters.iter().filter(|other| of.is_none_or(|of| !of.is_rival(other)));
+        let complete = clusters.filter(|cluster| cluster.latest().is_some());
+        let current = complete.clone().filter(|cluster| !cluster.is_superseded(complete.clone()));
+        let series = current.filter_map(Cluster::latest).map(|(_, series)| series);
+        series.max_by_key(|series| series.point(Timestamp::MAX))
     }
 
     /// The series to restore for the state at `until`, and its cluster: the one with this id, or else the latest one.
@@ -135,38 +131,34 @@ impl<'a> Catalog<'a> {
         until: Timestamp,
     ) -> Result<(&Cluster<'a>, &Series<'a>), TargetError> {
         let target = self.target.to_string();
-        let named =
-            Vec::from_iter(self.clusters.iter().filter(|it| id.is_none_or(|id| id == it.id)));
+        let is_named = |cluster: &&Cluster<'_>| id.is_none_or(|id| id == cluster.id);
+        let named = Vec::from_iter(self.clusters.iter().filter(is_named));
         if let Some(id) = id.filter(|_| named.is_empty() && !self.clusters.is_empty()) {
             let problem = format!("no series of the cluster {id:016x}");
-            return Err(TargetError::WhichCluster {
-                target,
-                problem,
-                choices: choices(self.clusters.iter()),
-            });
+            let choices = choices(self.clusters.iter());
+            return Err(TargetError::WhichCluster { target, problem, choices });
         }
-        let states = Vec::from_iter(named.iter().filter_map(|&it| Some((it, it.at(until)?))));
-        let current =
-            states.iter().filter(|(it, _)| !states.iter().any(|(other, _)| other.supersedes(it)));
-        let Some(&(cluster, series)) = current.max_by_key(|(_, series)| series.point(until)) else {
-            let all = named.iter().flat_map(|it| &it.series).map(|(_, series)| series);
-            if let Some(earliest) = all.clone().filter_map(|it| it.points().next()).min() {
+        let states = named.iter().filter_map(|&cluster| Some((cluster, cluster.at(until)?)));
+        let candidates = states.clone().map(|(cluster, _)| cluster);
+        let current = states.filter(|(cluster, _)| !cluster.is_superseded(candidates.clone()));
+        let Some((cluster, series)) = current.max_by_key(|(_, series)| series.point(until)) else {
+            let all = named.iter().flat_map(|cluster| &cluster.series).map(|(_, series)| series);
+            if let Some(earliest) = all.clone().filter_map(|series| series.points().next()).min() {
                 return Err(TargetError::TooEarly { target, until, earliest });
             }
             // A target that has lost pieces must not pass for one without a backup.
             all.into_iter().try_for_each(|series| series.check(Timestamp::MAX))?;
             return Err(TargetError::Empty { target });
         };
-        let rivals =
-            Vec::from_iter(states.iter().map(|&(it, _)| it).filter(|it| it.is_rival(cluster)));
+        let rivals = Vec::from_iter(candidates.clone().filter(|other| other.is_rival(cluster)));
         if !rivals.is_empty() {
             let problem = "series of clusters that ran at the same time".to_owned();
             let choices = choices(rivals.into_iter().chain([cluster]));
             return Err(TargetError::WhichCluster { target, problem, choices });
         }
         // An idle cluster looks like one that has ended, until its follower writes the next piece.
-        let others = states.iter().map(|&(it, _)| it);
-        let others = others.filter(|other| other.id != cluster.id && !other.is_of_older_release());
+        let others =
+            candidates.filter(|other| other.id != cluster.id && !other.is_of_older_release());
         if others.clone().next().is_some() {
             note(&format!(
                 "warning: {target} has series of several clusters; using the latest cluster, with the node names {:?}; \
@@ -196,9 +188,8 @@ impl<'a> Cluster<'a> {
 
     /// The series with the latest restore point, and its era.
     pub(super) fn latest(&self) -> Option<&(u64, Series<'a>)> {
-        let points =
-            self.series.iter().filter_map(|it| Some(((it.0, it.1.point(Timestamp::MAX)?), it)));
-        points.max_by_key(|&(order, _)| order).map(|(_, it)| it)
+        let complete = self.series.iter().filter(|(_, series)| series.points().next().is_some());
+        complete.max_by_key(|(era, series)| (*era, series.point(Timestamp::MAX)))
     }
 
     /// The series with the state at `until`. A later era wins unless it has no restore point near that time.
@@ -206,7 +197,8 @@ impl<'a> Cluster<'a> {
         if until == Timestamp::MAX {
             return self.latest().map(|(_, series)| series);
         }
-        let points = self.series.iter().filter_map(|(era, it)| Some((*era, it.point(until)?, it)));
+        let all = self.series.iter();
+        let points = all.filter_map(|(era, series)| Some((*era, series.point(until)?, series)));
         let last = points.clone().map(|(_, point, _)| point).max()?;
         let near = points.filter(|&(_, point, _)| last.duration_since(point) <= AGE_EXPECTED_MAX);
         near.max_by_key(|&(era, point, _)| (era, point)).map(|(_, _, series)| series)
@@ -223,6 +215,10 @@ impl<'a> Cluster<'a> {
         era < self.end().0 && end < self.recorded_since
     }
 
+    fn is_superseded<'b>(&self, mut others: impl Iterator<Item = &'b Cluster<'b>>) -> bool {
+        others.any(|other| other.supersedes(self))
+    }
+
     pub(super) fn is_rival(&self, other: &Cluster<'_>) -> bool {
         let overlaps = self.since <= other.end().1 && other.since <= self.end().1;
         self.id != other.id && overlaps && !self.supersedes(other) && !other.supersedes(self)
@@ -234,7 +230,7 @@ fn choices<'a>(clusters: impl Iterator<Item = &'a Cluster<'a>>) -> String {
     let mut text = String::new();
     for cluster in clusters {
         let Cluster { id, since, names, nodes, series, .. } = cluster;
-        let series = Vec::from_iter(series.iter().map(|(_, it)| it.name.to_string())).join(", ");
+        let series = Vec::from_iter(series.iter().map(|(_, one)| one.name.to_string())).join(", ");
         let ids = Vec::from_iter(nodes.iter().map(|id| format!("{id:016x}"))).join(", ");
         let (names, end) = (Vec::from_iter(names), cluster.end().1);
         write!(

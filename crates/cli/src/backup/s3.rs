@@ -88,7 +88,7 @@ impl S3 {
         let listed =
             self.runtime.block_on(self.store.list_with_delimiter(Some(&Key::from_iter(parts))));
         listed.is_ok_and(|listed| {
-            listed.objects.iter().any(|it| it.location == self.key && it.size > 0)
+            listed.objects.iter().any(|object| object.location == self.key && object.size > 0)
         })
     }
 

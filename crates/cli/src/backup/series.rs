@@ -53,7 +53,8 @@ pub(super) struct Ending {
 impl SeriesName {
     /// The series of a target, the oldest first.
     pub(super) fn all(target: &Target) -> Result<Vec<Self>, ClientError> {
-        let mut names = Vec::from_iter(target.list("")?.iter().filter_map(|it| Self::parse(it)));
+        let listed = target.list("")?;
+        let mut names = Vec::from_iter(listed.iter().filter_map(|name| Self::parse(name)));
         names.sort_unstable();
         Ok(names)
     }
@@ -107,9 +108,9 @@ impl<'a> Series<'a> {
 
     /// Fails if a piece is missing that may be from `until` or before.
     pub(super) fn check(&self, until: Timestamp) -> Result<(), TargetError> {
-        let present: BTreeSet<_> = self.pieces.iter().map(|it| (it.number, it.id)).collect();
-        let mut named =
-            self.pieces.iter().filter_map(|it| Some((it.number.checked_sub(1)?, it.previous)));
+        let present = BTreeSet::from_iter(self.pieces.iter().map(|piece| (piece.number, piece.id)));
+        let predecessor = |piece: &Piece| Some((piece.number.checked_sub(1)?, piece.previous));
+        let mut named = self.pieces.iter().filter_map(predecessor);
         let Some((number, id)) = named.find(|piece| !present.contains(piece)) else {
             return Ok(());
         };

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use likewise_api::export::{END_MARK, WITH_END_MARK};
 use likewise_api::headers::STALE;
-use ureq::http::header::{ACCEPT, CONTENT_TYPE};
+use ureq::http::header::ACCEPT;
 use ureq::http::{HeaderMap, Response};
 use ureq::{Body, BodyReader};
 
-use super::{ANSWER_TIMEOUT, Client, accepted, unreachable};
+use super::{ANSWER_TIMEOUT, Client, accepted, header_text, unreachable};
 use crate::error::ClientError;
 use crate::output::note;
 
@@ -75,7 +75,7 @@ impl Client {
     /// If no node can be reached, or all refuse the request.
     pub fn export(&self) -> Result<impl Read + use<>, ClientError> {
         let response = self.download("/v1/export", WITH_END_MARK)?;
-        let media_type = response.headers().get(CONTENT_TYPE).and_then(|it| it.to_str().ok());
+        let media_type = header_text(response.headers(), "content-type");
         // Nodes before release 0.5.0 send no mark. A proxy may add a charset.
         let awaits_mark = media_type.is_some_and(|text| text.starts_with(WITH_END_MARK));
         Ok(Export::new(response.into_body().into_reader(), awaits_mark))

@@ -7,6 +7,7 @@ use ureq::http::{HeaderMap, HeaderValue, Request, Response, StatusCode, Uri, hea
 use ureq::middleware::MiddlewareNext;
 use ureq::{Body, ResponseExt, SendBody};
 
+use super::header_text;
 use crate::error::excerpt;
 
 /// The most redirects that one read follows.
@@ -36,9 +37,9 @@ fn last_segment(uri: &Uri) -> Option<&str> {
 
 /// What to tell the user about a redirect that was not followed.
 pub(super) fn explanation(headers: &HeaderMap) -> String {
-    let location = headers.get(header::LOCATION).and_then(|it| it.to_str().ok());
+    let location = header_text(headers, "location");
     // The query of a login page may contain secrets.
-    let location = location.and_then(|it| it.split('?').next()).unwrap_or_default();
+    let location = location.and_then(|url| url.split('?').next()).unwrap_or_default();
     format!(
         "the server redirects to {:?}; set --url to the address at which the node itself answers",
         excerpt(location)

@@ -63,7 +63,7 @@ impl Trust {
             Self::PublicCas => store.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned()),
             Self::File(file) => {
                 let certificates = roots(file)?;
-                let certificates = certificates.iter().map(|it| CertificateDer::from(it.der()));
+                let certificates = certificates.iter().map(|root| CertificateDer::from(root.der()));
                 store.add_parsable_certificates(certificates.map(CertificateDer::into_owned));
             }
             Self::Any => unreachable!("only health checks accept any certificate"),

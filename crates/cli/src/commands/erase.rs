@@ -118,7 +118,8 @@ impl Erasure<'_> {
         let mut asked = BTreeSet::new();
         let mut left = Vec::new();
         // Each answer can add members.
-        while let Some(member) = self.members.values().find(|it| !asked.contains(&it.id)).cloned() {
+        while let Some((_, member)) = self.members.iter().find(|(id, _)| !asked.contains(*id)) {
+            let member = member.clone();
             asked.insert(member.id.clone());
             let mut reason = match self.ask(&member, member.id == listed.id) {
                 Ok(None) => continue,

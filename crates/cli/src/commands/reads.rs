@@ -56,7 +56,7 @@ pub(super) fn count(args: &CountArgs) -> Result<(), ClientError> {
 pub(crate) fn counts(answer: &Answer, as_json: bool) -> Result<String, ClientError> {
     let FeedAnswer { posts, .. } = answer.read()?;
     Ok(lines(&posts, as_json, |FeedPost { likes, post, kinds, .. }| {
-        let kinds = kinds.iter().flatten().map(|(kind, it)| (kind, it.likes));
+        let kinds = kinds.iter().flatten().map(|(kind, count)| (kind, count.likes));
         format!("{likes:>10}  {post}{}", by_kind(kinds))
     }))
 }
@@ -95,7 +95,7 @@ pub(super) fn users(args: &UsersArgs) -> Result<(), ClientError> {
     let path = format!("/v1/posts/{post}/likes?kind={kind}&limit={PAGE_MAX}{level}{order}{times}");
     print_pages(&client, &path, |LikersAnswer { users, likes, next }| match likes {
         Some(likes) => {
-            (lines(&likes, args.json, |it| timed(it.at, &it.user, it.kind.as_ref())), next)
+            (lines(&likes, args.json, |like| timed(like.at, &like.user, like.kind.as_ref())), next)
         }
         None => (lines(&users, args.json, String::clone), next),
     })
@@ -107,7 +107,7 @@ pub(super) fn likes(args: &LikesArgs) -> Result<(), ClientError> {
     let (prefix, times) = (parameters([("prefix", &args.prefix)]), times(&args.times));
     let path = format!("/v1/users/{user}/likes?kind={kind}&limit={PAGE_MAX}{prefix}{times}");
     print_pages(&client, &path, |LikedPostsAnswer { likes, next }| {
-        (lines(&likes, args.json, |it| timed(it.at, &it.post, it.kind.as_ref())), next)
+        (lines(&likes, args.json, |like| timed(like.at, &like.post, like.kind.as_ref())), next)
     })
 }
 
@@ -116,8 +116,8 @@ pub(super) fn received(args: &ReceivedArgs) -> Result<(), ClientError> {
     let (prefix, times) = (parameters([("prefix", &args.prefix)]), times(&args.times));
     let path = format!("/v1/likes?kind={}&limit={PAGE_MAX}{prefix}{times}", encoded(&args.kind));
     print_pages(&client, &path, |ReceivedAnswer { likes, next }| {
-        let text = lines(&likes, args.json, |it| {
-            timed(it.at, &format!("{} likes {}", it.user, it.post), it.kind.as_ref())
+        let text = lines(&likes, args.json, |like| {
+            timed(like.at, &format!("{} likes {}", like.user, like.post), like.kind.as_ref())
         });
         (text, next)
     })

@@ -49,8 +49,8 @@ fn check(shards: &ShardsAnswer, staying: &[String]) -> Result<(), ClientError> {
     let is_needed = |shard: &&ShardState| {
         shard.slots > 0 || shard.nodes.iter().any(|node| node.outgoing + node.orphaned > 0)
     };
-    let needed = shards.shards.iter().filter(|it| !staying.contains(&it.name)).find(is_needed);
-    match (needed, shards.unreachable.first()) {
+    let mut leaving = shards.shards.iter().filter(|shard| !staying.contains(&shard.name));
+    match (leaving.find(is_needed), shards.unreachable.first()) {
         (Some(shard), _) => Err(ClientError::ShardInUse(sanitized(&shard.name))),
         (None, Some(member)) => Err(ClientError::MemberSilent(sanitized(member))),
         (None, None) => print("No other shard has posts.\n"),
@@ -101,7 +101,7 @@ fn wait(client: &Client, mut shards: ShardsAnswer) -> Result<ShardsAnswer, Clien
         bar.set_length(left.max(bar.length().unwrap_or(1)));
         bar.set_position(bar.length().unwrap_or(1) - left);
         bar.set_message(if shards.to_copy > 0 { "copying" } else { "dropping" });
-        for warning in warnings(&shards).into_iter().filter(|it| told.insert(it.clone())) {
+        for warning in warnings(&shards).into_iter().filter(|line| told.insert(line.clone())) {
             bar.suspend(|| note(&warning));
         }
         sleep((start.elapsed() / 10).clamp(POLL_INTERVAL_MIN, POLL_INTERVAL_MAX));
@@ -129,7 +129,7 @@ fn listing(shards: &ShardsAnswer) -> String {
 fn rows_of(shard: &ShardState) -> Vec<Vec<String>> {
     let slots = if shard.slots > 0 { shard.slots.to_string() } else { "closed".to_owned() };
     let bytes =
-        |bytes: Option<u64>| bytes.map_or_else(|| "?".to_owned(), |it| HumanBytes(it).to_string());
+        |bytes: Option<u64>| bytes.map_or_else(|| "?".to_owned(), |n| HumanBytes(n).to_string());
     let row = |cells: [String; 5]| {
         [sanitized(&shard.name), slots.clone()].into_iter().chain(cells).collect()
     };
@@ -165,7 +165,7 @@ fn moves(moves: &[MoveAnswer]) -> String {
 fn warnings(shards: &ShardsAnswer) -> Vec<String> {
     let nodes = shards.shards.iter().flat_map(|shard| &shard.nodes);
     let stuck =
-        nodes.filter_map(|it| Some(format!("{} is stuck: {}.", it.name, it.stuck.as_ref()?)));
+        nodes.filter_map(|node| Some(format!("{} is stuck: {}.", node.name, node.stuck.as_ref()?)));
     let silent = shards.unreachable.iter().map(|name| {
         format!("{name} does not answer, and may have likes to hand over: start it before you delete its data.")
     });

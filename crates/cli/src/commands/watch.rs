@@ -127,7 +127,7 @@ fn sentence(name: &str, data: &Value) -> Option<String> {
         }
         "gap" => {
             let GapData { missed, reason } = GapData::deserialize(data).ok()?;
-            let missed = missed.map_or_else(|| "some changes".into(), |it| counted(it, "change"));
+            let missed = missed.map_or_else(|| "some changes".into(), |n| counted(n, "change"));
             Some(format!("(missed {missed}: {reason})"))
         }
         _ => None,

@@ -36,7 +36,9 @@ pub(super) fn run<L: Send, E: Send>(
         let read = read(&mut |batch| senders[batch.lane].send(batch).is_ok());
         // A thread ends when its channel is closed.
         drop(senders);
-        threads.into_iter().try_for_each(|it| it.join().expect("a panic aborts the process"))?;
+        threads
+            .into_iter()
+            .try_for_each(|lane| lane.join().expect("a panic aborts the process"))?;
         read
     })
 }
@@ -48,7 +50,7 @@ mod tests {
     /// Sends the numbers below `end` to two lanes in turn. Writing the number `wrong` fails.
     fn send(end: u64, wrong: u64) -> ([Vec<u64>; 2], Result<(), u64>) {
         let mut lanes = [Vec::new(), Vec::new()];
-        let batch = |it: u64| Batch { lane: it as usize % 2, lines: Vec::new(), numbers: vec![it] };
+        let batch = |n: u64| Batch { lane: n as usize % 2, lines: Vec::new(), numbers: vec![n] };
         let write = |lane: &mut Vec<u64>, batch: Batch| {
             if batch.numbers == [wrong] {
                 return Err(wrong);

@@ -34,23 +34,24 @@ impl Planner<'_> {
         if reading.at.is_none() && reading.liked.is_none() && reading.deleted.is_empty() {
             self.doubts.extend(self.time_as_mark());
         }
-        for column in self.names.free() {
-            let it = self.suspect(column);
-            if it.values.filled == 0 || it.values.has_list {
+        for index in self.names.free() {
+            let column = self.suspect(index);
+            if column.values.filled == 0 || column.values.has_list {
                 continue;
             }
             let rules =
                 [Self::vote, Self::state, Self::removal, Self::thing, Self::comment, Self::time];
-            let doubt = rules.iter().find_map(|rule| rule(self, &it));
-            let doubt = doubt.or_else(|| self.reaction(&it).filter(|_| reading.kind.is_none()));
-            let ignore = [("--ignore", it.typed)];
-            self.doubts.extend(doubt.map(|it| it.remedy("if the column does not matter", ignore)));
+            let doubt = rules.iter().find_map(|rule| rule(self, &column));
+            let doubt = doubt.or_else(|| self.reaction(&column).filter(|_| reading.kind.is_none()));
+            let Some(doubt) = doubt else { continue };
+            let ignore = [("--ignore", column.typed)];
+            self.doubts.add(doubt.remedy("if the column does not matter", ignore));
         }
     }
 
-    fn suspect(&self, column: usize) -> Suspect<'_> {
-        let (name, values) = (&self.names.plain[column], &self.survey.columns[column]);
-        Suspect { name, typed: self.names.typed(column), values }
+    fn suspect(&self, index: usize) -> Suspect<'_> {
+        let (name, values) = (&self.names.plain[index], &self.survey.columns[index]);
+        Suspect { name, typed: self.names.typed(index), values }
     }
 
     /// Whether neither the plan nor the remedy of an earlier error uses a flag.
@@ -64,11 +65,11 @@ impl Planner<'_> {
     }
 
     /// A column such as `score` with -1.
-    fn vote(&self, it: &Suspect<'_>) -> Option<Doubt> {
-        let values = it.values;
-        let is_called = [VOTE, RATING, DISLIKE].iter().any(|forms| forms.has(it.name));
+    fn vote(&self, column: &Suspect<'_>) -> Option<Doubt> {
+        let Suspect { name, values, .. } = *column;
+        let is_called = [VOTE, RATING, DISLIKE].iter().any(|forms| forms.has(name));
         let has_against =
-            values.has_negative || values.has(|value| it.choice(value) == Some("vote:down"));
+            values.has_negative || values.has(|value| column.choice(value) == Some("vote:down"));
         let are_signs = values.has_only(|value| matches!(value, "1" | "+1" | "-1" | "0"))
             && values.has_negative
             && values.has(|value| matches!(value, "1" | "+1"));
@@ -77,37 +78,36 @@ impl Planner<'_> {
             return None;
         }
         // A column such as `dislike_count` may also be a counter of the post that has not reached 2.
-        let is_counter =
-            DISLIKE.has(it.name) && (it.name.contains("count") || it.name.ends_with('s'));
+        let is_counter = DISLIKE.has(name) && (name.contains("count") || name.ends_with('s'));
         let strength = if is_counter && !are_signs { Strength::Medium } else { Strength::Strong };
-        let mut doubt = it.doubt("so it may hold votes against posts").with_strength(strength);
-        let pair = |value: &String| Some(format!("{value}={}", it.choice(value)?));
+        let mut doubt = column.doubt("so it may hold votes against posts").with_strength(strength);
+        let pair = |value: &String| Some(format!("{value}={}", column.choice(value)?));
         let map = values.values.iter().map(pair).collect::<Option<Vec<_>>>();
         // Only the user knows whether 2 is a vote for the post.
         let Some(mut map) = map.filter(|_| !values.has_more) else {
-            return Some(it.as_kinds().with_strength(strength));
+            return Some(column.as_kinds().with_strength(strength));
         };
-        let mut others = it.with_values(|value| it.choice(value) != Some("vote:up"));
+        let mut others = column.with_values(|value| column.choice(value) != Some("vote:up"));
         if values.filled < self.survey.rows {
             map.push("=".to_owned());
             others.push(',');
         }
         if self.is_open("--kind") {
-            let flags = [("--kind", it.typed.clone()), ("--map", map.join(","))];
+            let flags = [("--kind", column.typed.clone()), ("--map", map.join(","))];
             doubt = doubt.remedy("to import votes", flags);
         }
         Some(doubt.remedy("to leave out all but votes for posts", [("--deleted", others)]))
     }
 
     /// A column such as `status` or `action`.
-    fn state(&self, it: &Suspect<'_>) -> Option<Doubt> {
-        let values = it.values;
+    fn state(&self, column: &Suspect<'_>) -> Option<Doubt> {
+        let values = column.values;
         let has_ended =
             |value: &str| ENDED.has(value) || flag(value) == Some(false) || is_negative(value);
         let has_unlike = values.has(|value| is_any(value, &["unlike", "unliked"]));
         // Beside `liked`, a flag such as `starred` is about something else.
-        let is_other = self.plan.liked.is_some() && ACTION_PARTS.occur_in(it.name);
-        let is_state = STATE.has(it.name) && !is_other && values.has(has_ended);
+        let is_other = self.plan.liked.is_some() && ACTION_PARTS.occur_in(column.name);
+        let is_state = STATE.has(column.name) && !is_other && values.has(has_ended);
         if values.has_more || !(is_state || has_unlike) {
             return None;
         }
@@ -117,129 +117,130 @@ impl Planner<'_> {
         let mut flags = Vec::<Flag>::new();
         let is_log = self.is_open("--liked") && values.has(is_like);
         if is_log {
-            flags.push(("--liked", it.with_values(is_like)));
+            flags.push(("--liked", column.with_values(is_like)));
         }
         // A row such as a view of the post must not undo a like.
         let is_left_out = |value: &str| !(is_like(value) || (is_log && has_ended(value)));
         if values.has(is_left_out) {
-            flags.push(("--deleted", it.with_values(is_left_out)));
+            flags.push(("--deleted", column.with_values(is_left_out)));
         }
-        Some(it.doubt("so some rows may be no likes").remedy("to import only the likes", flags))
+        Some(column.doubt("so some rows may be no likes").remedy("to import only the likes", flags))
     }
 
     /// A second column of times that is mostly empty, or a column such as `hidden`. Beside a clear mark, it only describes
     /// the removal.
-    fn removal(&self, it: &Suspect<'_>) -> Option<Doubt> {
-        let (values, rows) = (it.values, self.survey.rows);
+    fn removal(&self, column: &Suspect<'_>) -> Option<Doubt> {
+        let (name, values, rows) = (column.name, column.values, self.survey.rows);
         // A time in the object of the user, such as `user.premium_until`, is not about the like.
-        let is_rare_time = values.has_dates(it.name)
-            && !it.typed.starts_with("user.")
+        let is_rare_time = values.has_dates(name)
+            && !column.typed.starts_with("user.")
             && 2 * values.set <= rows
-            && !(self.plan.has_unlikes || HARMLESS_PARTS.occur_in(it.name))
+            && !(self.plan.has_unlikes || HARMLESS_PARTS.occur_in(name))
             && (self.plan.at.is_some() || self.free_times() > 1);
-        let is_comment = COMMENT.has(it.name) && (values.set < rows || it.name.starts_with("is"));
-        let is_called = REMOVAL_PARTS.occur_in(it.name) || HIDDEN.has(it.name) || is_comment;
+        let is_comment = COMMENT.has(name) && (values.set < rows || name.starts_with("is"));
+        let is_called = REMOVAL_PARTS.occur_in(name) || HIDDEN.has(name) || is_comment;
         let is_set = values.has(|value| is_removal(value) != Some(false));
         if !((is_rare_time || is_called) && is_set && self.plan.deleted.is_empty()) {
             return None;
         }
-        let strength = if is_called || REMOVAL_TIME_PARTS.occur_in(it.name) {
+        let strength = if is_called || REMOVAL_TIME_PARTS.occur_in(name) {
             Strength::Strong
         } else if self.plan.at.is_none() {
             // The column may also be the time of the like.
-            it.strength_as_time()
+            column.strength_as_time()
         } else {
             // Many tables have such a column for something else, such as `emailed_at`.
             Strength::Weak
         };
-        let doubt = it.doubt("so such rows may be removed likes, or no likes of the post");
-        let doubt = doubt.remedy("to leave those rows out", [("--deleted", it.typed.clone())]);
+        let doubt = column.doubt("so such rows may be removed likes, or no likes of the post");
+        let doubt = doubt.remedy("to leave those rows out", [("--deleted", column.typed.clone())]);
         Some(doubt.with_strength(strength))
     }
 
     /// A column such as `likeable_type`. Ids of different tables collide even if no user has liked both things.
-    fn thing(&self, it: &Suspect<'_>) -> Option<Doubt> {
-        let stem = TYPE_ENDS.strip_from(it.name).filter(|_| it.values.varies())?;
-        let name = |ids: &Template| ids.indexes().last().map_or("post", |it| &self.names.plain[it]);
+    fn thing(&self, column: &Suspect<'_>) -> Option<Doubt> {
+        let stem = TYPE_ENDS.strip_from(column.name).filter(|_| column.values.varies())?;
+        let name = |ids: &Template| ids.indexes().last().map_or("post", |at| &self.names.plain[at]);
         let has_stem = |ids| name(ids).strip_suffix("id") == Some(stem);
         let Plan { post, user, .. } = &self.plan;
         let is_thing = stem.is_empty() || stem.ends_with("able") || THINGS.has(stem);
         // `post_id` and `user_id` refer to one table each, whatever `post_type` says.
         let is_of_post = ((is_thing || has_stem(post)) && !POST.contains(&name(post)))
-            || it.values.has(|value| value.to_lowercase().contains("comment"));
+            || column.values.has(|value| value.to_lowercase().contains("comment"));
         let is_of_user = has_stem(user) && stem != "user";
         let (flag, ids) = if is_of_user { ("--user", user) } else { ("--post", post) };
-        let doubt = it.doubt("so ids of different things would become one");
-        let doubt = doubt.with_strength(it.strength_as_type());
-        ((is_of_user || is_of_post) && !it.has_like()).then(|| {
-            doubt.remedy("to keep them apart", [(flag, self.names.prefixed(&it.typed, ids))])
+        let doubt = column.doubt("so ids of different things would become one");
+        let doubt = doubt.with_strength(column.strength_as_type());
+        ((is_of_user || is_of_post) && !column.has_like()).then(|| {
+            doubt.remedy("to keep them apart", [(flag, self.names.prefixed(&column.typed, ids))])
         })
     }
 
     /// A column such as `comment_id` that every row has. Repeats show it only if a user has liked two comments of one post.
-    fn comment(&self, it: &Suspect<'_>) -> Option<Doubt> {
-        let of_comments = [("--post", format!("comment/{{{}}}", it.typed))];
-        let doubt = it.doubt("so the rows may be likes of comments").without_favorite();
-        (COMMENT.has(it.name) && it.values.set == self.survey.rows)
+    fn comment(&self, column: &Suspect<'_>) -> Option<Doubt> {
+        let of_comments = [("--post", format!("comment/{{{}}}", column.typed))];
+        let doubt = column.doubt("so the rows may be likes of comments").without_favorite();
+        (COMMENT.has(column.name) && column.values.set == self.survey.rows)
             .then(|| doubt.remedy("to import the likes of comments", of_comments))
     }
 
     /// A column that looks like dates, while no like would have a time.
-    fn time(&self, it: &Suspect<'_>) -> Option<Doubt> {
-        let doubt = it.doubt("and without it all likes would be from today");
-        let doubt = doubt.with_strength(it.strength_as_time());
+    fn time(&self, column: &Suspect<'_>) -> Option<Doubt> {
+        let doubt = column.doubt("and without it all likes would be from today");
+        let doubt = doubt.with_strength(column.strength_as_time());
         let when = "if it is the time of the like, and is written in numbers or in English";
-        let doubt = doubt.remedy(when, [("--at", it.typed.clone())]);
-        (it.values.has_dates(it.name) && self.is_open("--at")).then_some(doubt)
+        let doubt = doubt.remedy(when, [("--at", column.typed.clone())]);
+        (column.values.has_dates(column.name) && self.is_open("--at")).then_some(doubt)
     }
 
     /// How many free columns look like dates.
     fn free_times(&self) -> usize {
-        let has_dates = |&it: &usize| self.survey.columns[it].has_dates(&self.names.plain[it]);
+        let has_dates = |&at: &usize| self.survey.columns[at].has_dates(&self.names.plain[at]);
         self.names.free().into_iter().filter(has_dates).count()
     }
 
     /// A table of all that users have done with posts has `liked_at` beside `viewed_at`, and it is empty without a like.
     fn time_as_mark(&self) -> Option<Doubt> {
-        let it = self.suspect(self.plan.at.as_ref()?.indexes().next()?);
-        let is_mark =
-            it.name == "liked" || (ACTION_PARTS.occur_in(it.name) && self.free_times() > 0);
-        let problem = format!("column {} is empty in some rows, which may be no likes", it.typed);
-        let (at, empty) = (("--at", it.typed.clone()), ("--deleted", format!("{}=", it.typed)));
+        let Suspect { name, typed, values } =
+            self.suspect(self.plan.at.as_ref()?.indexes().next()?);
+        let is_mark = name == "liked" || (ACTION_PARTS.occur_in(name) && self.free_times() > 0);
+        let problem = format!("column {typed} is empty in some rows, which may be no likes");
+        let (at, empty) = (("--at", typed.clone()), ("--deleted", format!("{typed}=")));
         let doubt =
             Doubt::new(problem).without_favorite().remedy("to leave them out", [at.clone(), empty]);
-        (is_mark && self.plan.liked.is_none() && it.values.filled < it.values.present)
+        (is_mark && self.plan.liked.is_none() && values.filled < values.present)
             .then(|| doubt.remedy("if only their time is unknown", [at]))
     }
 
     /// A column of emoji, or of codes for what the user has done, such as `VoteTypeId`.
-    fn reaction(&self, it: &Suspect<'_>) -> Option<Doubt> {
-        let (name, values) = (it.name, &it.values.values);
-        let is_picture = |it| matches!(it, '\u{2600}'..='\u{2bff}' | '\u{1f000}'..='\u{1faff}');
-        let is_emoji = |it: &&String| it.starts_with(is_picture) && !it.bytes().any(|b| b < 128);
-        let emoji = values.iter().filter(is_emoji).count();
-        let are_emoji = 2 * emoji > values.len();
+    fn reaction(&self, column: &Suspect<'_>) -> Option<Doubt> {
+        let (name, values, known) = (column.name, column.values, &column.values.values);
+        let is_picture = |c| matches!(c, '\u{2600}'..='\u{2bff}' | '\u{1f000}'..='\u{1faff}');
+        let is_emoji =
+            |value: &&String| value.starts_with(is_picture) && !value.bytes().any(|b| b < 128);
+        let emoji = known.iter().filter(is_emoji).count();
+        let are_emoji = 2 * emoji > known.len();
         let is_action = |stem: &str| stem.is_empty() || ACTION_PARTS.occur_in(stem);
         // More than three numbers are a rating, and a `reaction_id` that never repeats is the key of the row.
         let is_called = TYPE_ENDS.strip_from(name).is_some_and(is_action)
-            || (VOTE.has(name) && values.len() <= 3)
+            || (VOTE.has(name) && known.len() <= 3)
             || (STATE.has(name)
                 && self.plan.liked.is_none()
-                && it.values.has_only(|it| it.len() == 1))
-            || (REACTION.has(name) && it.values.has_repeats && it.values.has_only(is_digits));
-        let are_codes = !it.values.has_more && values.len() > 1 && (is_called || it.has_like());
+                && values.has_only(|value| value.len() == 1))
+            || (REACTION.has(name) && values.has_repeats && values.has_only(is_digits));
+        let are_codes = !values.has_more && known.len() > 1 && (is_called || column.has_like());
         // A table can have both the name of an emoji and its character.
         let mut kinds = self.plan.kind.iter().flat_map(Template::indexes);
-        let is_second = kinds.any(|column| REACTION.has(&self.names.plain[column]));
-        let strength = if are_emoji || it.has_like() {
+        let is_second = kinds.any(|index| REACTION.has(&self.names.plain[index]));
+        let strength = if are_emoji || column.has_like() {
             Strength::Strong
         } else if are_codes {
-            it.strength_as_type()
+            column.strength_as_type()
         } else {
             // The other values may be custom emoji. But a column of comments has a few emoji too.
             Strength::Weak
         };
-        ((emoji > 0 || are_codes) && !is_second).then(|| it.as_kinds().with_strength(strength))
+        ((emoji > 0 || are_codes) && !is_second).then(|| column.as_kinds().with_strength(strength))
     }
 }
 
@@ -292,7 +293,7 @@ impl Suspect<'_> {
 
     /// `COLUMN=VALUE,VALUE` with the values that pass a test.
     fn with_values(&self, test: impl Fn(&str) -> bool) -> String {
-        let values = Vec::from_iter(self.values.values.iter().filter(|it| test(it)).cloned());
+        let values = Vec::from_iter(self.values.values.iter().filter(|value| test(value)).cloned());
         format!("{}={}", self.typed, values.join(","))
     }
 }

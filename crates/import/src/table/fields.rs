@@ -139,8 +139,8 @@ impl Dialect {
             return Form::Null;
         }
         // This formula keeps Excel from dropping zeros before a number.
-        let guarded = field.strip_prefix("=\"").and_then(|it| it.strip_suffix('"'));
-        if let Some(text) = guarded.filter(|it| self.quote.is_some() && is_digits(it)) {
+        let guarded = field.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"'));
+        if let Some(text) = guarded.filter(|text| self.quote.is_some() && is_digits(text)) {
             row.append(text);
             return Form::Quoted;
         }

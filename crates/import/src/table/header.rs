@@ -48,7 +48,7 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
             }
         }
     }
-    let is_quoted_row = first.starts_with(b"\"") && first.iter().any(|it| b"\t;,|".contains(it));
+    let is_quoted_row = first.starts_with(b"\"") && first.iter().any(|b| b"\t;,|".contains(b));
     match (closest, faults.into_iter().next()) {
         ((0, _), Some(fault)) => Err(fault),
         ((0 | 1, _), _) => Err(if is_quoted_row { QUOTED_ROWS } else { NO_SEPARATOR }.into()),

@@ -34,7 +34,7 @@ fn a_value_without_a_kind_takes_back_an_earlier_vote() {
     let found = likes(table, "--kind score --map 1=vote:up,-1=vote:down,0=");
     assert_eq!(
         found,
-        ["", " unliked seen 1", " unliked seen 2"].map(|it| format!("p<ann vote:down{it}"))
+        ["", " unliked seen 1", " unliked seen 2"].map(|end| format!("p<ann vote:down{end}"))
     );
 }
 

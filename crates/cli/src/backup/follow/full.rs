@@ -56,7 +56,8 @@ impl FullBackups {
         let complete = own.and_then(Cluster::latest).map(|(_, series)| series.name);
         let mut next = None;
         if let Some(own) = own
-            && let Some((era, newest)) = own.series.iter().max_by_key(|(era, it)| (*era, it.name))
+            && let Some((era, newest)) =
+                own.series.iter().max_by_key(|(era, series)| (*era, series.name))
             && newest.points().next().is_none()
         {
             next = Appender::resume(newest, own.origin(*era, members))?;
@@ -143,9 +144,10 @@ impl FullBackups {
 
     fn is_due(&self) -> bool {
         let due = ago(self.follower.settings.full_every);
+        let must_end = |current: &Appender| current.is_foreign || current.is_ahead();
         self.is_broken
             || self.complete.is_none_or(|series| series.begun <= due)
-            || self.current.lock().as_ref().is_none_or(|it| it.is_foreign || it.is_ahead())
+            || self.current.lock().as_ref().is_none_or(must_end)
     }
 
     /// Deletes the series that ended more than `--keep` ago, but only if a later one is complete and has all its pieces.
@@ -181,11 +183,11 @@ impl FullBackups {
         }
         // The clock of a node must agree, because a follower whose clock is ahead would delete all older series.
         let clock = Members::ask(&self.nodes)?.clock;
-        let clock = clock.and_then(|it| it.checked_add(SignedDuration::from_secs(1)).ok());
-        let limit =
-            clock.map_or(limit, |it| limit.min(it.checked_sub(keep).unwrap_or(Timestamp::MIN)));
+        let clock = clock.and_then(|time| time.checked_add(SignedDuration::from_secs(1)).ok());
+        let limit_of_node = clock.map(|time| time.checked_sub(keep).unwrap_or(Timestamp::MIN));
+        let limit = limit.min(limit_of_node.unwrap_or(Timestamp::MAX));
         let catalog = Catalog::read(target)?;
-        for series in expired(&catalog, complete, limit).filter(|it| is_spare(it.name)) {
+        for series in expired(&catalog, complete, limit).filter(|old| is_spare(old.name)) {
             series.delete()?;
             // Some servers list a prefix for a while after its last object is gone.
             if !series.pieces.is_empty() {
@@ -203,12 +205,10 @@ fn expired<'a>(
     complete: SeriesName,
     limit: Timestamp,
 ) -> impl Iterator<Item = &'a Series<'a>> {
-    let own = catalog
-        .clusters
-        .iter()
-        .find(|it| it.series.iter().any(|(_, series)| series.name == complete));
-    let clusters =
-        catalog.clusters.iter().filter(move |it| own.is_some_and(|own| !own.is_rival(it)));
+    let clusters = catalog.clusters.iter();
+    let has_complete = |(_, series): &(u64, Series<'_>)| series.name == complete;
+    let own = clusters.clone().find(|cluster| cluster.series.iter().any(has_complete));
+    let clusters = clusters.filter(move |cluster| own.is_some_and(|own| !own.is_rival(cluster)));
     clusters.flat_map(move |cluster| {
         let is_own = own.is_some_and(|own| own.id == cluster.id);
         let silent_since = ago(SILENCE_MIN);

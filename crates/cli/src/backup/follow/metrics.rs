@@ -58,7 +58,7 @@ impl Metrics {
     /// Takes the times from the target, so that a restart does not hide an old backup.
     pub(super) fn resume(&self, latest: Option<&Series<'_>>) {
         let mut values = self.values.lock();
-        let points = || latest.into_iter().flat_map(Series::points).filter(|&it| !is_future(it));
+        let points = || latest.into_iter().flat_map(Series::points).filter(|&at| !is_future(at));
         values.full = points().next().unwrap_or_default();
         values.point = points().next_back().unwrap_or_default();
     }

@@ -55,7 +55,7 @@ impl Variables {
         let host = uri.host().unwrap_or_default();
         // Plain HTTP goes to a server nearby, or to the service for credentials. A proxy must see neither.
         if uri.scheme_str() == Some("http")
-            || exempt.split([',', ' ', '\t']).any(|it| covers(it, host))
+            || exempt.split([',', ' ', '\t']).any(|entry| covers(entry, host))
         {
             return None;
         }
@@ -101,7 +101,7 @@ fn remedy(name: &str, value: &str, has_region_in_host: bool) -> Option<&'static 
 /// Whether an entry of `NO_PROXY` covers a host. A domain also covers its subdomains.
 fn covers(entry: &str, host: &str) -> bool {
     let [entry, host] =
-        [entry, host].map(|it| it.trim_matches(['.', '[', ']']).to_ascii_lowercase());
+        [entry, host].map(|name| name.trim_matches(['.', '[', ']']).to_ascii_lowercase());
     entry == "*"
         || match host.parse::<IpAddr>() {
             Ok(address) => {
@@ -156,7 +156,7 @@ mod tests {
     #[test]
     fn the_proxy_is_the_one_that_curl_chooses() {
         let proxy = |pairs: &[_], url| variables(pairs).proxy(&PROXIES, &Uri::from_static(url));
-        let host = |pairs: &[_], url| proxy(pairs, url).map(|it| it.host().to_owned());
+        let host = |pairs: &[_], url| proxy(pairs, url).map(|proxy| proxy.host().to_owned());
         let (url, upper) = ("https://s3.example.org", ("HTTPS_PROXY", "upper:1"));
         assert_eq!(host(&[upper, ("ALL_PROXY", "all:1")], url).unwrap(), "upper");
         assert_eq!(host(&[upper, ("https_proxy", "lower:1")], url).unwrap(), "lower");

@@ -70,7 +70,7 @@ impl Charset {
             Self::Latin1 => '\u{ff}',
             Self::Ascii => '\u{7f}',
         };
-        if id.chars().all(|it| it != '\0' && it <= last) && !id.starts_with(HEX_PREFIX) {
+        if id.chars().all(|c| c != '\0' && c <= last) && !id.starts_with(HEX_PREFIX) {
             return id.into_owned();
         }
         id.bytes().fold(HEX_PREFIX.to_owned(), |text, byte| text + &format!("{byte:02x}"))
@@ -143,7 +143,9 @@ impl Columns {
 
 fn has_unknown_type(item: &str) -> bool {
     let item = serde_json::from_str::<Value>(item).unwrap_or_default();
-    item["type"].as_str().is_some_and(|it| !matches!(it, "like" | "removed" | "count" | "sweep"))
+    item["type"]
+        .as_str()
+        .is_some_and(|name| !matches!(name, "like" | "removed" | "count" | "sweep"))
 }
 
 #[cfg(test)]

@@ -33,7 +33,10 @@ impl Database {
     pub(super) fn of(settings: Settings) -> Result<Self, String> {
         let servers = settings.of_each_host()?.into_iter().map(|settings| Server::of(&settings));
         let mut servers = servers.collect::<Result<Vec<_>, _>>()?;
-        if servers.iter().any(|it| it.config.get_load_balance_hosts() == LoadBalanceHosts::Random) {
+        if servers
+            .iter()
+            .any(|server| server.config.get_load_balance_hosts() == LoadBalanceHosts::Random)
+        {
             servers.sort_by_cached_key(|_| lease::random_number());
         }
         Ok(Self { servers, target: settings.target() })
@@ -52,9 +55,10 @@ impl Database {
                 }
             }
         }
-        let problem = Vec::from_iter(failures.iter().map(|it| it.problem.as_str())).join("; ");
+        let problem =
+            Vec::from_iter(failures.iter().map(|failure| failure.problem.as_str())).join("; ");
         // Another attempt is worthwhile as long as any host may come back.
-        let mildest = failures.into_iter().min_by_key(|it| it.nature == Nature::Lasting);
+        let mildest = failures.into_iter().min_by_key(|failure| failure.nature == Nature::Lasting);
         Err(Failure { problem, ..mildest.expect("there is a host") })
     }
 

@@ -133,14 +133,15 @@ impl Settings {
             settings.complete(name, source.and_then(&variable));
         }
         if address.is_none()
-            && ["host", "hostaddr", "dbname"].map(|it| settings.get(it)) == [None; 3]
+            && ["host", "hostaddr", "dbname"].map(|name| settings.get(name)) == [None; 3]
         {
             return Err("no database is given; add an address such as postgres://user@host/name, \
                         or set PGHOST and PGDATABASE"
                 .to_owned());
         }
         for (name, values) in LIMITED {
-            let is_supported = |value: &str| values.iter().any(|it| it.eq_ignore_ascii_case(value));
+            let is_supported =
+                |value: &str| values.iter().any(|known| known.eq_ignore_ascii_case(value));
             if let Some(value) = settings.get(name).filter(|value| !is_supported(value)) {
                 return Err(format!(
                     "the mirror does not support {name}={value}; use {}",
@@ -155,8 +156,8 @@ impl Settings {
         }
         for (name, file) in FILES {
             let file = variable("HOME").map(|home| PathBuf::from(home).join(file));
-            settings
-                .complete(name, file.filter(|it| it.exists()).map(|it| it.display().to_string()));
+            let existing = file.filter(|file| file.exists());
+            settings.complete(name, existing.map(|file| file.display().to_string()));
         }
         let host = settings.get("hostaddr").unwrap_or_else(|| local_host());
         settings.complete("host", Some(host.to_owned()));
@@ -167,7 +168,8 @@ impl Settings {
 
     /// Divides the settings into those of each host, with its own port and its own password from the password file.
     pub(super) fn of_each_host(&self) -> Result<Vec<Self>, String> {
-        let list = |name| Vec::from_iter(self.get(name).into_iter().flat_map(|it| it.split(',')));
+        let list =
+            |name| Vec::from_iter(self.get(name).into_iter().flat_map(|text| text.split(',')));
         let (hosts, addresses, ports) = (list("host"), list("hostaddr"), list("port"));
         if ![0, hosts.len()].contains(&addresses.len()) || ![1, hosts.len()].contains(&ports.len())
         {
@@ -205,7 +207,7 @@ impl Settings {
 
     /// The hosts, ports and database, for messages.
     pub(super) fn target(&self) -> String {
-        let [host, port, name] = ["host", "port", "dbname"].map(|it| self.get(it).unwrap_or(""));
+        let [host, port, name] = ["host", "port", "dbname"].map(|key| self.get(key).unwrap_or(""));
         format!("{host}:{port}/{name}")
     }
 

@@ -228,7 +228,7 @@ impl Tables {
             Err(failure) if failure.nature == Nature::Conflict => {
                 let second = self.try_commit(batch, page, Waits::Briefly).await;
                 // The first conflict names the lock as the cause, and the second one only a timeout.
-                second.map_err(|it| if it.nature == Nature::Conflict { failure } else { it })
+                second.map_err(|last| if last.nature == Nature::Conflict { failure } else { last })
             }
             committed => committed,
         }
