@@ -188,6 +188,11 @@ impl ClientError {
         Self::Usage(format!("invalid URL {url:?}: {remedy}"))
     }
 
+    /// Adds how far an import or a restore had come before this error.
+    pub(crate) fn after(self, progress: String) -> Self {
+        Self::Interrupted { after: progress, cause: Box::new(self) }
+    }
+
     /// Adds to a system error what was tried, as in "read FILE".
     pub fn file(what: impl Into<String>) -> impl FnOnce(io::Error) -> Self {
         |source| Self::File { what: what.into(), source }

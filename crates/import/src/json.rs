@@ -58,7 +58,8 @@ impl Objects {
     pub(crate) fn read_value(&mut self, text: &mut Text, row: &mut Row) -> Result<bool, Fault> {
         row.clear();
         row.number = self.items + 1;
-        let invalid = |problem| Fault(format!("item {} is invalid: {problem}", self.items + 1));
+        let number = row.number;
+        let invalid = |problem| Fault(format!("item {number} is invalid: {problem}"));
         loop {
             match text.input.fill_buf()?.first() {
                 None if self.depth == 0 => return Ok(false),
@@ -79,9 +80,7 @@ impl Objects {
         match self.fill(text.checked(&object, "item", row.number)?, row) {
             Err(problem) if problem == EMPTY => row.problem = Some(problem),
             // The end of a broken object is uncertain, and so is the beginning of the next one.
-            Err(problem) => {
-                return Err(Fault(format!("item {} is invalid: {problem}", row.number)));
-            }
+            Err(problem) => return Err(invalid(problem)),
             Ok(()) => {}
         }
         self.object = object;

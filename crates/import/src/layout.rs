@@ -78,6 +78,8 @@ fn foreign_text(text: &[u8]) -> Option<&'static str> {
     text.starts_with(b"<").then_some("it is HTML or XML; export the likes as CSV or JSON")
 }
 
+const EXCEL: &str = "it is an Excel workbook; save the sheet as CSV, and import that";
+
 const UTF_32: &str = "it is in UTF-32; convert it with iconv -f utf-32 -t utf-8";
 
 const REDIS: &str = "it is a Redis dump; start redis-server with it, and export the likes with redis-cli as docs/building/migration.md shows";
@@ -87,7 +89,7 @@ pub(crate) fn foreign_file(head: &[u8]) -> Option<&'static str> {
     let has = |part: &[u8]| head.windows(part.len()).any(|found| found == part);
     if head.starts_with(b"PK\x03\x04") {
         return Some(if has(b"[Content_Types].xml") || has(b"xl/") {
-            "it is an Excel workbook; save the sheet as CSV, and import that"
+            EXCEL
         } else if has(b"vnd.oasis.opendocument") {
             "it is an OpenDocument spreadsheet; save the sheet as CSV, and import that"
         } else {
@@ -97,7 +99,7 @@ pub(crate) fn foreign_file(head: &[u8]) -> Option<&'static str> {
     let known: [(&[u8], &str); 12] = [
         (b"\xff\xfe\0\0", UTF_32),
         (b"\0\0\xfe\xff", UTF_32),
-        (b"\xd0\xcf\x11\xe0", "it is an Excel workbook; save the sheet as CSV, and import that"),
+        (b"\xd0\xcf\x11\xe0", EXCEL),
         (b"REDIS0", REDIS),
         (
             b"PGDMP",

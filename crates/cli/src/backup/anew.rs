@@ -51,9 +51,8 @@ pub(super) fn run(
     let name = args.file.display().to_string();
     chosen.check(&name, client)?;
     let mut report = Report::default();
-    chosen.give(client, &mut report).map_err(|cause| ClientError::Interrupted {
-        after: format!("{} of {name} came back", counted(report.changed, "like")),
-        cause: Box::new(cause),
+    chosen.give(client, &mut report).map_err(|cause| {
+        cause.after(format!("{} of {name} came back", counted(report.changed, "like")))
     })?;
     print(if args.json { format!("{}\n", json!(report)) } else { report.text(&name) })
 }

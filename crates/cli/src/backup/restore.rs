@@ -86,9 +86,8 @@ fn from_file(
     let Some(client) = client else { return report_check(args, &json, &sentence) };
     file.rewind().map_err(ClientError::file(format!("read {name}")))?;
     let (mut sender, blocks) = (Sender::new(client, progress(size)), summary.footer.blocks);
-    sender.send_file(&name, file).map_err(|cause| ClientError::Interrupted {
-        after: format!("{} of {blocks} blocks of {name} were restored", sender.answered),
-        cause: Box::new(cause),
+    sender.send_file(&name, file).map_err(|cause| {
+        cause.after(format!("{} of {blocks} blocks of {name} were restored", sender.answered))
     })?;
     sender.report(args, json, &sentence)
 }
@@ -128,9 +127,8 @@ fn from_target(
     let (summary, sentence) = (selection.summary(), selection.sentence());
     let Some(client) = client else { return report_check(args, &summary, &sentence) };
     let mut sender = Sender::new(client, ProgressBar::hidden());
-    sender.send_selection(&selection).map_err(|cause| ClientError::Interrupted {
-        after: format!("{} entries of {target} were restored", sender.entries),
-        cause: Box::new(cause),
+    sender.send_selection(&selection).map_err(|cause| {
+        cause.after(format!("{} entries of {target} were restored", sender.entries))
     })?;
     sender.report(args, summary, &sentence)
 }
@@ -148,12 +146,10 @@ fn refuse_flags_of_targets(args: &RestoreArgs) -> Result<(), ClientError> {
 }
 
 fn report_none(args: &RestoreArgs) -> Result<(), ClientError> {
-    print(match args.json {
-        true => format!("{}\n", json!({ "exists": false })),
-        false => {
-            format!("there is no backup at {} yet, so nothing was restored\n", args.file.display())
-        }
-    })
+    if args.json {
+        return print(format!("{}\n", json!({ "exists": false })));
+    }
+    print(format!("there is no backup at {} yet, so nothing was restored\n", args.file.display()))
 }
 
 fn report_check(args: &RestoreArgs, summary: &Value, sentence: &str) -> Result<(), ClientError> {

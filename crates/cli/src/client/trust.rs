@@ -47,9 +47,7 @@ impl Trust {
         }
         .build())
     }
-}
 
-impl Trust {
     /// The TLS configuration for [`rustls`], which `likewise bench` uses directly.
     ///
     /// # Errors

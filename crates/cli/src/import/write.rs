@@ -61,10 +61,9 @@ pub(super) fn run(
     }
     result.map_err(|cause| match imported.lines {
         0 => cause,
-        lines => ClientError::Interrupted {
-            after: format!("{} of {} were imported", counted(lines, "line"), source.name),
-            cause: Box::new(cause),
-        },
+        lines => {
+            cause.after(format!("{} of {} were imported", counted(lines, "line"), source.name))
+        }
     })?;
     match imported.rejected.count {
         0 if imported.void > 0 && imported.void == imported.lines => Err(unusable(

@@ -14,8 +14,6 @@ pub(super) struct Metrics {
     start: f64,
     /// The number of likes.
     pub(super) likes: f64,
-    /// The number of posts, including those without likes.
-    pub(super) posts: f64,
     operations: f64,
     /// Changes replicated from peers.
     merged: f64,
@@ -52,7 +50,6 @@ impl Metrics {
         match line.name {
             "likewise_start_time_seconds" => self.start = line.value,
             "likewise_likes" => self.likes = line.value,
-            "likewise_posts" => self.posts = line.value,
             "likewise_operations_total" => self.operations += line.value,
             "likewise_cluster_merged_entries_total" => self.merged = line.value,
             "likewise_repair_bytes_total" => self.repair_bytes = line.value,

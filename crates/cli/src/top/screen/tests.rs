@@ -94,19 +94,13 @@ fn lines(model: &Model, width: u16, height: u16) -> Vec<String> {
 /// Fails with the whole screen.
 fn assert_shows(lines: &[String], texts: &[&str]) {
     for text in texts {
-        assert!(
-            lines.iter().any(|line| line.contains(text)),
-            "no {text:?} in\n{}",
-            lines.join("\n")
-        );
+        position(lines, text);
     }
 }
 
 fn position(lines: &[String], text: &str) -> usize {
-    lines
-        .iter()
-        .position(|line| line.contains(text))
-        .unwrap_or_else(|| panic!("no {text:?} in\n{}", lines.join("\n")))
+    let found = lines.iter().position(|line| line.contains(text));
+    found.unwrap_or_else(|| panic!("no {text:?} in\n{}", lines.join("\n")))
 }
 
 const ALL: [&str; 12] = [
