@@ -21,22 +21,23 @@ pub(crate) const fn is_audited(required: RequiredPermission) -> bool {
     }
 }
 
-/// Logs an HTTP request that has passed access control.
-pub(crate) fn log_request(route: &str, request: &Parts, caller: Option<&Caller>) {
-    if is_later_page(route, request.uri.query().unwrap_or_default()) {
-        return;
-    }
-    let path = if route.contains("{user}") { route } else { request.uri.path() };
+/// Logs an HTTP request that has passed access control. `template` is the path in the table of routes.
+pub(crate) fn log_request(template: &str, request: &Parts, caller: Option<&Caller>) {
+    // The template replaces every path with a user in it. This follows from the template itself, so that the author of a
+    // new route can't forget it.
+    let path = if template.contains("{user}") { template } else { request.uri.path() };
     let token = name(caller);
     tracing::info!(target: TARGET, method = %request.method, path, token, "administrative request");
 }
 
-/// Whether a request continues the change feed. A consumer sends several a second, so only its first one is logged.
-fn is_later_page(route: &str, query: &str) -> bool {
-    // No cursor has a percent sign, and the two words can be spelled with them.
+/// Whether a request for the change feed continues an earlier request. A consumer sends several requests a second, so
+/// only its first request is logged.
+pub(crate) fn has_cursor(request: &Parts) -> bool {
+    let query = request.uri.query().unwrap_or_default();
+    // No cursor has a percent sign. Without that check, a client could spell `start` as `%73tart` and avoid the log.
     let is_cursor = |after: &str| !["", "start", "now"].contains(&after) && !after.contains('%');
     let mut after = query.split('&').filter_map(|parameter| parameter.strip_prefix("after="));
-    ["/v1/changes", "/v1/backup"].contains(&route) && after.any(is_cursor)
+    after.any(is_cursor)
 }
 
 /// Logs that a Redis client clears a post.

@@ -8,7 +8,7 @@
 use likewise_access::permission::RequiredPermission;
 
 use crate::http::openapi;
-use crate::http::route::{Route, RouteMethod, Shedding, routes};
+use crate::http::route::{Property, Route, RouteMethod, Shedding, routes};
 
 pub(crate) mod likes;
 pub(crate) mod posts;
@@ -34,7 +34,8 @@ mod cluster_events;
 pub(crate) mod shards;
 mod monitoring;
 
-// Each path, whether overload sheds its requests, and the permission and the handler of each method.
+// A row has the path, its `Shedding`, and any `Property` of the route. After the colon, each method has its
+// `RequiredPermission` and its handler. The handler's `#[utoipa::path]` must name the same path and method.
 routes! {
     "/v1/posts/{post}/likes/{user}", Sheds:
         PUT WriteAsUser => likes::like,
@@ -48,7 +49,7 @@ routes! {
         GET ReadPosts => posts::read,
         PUT Write => deletion::open,
         DELETE Write => deletion::delete;
-    "/v1/posts/{post}/events", Sheds: GET ReadPosts => events::of_post;
+    "/v1/posts/{post}/events", Sheds, EventStream: GET ReadPosts => events::of_post;
     "/v1/posts/{post}/history", Sheds: GET ReadPosts => history::read;
     "/v1/users/{user}", Sheds:
         GET ReadAsUser => users::read,
@@ -58,16 +59,16 @@ routes! {
         GET ReadAsUser => users::likes,
         DELETE ClearAsUser => erasure::clear;
     "/v1/visitors", Sheds: POST Public => visitors::create;
-    "/v1/events", Sheds: GET ReadPosts => events::of_posts;
-    "/v1/changes", Sheds: GET Export => changes::read;
-    "/v1/query", Sheds: POST ReadPosts => feed::query;
+    "/v1/events", Sheds, EventStream: GET ReadPosts => events::of_posts;
+    "/v1/changes", Sheds, ChangeFeed: GET Export => changes::read;
+    "/v1/query", Sheds, OnlyReads: POST ReadPosts => feed::query;
     "/v1/likes", Sheds:
         POST WriteAsUser => bulk::write,
         GET Read => scopes::likes;
     "/v1/total", Sheds: GET ReadPosts => scopes::total;
     "/v1/history", Sheds: GET ReadPosts => history::of_scope;
     "/v1/export", Sheds: GET Export => export::export;
-    "/v1/backup", Sheds: GET Admin => backup::read;
+    "/v1/backup", Sheds, ChangeFeed: GET Admin => backup::read;
     "/v1/restore", Sheds: POST Admin => restore::write;
     "/v1/top", Sheds: GET Read => top::list;
     "/like", Sheds: POST WriteAsUser => original::like;
@@ -78,7 +79,7 @@ routes! {
     "/ui/{file}", AlwaysServed: GET Public => pages::file;
     "/like-button.js", AlwaysServed: GET Public => pages::like_button;
     "/v1/cluster", AlwaysServed: GET Read => cluster::read;
-    "/v1/cluster/events", ShedsOverload: GET Read => cluster_events::stream;
+    "/v1/cluster/events", ShedsOverload, EventStream: GET Read => cluster_events::stream;
     "/v1/cluster/leave", AlwaysServed: POST Admin => cluster::leave;
     "/v1/cluster/members/{name}", AlwaysServed: DELETE Admin => cluster::forget;
     "/v1/cluster/shards", AlwaysServed: GET Read => shards::list;

@@ -13,21 +13,37 @@ use crate::http::response::error::ApiError;
 pub(crate) struct Route {
     /// The path, with parameters in braces.
     pub(crate) template: &'static str,
-    /// Whether overload sheds its requests.
+    /// Whether overload sheds requests to the route.
     pub(crate) shedding: Shedding,
-    /// The methods that it accepts.
+    /// What else the router must know about the route. Most routes have no property.
+    pub(crate) properties: &'static [Property],
+    /// The methods that the route accepts.
     pub(crate) methods: Vec<RouteMethod>,
 }
 
 /// Whether overload sheds requests to a route.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Shedding {
-    /// It responds with 503 beyond the limit of requests, and while a new node waits for its peers.
+    /// The route serves likes. It responds with 503 beyond the limit of requests, and while a new node waits for its
+    /// peers. Its responses are marked if the node may be stale, and large ones count towards the budget of bytes.
     Sheds,
-    /// It serves no likes, so it responds with 503 only beyond the limit of requests.
+    /// The route serves no likes, so it responds with 503 only beyond the limit of requests.
     ShedsOverload,
-    /// It is for operators, who need it most during overload.
+    /// The route is for operators, who need it most during overload. The rate limit does not apply either.
     AlwaysServed,
+}
+
+/// A property that makes the router treat the requests of a route in a special way.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Property {
+    /// The route changes nothing, although its method is POST. So the router may replace a large response by an error if
+    /// the budget of bytes has no room, which it must not do after a write.
+    OnlyReads,
+    /// The response is a stream of Server-Sent Events. A browser never reconnects after an error, so the router turns a
+    /// temporary error into an empty stream that asks for a retry.
+    EventStream,
+    /// The parameter `after` continues the change feed. The audit log has only the first request of a consumer.
+    ChangeFeed,
 }
 
 /// A method of a route.
@@ -45,11 +61,12 @@ type Answering<'a> = Pin<Box<dyn Future<Output = Result<Response, ApiError>> + S
 
 /// Defines `routes()` for the router, and `Operations` for the OpenAPI description.
 macro_rules! routes {
-    ($($template:literal, $shedding:ident: $($method:ident $required:ident => $file:ident::$handler:ident),+;)+) => {
+    ($($template:literal, $shedding:ident $(, $property:ident)*: $($method:ident $required:ident => $file:ident::$handler:ident),+;)+) => {
         pub(crate) fn routes() -> Vec<Route> {
             vec![$(Route {
                 template: $template,
                 shedding: Shedding::$shedding,
+                properties: &[$(Property::$property),*],
                 methods: vec![$(RouteMethod {
                     method: axum::http::Method::$method,
                     required: RequiredPermission::$required,
@@ -68,11 +85,16 @@ pub(crate) use routes;
 impl Route {
     /// The route of all paths that are not in the table. Its template is their label in the metrics.
     pub(crate) const fn unknown() -> Self {
-        Self { template: "unknown", shedding: Shedding::ShedsOverload, methods: Vec::new() }
+        let shedding = Shedding::ShedsOverload;
+        Self { template: "unknown", shedding, properties: &[], methods: Vec::new() }
     }
 
     pub(crate) const fn is_unknown(&self) -> bool {
         self.methods.is_empty()
+    }
+
+    pub(crate) fn has(&self, property: Property) -> bool {
+        self.properties.contains(&property)
     }
 
     /// The method of a request, if the route accepts it.

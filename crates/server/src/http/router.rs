@@ -33,7 +33,7 @@ use crate::http::request::call::Call;
 use crate::http::request::requester::Requester;
 use crate::http::response::error::{ApiError, excerpt};
 use crate::http::response::sse;
-use crate::http::route::{Route, Shedding};
+use crate::http::route::{Property, Route, Shedding};
 use crate::metrics::RouteMeter;
 
 /// The header with the name of the node, part of every response.
@@ -97,14 +97,14 @@ impl Router {
         let head = &exchange.head;
         // The boxes keep the future of a common request small.
         if route.shedding == Shedding::Sheds && budgets::is_large(&response) {
-            let is_read = head.method.is_safe() || route.template == "/v1/query";
+            let is_read = head.method.is_safe() || route.has(Property::OnlyReads);
             let visitor = exchange.visitor.as_ref();
             response = Box::pin(budgets::hold(api, visitor, response, is_read)).await;
         }
         if unread_body::is_left(head, &exchange.body, &response) {
             Box::pin(unread_body::discard(head, &mut exchange.body, &mut response)).await;
         }
-        if route.template.ends_with("/events") && sse::is_event_source(&head.headers) {
+        if route.has(Property::EventStream) && sse::is_event_source(&head.headers) {
             response = sse::with_retry(response);
         }
         if !route.is_unknown() && route.method(&head.method).is_none() {
@@ -182,7 +182,8 @@ impl Router {
         let visitor = budgets::visitor(api, method.required, caller.as_ref(), exchange.client);
         let _lease = visitor.as_ref().map(|visitor| budgets::admit(api, visitor)).transpose()?;
         exchange.visitor = visitor;
-        if audit::is_audited(method.required) {
+        let is_later_page = route.has(Property::ChangeFeed) && audit::has_cursor(head);
+        if audit::is_audited(method.required) && !is_later_page {
             audit::log_request(route.template, head, caller.as_ref());
         }
         let requester = Requester::new(api, caller);
@@ -219,6 +220,7 @@ fn no_handler(route: &Route, head: &Parts) -> ApiError {
     if !route.is_unknown() {
         return ApiError::MethodNotAllowed { method: head.method.clone(), path };
     }
+    // No route matches here, so only the text of the path can show the likely mistake: a slash within an id.
     let has_id = ["/v1/posts/", "/v1/users/"].iter().any(|start| path.starts_with(start));
     if has_id { ApiError::SplitId(path) } else { ApiError::NotFound(path) }
 }
