@@ -16,10 +16,9 @@ use likewise_node::traces::config::TraceConfig;
 use likewise_replica::cluster::copies::CopySettings;
 use likewise_replica::cluster::shard::OwnShard;
 use likewise_replica::cluster::voters::Voters;
-use likewise_server::budgets::VisitorLimits;
 use likewise_server::consistency::Consistency;
 use likewise_server::http::middleware::MiddlewareConfig;
-use likewise_server::limits::ServeLimits;
+use likewise_server::limits::{ServeLimits, VisitorLimits};
 use tracing_subscriber::filter::{LevelFilter, Targets};
 
 use crate::config::error::{ConfigError, invalid};

@@ -74,12 +74,15 @@ impl std::ops::Deref for Api {
 }
 
 impl Api {
-    /// The API of a node of `cluster`.
-    #[must_use]
-    pub fn new(cluster: Cluster, config: ApiConfig) -> Self {
+    /// Does the work of [`Self::new`]. `commands` has the names of the Redis commands, each of which gets a counter.
+    pub(crate) fn with_redis_commands(
+        cluster: Cluster,
+        config: ApiConfig,
+        commands: &[&'static str],
+    ) -> Self {
         let ApiConfig { consistency, limits, access, kinds, tls, stale_files } = config;
         let node = cluster.node().clone();
-        let metrics = Metrics::new(cluster.clone(), stale_files);
+        let metrics = Metrics::new(cluster.clone(), stale_files, commands);
         Self(Arc::new(Shared {
             node_header: node_header(node.name()),
             bulk_requests: Semaphore::new(limits.bulk_requests_max),

@@ -20,7 +20,7 @@ use crate::budgets::accounts::{Accounts, Owner};
 use crate::budgets::pool::{Lease, Pools, Resource};
 use crate::budgets::visitor::Visitor;
 use crate::client_key::ClientKey;
-use crate::limits::ServeLimits;
+use crate::limits::{ServeLimits, VisitorLimits};
 use crate::metrics::budgets::BudgetMetrics;
 
 pub(crate) mod pool;
@@ -28,37 +28,6 @@ pub(crate) mod visitor;
 mod bucket;
 pub(crate) mod kinds;
 mod accounts;
-
-/// What one visitor may use of a node. No value is zero.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct VisitorLimits {
-    /// Likes and unlikes in a day, or at once. Any more get a 429.
-    pub changes_per_day: u32,
-    /// The node's working time in a minute, or at once. Beyond it, costly requests wait, then get a 429.
-    pub work_per_minute: Duration,
-    /// Kinds on one post. Beyond it, a kind that is new to the post gets a 409.
-    pub kinds_max: u32,
-    /// Requests in flight, and as many Redis connections. Any more get a 429.
-    pub requests_max: u32,
-    /// Open streams of changes, and as many streams of counts. Any more get a 429.
-    pub streams_max: u32,
-    /// New anonymous ids for one address in a day, or at once. Any more get a 429.
-    pub anonymous_per_day: u32,
-}
-
-impl Default for VisitorLimits {
-    fn default() -> Self {
-        Self {
-            changes_per_day: 20_000,
-            // Half a percent of a core. With more than one percent, a visitor could set the p99 of other clients.
-            work_per_minute: Duration::from_millis(300),
-            kinds_max: 100,
-            requests_max: 256,
-            streams_max: 32,
-            anonymous_per_day: 50,
-        }
-    }
-}
 
 /// The budgets of a node. Cheap to clone.
 #[derive(Clone)]
@@ -162,10 +131,7 @@ pub(crate) enum Exceeded {
 }
 
 impl Exceeded {
-    /// All values of the metric's label `budget`, so that each starts at zero.
-    pub(crate) const BUDGETS: [&str; 8] =
-        ["bytes", "requests", "connections", "streams", "changes", "work", "kinds", "anonymous"];
-
+    /// The label `budget` of the metric. `metrics/budgets.rs` lists all values.
     const fn budget(self) -> &'static str {
         match self {
             Self::Pool { resource, .. }

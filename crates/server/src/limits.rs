@@ -2,7 +2,6 @@
 //!
 //! Tests lower some limits. Visitors get only a share: see [`crate::budgets`].
 
-use crate::budgets::VisitorLimits;
 use std::time::Duration;
 
 /// Connections that wait to be accepted, if the operating system allows that many. Beyond it, the
@@ -92,6 +91,37 @@ impl Default for ServeLimits {
             backup_block_time: Duration::from_secs(30),
             write_time: Duration::from_secs(30),
             drain_time: Duration::from_secs(10),
+        }
+    }
+}
+
+/// What one visitor may use of a node. No value is zero.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct VisitorLimits {
+    /// Likes and unlikes in a day, or at once. Any more get a 429.
+    pub changes_per_day: u32,
+    /// The node's working time in a minute, or at once. Beyond it, costly requests wait, then get a 429.
+    pub work_per_minute: Duration,
+    /// Kinds on one post. Beyond it, a kind that is new to the post gets a 409.
+    pub kinds_max: u32,
+    /// Requests in flight, and as many Redis connections. Any more get a 429.
+    pub requests_max: u32,
+    /// Open streams of changes, and as many streams of counts. Any more get a 429.
+    pub streams_max: u32,
+    /// New anonymous ids for one address in a day, or at once. Any more get a 429.
+    pub anonymous_per_day: u32,
+}
+
+impl Default for VisitorLimits {
+    fn default() -> Self {
+        Self {
+            changes_per_day: 20_000,
+            // Half a percent of a core. With more than one percent, a visitor could set the p99 of other clients.
+            work_per_minute: Duration::from_millis(300),
+            kinds_max: 100,
+            requests_max: 256,
+            streams_max: 32,
+            anonymous_per_day: 50,
         }
     }
 }

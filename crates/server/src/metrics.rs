@@ -118,12 +118,12 @@ fn register_version_and_start(registry: &mut Registry) {
 
 impl Metrics {
     /// Creates the metrics of a node of `cluster`. `stale` is the number of files that could not be reloaded.
-    pub(crate) fn new(cluster: Cluster, stale: Gauge) -> Self {
+    pub(crate) fn new(cluster: Cluster, stale: Gauge, redis_commands: &[&'static str]) -> Self {
         let mut all = Registry::with_prefix("likewise");
         let registry = &mut all;
         let streams = StreamMetrics::new(registry);
         let budgets = BudgetMetrics::new(registry);
-        let redis = RedisMetrics::new(registry);
+        let redis = RedisMetrics::new(registry, redis_commands);
         register_version_and_start(registry);
 
         let help = "Completed requests, by route, method and class of status";

@@ -26,7 +26,7 @@ use crate::redis::limits::KEEPALIVE_TIME;
 use crate::redis::session::Session;
 use crate::tls;
 
-pub(crate) use commands::{COMMANDS, Command};
+pub(crate) use commands::COMMANDS;
 pub(crate) use connected::Clients;
 
 mod commands;

@@ -4,8 +4,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use likewise_node::memory::{self, MEMORY_MAX_MIN};
-use likewise_server::budgets::VisitorLimits;
-use likewise_server::limits::ServeLimits;
+use likewise_server::limits::{ServeLimits, VisitorLimits};
 
 use crate::config::error::{ConfigError, invalid};
 use crate::config::settings::Settings;

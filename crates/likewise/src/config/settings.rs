@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::BoolishValueParser;
 use likewise_node::traces::config::Ratio;
-use likewise_server::budgets::VisitorLimits;
 use likewise_server::consistency::Consistency;
+use likewise_server::limits::VisitorLimits;
 use serde::{Deserialize, Serialize};
 
 use crate::config::error::ConfigError;

@@ -17,7 +17,6 @@ const KNOWN_CYCLES: &[&str] = &[
     "import: like plan survey",
     "import: analysis repeats",
     "journal: disk error small_file store",
-    "server: api budgets limits listener metrics permit redis",
 ];
 
 /// The parts of a crate and their imports.

@@ -5,8 +5,11 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::{Registry, Unit};
 
-use crate::budgets::Exceeded;
 use crate::metrics::Labels;
+
+/// All values of the label `budget`, so that each series starts at zero.
+const BUDGETS: [&str; 8] =
+    ["bytes", "requests", "connections", "streams", "changes", "work", "kinds", "anonymous"];
 
 /// The metrics of budgets. Clones count together.
 #[derive(Clone, Default)]
@@ -19,7 +22,7 @@ pub(crate) struct BudgetMetrics {
 impl BudgetMetrics {
     pub(super) fn new(registry: &mut Registry) -> Self {
         let metrics = Self::default();
-        for budget in Exceeded::BUDGETS {
+        for budget in BUDGETS {
             drop(metrics.refusals.get_or_create(&[("budget", budget)]));
         }
         registry.register_with_unit(

@@ -5,7 +5,6 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::{Registry, Unit};
 
 use crate::metrics::{Counters, register};
-use crate::redis::{COMMANDS, Command};
 
 /// The metrics of the Redis port. They stay at zero if it is disabled.
 pub(crate) struct RedisMetrics {
@@ -19,12 +18,12 @@ pub(crate) struct RedisMetrics {
     queued: Gauge,
     /// Commands that returned an error.
     pub(crate) errors: Counter,
-    /// A counter for each of [`COMMANDS`].
-    commands: [Counter; COMMANDS.len()],
+    /// A counter for each command, in the order of the names that `new` got.
+    commands: Vec<Counter>,
 }
 
 impl RedisMetrics {
-    pub(super) fn new(registry: &mut Registry) -> Self {
+    pub(super) fn new(registry: &mut Registry, commands: &[&'static str]) -> Self {
         let help = "Open connections of Redis clients";
         let connections = register(registry, "redis_connections", help);
         let help = "Connections of Redis clients rejected at the limit";
@@ -37,17 +36,16 @@ impl RedisMetrics {
         registry.register_with_unit("redis_queued_replies", help, Unit::Bytes, queued.clone());
         let help = "Commands of Redis clients, by name";
         let by_command: Counters<1> = register(registry, "redis_commands", help);
-        let commands = std::array::from_fn(|at| {
-            by_command.get_or_create_owned(&[("command", COMMANDS[at].name)])
-        });
+        let counter = |&name| by_command.get_or_create_owned(&[("command", name)]);
+        let commands = commands.iter().map(counter).collect();
         let help = "Commands of Redis clients that returned an error";
         let errors = register(registry, "redis_errors", help);
         Self { connections, rejected, stalled, queued, errors, commands }
     }
 
-    /// Counts a command.
-    pub(crate) fn count(&self, command: &'static Command) {
-        self.commands[command.run as usize].inc();
+    /// Counts the command that has this index in the list of names.
+    pub(crate) fn count(&self, command: usize) {
+        self.commands[command].inc();
     }
 }
 

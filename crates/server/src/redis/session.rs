@@ -138,7 +138,7 @@ impl Session {
                 Err(error) => self.reject(arguments, &error).await,
             };
         }
-        self.api.metrics.redis.count(command);
+        self.api.metrics.redis.count(command.run as usize);
         self.client.note(command);
         let done = match command.run {
             Run::Sadd | Run::Srem | Run::Zrem => {
